@@ -226,7 +226,8 @@ void add_judge(CLI::App& app, JudgeOptions& o) {
   judge->add_option("RUN", o.run_dir, "A run folder")->required();
   judge->add_flag("--json", o.json, "Print the verdict as JSON on stdout");
   judge->add_flag("--without-signature", o.without_signature,
-                  "Do without the cluster's signature: of records that were changed on purpose");
+                  "Records that were changed on purpose, without identity.dsse.json, can pass: "
+                  "nothing else changes");
 }
 
 void add_init(CLI::App& app, InitOptions& o) {
