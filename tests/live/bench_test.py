@@ -116,6 +116,13 @@ class Bench(unittest.TestCase):
         self.assertRegex(done.stdout, "(?s)asked to answered .*share to signature .*at the node")
         self.assertRegex(done.stdout, r"a withdrawal: \d\.\d\d signing sessions, \d\.\d\d sends")
 
+    def test_idle_profile(self):
+        done = subprocess.run([ROOT / "tools/profile", "--idle", "--seconds", "2", "--binary",
+                               TOOL], capture_output=True, text=True, timeout=110)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertRegex(done.stdout, r"^idle, 5 signers: \d\.\d+ cores\n\na second ")
+        self.assertNotIn("a withdrawal", done.stdout)
+
     def test_wrong_flags(self):
         for words, named in [(["steeps"], "steeps"), (["--signatures", "1"], "--signatures"),
                              (["--repetitions", "0"], "--repetitions"),

@@ -144,6 +144,8 @@ tool_test(NAME "bench pays with whole clusters and counts what their records hol
   COMMAND bench_test.py Bench.test_service)
 tool_test(NAME "a profile names what a withdrawal costs each role, and its steps" TIMEOUT 120
   COMMAND bench_test.py Bench.test_profile)
+tool_test(NAME "a profile names what an idle cluster costs" TIMEOUT 120
+  COMMAND bench_test.py Bench.test_idle_profile)
 tool_test(NAME "bench refuses what it cannot measure" TIMEOUT 30
   COMMAND bench_test.py Bench.test_wrong_flags)
 tool_test(NAME "two schemes are compared under the same blows, by what their records hold"
