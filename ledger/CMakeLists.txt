@@ -20,6 +20,7 @@ target_link_libraries(roulette_ledger_core PUBLIC
   roulette_base roulette_crypto roulette_bitcoin roulette_wire)
 
 add_library(roulette_ledger_log STATIC
+  log/etcd_leader.cpp
   log/etcd_log.cpp
   log/etcd_messages.cpp
   log/sqlite_log.cpp)

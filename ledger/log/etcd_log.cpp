@@ -13,6 +13,7 @@
 #include "common/base/assert.h"
 #include "common/etcd/client.h"
 #include "common/runtime/event_loop.h"
+#include "ledger/log/etcd_leader.h"
 #include "ledger/log/etcd_messages.h"
 
 namespace roulette::ledger {
@@ -69,6 +70,7 @@ struct EtcdLog::State : std::enable_shared_from_this<EtcdLog::State> {
   };
   std::vector<Trouble> troubles;
   std::size_t chosen = 0;  // the member asked next
+  LeaderSearch leader;
   Callbacks callbacks;
   Counters counters;
 
@@ -94,6 +96,7 @@ struct EtcdLog::State : std::enable_shared_from_this<EtcdLog::State> {
   void ask_member(std::size_t tries_left, std::shared_ptr<const Request> request,
                   Duration deadline, Answered<Request> done);
   void leave_member(std::size_t failed);
+  void turn_to_leader(std::uint64_t cluster_id);
   [[nodiscard]] std::string url_of(std::size_t member) const;
   void tell(std::size_t member, const std::string& why);
 
@@ -181,6 +184,12 @@ void EtcdLog::State::leave_member(std::size_t failed) {
         self->interrupted("its member does not answer", false);
     });
   }
+}
+
+// A watch that serves stays where it is; should its member stand still, on_silence() notices.
+void EtcdLog::State::turn_to_leader(std::uint64_t cluster_id) {
+  leader.written(loop.now(), clients, cluster_id, options.deadline,
+                 [this](std::size_t member) { chosen = member; });
 }
 
 // ---- following ----
@@ -376,6 +385,7 @@ void EtcdLog::propose(const std::vector<wire::Command>& batch, ProposeCallback d
                 ++self->counters.stale_heads;
                 return done(ProposeOutcome::NotLeader);
               }
+              self->turn_to_leader(answer->header().cluster_id());
               done(ProposeOutcome::Accepted);
               // It stands right behind what was handed over, so it need not wait for the watch.
               if (self->delivered + 1 == index)

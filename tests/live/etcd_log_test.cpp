@@ -7,6 +7,7 @@
 #include "common/etcd/gateway_messages.h"
 #include "common/runtime/http_server.h"
 #include "ledger/core/ledger.h"
+#include "ledger/log/etcd_leader.h"
 #include "ledger/log/etcd_log.h"
 #include "ledger/log/etcd_messages.h"
 #include "tests/live/etcd_cluster.h"
@@ -416,6 +417,30 @@ TEST_CASE("a member that stands still is left for another one within the deadlin
   CHECK(reader.barrier() == 2U);
   CHECK(reader.wait_for(2));
   etcd.resume(follower);
+}
+
+TEST_CASE("the leader of the cluster that took a write is found, and never another cluster's") {
+  // No election because of a busy machine.
+  EtcdCluster etcd(3, {"--election-timeout", "5000"});
+  EtcdCluster foreign(1);
+  runtime::EventLoop loop;
+  std::vector<std::unique_ptr<etcd_api::Client>> members;
+  for (const auto port : {etcd.port(0), etcd.port(1), etcd.port(2), foreign.port(0), free_port()}) {
+    etcd_api::Client::Options options;
+    options.port = port;
+    members.push_back(std::make_unique<etcd_api::Client>(loop, options));
+  }
+  const auto id = etcd.ask(loop, 0, etcd_api::StatusRequest()).header().cluster_id();
+  std::vector<std::size_t> found;
+  LeaderSearch search;
+  const Instant begun = loop.now();
+  // The second write is too soon for a search of its own.
+  for (const Instant at : {begun, begun + seconds(1), begun + seconds(60)})
+    search.written(at, members, id, kPatience, [&](std::size_t one) { found.push_back(one); });
+  REQUIRE(loop.run_until([&] { return found.size() >= 2; }, kPatience));
+  (void)foreign.leader(loop);  // time for answers that must not count
+  const std::size_t leader = etcd.leader(loop);
+  CHECK(found == std::vector{leader, leader});
 }
 
 // ---- the machine on the real log ----
