@@ -1,6 +1,7 @@
 // See ed25519.h.
 #include "common/crypto/ed25519.h"
 
+#include <algorithm>
 #include <memory>
 #include <string>
 
@@ -16,7 +17,11 @@ namespace {
 
 using Key = std::unique_ptr<EVP_PKEY, FreedBy<EVP_PKEY_free>>;
 using Bio = std::unique_ptr<BIO, FreedBy<BIO_free_all>>;
-using DigestContext = std::unique_ptr<EVP_MD_CTX, FreedBy<EVP_MD_CTX_free>>;
+
+void ready_sodium() {
+  static const bool ready = sodium_init() >= 0;
+  ROULETTE_ASSERT(ready);
+}
 
 Error openssl_failed(const char* what) {
   return Error{ErrorKind::Internal, std::string("OpenSSL cannot ") + what};
@@ -39,17 +44,16 @@ Result<Ed25519Key> Ed25519Key::from_seed(Secret<32> seed) {
   return made;
 }
 
+// OpenSSL would derive the public key anew for each signature. libsodium takes it on trust, and two
+// signatures under different ones give the key away: only from_seed() sets it.
 Result<Ed25519Signature> Ed25519Key::sign(ByteSpan message) const {
-  const Key key = private_key(seed_);
-  const DigestContext context(EVP_MD_CTX_new());
-  Ed25519Signature signature{};
-  std::size_t size = signature.size();
-  if (!key || !context ||
-      EVP_DigestSignInit(context.get(), nullptr, nullptr, nullptr, key.get()) != 1 ||
-      EVP_DigestSign(context.get(), signature.data(), &size, message.data(), message.size()) != 1 ||
-      size != signature.size())
-    return openssl_failed("sign with an Ed25519 key");
-  return signature;
+  ready_sodium();
+  Secret<crypto_sign_SECRETKEYBYTES> key;
+  std::ranges::copy(public_key_, std::ranges::copy(seed_.span(), key.data()).out);
+  Ed25519Signature made{};
+  if (crypto_sign_detached(made.data(), nullptr, message.data(), message.size(), key.data()) != 0)
+    return Error{ErrorKind::Internal, "libsodium cannot sign with an Ed25519 key"};
+  return made;
 }
 
 Result<std::string> private_key_pem(const Ed25519Key& key) {
@@ -77,8 +81,7 @@ Result<Ed25519Key> private_key_from_pem(std::string_view pem) {
 
 // Five processes do this for a withdrawal; libsodium needs less than half of OpenSSL's time.
 bool verify_ed25519(const Ed25519PublicKey& key, ByteSpan message, ByteSpan signature) {
-  static const bool ready = sodium_init() >= 0;
-  ROULETTE_ASSERT(ready);
+  ready_sodium();
   return signature.size() == Ed25519Signature().size() &&
          crypto_sign_verify_detached(signature.data(), message.data(), message.size(),
                                      key.data()) == 0;

@@ -1,4 +1,4 @@
-// Ed25519 (RFC 8032), signed by OpenSSL, checked by libsodium: who asked for a payment, and which
+// Ed25519 (RFC 8032) by libsodium, its keys' files by OpenSSL: who asked for a payment, and which
 // operator seals a bundle.
 //
 // Invariant: verify_ed25519() is a function of its arguments. No wallet is signed with these keys.

@@ -11,7 +11,20 @@
 namespace roulette::ledger {
 namespace {
 
-void write_withdrawals(CanonicalWriter& w, const Books& books) {
+// Hashes what was written while the processor's cache still holds it: all of it would be megabytes.
+class Digester : public CanonicalWriter {
+ public:
+  void row_ends() {
+    if (view().size() >= kPieceBytes) hash_.update(take());
+  }
+  [[nodiscard]] Hash32 finish() { return hash_.update(view()).finish(); }
+
+ private:
+  static constexpr std::size_t kPieceBytes = 15 << 10;
+  crypto::Sha256 hash_;
+};
+
+void write_withdrawals(Digester& w, const Books& books) {
   w.count(books.withdrawals.count());
   for (Ordinal i = books.withdrawals.first(); i < books.withdrawals.end(); ++i) {
     const Withdrawal& withdrawal = books.withdrawals[i];
@@ -28,10 +41,11 @@ void write_withdrawals(CanonicalWriter& w, const Books& books) {
       for (const bitcoin::TxOut& prevout : view.planned->prevouts) w.i64(prevout.amount_sat);
     }
     w.raw(withdrawal.signed_hash);
+    w.row_ends();
   }
 }
 
-void write_coins(CanonicalWriter& w, const Books& books) {
+void write_coins(Digester& w, const Books& books) {
   w.count(books.coins.size());
   books.coins.each([&](const bitcoin::OutPoint& outpoint, const Coin& coin) {
     write_outpoint(w, outpoint);
@@ -42,15 +56,17 @@ void write_coins(CanonicalWriter& w, const Books& books) {
     if (coin.creator) w.u64(*coin.creator);
     w.u32(coin.height);
     if (books.archive.rule) w.boolean(coin.spent);
+    w.row_ends();
   });
   w.count(books.reserved.size());
   for (const auto& [outpoint, ordinal] : books.reserved) {
     write_outpoint(w, outpoint);
     w.u64(ordinal);
+    w.row_ends();
   }
 }
 
-void write_chain(CanonicalWriter& w, const Books& books) {
+void write_chain(Digester& w, const Books& books) {
   w.count(books.chain.count());
   for (std::size_t height = 0; height < books.chain.end(); ++height) {
     const Block& block = books.chain[height];
@@ -59,6 +75,7 @@ void write_chain(CanonicalWriter& w, const Books& books) {
     for (const Ordinal ordinal : block.withdrawals) w.u64(ordinal);
     w.count(block.coins.size());
     for (const bitcoin::OutPoint& outpoint : block.coins) write_outpoint(w, outpoint);
+    w.row_ends();
   }
 }
 
@@ -95,7 +112,7 @@ Hash32 request_hash(const wire::WithdrawalView& view) {
 }
 
 Hash32 books_digest(const Books& books) {
-  CanonicalWriter w;
+  Digester w;
   // As long as the log never speaks of an archive, replicas that know of none have the same digest.
   w.text(books.archive.rule ? "roulette/ledger-state/3" : "roulette/ledger-state/2");
   w.boolean(books.genesis.has_value());
@@ -115,7 +132,7 @@ Hash32 books_digest(const Books& books) {
   write_journals(w, books);
   w.boolean(books.closed);
   w.u64(books.refused_after_end);
-  return crypto::sha256(w.view());
+  return w.finish();
 }
 
 }  // namespace roulette::ledger
