@@ -26,7 +26,8 @@ void OrderedLog::append(const std::vector<wire::Command>& commands) {
   }
   entries_.push_back(commands);
   appended_at_.push_back(agenda_.now());
-  trace_.note(agenda_.now(), kLog, "appended", wire::command_name(commands[0].body), size());
+  for (const wire::Command& command : commands)
+    trace_.note(agenda_.now(), kLog, "appended", wire::command_name(command.body), size());
 }
 
 void OrderedLog::put_over(std::uint64_t index, const std::vector<wire::Command>& commands) {

@@ -66,6 +66,7 @@ void CoordinatorHost::start(CoordinatorSeat& seat) {
   config.nonce_pool = options_.shape.nonce_pool;
   config.clients = clients_;
   const std::int64_t pace = options_.pace;
+  config.cadence.news_wait = coordinator::kNewsWait;
   config.cadence.heartbeat = config.cadence.heartbeat * pace;
   config.cadence.peer_silent = config.cadence.peer_silent * pace;
   config.cadence.signer_ping = config.cadence.signer_ping * pace;

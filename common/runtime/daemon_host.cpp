@@ -153,6 +153,8 @@ void DaemonHost::close(ConnectionId connection, const char* counted_as, const st
 // ---- the machine's time and records ----
 
 void DaemonHost::end_of_batch() {
+  // What is due behind these events costs no timer and no awakening.
+  if (const auto due = next_deadline(); due && *due <= now()) hear(wire::DeadlineReached{});
   end_batch();  // (4)
   if (const auto deadline = next_deadline())
     deadline_timer_.arm(*deadline);  // (7)

@@ -32,7 +32,10 @@ constexpr bool printable(char c) { return c >= 0x20 && c <= 0x7e; }
 
 // ---- writing ------------------------------------------------------------------------------------
 
-std::string octets(ByteSpan bytes) { return std::string(bytes.begin(), bytes.end()); }
+// Not from iterators: those of another type than char are copied one by one.
+std::string octets(ByteSpan bytes) {
+  return std::string(std::string_view(reinterpret_cast<const char*>(bytes.data()), bytes.size()));
+}
 
 std::string human(const std::string& text) {
   std::string out = text.substr(0, limits::kMaxDetailBytes);
@@ -241,7 +244,9 @@ void put(const LedgerQuery& v, pb::Envelope& envelope) {
   std::visit(Put{out}, v.query);
 }
 
-void put(const LedgerFollow&, pb::Envelope& envelope) { envelope.mutable_ledger_follow(); }
+void put(const LedgerFollow& v, pb::Envelope& envelope) {
+  envelope.mutable_ledger_follow()->set_ends(v.ends);
+}
 
 void put(const LedgerStatus& v, pb::Envelope& envelope) {
   pb::LedgerStatus& out = *envelope.mutable_ledger_status();
@@ -364,7 +369,8 @@ class Checked {
   }
   [[nodiscard]] Bytes bytes(const std::string& in, std::size_t most, const char* field) {
     if (in.size() > most) refuse(field);
-    return Bytes(in.begin(), in.end());
+    const ByteSpan all = as_bytes(in);
+    return Bytes(all.begin(), all.end());
   }
   [[nodiscard]] const std::string& text(const std::string& in, std::size_t most,
                                         const char* field) {
@@ -697,7 +703,7 @@ Message get(const pb::Envelope& in, Checked& check) {
       return LedgerSubmit{in.ledger_submit().request(),
                           check.command(in.ledger_submit().command(), "command")};
     case pb::Envelope::kLedgerQuery: return get(in.ledger_query(), check);
-    case pb::Envelope::kLedgerFollow: return LedgerFollow{};
+    case pb::Envelope::kLedgerFollow: return LedgerFollow{in.ledger_follow().ends()};
     case pb::Envelope::kLedgerStatus:
       return LedgerStatus{in.ledger_status().ready(), in.ledger_status().index(),
                           check.human(in.ledger_status().reason(), "reason")};

@@ -23,7 +23,7 @@
 namespace roulette::wire {
 
 inline constexpr std::uint16_t kProtocolMajor = 1;
-inline constexpr std::uint16_t kProtocolMinor = 4;
+inline constexpr std::uint16_t kProtocolMinor = 5;
 
 // Of whatever scheme the group signs with; the machines check sizes against SchemeFacts.
 using PubNonce = BoundedBytes<limits::kMaxPublicNonceBytes>;
@@ -198,6 +198,7 @@ struct LedgerQuery {  // answered at or after a barrier taken after it arrived
   friend bool operator==(const LedgerQuery&, const LedgerQuery&) = default;
 };
 struct LedgerFollow {  // from now on: everything unfinished, then every change (LedgerFeed)
+  bool ends = false;   // no more of it. Since 1.5: an older replica feeds on, which does no harm
   friend bool operator==(const LedgerFollow&, const LedgerFollow&) = default;
 };
 

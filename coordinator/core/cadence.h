@@ -19,11 +19,17 @@ struct Cadence {
   Duration peer_silent = limits::kPeerSilent;
   Duration signer_ping = limits::kSignerPing;
   Duration signer_silent = limits::kSignerSilent;
+  Duration news_wait{};  // see kNewsWait; 0: it does not wait
 };
+// That the node has a transaction is news on which no payment depends. Unless a client of this
+// coordinator already waits for it, it waits so long for another command, whose commit it shares
+// instead of standing in its way.
+inline constexpr Duration kNewsWait = milliseconds(25);
 // With many signers each is asked less often, so that pings stay a small part of the work, and may
 // be silent longer: answers of a hundred queue for one coordinator.
 constexpr Cadence live_cadence(std::size_t signers) {
   Cadence cadence;
+  cadence.news_wait = kNewsWait;
   cadence.signer_ping = std::clamp(milliseconds(2) * static_cast<std::int64_t>(signers),
                                    limits::kSignerPing, limits::kSignerPing * 2);
   cadence.signer_silent = limits::kSignerSilent + (cadence.signer_ping - limits::kSignerPing) * 3;

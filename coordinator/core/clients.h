@@ -33,6 +33,7 @@ class Clients {
   void abandon(Step& s);  // the drain's grace is over: everybody left is told "unknown"
   [[nodiscard]] std::optional<Instant> next_deadline() const;
   [[nodiscard]] std::size_t open() const { return open_.size(); }
+  [[nodiscard]] bool wait_for(const WithdrawalId& id) const { return waiting_.contains(id); }
 
  private:
   struct Open {

@@ -184,6 +184,9 @@ void Coordinator::Machine::feed(Step& s, const wire::LedgerFeed& feed) {
 void Coordinator::Machine::learn(Step& s, const wire::WithdrawalView& view, std::uint64_t index) {
   if (!working_.learn(view, index, s.now)) return;
   touched_.insert(view.id);
+  // Another coordinator has told it meanwhile, or a block has.
+  if (view.state != wire::WithdrawalState::Signed && ledger_.drop_news(view.id))
+    announcing_.erase(view.id);
   clients_.learnt(s, view);
 }
 

@@ -9,6 +9,7 @@
 #include <algorithm>
 
 #include "common/base/limits.h"
+#include "common/base/mutants.h"
 
 namespace roulette::coordinator {
 
@@ -84,10 +85,31 @@ bool LedgerLink::expected(Instant now) const {
 
 bool LedgerLink::accepts_feed(Step& s, ConnectionId connection) {
   heard(s, connection);
-  return followed() == connection;
+  if (followed() == connection) return true;
+  // Only now: the feed of one that stood still is how we hear that it is back.
+  const auto replica = replica_of(connection);
+  if (replica && std::exchange(replicas_.at(*replica).feeds, false))
+    s.send(connection, wire::LedgerFollow{.ends = true});
+  return false;
 }
 
+void LedgerLink::hold_news(const wire::Broadcast& news, Instant by) {
+  if (news_.empty() || by < news_due_) news_due_ = by;
+  news_.emplace(news.withdrawal_id, news);
+}
+
+void LedgerLink::send_news(Step& s) {
+  for (const auto& [id, news] : std::exchange(news_, {})) add_command(s, news, ForBroadcast{id});
+}
+
+// The news first: behind the block that holds its transaction it would be ignored.
 void LedgerLink::submit(Step& s, wire::CommandBody body, Purpose purpose) {
+  if (ROULETTE_MUTANT("carrier-lost") && !news_.empty()) return send_news(s);
+  send_news(s);
+  add_command(s, std::move(body), purpose);
+}
+
+void LedgerLink::add_command(Step& s, wire::CommandBody body, Purpose purpose) {
   const std::uint64_t number = ++counter_;
   wire::Command command{wire::CommandId{self_, boot_, number}, std::move(body)};
   Pending pending;
@@ -163,8 +185,12 @@ void LedgerLink::choose_followed(Step& s) {
   if (best == followed_) return;
   followed_ = best;
   followed_changed_ = true;
-  if (!followed_) unfollowed_since_ = s.now;
-  if (followed_) s.send(replicas_[*followed_].connection, wire::LedgerFollow{});
+  if (!followed_) {
+    unfollowed_since_ = s.now;
+    return;
+  }
+  replicas_[*followed_].feeds = true;
+  s.send(replicas_[*followed_].connection, wire::LedgerFollow{});
 }
 
 void LedgerLink::heard(Step& s, ConnectionId connection) {
@@ -182,6 +208,7 @@ void LedgerLink::learn_patience(const Pending& pending, ConnectionId from, Insta
 }
 
 void LedgerLink::tick(Step& s) {
+  if (news_due_ <= s.now) send_news(s);
   while (!due_.empty() && due_.begin()->first <= s.now) {
     const std::uint64_t request = due_.begin()->second;
     Pending& pending = pending_.at(request);
@@ -213,6 +240,7 @@ void LedgerLink::tick(Step& s) {
 std::optional<Instant> LedgerLink::next_deadline() const {
   std::optional<Instant> due;
   if (!due_.empty()) due = due_.begin()->first;
+  if (!news_.empty()) due = earlier(due, news_due_);
   if (!followed_ || probing_) return due;
   return earlier(due, replicas_.at(*followed_).last_heard + limits::kLedgerRetry);
 }

@@ -53,11 +53,17 @@ class LedgerLink {
                                                const wire::LedgerApplied& answer);
   [[nodiscard]] std::optional<Purpose> answered(Step& s, ConnectionId connection,
                                                 const wire::LedgerAnswer& answer);
-  // True when this is the feed of the replica followed now; another's is dropped.
+  // True when this is the feed of the replica followed now; another's is dropped and called off.
   [[nodiscard]] bool accepts_feed(Step& s, ConnectionId connection);
 
   void submit(Step& s, wire::CommandBody body, Purpose purpose);
   void query(Step& s, wire::Query query, Purpose purpose);
+
+  // Submitted just before the next command, or by send_news(), at the latest by tick() at `by`.
+  void hold_news(const wire::Broadcast& news, Instant by);
+  void send_news(Step& s);
+  // True when it was held, and now is never sent.
+  bool drop_news(const WithdrawalId& id) { return news_.erase(id) != 0; }
 
   // Resends what waited too long, probes a silent replica.
   void tick(Step& s);
@@ -79,6 +85,7 @@ class LedgerLink {
     bool ready = false;
     bool suspect = false;  // a request waited too long and nothing at all was heard since
     Instant last_heard;
+    bool feeds = false;  // it was asked to, and not asked to stop
   };
   struct Pending {
     std::variant<wire::LedgerSubmit, wire::LedgerQuery> message;
@@ -91,6 +98,7 @@ class LedgerLink {
     std::set<LedgerId> unavailable;  // replicas that said they cannot read now
   };
 
+  void add_command(Step& s, wire::CommandBody body, Purpose purpose);
   void add(Step& s, std::uint64_t request, Pending pending);
   void dispatch(Step& s, std::uint64_t request, Pending& pending, std::optional<LedgerId> avoid);
   [[nodiscard]] std::optional<LedgerId> choose(const Pending& pending,
@@ -113,6 +121,8 @@ class LedgerLink {
   std::map<std::uint64_t, Pending> pending_;
   std::set<std::pair<Instant, std::uint64_t>> due_;
   std::size_t pending_commands_ = 0;
+  std::map<WithdrawalId, wire::Broadcast> news_;  // at most one an unfinished withdrawal
+  Instant news_due_;                              // while there is any
   bool probing_ = false;
   std::uint64_t counter_ = 0;  // of requests and own commands
 };

@@ -72,6 +72,7 @@ void Coordinator::Machine::tick(Step& s) {
   if (next_poll() > s.now) return;
   polled_at_ = s.now;
   if (!draining_since_) poll(s);
+  if (signing_.full()) crowded_out_.clear();  // who still waits comes again below
   // What is with the node is the sweep's, and what is in a block the feed's.
   for (const auto state : {State::Requested, State::Planned, State::Signed}) {
     const std::set<WithdrawalId>& waiting = working_.in_state(state);
@@ -81,6 +82,8 @@ void Coordinator::Machine::tick(Step& s) {
 }
 
 void Coordinator::Machine::work(Step& s) {
+  while (!crowded_out_.empty() && !signing_.full())
+    reconsider(s, crowded_out_.extract(crowded_out_.begin()).value().second);
   for (const WithdrawalId& id : std::exchange(touched_, {})) reconsider(s, id);
   if (!draining_since_) signing_.open_wanted(s);
 }
@@ -106,9 +109,10 @@ void Coordinator::Machine::reconsider(Step& s, const WithdrawalId& id) {
 void Coordinator::Machine::sign(Step& s, const WorkingSet::Item& item) {
   const wire::WithdrawalView& view = item.view;
   if (!view.planned || !view.signed_tx.empty() || signing_.has(view.id) || draining_since_) return;
-  if (signing_.size() >= limits::kMaxSigningWithdrawals &&
-      signing_.active() >= limits::kMaxSigningWithdrawals)
+  if (signing_.full()) {
+    crowded_out_.emplace(item.since, view.id);
     return;
+  }
   if (!may_work(s, view, item.since, working_.owner_patience())) return;
   signing_.start(s, view);
 }
@@ -205,7 +209,9 @@ bool Coordinator::Machine::may_work(Step& s, const wire::WithdrawalView& view, I
 
 void Coordinator::Machine::announce(Step& s, const wire::WithdrawalView& view) {
   if (view.state != wire::WithdrawalState::Signed || !announcing_.insert(view.id).second) return;
-  ledger_.submit(s, wire::Broadcast{view.id, view.planned->txid}, ForBroadcast{view.id});
+  const Duration wait = clients_.wait_for(view.id) ? Duration{} : config_.cadence.news_wait;
+  ledger_.hold_news({view.id, view.planned->txid}, s.now + wait);
+  if (wait == Duration{}) ledger_.send_news(s);
 }
 
 bool Coordinator::Machine::quorum(Instant now) const {
@@ -244,6 +250,7 @@ void Coordinator::Machine::report_readiness(Step& s) {
 // left then is as safe as after a SIGKILL, and the others take it over.
 void Coordinator::Machine::drain(Step& s) {
   signing_.hand_over();
+  ledger_.send_news(s);
   const bool late = (s.now - *draining_since_).us * 3 >= limits::kDrain.us * 2 ||
                     ROULETTE_MUTANT("stop-drops-work");
   const bool idle = clients_.open() == 0 && signing_.size() == 0 &&

@@ -106,6 +106,8 @@ struct Coordinator::Machine {
   [[nodiscard]] Instant next_poll() const;
   Instant polled_at_;
   std::set<WithdrawalId> touched_;              // to reconsider in this step
+  // Planned since then, and without room in signing_ since the last poll: the oldest is next.
+  std::set<std::pair<Instant, WithdrawalId>> crowded_out_;
   std::map<std::uint64_t, CallPurpose> calls_;  // without an answer
   std::uint64_t call_counter_ = 0;
   bool tip_asked_ = false;
@@ -113,7 +115,7 @@ struct Coordinator::Machine {
   Instant mempool_due_;  // not asked for before
   bool node_known_ = false;            // answered at least once
   bool node_up_ = false;               // the last poll was answered
-  std::set<WithdrawalId> announcing_;  // Broadcast submitted, not applied yet
+  std::set<WithdrawalId> announcing_;  // Broadcast held or submitted, not applied yet
   std::optional<std::size_t> reported_quorum_;
   std::optional<std::pair<bool, std::string>> reported_readiness_;
   std::optional<Instant> draining_since_;

@@ -57,17 +57,24 @@ void Signing::start(Step& s, const wire::WithdrawalView& view) {
   for (const auto& [digest, session] : sessions_) {
     if (session.job == view.id) job->sessions.push_back(digest);
   }
+  ++active_;
   want(jobs_.emplace(view.id, std::move(*job)).first->second);
 }
 
 void Signing::forget(const WithdrawalId& id) {
-  jobs_.erase(id);
+  if (const auto gone = jobs_.extract(id); gone && gone.mapped().active()) --active_;
+}
+
+void Signing::set(Job& job, bool Job::*flag, bool value) {
+  if (job.active()) --active_;
+  job.*flag = value;
+  if (job.active()) ++active_;
 }
 
 void Signing::give_up(Step& s, const WithdrawalId& id, std::string why) {
   const auto at = jobs_.find(id);
   if (at == jobs_.end() || at->second.given_up) return;
-  at->second.given_up = true;
+  set(at->second, &Job::given_up, true);
   s.fact(SigningGivenUp{id, at->second.plan.txid, std::move(why)});
 }
 
@@ -80,6 +87,8 @@ void Signing::hand_over() {
     return std::none_of(job.sessions.begin(), job.sessions.end(),
                         [&](const Hash32& digest) { return sessions_.at(digest).alive; });
   });
+  active_ = static_cast<std::size_t>(
+      std::ranges::count_if(jobs_, [](const auto& entry) { return entry.second.active(); }));
 }
 
 std::vector<WithdrawalId> Signing::jobs() const {
@@ -277,7 +286,7 @@ std::optional<wire::Signed> Signing::complete(Step& s, const Hash32& digest, Ses
     result.signatures.push_back(*signature);
   }
   for (const Member& member : session.members) result.journals.push_back(member.journal);
-  job.aggregated = true;
+  set(job, &Job::aggregated, true);
   ++aggregated_;
   s.fact(Aggregated{job.id, job.plan.txid, digest, result.signatures});
   return result;
@@ -389,7 +398,7 @@ void Signing::signer_rejoined(SignerId id) {
     job.put_off.erase(id);
     if (job.excluded.erase(id) == 0) continue;
     if (job.sighashes.empty()) continue;  // the template itself is broken
-    job.given_up = false;
+    set(job, &Job::given_up, false);
     want(job);
   }
 }
@@ -423,12 +432,6 @@ void Signing::overdue(Step& s) {
 std::optional<Instant> Signing::next_deadline() const {
   if (due_.empty()) return std::nullopt;
   return due_.front().first;
-}
-
-std::size_t Signing::active() const {
-  return static_cast<std::size_t>(std::count_if(jobs_.begin(), jobs_.end(), [](const auto& entry) {
-    return !entry.second.aggregated && !entry.second.given_up;
-  }));
 }
 
 std::size_t Signing::open_sessions() const {

@@ -46,7 +46,8 @@ class Signing {
   [[nodiscard]] bool has(const WithdrawalId& id) const { return jobs_.contains(id); }
   [[nodiscard]] std::vector<WithdrawalId> jobs() const;
   [[nodiscard]] std::size_t size() const { return jobs_.size(); }
-  [[nodiscard]] std::size_t active() const;  // neither aggregated nor given up
+  [[nodiscard]] std::size_t active() const { return active_; }  // neither aggregated nor given up
+  [[nodiscard]] bool full() const { return active_ >= limits::kMaxSigningWithdrawals; }
   [[nodiscard]] std::size_t open_sessions() const;
   [[nodiscard]] std::uint64_t sessions_opened() const { return opened_; }
   [[nodiscard]] std::uint64_t aggregated() const { return aggregated_; }
@@ -66,6 +67,7 @@ class Signing {
     bool aggregated = false;
     bool given_up = false;
     bool queued = false;  // in wanted_
+    [[nodiscard]] bool active() const { return !aggregated && !given_up; }
   };
   enum class Standing : std::uint8_t { Asked, Answered, Gone };
   struct Member {
@@ -88,6 +90,7 @@ class Signing {
 
   void expect(const Hash32& digest, Instant at);
   [[nodiscard]] Result<Job> make_job(const wire::WithdrawalView& view) const;
+  void set(Job& job, bool Job::*flag, bool value);  // `aggregated` or `given_up`
   void want(Job& job);
   bool open(Step& s, Job& job);
   [[nodiscard]] std::vector<SignerId> choose(const Job& job, Instant now) const;
@@ -105,6 +108,7 @@ class Signing {
   const CoordinatorConfig& config_;
   SignerPool& signers_;
   std::map<WithdrawalId, Job> jobs_;
+  std::size_t active_ = 0;  // of them
   // By digest; also those of forgotten jobs, until answered.
   std::map<Hash32, Session, ByBytes> sessions_;
   std::deque<std::pair<Instant, Hash32>> due_;  // the soonest first

@@ -35,6 +35,17 @@ bool WorkingSet::learn(const wire::WithdrawalView& view, std::uint64_t index, In
     to_node_.took(now - known->second.since);
   const bool same_state = known != items_.end() && known->second.view.state == view.state;
   const Instant since = same_state ? known->second.since : now;
+  // A step of the same transaction, as nearly all are: only its state's list changes.
+  if (known != items_.end() && known->second.view.planned == view.planned &&
+      known->second.view.parents == view.parents) {
+    Item& item = known->second;
+    by_state_[static_cast<std::size_t>(view.state)].insert(
+        by_state_[static_cast<std::size_t>(item.view.state)].extract(view.id));
+    item.view = view;
+    item.index = index;
+    item.since = since;
+    return true;
+  }
   if (known != items_.end()) unlink(known->second.view);
   items_[view.id] = Item{view, index, since};
   by_state_[static_cast<std::size_t>(view.state)].insert(view.id);

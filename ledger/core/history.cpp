@@ -10,6 +10,7 @@ namespace roulette::ledger {
 void History::changed(const wire::WithdrawalView& view, std::uint64_t index, bool created) {
   using wire::WithdrawalState;
   auto& events = events_[view.id];
+  events.reserve(static_cast<std::size_t>(WithdrawalState::Settled));  // the way of nearly all
   // Requested and planned (or rejected) in one entry: both are told.
   if (created) events.push_back({WithdrawalState::Requested, false, index, 0});
   // Without what came before, a step back cannot be told from a step on.

@@ -6,6 +6,7 @@
 #include "ledger/core/ledger.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "common/base/assert.h"
@@ -76,7 +77,7 @@ void Machine::step(Instant at, const Event& event, Effects& effects) {
     settle_proposal();
     propose_archive();
     advance_lookups();
-    move_commands();
+    move_commands(std::holds_alternative<DeadlineReached>(event));
     advance_snapshot();
     order_barrier();
     refresh_readiness();
@@ -103,11 +104,12 @@ void Machine::handle(const EntryDelivered& event) {
   entry.commands = event.commands;
   const wire::ChainTip tip_before = state.tip();
   const bool closed_before = state.closed();
-  for (const wire::Command& command : event.commands) apply_command(command, entry);
+  Places places;
+  for (const wire::Command& command : event.commands) apply_command(command, entry, places);
   // Behind the whole entry: an answer names the entry, and two views under one index would let a
   // coordinator take the earlier for the later.
   for (std::size_t i = 0; i < event.commands.size(); ++i)
-    answer_waiters(event.commands[i], entry.outcomes[i]);
+    answer_waiters(event.commands[i], entry.outcomes[ROULETTE_MUTANT("batch-one-answer") ? 0 : i]);
   compare_digest(entry, state.closed() != closed_before);
   if (stopped || loading) return;
   if (ROULETTE_MUTANT("batch-applied-twice") && loaded && loaded->index == applied)
@@ -118,7 +120,9 @@ void Machine::handle(const EntryDelivered& event) {
   entry.tip = state.tip();
   entry.closed = state.closed();
   const bool moved = entry.tip != tip_before || entry.closed != closed_before;
-  const std::vector<wire::WithdrawalView> changed = entry.changed;
+  const bool followed =
+      std::ranges::any_of(peers, [](const auto& peer) { return peer.second.follows; });
+  const auto changed = followed ? entry.changed : std::vector<wire::WithdrawalView>();
   out->push_back(std::move(entry));
   withdraw_genesis();
   if (moved || !changed.empty()) {
@@ -129,7 +133,7 @@ void Machine::handle(const EntryDelivered& event) {
   queue_moved = true;
 }
 
-void Machine::apply_command(const wire::Command& command, WriteTables& entry) {
+void Machine::apply_command(const wire::Command& command, WriteTables& entry, Places& places) {
   Applied done = state.apply(command);
   if (const auto* report = std::get_if<wire::Checkpoint>(&command.body)) {
     const auto why = checkpoints.logged(report->replica, report->index, report->digest);
@@ -145,14 +149,13 @@ void Machine::apply_command(const wire::Command& command, WriteTables& entry) {
     wire::WithdrawalView view = *state.by_id(id);
     history.changed(view, applied, std::holds_alternative<wire::Withdraw>(command.body) &&
                                        done.outcome.withdrawal == id);
-    const auto same = [&id](const wire::WithdrawalView& other) { return other.id == id; };
-    const auto known = std::find_if(entry.changed.begin(), entry.changed.end(), same);
-    if (known == entry.changed.end())
+    const auto [place, fresh] = places.try_emplace(id, entry.changed.size());
+    if (fresh)
       entry.changed.push_back(std::move(view));
     else
-      *known = std::move(view);
+      entry.changed[place->second] = std::move(view);
   }
-  entry.postings.insert(entry.postings.end(), done.postings.begin(), done.postings.end());
+  std::ranges::move(done.postings, std::back_inserter(entry.postings));
 }
 
 void Machine::compare_digest(WriteTables& entry, bool ends_run) {
@@ -226,8 +229,11 @@ void Machine::handle(const MessageReceived& event) {
     submit(event.connection, *m);
   } else if (const auto* q = std::get_if<wire::LedgerQuery>(&event.message); q && coordinator) {
     query(event.connection, *q);
-  } else if (std::holds_alternative<wire::LedgerFollow>(event.message) && coordinator) {
-    follow(event.connection);
+  } else if (const auto* w = std::get_if<wire::LedgerFollow>(&event.message); w && coordinator) {
+    if (w->ends)
+      peer.follows = peer.wants_follow = false;
+    else
+      follow(event.connection);
   } else if (const auto* f = std::get_if<wire::LedgerForward>(&event.message); f && ledger) {
     take_forwarded(*f);
   } else if (const auto* h = std::get_if<wire::LedgerHeartbeat>(&event.message); h && ledger) {
@@ -311,6 +317,7 @@ void Machine::finish_drain() {
 std::optional<Instant> Machine::next_deadline() const {
   if (!started || stopped) return std::nullopt;
   Instant next = next_heartbeat;
+  if (gathering_since) next = std::min(next, *gathering_since + microseconds(1));
   if (!barrier && !log_lost) {
     const Instant due_at =
         barrier_wanted() ? barrier_not_before

@@ -43,7 +43,8 @@ struct Machine : Proposals, Reads, Snapshots, Lookups {
   void handle(const EndOfRunRequested& event);
   void handle(const ShutdownRequested& event);
   void handle(const DeadlineReached& event);
-  void apply_command(const wire::Command& command, WriteTables& entry);
+  using Places = std::map<WithdrawalId, std::size_t>;  // in an entry's `changed`
+  void apply_command(const wire::Command& command, WriteTables& entry, Places& places);
   void compare_digest(WriteTables& entry, bool ends_run);
   void stop(std::string why);
   void stop_or_refuse(const std::string& why);
@@ -66,7 +67,7 @@ struct Machine : Proposals, Reads, Snapshots, Lookups {
   [[nodiscard]] std::optional<std::string> unrequested_by_clients(const wire::Withdraw& w) const;
   void answer_waiters(const wire::Command& command, const wire::Outcome& outcome);
   void settle_proposal();
-  void move_commands();
+  void move_commands(bool at_deadline);
   [[nodiscard]] bool can_propose() const;
   // The connection of the preferred proposer; nothing: this replica itself.
   [[nodiscard]] std::optional<ConnectionId> preferred() const;

@@ -9,6 +9,7 @@
 // was applied and did not hold it. A transaction that is still under way then cannot slip in beside
 // the new one: both compare against the same head , so at most one of them commits.
 #include <algorithm>
+#include <utility>
 
 #include "common/base/assert.h"
 #include "common/base/limits.h"
@@ -16,6 +17,12 @@
 #include "ledger/core/machine.h"
 
 namespace roulette::ledger {
+namespace {
+
+// A host that always has more events ready does not hold a proposal up for longer.
+constexpr Duration kGatheringMost = milliseconds(2);
+
+}  // namespace
 
 void Machine::submit(ConnectionId from, const wire::LedgerSubmit& message) {
   // Attack: a coordinator in wrong hands closes the books, and no new key is ever taken again. The
@@ -177,7 +184,8 @@ std::optional<ConnectionId> Machine::preferred() const {
   return best;
 }
 
-void Machine::move_commands() {
+void Machine::move_commands(bool at_deadline) {
+  const Instant since = std::exchange(gathering_since, std::nullopt).value_or(now);
   if (queue.empty()) {
     log_full = false;  // somebody got it in
     return;
@@ -191,6 +199,10 @@ void Machine::move_commands() {
     }
   }
   if (in_flight || !can_propose() || (log_full && now < propose_not_before)) return;
+  if (config.gathers && !other && !at_deadline && now - since < kGatheringMost) {
+    gathering_since = since;
+    return;
+  }
   const auto eligible = [this, &other](const QueuedCommand& queued) {
     if (!state.genesis()) return std::holds_alternative<wire::Genesis>(queued.command.body);
     return !other || queued.own_duty || now - queued.since >= limits::kForwardPatience;

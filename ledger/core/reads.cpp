@@ -190,6 +190,7 @@ void Machine::feed(ConnectionId connection, std::vector<wire::WithdrawalView> vi
     frame.first = first && from == 0;
     frame.complete = to == views.size();
     frame.closed = state.closed();
+    frame.changed.reserve(to - from);
     for (std::size_t i = from; i < to; ++i) frame.changed.push_back(std::move(views[i]));
     send(connection, std::move(frame));
     from = to;

@@ -46,6 +46,23 @@ crypto::SecretNonce NoncePool::take(const wire::PubNonce& nonce) {
   ROULETTE_ASSERT(entry != entries_.end());
   crypto::SecretNonce secret = std::move(entry->secret);
   entries_.erase(entry);
+  ++demand_;
+  return secret;
+}
+
+std::size_t NoncePool::take_demand() {
+  return std::min(std::exchange(demand_, 0), kMostSpares - spares_.size());
+}
+
+void NoncePool::keep_spare(crypto::SecretNonce secret) {
+  ROULETTE_ASSERT(spares_.size() < kMostSpares);
+  spares_.push_back(std::move(secret));
+}
+
+std::optional<crypto::SecretNonce> NoncePool::take_spare() {
+  if (spares_.empty()) return std::nullopt;
+  crypto::SecretNonce secret = std::move(spares_.front());
+  spares_.pop_front();
   return secret;
 }
 

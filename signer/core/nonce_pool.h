@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <list>
+#include <optional>
 #include <span>
 
 #include "common/crypto/scheme.h"
@@ -27,7 +28,15 @@ class NoncePool {
   [[nodiscard]] crypto::SecretNonce take(const wire::PubNonce& nonce);
   [[nodiscard]] const wire::PubNonce& newest() const { return entries_.back().public_nonce; }
   [[nodiscard]] std::size_t size() const { return entries_.size(); }
-  void clear() { entries_.clear(); }
+  void clear() { *this = NoncePool(); }
+
+  // Spares: made between requests, so that an answer need not wait for its next nonce. Nobody has
+  // seen one, and none can sign, before it was taken from here and added.
+  static constexpr std::size_t kMostSpares = 4;
+  // As many as signed since this was last asked, within the bound: an idle signer makes none.
+  [[nodiscard]] std::size_t take_demand();
+  void keep_spare(crypto::SecretNonce secret);
+  [[nodiscard]] std::optional<crypto::SecretNonce> take_spare();
 
  private:
   struct Entry {
@@ -35,6 +44,8 @@ class NoncePool {
     crypto::SecretNonce secret;
   };
   std::list<Entry> entries_;  // oldest first
+  std::list<crypto::SecretNonce> spares_;
+  std::size_t demand_ = 0;
 };
 
 }  // namespace roulette::signer

@@ -22,6 +22,7 @@
 // Life of a secret nonce:
 //   made and handed out -> taken for one share -> erased     the only way to a share
 //                       -> erased                      lost connection, eviction, drain, death
+//   A spare is made some time before it is handed out, and erased with its pool.
 //   Forbidden: taken twice; taken before its record was emitted; taken over another connection;
 //   made again from stored data.
 //
@@ -229,6 +230,7 @@ void Signer::State::on(const MessageReceived& event, EntropySource& entropy, Eff
   const ConnectionId id = event.connection;
   if (!connections.contains(id)) return;
   if (const auto* ping = std::get_if<wire::SignerPing>(&event.message)) {
+    make_spares(connections.at(id).pool, entropy);
     send_status(id, ping->number, out);
   } else if (const auto* wanted = std::get_if<wire::NonceRequest>(&event.message)) {
     on_nonce_request(id, *wanted, entropy, out);
@@ -337,13 +339,27 @@ std::vector<wire::PubNonce> Signer::State::make_nonces(Connection& connection, s
                                                        EntropySource& entropy) {
   std::vector<wire::PubNonce> made;
   for (std::size_t i = 0; i < count; ++i) {
-    auto nonce = make_nonce(nonce_counter++, entropy);
-    if (!nonce) continue;  // a zero scalar: probability 2^-255
-    counted.nonces_evicted += connection.pool.add(std::move(nonce).value());
+    auto nonce = connection.pool.take_spare();
+    if (!nonce) {
+      auto fresh = make_nonce(nonce_counter++, entropy);
+      if (!fresh) continue;  // a zero scalar: probability 2^-255
+      nonce = std::move(fresh).value();
+      counted.nonces_made += 1;
+    }
+    counted.nonces_evicted += connection.pool.add(*std::move(nonce));
     made.push_back(connection.pool.newest());
-    counted.nonces_made += 1;
   }
   return made;
+}
+
+// At a ping, which wakes the process anyway and for which no payment waits.
+void Signer::State::make_spares(NoncePool& pool, EntropySource& entropy) {
+  for (std::size_t left = pool.take_demand(); left > 0; --left) {
+    auto nonce = make_nonce(nonce_counter++, entropy);
+    if (!nonce) continue;
+    pool.keep_spare(std::move(nonce).value());
+    counted.nonces_made += 1;
+  }
 }
 
 void Signer::State::persist(RecordBody body, Effects& out) {

@@ -54,6 +54,7 @@ set(with_planted_bugs
   coordinator/core/broadcast.cpp
   coordinator/core/ceremony.cpp
   coordinator/core/events.cpp
+  coordinator/core/ledger_link.cpp
   coordinator/core/machine.cpp
   coordinator/core/signer_pool.cpp
   coordinator/core/signing.cpp

@@ -37,6 +37,11 @@ TEST_CASE("a planted share before its record is found by the check that it must 
   require_found("share-before-durable", 5);
 }
 
+TEST_CASE("planted faults in commands that share an entry are found by the checks they must fail") {
+  require_found("batch-one-answer", 200);
+  require_found("carrier-lost", 200);
+}
+
 TEST_CASE("a planted second template is found by the check that it must fail") {
   require_found("template-rebuilt", 20);
 }

@@ -156,6 +156,23 @@ TEST_CASE("a view of an older index does not replace a newer one") {
   CHECK(w.asked() == asked);
 }
 
+// This world's replicas are those of protocol 1.4: they feed on.
+TEST_CASE("a replica that is no longer followed is told so, once") {
+  World w;
+  w.start_all();
+  w.set_replica_ready(0, false);
+  w.set_replica_ready(0, true);
+  w.create(0, "k1");
+  std::vector<ProcessName> told;
+  for (const co::Effect& effect : w.seat(0).effects) {
+    const auto* send = std::get_if<co::Send>(&effect);
+    const auto* follow = send ? std::get_if<wire::LedgerFollow>(&send->message) : nullptr;
+    if (follow && follow->ends) told.push_back(w.seat(0).connections.at(send->connection));
+  }
+  CHECK(told == std::vector<ProcessName>{{Role::Ledger, 1}});
+  CHECK(w.mempool.size() == 1);
+}
+
 TEST_CASE("the feed of a replica that is not followed is dropped") {
   World w;
   w.start_all();

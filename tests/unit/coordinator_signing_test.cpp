@@ -586,6 +586,27 @@ TEST_CASE("outstanding requests per signer stay within their bound") {
     CHECK(w.view("k" + std::to_string(i)).state == WithdrawalState::Broadcast);
 }
 
+TEST_CASE("who found no room in signing is next when there is, the oldest first, without a poll") {
+  World w;
+  w.start_all();
+  for (std::uint16_t i = 0; i < 5; ++i) w.signer(i).manners = Manners::Silent;
+  for (std::size_t i = 0; i < limits::kMaxSigningWithdrawals; ++i)
+    w.create(0, "k" + std::to_string(i));
+  std::vector<WithdrawalId> late;
+  for (int i = 0; i < 20; ++i) {
+    w.advance(1);
+    w.create(0, "late" + std::to_string(i));
+    late.push_back(w.view("late" + std::to_string(i)).id);
+  }
+  REQUIRE(w.seat(0).machine->gauges().signing == limits::kMaxSigningWithdrawals);
+  for (std::uint16_t i = 0; i < 5; ++i) w.release_withheld(i);
+  std::vector<WithdrawalId> opened;
+  for (const auto& fact : w.facts<co::SessionOpened>(0))
+    if (std::ranges::count(late, fact.withdrawal_id) != 0) opened.push_back(fact.withdrawal_id);
+  CHECK(opened == late);
+  CHECK(w.seat(0).machine->gauges().signing == 0);
+}
+
 TEST_CASE("an answer from a signer that was not asked is dropped") {
   World w;
   w.start_all();

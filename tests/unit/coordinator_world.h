@@ -96,6 +96,7 @@ class World {
   void connect_signer(std::size_t coordinator, std::uint16_t signer);
   void connect_replica(std::size_t coordinator, std::uint16_t replica);
   void connect_coordinators();
+  co::Cadence cadence;  // of those started from now on
 
   // ---- clients ----
   std::shared_ptr<const wire::ClientList> clients;  // of coordinators started from now on

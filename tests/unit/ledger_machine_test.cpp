@@ -115,6 +115,22 @@ TEST_CASE("commands that arrive during a proposal share the next batch") {
   CHECK(cluster.log().size() - before == 5);  // 1, then 64, 64, 64, 7
 }
 
+TEST_CASE("commands of one moment share an entry, and each has its own answer") {
+  Cluster cluster(1);
+  cluster.kill(0);
+  cluster.gathers = true;
+  cluster.boot(0);
+  auto& client = cluster.client(0);
+  cluster.run(milliseconds(50));
+  const std::size_t before = cluster.log().size();
+  std::map<std::string, std::uint64_t> requests;
+  for (const char* key : {"a", "b", "c"}) requests[key] = cluster.submit(client, withdraw_of(key));
+  cluster.run(milliseconds(10));  // less than any timer
+  CHECK(cluster.log().size() - before == 1);
+  for (const auto& [key, request] : requests)
+    CHECK(answer_to(client, request).value().view.value().key == key);
+}
+
 TEST_CASE("a large batch is cut by bytes") {
   Cluster cluster(1);
   auto& client = cluster.client(0);
@@ -472,6 +488,23 @@ TEST_CASE("a long list comes in frames of bounded size, the last one marked comp
   CHECK_FALSE(feeds[1].complete);
   CHECK(feeds[2].complete);
   CHECK(feeds[0].changed.size() + feeds[1].changed.size() + feeds[2].changed.size() == 300);
+}
+
+TEST_CASE("a feed that was called off is silent, and begins anew with what was missed") {
+  Cluster cluster(1);
+  auto& client = cluster.client(0);
+  cluster.run(milliseconds(50));
+  fund(cluster, client, 2);
+  cluster.send(client, wire::LedgerFollow{});
+  cluster.send(client, wire::LedgerFollow{.ends = true});
+  (void)cluster.submit(client, withdraw_of("missed"));
+  cluster.run(milliseconds(50));
+  CHECK(client.all<wire::LedgerFeed>().size() == 1);
+  cluster.send(client, wire::LedgerFollow{});
+  cluster.run(milliseconds(50));
+  const wire::LedgerFeed again = client.last<wire::LedgerFeed>().value();
+  CHECK(again.first);
+  CHECK(again.changed.at(0).key == "missed");
 }
 
 TEST_CASE("a replica that is not ready lets a follower wait until it is") {

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "common/base/limits.h"
+#include "signer/core/nonce_pool.h"
 #include "tests/unit/signer_host.h"
 
 using namespace roulette;
@@ -42,6 +43,43 @@ TEST_CASE("a full pool lets its oldest nonces go and keeps the newest", "[signer
         RefusalReason::UnknownNonce);
   CHECK(signs(host, connection, host.request(payment(1), {old[1]})));
   CHECK(signs(host, connection, host.request(payment(1), fresh)));
+}
+
+TEST_CASE("the next nonces are made at a ping, for their connection, and handed out once",
+          "[signer]") {
+  SignerHost host;
+  const auto connection = host.connect();
+  const auto made = [&] { return host.machine().gauges().nonces_made; };
+  const auto made_at_ping = [&] {
+    const std::uint64_t before = made();
+    host.receive(connection, wire::SignerPing{1});
+    REQUIRE(host.take<wire::SignerStatus>(connection).has_value());
+    return made() - before;
+  };
+  const auto first = host.nonces(connection, 8);
+  CHECK(made_at_ping() == 0);
+  REQUIRE(signs(host, connection, host.request(payment(1, 8), first)));
+
+  SECTION("a stopping signer makes none") {
+    host.shut_down();
+    CHECK(made_at_ping() == 0);
+  }
+  SECTION("a serving one a few") {
+    CHECK(made_at_ping() == NoncePool::kMostSpares);
+    CHECK(made_at_ping() == 0);
+    const std::uint64_t before = made();
+    const auto others = host.nonces(host.connect(1), 1);
+    CHECK(made() == before + 1);
+    const auto next = host.nonces(connection, NoncePool::kMostSpares + 1);
+    CHECK(made() == before + 2);
+    std::set<wire::PubNonce> all(first.begin(), first.end());
+    all.insert(others[0]);
+    all.insert(next.begin(), next.end());
+    CHECK(all.size() == first.size() + 1 + NoncePool::kMostSpares + 1);
+    CHECK(signs(host, connection, host.request(payment(2), {next[0]})));
+    CHECK(refusal(host, connection, host.request(payment(3), {next[0]})) ==
+          RefusalReason::UnknownNonce);
+  }
 }
 
 TEST_CASE("a nonce signs once", "[signer]") {

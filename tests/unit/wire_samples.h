@@ -330,7 +330,7 @@ inline Message message(Draw& d, std::size_t alternative) {
       }
       return v;
     }
-    case 10: return LedgerFollow{};
+    case 10: return LedgerFollow{d.flag()};
     case 11: return LedgerStatus{d.flag(), d.number<std::uint64_t>(), d.human()};
     case 12:
       return LedgerApplied{d.number<std::uint64_t>(), d.number<std::uint64_t>(), outcome(d),
