@@ -450,7 +450,9 @@ Result<std::vector<fs::path>> old_shares(const SignerShare& signer) {
   std::error_code failed;
   for (const auto& entry : fs::directory_iterator(signer.folder)) {
     const std::string name = entry.path().filename().string();
-    if (!name.starts_with("share") || !name.ends_with(".sealed")) continue;
+    // ".new": a share whose writer was killed before it gave the file its name.
+    const bool sealed = name.ends_with(".sealed") || name.ends_with(".sealed.new");
+    if (!name.starts_with("share") || !sealed) continue;
     const bool same = fs::equivalent(entry.path(), signer.in_force, failed);
     if (failed) break;
     there = there || same;

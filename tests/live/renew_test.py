@@ -94,6 +94,8 @@ class Renew(Renewing, unittest.TestCase):
             self.back_with_nothing(cluster, epoch + 1)
             self.assertRenewed(renew(cluster, "--threshold", 3), epoch + 2)
             cluster.pays("by all three")
+            # What one of the kills above leaves now and then.
+            (cluster.run / "work/signer-0/share.epoch-2.sealed.new").write_bytes(b"half")
             gone = run_tool.roulette("reprovision", cluster.run, "--retire", timeout=MOST_S)
             self.assertEqual(gone.returncode, 0, gone.stderr)
             for i in range(3):
