@@ -121,7 +121,9 @@ class Bench(unittest.TestCase):
                                TOOL], capture_output=True, text=True, timeout=110)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertRegex(done.stdout, r"^idle, 5 signers: \d\.\d+ cores\n\na second ")
-        self.assertNotIn("a withdrawal", done.stdout)
+        rows = {line.split()[0]: line.split()[1:] for line in done.stdout.splitlines() if line}
+        self.assertAlmostEqual(float(rows["idle,"][2]), float(rows["sum"][0]) / 1e6, delta=0.001)
+        self.assertGreater(float(rows["sum"][4]), 0, "heartbeats and pings go on")
 
     def test_wrong_flags(self):
         for words, named in [(["steeps"], "steeps"), (["--signatures", "1"], "--signatures"),
