@@ -13,6 +13,12 @@ import sys
 import xml.etree.ElementTree as ElementTree
 
 ALLOWED_SKIP = "skipped: no vectors"
+LAST_LINES = 40
+
+
+def last_words(output: str) -> str:
+    """Of a failed test: ctest printed them long ago, and a CI may keep only the end of its log."""
+    return "".join(f"\n    {line}" for line in output.splitlines()[-LAST_LINES:])
 
 
 def judge(path, strict):
@@ -34,7 +40,7 @@ def judge(path, strict):
             passed += 1
         else:
             failed += 1
-            complaints.append(f"{status}: {name}")
+            complaints.append(f"{status}: {name}{last_words(output)}")
     return passed, failed, skipped, complaints
 
 

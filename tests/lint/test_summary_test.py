@@ -22,7 +22,7 @@ NOT_STARTED = ('<testcase name="e" status="notrun"><skipped message="Unable to f
 DISABLED = '<testcase name="f" status="disabled"><skipped message="Disabled"/></testcase>'
 
 
-def summary(cases, ctest_status=0, ci=""):
+def summary(cases, ctest_status=0, ci="", line=-1):
     """(exit status, last line) of tools/test_summary.py."""
     with tempfile.NamedTemporaryFile("w", suffix=".xml") as file:
         file.write("<testsuite>" + "".join(cases) + "</testsuite>")
@@ -31,7 +31,7 @@ def summary(cases, ctest_status=0, ci=""):
             [sys.executable, os.path.join(ROOT, "tools", "test_summary.py"), file.name,
              str(ctest_status)],
             stdout=subprocess.PIPE, text=True, check=False, env={**os.environ, "CI": ci})
-    return done.returncode, done.stdout.splitlines()[-1]
+    return done.returncode, done.stdout.splitlines()[line]
 
 
 class SummaryTest(unittest.TestCase):
@@ -41,6 +41,10 @@ class SummaryTest(unittest.TestCase):
 
     def test_a_failure_is_red(self):
         self.assertEqual(summary([PASSED, FAILED], 8), (1, "1 passed, 1 failed, 0 skipped"))
+
+    def test_why_a_test_failed_stands_at_the_end(self):
+        said = FAILED.replace("</test", "<system-out>first\n2 != 1\n</system-out></test")
+        self.assertEqual(summary([said, PASSED], 8, line=-2), (1, "    2 != 1"))
 
     def test_another_skip_is_red_under_ci_only(self):
         self.assertEqual(summary([PASSED, OTHER_SKIP], ci="true"),
