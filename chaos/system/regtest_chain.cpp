@@ -63,6 +63,7 @@ struct RegtestChain::State {
   std::condition_variable looked_again;
   std::atomic<std::uint64_t> wishes = 0;
   std::atomic<bool> ending = false;
+  std::atomic<bool> before_kill = false;  // set before its wish is counted
   std::thread steady;
 
   ~State() { end_steady(); }
@@ -182,10 +183,17 @@ struct RegtestChain::State {
     return made ? Status{} : made.error();
   }
 
-  Status look() {
+  // bitcoind has no call for it; this one begins by writing blocks and coins to the disk.
+  Status flush() {
+    const Result<json> counted = ask("gettxoutsetinfo", json::array({"none"}));
+    return counted ? Status{} : counted.error();
+  }
+
+  Status look(bool wished) {
     if (const Status followed = follow(); !followed) return followed;
     if (const auto pool = waiting(); !pool) return pool.error();
-    if (loop.now() < mine_at) return {};
+    if (wished) return flush();
+    if (before_kill || loop.now() < mine_at) return {};
     mine_at = loop.now() + milliseconds(plan.mine_every_ms);
     return mine(1);
   }
@@ -193,7 +201,7 @@ struct RegtestChain::State {
   void go_on() {
     while (!ending) {
       const std::uint64_t wished = wishes;
-      const Status looked = look();
+      const Status looked = look(wished > seen && before_kill);
       {
         const std::lock_guard lock(shared);
         trouble = looked ? "" : looked.error().message;
@@ -281,11 +289,21 @@ std::int64_t RegtestChain::arrived(const std::string& address) const {
   return found == state_->arrived.end() ? 0 : found->second;
 }
 
-bool RegtestChain::see_all(Duration limit) {
+bool RegtestChain::see_all(Duration limit, const std::function<void()>& meanwhile) {
+  state_->before_kill = true;
   const std::uint64_t wish = ++state_->wishes;
-  std::unique_lock lock(state_->shared);
-  return state_->looked_again.wait_for(lock, std::chrono::microseconds(limit.us),
-                                       [&] { return state_->seen >= wish; });
+  for (Duration waited{}; waited < limit; waited = waited + kLook) {
+    meanwhile();
+    std::unique_lock lock(state_->shared);
+    if (state_->looked_again.wait_for(lock, std::chrono::microseconds(kLook.us),
+                                      [&] { return state_->seen >= wish; }))
+      return true;
+  }
+  return false;
+}
+
+void RegtestChain::mine_on() {
+  state_->before_kill = false;
 }
 
 std::string RegtestChain::trouble() const {

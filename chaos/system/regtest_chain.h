@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -32,8 +33,13 @@ class RegtestChain {
   void mine_steadily();
   // What stands in blocks for this address, in satoshi. Any thread.
   [[nodiscard]] std::int64_t arrived(const std::string& address) const;
-  // What the node holds now is kept, should it be killed. Waits for that; false after `limit`.
-  [[nodiscard]] bool see_all(Duration limit);
+  // Before the node is killed: what it holds now is kept, it writes its blocks down, and none is
+  // mined until mine_on(). Its wallet may pay until the very kill, and offers such a payment again
+  // once, at its start: a node that is back at a lower height refuses it by its lock time, and it
+  // would be made a day behind the verdict.
+  // Waits for that, with `meanwhile` ten times a second; false after `limit`.
+  [[nodiscard]] bool see_all(Duration limit, const std::function<void()>& meanwhile);
+  void mine_on();
   // Why the chain cannot be followed; a node that is down is waited for. Any thread.
   [[nodiscard]] std::string trouble() const;
 

@@ -42,7 +42,7 @@ constexpr std::uint32_t kLateWorkS = 10;     // after a fault: who recovers may 
 constexpr std::uint32_t kMaxLateWorkS = 60;  // or for as long as a payment may take
 constexpr std::size_t kAskedAtOnce = 64;     // unpaid ones, whether they failed
 constexpr Duration kAskAgain = seconds(1);   // when none had
-constexpr Duration kSeenLimit = seconds(1);  // for the node to tell what it holds
+constexpr Duration kSeenLimit = seconds(8);  // for the node to tell what it holds
 
 Victim victim_of(const std::string& name) {
   return {name, name};
@@ -378,12 +378,19 @@ int SystemSubject::strike(const Victim& victim, chaos::Signal how) {
   Member& member = members_.at(victim.name);
   // A network would have heard of the newest payments; a node alone forgets them.
   member.is_node = is_node(member.part);
-  if (member.is_node && !chain_->see_all(kSeenLimit))
-    trouble("part " + victim.name + " did not tell which payments it held when it was struck");
+  const auto keep_taps = [this] {
+    for (const auto& [name, tap] : taps_) tap->renew();
+  };
+  if (member.is_node && !chain_->see_all(kSeenLimit, keep_taps)) {
+    const std::string why = chain_->trouble();
+    trouble("part " + victim.name + " did not tell which payments it held when it was struck" +
+            (why.empty() ? "" : ": " + why));
+  }
   member.proven = false;
   const Status sent =
       member.part.strike(how == chaos::Signal::Kill ? SIGKILL : SIGTERM,
                          [this, name = victim.name](const Status& gone) { on_gone(name, gone); });
+  chain_->mine_on();
   if (!sent) {
     trouble(sent.error().message);
     return -ESRCH;

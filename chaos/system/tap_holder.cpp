@@ -139,6 +139,9 @@ void TapHolder::arm(std::int64_t point, const std::string& method, bool answer,
                  {"answer", answer},
                  {"occurrence", occurrence}});
 }
+void TapHolder::renew() {
+  state_->renew();
+}
 void TapHolder::release(std::int64_t point) {
   state_->order({{"do", "release"}, {"point", point}});
 }

@@ -37,6 +37,8 @@ class TapHolder {
   TapHolder(const TapHolder&) = delete;
   TapHolder& operator=(const TapHolder&) = delete;
 
+  void renew();  // the lease, for whoever keeps the loop from running
+
   // Holds the `occurrence`-th message from now on that calls `method`: a request, or an answer that
   // says done. Once.
   void arm(std::int64_t point, const std::string& method, bool answer, std::int64_t occurrence);

@@ -5,6 +5,7 @@ Invariant: only ports differ from what is shipped, so that tests can stand besid
 import json
 import re
 import subprocess
+import sys
 import unittest
 
 from ports import free_ports
@@ -52,13 +53,25 @@ class Example(unittest.TestCase):
             done, verdict = self.run_it("careful", folder, changes)
             self.assertEqual((done.returncode, verdict["verdict"]), (0, "pass"), done.stderr)
 
-    def test_bitcoin_wallet(self):
-        """Nobody here wrote that one."""
-        done, verdict = self.run_it("bitcoin-wallet", fresh_runs("payout-example-wallet"))
+    def wallet_pays_twice(self, folder, changes=()):
+        done, verdict = self.run_it("bitcoin-wallet", fresh_runs(folder), changes)
         self.assertEqual((done.returncode, verdict["verdict"]), (1, "fail"), done.stderr)
         told = verdict["reasons"][0]
         self.assertRegex(told, "^no-duplicate-payment: paid-twice: ")
         self.assertEqual(len(set(re.findall("in ([0-9a-f]{64}):", told))), 2, told)
+        failed = [one["id"] for one in verdict["invariants"] if one["status"] == "fail"]
+        self.assertEqual(failed, ["no-duplicate-payment"], done.stderr)
+
+    def test_bitcoin_wallet(self):
+        """Nobody here wrote that one."""
+        self.wallet_pays_twice("payout-example-wallet")
+
+    def test_payment_behind_the_last_look(self):
+        """Only the wallet knows the first of the two; a run that misses it would pass."""
+        tardy = f'"{sys.executable}" "{ROOT}/tests/live/tardy_node.py" runs/payout/node 28443 28080'
+        self.wallet_pays_twice("payout-example-tardy", [
+            ('"$ROULETTE" node runs/payout/node --port 28443', tardy),
+            ("clients: 2", "clients: 1"), ("paid_within_s: 20", "paid_within_s: 10")])
 
     def test_one_word_apart(self):
         """What is run differs in the order of two steps, and in nothing else."""

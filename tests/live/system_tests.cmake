@@ -24,6 +24,8 @@ tool_test(NAME "the shipped careful payout service passes" TIMEOUT 200
   WAITS COMMAND payout_example_test.py Example.test_careful)
 tool_test(NAME "the wallet of a Bitcoin node pays twice when its answer is lost with it" TIMEOUT 200
   WAITS COMMAND payout_example_test.py Example.test_bitcoin_wallet)
+tool_test(NAME "a payment that a node's wallet made just before its kill is counted" TIMEOUT 200
+  WAITS COMMAND payout_example_test.py Example.test_payment_behind_the_last_look)
 tool_test(NAME "the two shipped payout experiments differ in one word" TIMEOUT 20
   COMMAND payout_example_test.py Example.test_one_word_apart)
 tool_test(NAME "init writes a file on one's own system, and a dry run says what is missing"
