@@ -245,9 +245,12 @@ void ClusterVictims::on_seen(ProcessName name, std::uint32_t arm_id) {
 
 void ClusterVictims::on_ready(ProcessName name, bool ready, const std::string& reason) {
   if (victims_ == nullptr) return;
-  if (ready) victims_->serves(name);
   if (!ready && wire::quarantine_name(reason)) victims_->stays_away(name, "");
   if (ready && struck_nodes_.erase(name) > 0) cluster_.note_node_height(name, "after");
+}
+
+void ClusterVictims::on_up(ProcessName name) {
+  if (victims_ != nullptr) victims_->serves(name);
 }
 
 void ClusterVictims::on_event(ProcessName name, const std::string& event) {

@@ -59,6 +59,7 @@ class ClusterVictims final : public Victims, public Points {
   void on_hit(ProcessName name, const Hit& hit);
   void on_seen(ProcessName name, std::uint32_t arm_id);
   void on_ready(ProcessName name, bool ready, const std::string& reason);
+  void on_up(ProcessName name);
   void on_event(ProcessName name, const std::string& event);
   void on_stop_continue(ProcessName name, bool stopped);
 

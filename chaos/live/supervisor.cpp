@@ -157,6 +157,7 @@ struct Supervisor::State {
     runtime::EventFields fields;
     fields.add("name", name.text()).add("why", why);
     log.write(up ? "up" : "down", fields);
+    if (up && hooks.on_up) hooks.on_up(name);
   }
 
   void on_exit(const ProcessName& name) {

@@ -57,6 +57,8 @@ class Supervisor {
     std::function<void(ProcessName, const std::string& name, const std::string& args)> on_event;
     std::function<void(ProcessName, bool stopped)>
         on_stop_continue;  // WIFSTOPPED / WIFCONTINUED seen
+    // Behind each `up` of the log. One that was struck may still say "ready", and is not up.
+    std::function<void(ProcessName)> on_up = {};
   };
 
   Supervisor(runtime::EventLoop& loop, runtime::EventLog& log, Hooks hooks);

@@ -40,6 +40,7 @@ Session::Session(RunFolder& in) : folder(in), loop(in.loop()), log(in.log()), ru
   hooks.on_ready = [this](ProcessName name, bool ready, const std::string& reason) {
     victims->on_ready(name, ready, reason);
   };
+  hooks.on_up = [this](ProcessName name) { victims->on_up(name); };
   hooks.on_event = [this](ProcessName name, const std::string& event, const std::string& args) {
     cluster->on_event(name, event, args);
     victims->on_event(name, event);

@@ -25,6 +25,7 @@ struct Watched {
   runtime::EventLoop loop;
   std::unique_ptr<runtime::EventLog> log;
   bool stopped = false, continued = false;
+  int said_ready = 0, ups = 0;
   std::optional<ExitFacts> exit;
   std::unique_ptr<Supervisor> supervisor;
 
@@ -37,6 +38,8 @@ struct Watched {
     hooks.on_stop_continue = [this](ProcessName, bool stop) {
       (stop ? stopped : continued) = true;
     };
+    hooks.on_ready = [this](ProcessName, bool ready, const std::string&) { said_ready += ready; };
+    hooks.on_up = [this](ProcessName) { ++ups; };
     supervisor = std::make_unique<Supervisor>(loop, *log, std::move(hooks));
     ProcessSpec spec;
     spec.name = kName;
@@ -64,6 +67,20 @@ TEST_CASE("a released process that was just stopped is not up before it was cont
   REQUIRE(w.supervisor->send_signal(kName, SIGCONT) == 0);
   REQUIRE(w.until([&] { return w.continued; }));
   CHECK(w.supervisor->serving(kName));
+  CHECK(w.ups == 2);
+}
+
+TEST_CASE("a process that says it is ready behind its SIGTERM has not returned") {
+  Watched w("trap '' TERM; echo 'not_ready starting' >&3; read go <&3; echo 'ready {}' >&3");
+  REQUIRE(w.until([&] { return w.supervisor->why_not_ready(kName) == "starting"; }));
+  REQUIRE(w.supervisor->send_signal(kName, SIGTERM) == 0);
+  w.supervisor->write_control(kName, "go");
+  REQUIRE(w.until([&] { return w.exit.has_value(); }));
+  CHECK(w.said_ready == 1);
+  CHECK(w.ups == 0);
+  REQUIRE(w.supervisor->start(kName, {"go"}).ok());
+  REQUIRE(w.until([&] { return w.said_ready == 2; }));
+  CHECK(w.ups == 1);
 }
 
 TEST_CASE("a process that was paused while it started is up when it says so, not before") {
