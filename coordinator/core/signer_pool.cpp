@@ -11,6 +11,15 @@
 #include "common/base/mutants.h"
 
 namespace roulette::coordinator {
+namespace {
+
+// Unanswered requests, in equal parts for all signers: one that stands still takes no other's room.
+// More would only wait, at them and here, until each session is overdue and gets company. Up to
+// eight signers run out of nonces before.
+constexpr std::size_t kOutstandingInAll = 256;
+static_assert(kOutstandingInAll >= 2 * limits::kMaxSigners, "one at work, one on its way");
+
+}  // namespace
 
 SignerPool::SignerPool(const crypto::SigningGroup& group, std::uint32_t nonce_target,
                        const Cadence& cadence)
@@ -184,7 +193,8 @@ std::size_t SignerPool::known_count(Instant now) const {
 bool SignerPool::usable(SignerId id, std::size_t inputs, Instant now) const {
   const Signer& signer = signers_[id.value()];
   return known(id, now) && signer.pool.size() >= scheme_.nonces_for(inputs) &&
-         signer.asked.size() < limits::kMaxOutstandingPerSigner;
+         signer.asked.size() < limits::kMaxOutstandingPerSigner &&
+         (signer.asked.size() + 1) * signers_.size() <= kOutstandingInAll;
 }
 
 std::pair<int, std::size_t> SignerPool::reluctance(SignerId id, Instant now) const {

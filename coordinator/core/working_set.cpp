@@ -28,8 +28,10 @@ bool WorkingSet::learn(const wire::WithdrawalView& view, std::uint64_t index, In
     return true;
   }
   if (known != items_.end() && known->second.view.state == wire::WithdrawalState::Planned &&
-      !view.signed_tx.empty())
+      !view.signed_tx.empty()) {
     to_signature_.took(now - known->second.since);
+    lines_[view.owner].was_signed(known->second.since, now);
+  }
   if (known != items_.end() && known->second.view.state == wire::WithdrawalState::Signed &&
       view.state == wire::WithdrawalState::Broadcast)
     to_node_.took(now - known->second.since);
@@ -52,6 +54,11 @@ bool WorkingSet::learn(const wire::WithdrawalView& view, std::uint64_t index, In
   if (view.planned) by_txid_[view.planned->txid] = view.id;
   for (const Hash32& parent : view.parents) children_[parent].insert(view.id);
   return true;
+}
+
+Instant WorkingSet::line_still_since(const Item& item) const {
+  const auto line = lines_.find(item.view.owner);
+  return line == lines_.end() ? item.since : line->second.still_since(item.since);
 }
 
 void WorkingSet::begin_frame(const wire::LedgerFeed& feed) {

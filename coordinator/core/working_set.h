@@ -15,6 +15,7 @@
 #include "common/base/limits.h"
 #include "common/base/time.h"
 #include "common/wire/messages.h"
+#include "coordinator/core/line_progress.h"
 #include "coordinator/core/patience.h"
 
 namespace roulette::coordinator {
@@ -49,6 +50,8 @@ class WorkingSet {
   [[nodiscard]] Duration owner_patience() const { return to_signature_.now(); }
   // The same from signed to the node.
   [[nodiscard]] Duration first_send_patience() const { return to_node_.now(); }
+  // Of a planned one: since when nothing was signed that stood before it in its owner's line.
+  [[nodiscard]] Instant line_still_since(const Item& item) const;
   // Followed, and everything unfinished has arrived.
   [[nodiscard]] bool synced() const { return synced_; }
   [[nodiscard]] bool closed() const { return closed_; }
@@ -60,6 +63,7 @@ class WorkingSet {
   void unlink(const wire::WithdrawalView& view);
   Patience to_signature_{limits::kOwnerPatience, kOwnerPatienceMost};
   Patience to_node_{limits::kForeignWorkGrace, kFirstSendPatienceMost};
+  std::map<CoordinatorId, LineProgress> lines_;
   std::map<WithdrawalId, Item> items_;
   static constexpr auto kLastState = static_cast<std::size_t>(wire::WithdrawalState::Rejected);
   std::array<std::set<WithdrawalId>, kLastState + 1> by_state_;

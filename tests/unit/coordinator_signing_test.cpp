@@ -586,6 +586,21 @@ TEST_CASE("outstanding requests per signer stay within their bound") {
     CHECK(w.view("k" + std::to_string(i)).state == WithdrawalState::Broadcast);
 }
 
+TEST_CASE("a large group is asked for few signatures at a time, and who stands still for no more") {
+  constexpr std::uint16_t kSigners = 32, kThreshold = 17;
+  constexpr int kWithdrawals = 20;
+  World w(1, kSigners, kThreshold);
+  w.start_all();
+  for (std::uint16_t i = 0; i < kSigners; ++i) w.signer(i).manners = Manners::Silent;
+  for (int i = 0; i < kWithdrawals; ++i) w.create(0, "k" + std::to_string(i));
+  w.advance(300);  // all are overdue
+  CHECK(w.seat(0).machine->gauges().most_outstanding == 8);
+  for (std::uint16_t i = 0; i < kThreshold; ++i) w.release_withheld(i);
+  w.advance(1000);
+  for (int i = 0; i < kWithdrawals; ++i)
+    CHECK(w.view("k" + std::to_string(i)).state == WithdrawalState::Broadcast);
+}
+
 TEST_CASE("who found no room in signing is next when there is, the oldest first, without a poll") {
   World w;
   w.start_all();

@@ -164,6 +164,50 @@ TEST_CASE("where signatures take long, a live owner is left alone for longer, wi
   CHECK(w.facts<co::TookOver>(1).size() == 1);
 }
 
+TEST_CASE("a live owner's line that moves is left to it by whoever has a line too") {
+  World w(2);
+  w.start_all();
+  for (std::uint16_t i = 0; i < 5; ++i) w.signer(i).manners = Manners::Silent;
+  const auto key = [](int i) { return "k" + std::to_string(i); };
+  constexpr int kLine = 12;
+  for (int i = 0; i <= kLine; ++i) {
+    w.create(0, key(i));
+    w.advance(1);
+  }
+  // One every half second: the last one waits for longer than any patience.
+  const auto sign_from = [&](int first) {
+    for (int i = first; i < kLine; ++i) {
+      w.advance(500);
+      wire::WithdrawalView view = w.view(key(i));
+      view.signed_tx = w.sign_elsewhere(*view.planned);
+      view.state = WithdrawalState::Signed;
+      w.add_view(view);
+    }
+  };
+  const auto helped = [&](int i) {
+    return std::ranges::count(w.facts<co::TookOver>(1), w.view(key(i)).id,
+                              &co::TookOver::withdrawal_id) > 0;
+  };
+  SECTION("who has nothing to do helps") {
+    sign_from(0);
+    CHECK(helped(kLine));
+  }
+  SECTION("who has a line") {
+    w.create(1, "own");
+    sign_from(1);
+    CHECK(helped(0));  // passed over
+    CHECK_FALSE(helped(kLine));
+    SECTION("helps when that one stands still") {
+      w.advance(co::kOwnerPatienceMost.us / 1000);
+      CHECK(helped(kLine));
+    }
+    SECTION("helps at once when its owner ends") {
+      w.kill_coordinator(0);
+      CHECK(helped(kLine));
+    }
+  }
+}
+
 TEST_CASE("two coordinators that sign one template make the same transaction") {
   World w(2);
   w.start_all();
