@@ -335,17 +335,20 @@ Result<crypto::SecretNonce> Signer::State::make_nonce(std::uint64_t counter,
   return config.share->make_nonce(entropy, *config.group, extra.view());
 }
 
+std::optional<crypto::SecretNonce> Signer::State::next_nonce(EntropySource& entropy) {
+  auto fresh = make_nonce(nonce_counter++, entropy);
+  if (!fresh) return std::nullopt;  // a zero scalar: probability 2^-255
+  counted.nonces_made += 1;
+  return std::move(fresh).value();
+}
+
 std::vector<wire::PubNonce> Signer::State::make_nonces(Connection& connection, std::size_t count,
                                                        EntropySource& entropy) {
   std::vector<wire::PubNonce> made;
   for (std::size_t i = 0; i < count; ++i) {
     auto nonce = connection.pool.take_spare();
-    if (!nonce) {
-      auto fresh = make_nonce(nonce_counter++, entropy);
-      if (!fresh) continue;  // a zero scalar: probability 2^-255
-      nonce = std::move(fresh).value();
-      counted.nonces_made += 1;
-    }
+    if (!nonce) nonce = next_nonce(entropy);
+    if (!nonce) continue;
     counted.nonces_evicted += connection.pool.add(*std::move(nonce));
     made.push_back(connection.pool.newest());
   }
@@ -355,10 +358,7 @@ std::vector<wire::PubNonce> Signer::State::make_nonces(Connection& connection, s
 // At a ping, which wakes the process anyway and for which no payment waits.
 void Signer::State::make_spares(NoncePool& pool, EntropySource& entropy) {
   for (std::size_t left = pool.take_demand(); left > 0; --left) {
-    auto nonce = make_nonce(nonce_counter++, entropy);
-    if (!nonce) continue;
-    pool.keep_spare(std::move(nonce).value());
-    counted.nonces_made += 1;
+    if (auto nonce = next_nonce(entropy)) pool.keep_spare(*std::move(nonce));
   }
 }
 

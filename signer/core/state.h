@@ -72,6 +72,7 @@ struct Signer::State {
                                                         EntropySource& entropy);
   [[nodiscard]] Result<crypto::SecretNonce> make_nonce(std::uint64_t counter,
                                                        EntropySource& entropy) const;
+  [[nodiscard]] std::optional<crypto::SecretNonce> next_nonce(EntropySource& entropy);
   void make_spares(NoncePool& pool, EntropySource& entropy);
   void persist(RecordBody body, Effects& out);
   void send(ConnectionId id, wire::Message message, Effects& out);

@@ -419,6 +419,34 @@ TEST_CASE("a member that stands still is left for another one within the deadlin
   etcd.resume(follower);
 }
 
+TEST_CASE("who begins at a follower comes to write to the leader") {
+  EtcdCluster etcd(3, {"--election-timeout", "5000"});
+  runtime::EventLoop loop;
+  const std::size_t leader = etcd.leader(loop);
+  Reader writer(loop, etcd, (leader + 1) % 3);
+  writer.subscribe();
+  runtime::HttpClient::Options options;
+  options.port = etcd.port(leader);
+  runtime::HttpClient metrics(loop, options);
+  const auto asked_of_leader = [&] {
+    runtime::HttpCall call;
+    call.target = "/metrics";
+    call.deadline = kPatience;
+    std::optional<std::string> text;
+    metrics.call(call, [&](Result<runtime::HttpResponse> got) { text = got ? got->body : ""; });
+    REQUIRE(loop.run_until([&] { return text.has_value(); }, kPatience));
+    const std::size_t line = text->find("grpc_server_started_total{grpc_method=\"Txn\"");
+    REQUIRE(line != std::string::npos);
+    return std::stoi(text->substr(text->find(' ', line)));
+  };
+  const int before = asked_of_leader();
+  for (std::uint8_t i = 1; i < 250 && asked_of_leader() == before; ++i) {
+    (void)writer.propose({command_of(i)});
+    (void)loop.run_until([] { return false; }, milliseconds(100));
+  }
+  CHECK(asked_of_leader() > before);
+}
+
 TEST_CASE("the leader of the cluster that took a write is found, and never another cluster's") {
   // No election because of a busy machine.
   EtcdCluster etcd(3, {"--election-timeout", "5000"});
