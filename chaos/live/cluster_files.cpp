@@ -31,6 +31,7 @@ constexpr std::int64_t kMaxAmountSat = 100'000'000;
 constexpr char kHostFolder[] = "$here";
 constexpr std::int64_t kAuthorityS = 730L * 24 * 3600;  // of a cluster on several machines
 constexpr std::int64_t kCertificateS = 90L * 24 * 3600;
+constexpr std::uint32_t kArchiveAfterBlocks = 1008;  // a week; a run's judges need all of its books
 // bitcoind's -regtest genesis block (chainparams: the same for everybody).
 constexpr char kRegtestGenesis[] =
     "0f9188f13cb7b2c71f2a335e3a4fc328bf5beb436012afca590b1a11466e2206";
@@ -574,6 +575,7 @@ class Maker {
             std::pair{"etcd_key", remote.key}})
         if (!file.empty()) config[key] = file;
       if (hosts_ != nullptr) {
+        config["archive_after_blocks"] = kArchiveAfterBlocks;
         config["etcd_ca"] = (out_.secrets / "etcd" / "ca.pem").string();
         config["etcd_cert"] = (out_.secrets / "etcd" / (name.text() + ".pem")).string();
         config["etcd_key"] = (out_.secrets / "etcd" / (name.text() + ".key")).string();

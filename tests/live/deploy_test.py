@@ -51,6 +51,7 @@ class Deploy(unittest.TestCase):
                     self.assertTrue((folder / config[key]).is_file(), f"{name}: {key}")
             if role == "ledger":
                 self.assertTrue(all(url.startswith("https://") for url in config["etcd"]))
+                self.assertEqual(config["archive_after_blocks"], 1008)
         self.assertEqual(len(listeners), len(set(listeners)))
         text = b"".join(f.read_bytes() for f in (out / "hosts").rglob("*") if f.is_file())
         for secret in ("authority/ca.key", "authority/etcd/ca.key", "client/client.pem"):
