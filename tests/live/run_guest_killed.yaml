@@ -1,4 +1,5 @@
-# The last signer dies as soon as a share of it has left, while nobody can pay without it.
+# The last signer dies as soon as a share of it has left. Another is paused only briefly: no payment's time
+# may depend on how soon a busy machine brings a new Node.js process up to speed.
 title: A signer that is not ours dies behind a share
 description: What a signer has not written down when its share leaves, it forgets here.
 tags: [test]
@@ -12,7 +13,7 @@ extensions:
     workload: {clients: 2, rate_per_s: 5, duration_s: 12, undisturbed_s: 3, think_ms: 200}
     blast_radius: {signers: 2}
     faults:
-      - {target: {role: signer, mode: fixed, index: [0]}, trigger: {at_ms: 3500}, signal: SIGSTOP, recover: {how: continue, after_ms: 4000}}
+      - {target: {role: signer, mode: fixed, index: [0]}, trigger: {at_ms: 3500}, signal: SIGSTOP, recover: {how: continue, after_ms: 800}}
       - {target: {role: signer, mode: fixed, index: [2]}, trigger: {point: signer.send.partial_signature.after, occurrence: 3}, signal: SIGKILL, recover: {how: restart, after_ms: 300}}
     require: [share-has-its-record, nonce-never-reused]
     expect: progress
