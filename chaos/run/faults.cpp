@@ -174,7 +174,10 @@ struct FaultEngine::State {
       if (lasts && strike.send_result == 0)
         recover_later(instance, [this, &instance, i] { lift(instance, i); });
       if (strike.send_result != 0) {
-        instance.why_not = "the signal could not be sent: " + std::to_string(strike.send_result);
+        instance.why_not =
+            strike.send_result == -EAGAIN
+                ? "it was due before a first payment had passed every tap and stood in a block"
+                : "the signal could not be sent: " + std::to_string(strike.send_result);
         strike.over = true;
       }
     }

@@ -62,7 +62,7 @@ struct RegtestChain::State {
   std::uint64_t seen = 0;  // the newest wish that a whole look came behind
   std::condition_variable looked_again;
   std::atomic<std::uint64_t> wishes = 0;
-  std::atomic<bool> ending = false;
+  std::atomic<bool> ending = false, lost_blocks = false;
   std::atomic<bool> before_kill = false;  // set before its wish is counted
   std::thread steady;
 
@@ -149,6 +149,7 @@ struct RegtestChain::State {
     }
     std::reverse(branch.begin(), branch.end());
     const std::size_t fork = *place_of(at);
+    if (fork < blocks.size()) lost_blocks = true;
     if (!branch.empty() && fork + branch.size() >= blocks.size())
       return take_branch(fork, std::move(branch));
     for (std::size_t i = fork; i < blocks.size(); ++i) {
@@ -158,13 +159,15 @@ struct RegtestChain::State {
     return {};
   }
 
-  // Every payment that was ever seen is in a block or waits for one.
-  Result<std::vector<std::string>> waiting() {
+  // Every payment that was ever seen is in a block or waits for one. `all`: also when a block is
+  // due, which brings them at once; one by one, a busy node takes new ones faster than it tells.
+  Result<std::vector<std::string>> waiting(bool all) {
     const Result<json> pool = ask("getrawmempool");
     if (!pool) return pool.error();
     std::set<std::string> now;
     for (const json& txid : *pool) now.insert(txid.get<std::string>());
     for (const std::string& txid : now) {
+      if (!all && loop.now() >= mine_at) break;
       if (known.contains(txid)) continue;
       const Result<json> hex = ask("getrawtransaction", json::array({txid}));
       if (hex && hex->is_string()) keep_payment(txid, hex->get<std::string>());
@@ -191,7 +194,7 @@ struct RegtestChain::State {
 
   Status look(bool wished) {
     if (const Status followed = follow(); !followed) return followed;
-    if (const auto pool = waiting(); !pool) return pool.error();
+    if (const auto pool = waiting(wished); !pool) return pool.error();
     if (wished) return flush();
     if (before_kill || loop.now() < mine_at) return {};
     mine_at = loop.now() + milliseconds(plan.mine_every_ms);
@@ -220,7 +223,7 @@ struct RegtestChain::State {
     std::optional<std::vector<std::string>> pool;
     for (std::uint32_t quiet = 0; quiet <= depth && loop.now() < deadline;) {
       last = follow();
-      Result<std::vector<std::string>> now = last ? waiting() : last.error();
+      Result<std::vector<std::string>> now = last ? waiting(true) : last.error();
       if (now) {
         quiet = now->empty() ? quiet + 1 : 0;
         pool = std::move(now).value();
@@ -304,6 +307,10 @@ bool RegtestChain::see_all(Duration limit, const std::function<void()>& meanwhil
 
 void RegtestChain::mine_on() {
   state_->before_kill = false;
+}
+
+bool RegtestChain::lost_blocks() const {
+  return state_->lost_blocks;
 }
 
 std::string RegtestChain::trouble() const {

@@ -40,6 +40,8 @@ class RegtestChain {
   // Waits for that, with `meanwhile` ten times a second; false after `limit`.
   [[nodiscard]] bool see_all(Duration limit, const std::function<void()>& meanwhile);
   void mine_on();
+  // The node was found without a block that it had before, see see_all(). Any thread.
+  [[nodiscard]] bool lost_blocks() const;
   // Why the chain cannot be followed; a node that is down is waited for. Any thread.
   [[nodiscard]] std::string trouble() const;
 

@@ -21,6 +21,7 @@
 #include "chaos/system/regtest_chain.h"
 #include "chaos/system/standing_taps.h"
 #include "chaos/system/tap_holder.h"
+#include "chaos/system/which_node.h"
 #include "common/base/assert.h"
 
 namespace roulette::system {
@@ -255,13 +256,14 @@ Status SystemSubject::start(const Say& say) {
   for (const std::string& line : left_parts()) say("left by a run that was killed: " + line);
   if (const Status taps = start_taps(say); !taps) return taps;
   if (const Status parts = start_parts(say); !parts) return parts;
-  Result<std::unique_ptr<HttpPayer>> payer = HttpPayer::create(loop_, plan_.payment);
-  if (!payer) return payer.error();
-  payer_ = std::move(payer).value();
   Result<std::unique_ptr<RegtestChain>> chain = RegtestChain::open(plan_.chain, kStartLimit);
   if (!chain) return chain.error();
   chain_ = std::move(chain).value();
   say("chain: regtest at " + plan_.chain.rpc + ", block " + std::to_string(chain_->start().height));
+  // Only now: a request may need the node's cookie, which it writes after it has opened its port.
+  Result<std::unique_ptr<HttpPayer>> payer = HttpPayer::create(loop_, plan_.payment);
+  if (!payer) return payer.error();
+  payer_ = std::move(payer).value();
   return {};
 }
 
@@ -365,10 +367,9 @@ std::optional<pid_t> SystemSubject::pid(const Victim& victim) const {
 
 // By where it serves, or by its program.
 bool SystemSubject::is_node(const Part& part) const {
-  if (!part.plan().ready.empty() && plan_.chain.rpc.ends_with("/" + part.plan().ready)) return true;
+  if (is_place_of(plan_.chain, part.plan().ready)) return true;
   const Result<ProcessFacts> found = part.find();
-  return found && std::filesystem::path(found->executable).filename().string().find("bitcoin") !=
-                      std::string::npos;
+  return found && runs_bitcoin(*found);
 }
 
 int SystemSubject::strike(const Victim& victim, chaos::Signal how) {
@@ -537,7 +538,7 @@ void SystemSubject::on_hit(std::int64_t number, const TapMessage& message) {
 bool SystemSubject::kills_server_of(const std::string& tap) const {
   const auto plan = std::find_if(plan_.taps.begin(), plan_.taps.end(),
                                  [&](const chaos::TapPlan& one) { return one.name == tap; });
-  const bool to_node = plan_.chain.rpc.ends_with("/" + plan->to);
+  const bool to_node = is_place_of(plan_.chain, plan->to);
   return std::any_of(members_.begin(), members_.end(), [&](const auto& one) {
     const Member& member = one.second;
     const bool serves = member.part.plan().ready == plan->to || (to_node && member.is_node);
@@ -646,6 +647,11 @@ Status SystemSubject::finish(const std::function<Status()>& last_questions, cons
   say("exporting the chain");
   const Result<Chain> chain = chain_->finish(plan_.chain.confirmations, kChainLimit);
   recorded_ = true;
+  if (chain_->lost_blocks()) {
+    trouble(
+        "the node forgot blocks, so its wallet may hold payments that the chain lacks: if a "
+        "part is that node, give it the address of chain/rpc as its `ready`");
+  }
   if (!chain)
     trouble(chain.error().message);
   else if (const Status closed = recorder_->close(*chain, loop_.now().us); !closed)
@@ -689,8 +695,10 @@ Status describe_system(const chaos::SystemPlan& plan, const chaos::Subject::Say&
   } else {  // a secret may be written by a part at its start
     tell("payments", payer.error().message + ", unless a part of the run makes it", true);
   }
-  const std::size_t host = plan.chain.rpc.find("//") + 2;
-  if (is_ours(plan, plan.chain.rpc.substr(host))) {
+  const auto starts_node = [&](const chaos::PartPlan& part) {
+    return !part.command.empty() && is_place_of(plan.chain, part.ready);
+  };
+  if (std::ranges::any_of(plan.parts, starts_node)) {
     tell("chain", plan.chain.rpc + ", of a part that would be started", true);
   } else {
     const auto chain = RegtestChain::open(plan.chain, {});

@@ -14,6 +14,9 @@ from system_test import connects
 
 SHIPPED = ROOT / "chaos/experiments/payout"
 PORTS = ("28443", "28500", "28080")  # the node's, the tap's, the service's
+TARDY = [('"$ROULETTE" node runs/payout/node --port 28443',
+          f'"{sys.executable}" "{ROOT}/tests/live/tardy_node.py" runs/payout/node 28443 28080'),
+         ("clients: 2", "clients: 1"), ("paid_within_s: 20", "paid_within_s: 10")]
 
 
 class Example(unittest.TestCase):
@@ -68,10 +71,15 @@ class Example(unittest.TestCase):
 
     def test_payment_behind_the_last_look(self):
         """Only the wallet knows the first of the two; a run that misses it would pass."""
-        tardy = f'"{sys.executable}" "{ROOT}/tests/live/tardy_node.py" runs/payout/node 28443 28080'
-        self.wallet_pays_twice("payout-example-tardy", [
-            ('"$ROULETTE" node runs/payout/node --port 28443', tardy),
-            ("clients: 2", "clients: 1"), ("paid_within_s: 20", "paid_within_s: 10")])
+        spelling = ('rpc: "http://127.0.0.1:28443"', 'rpc: "http://localhost:28443/"')
+        self.wallet_pays_twice("payout-example-tardy", [*TARDY, spelling])
+
+    def test_node_not_known(self):
+        behind_the_door = (' "127.0.0.1:28443"}', ' "127.0.0.1:28080"}')  # `ready` and `to`
+        done, verdict = self.run_it("bitcoin-wallet", fresh_runs("payout-example-unknown"),
+                                    [*TARDY, behind_the_door])
+        self.assertNotEqual(verdict["verdict"], "pass", done.stderr)
+        self.assertIn("the node forgot blocks", done.stderr)
 
     def test_one_word_apart(self):
         """What is run differs in the order of two steps, and in nothing else."""

@@ -26,6 +26,8 @@ tool_test(NAME "the wallet of a Bitcoin node pays twice when its answer is lost 
   WAITS COMMAND payout_example_test.py Example.test_bitcoin_wallet)
 tool_test(NAME "a payment that a node's wallet made just before its kill is counted" TIMEOUT 200
   WAITS COMMAND payout_example_test.py Example.test_payment_behind_the_last_look)
+tool_test(NAME "a run that killed a node without knowing it for one is no pass" TIMEOUT 200
+  WAITS COMMAND payout_example_test.py Example.test_node_not_known)
 tool_test(NAME "the two shipped payout experiments differ in one word" TIMEOUT 20
   COMMAND payout_example_test.py Example.test_one_word_apart)
 tool_test(NAME "init writes a file on one's own system, and a dry run says what is missing"

@@ -1,6 +1,6 @@
 """`roulette node` behind a door that, in its first life, shows no payment that waits for a block,
 as if each had come just behind the run's last look, and takes longer to write its blocks down than
-a tap's lease lasts.
+a tap's lease lasts. It is open long before the node has written its cookie.
 
     tardy_node.py FOLDER PORT INNER_PORT
 """
@@ -12,9 +12,6 @@ import pathlib
 import subprocess
 import sys
 import time
-
-from run_tool import wait_for
-from system_test import connects
 
 FOLDER, PORT, INNER = pathlib.Path(sys.argv[1]), int(sys.argv[2]), int(sys.argv[3])
 FIRST_LIFE = not FOLDER.exists()
@@ -44,5 +41,4 @@ class Door(http.server.BaseHTTPRequestHandler):
 
 if __name__ == "__main__":
     with subprocess.Popen([os.environ["ROULETTE"], "node", FOLDER, "--port", str(INNER)]):
-        wait_for(lambda: connects(INNER), 60, "the node takes connections")
         http.server.ThreadingHTTPServer(("127.0.0.1", PORT), Door).serve_forever()

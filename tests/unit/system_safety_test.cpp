@@ -19,6 +19,7 @@
 
 #include "chaos/system/left_parts.h"
 #include "chaos/system/system_subject.h"
+#include "chaos/system/which_node.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_server.h"
 #include "tests/unit/runtime_fixture.h"
@@ -65,8 +66,8 @@ struct Node {
   std::thread thread;
 };
 
-pid_t sleeper() {
-  std::string sleep = "sleep", time = "1000";
+pid_t sleeper(std::string sleep = "sleep") {
+  std::string time = "1000";
   std::array<char*, 3> argv{sleep.data(), time.data(), nullptr};
   pid_t pid = -1;
   REQUIRE(::posix_spawnp(&pid, "sleep", nullptr, nullptr, argv.data(), environ) == 0);
@@ -139,6 +140,24 @@ TEST_CASE("nobody is struck before a payment stood on the chain that is judged")
   CHECK(subject->victims().strike(payout, chaos::Signal::Kill) == -EAGAIN);
   subject->abandon();
   CHECK(stage.alive());
+}
+
+TEST_CASE("a node is known by its address in any spelling, and by its program behind a loader") {
+  chaos::ChainPlan chain;
+  chain.rpc = GENERATE("http://127.0.0.1:8443", "http://127.0.0.1:8443/", "http://localhost:8443");
+  CHECK(is_place_of(chain, "127.0.0.1:8443"));
+  for (const char* other : {"127.0.0.1:18443", "127.0.0.2:8443", ""})
+    CHECK_FALSE(is_place_of(chain, other));
+  ProcessFacts process;
+  process.pid = sleeper("/opt/bin/bitcoind");
+  process.executable = "/lib/ld-linux-x86-64.so.2";
+  // Its words can be read a moment behind its start.
+  for (int i = 0; i < 6000 && !runs_bitcoin(process); ++i) ::usleep(10'000);
+  CHECK(runs_bitcoin(process));
+  process.executable = "/usr/bin/python3";  // which is only told where a bitcoind is
+  CHECK_FALSE(runs_bitcoin(process));
+  ::kill(process.pid, SIGKILL);
+  ::waitpid(process.pid, nullptr, 0);
 }
 
 TEST_CASE("threads of the kernel are never held") {
