@@ -32,7 +32,6 @@ void ReplicaHost::start(LedgerSeat& seat) {
   config.snapshot_chunk_bytes = options_.snapshot_chunk_bytes;
   // One a page, so that the last withdrawal of a story leaves the books as the first does.
   if (options_.archive_after > 0) config.archive = wire::Archive{options_.archive_after, 1};
-  config.gathers = true;
   config.heartbeat = config.heartbeat * options_.pace;
   config.peer_silent = config.peer_silent * options_.pace;
   seat.machine.emplace(std::move(config));

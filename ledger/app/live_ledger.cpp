@@ -66,7 +66,6 @@ Status LiveLedger::open_tables() {
   config.boot = process_.boot;
   config.genesis = settings_.genesis;
   config.checkpoint_interval = limits::kCheckpointInterval;
-  config.gathers = true;
   config.snapshot_interval = settings_.snapshot_interval;
   if (settings_.archive_after_blocks)
     config.archive = wire::Archive{*settings_.archive_after_blocks};

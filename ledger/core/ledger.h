@@ -61,9 +61,6 @@ struct LedgerConfig {
   // To the other replicas; a silent one is nobody's proposer of choice.
   Duration heartbeat = limits::kLedgerHeartbeat;
   Duration peer_silent = limits::kLedgerPeerSilent;
-  // Commands that arrive at one moment share an entry: it is proposed at a deadline that is due at
-  // once, behind the events that the host has ready. Otherwise in the step of the first command.
-  bool gathers = false;
 };
 
 // What the tables said when they were opened: replay must arrive at the same digest at that index,

@@ -19,7 +19,9 @@
 namespace roulette::ledger {
 namespace {
 
-// A host that always has more events ready does not hold a proposal up for longer.
+// Commands that arrive at one moment share an entry: it is proposed at a deadline that is due at
+// once, behind the events that the host has ready. A host that always has more of them does not
+// hold a proposal up for longer than this.
 constexpr Duration kGatheringMost = milliseconds(2);
 
 }  // namespace
@@ -199,7 +201,7 @@ void Machine::move_commands(bool at_deadline) {
     }
   }
   if (in_flight || !can_propose() || (log_full && now < propose_not_before)) return;
-  if (config.gathers && !other && !at_deadline && now - since < kGatheringMost) {
+  if (!other && !at_deadline && now - since < kGatheringMost) {
     gathering_since = since;
     return;
   }

@@ -31,7 +31,7 @@ struct Proposals {
   CommandQueue queue;
   bool queue_moved = false;  // new commands or changed peers: something to forward
   std::optional<InFlight> in_flight;
-  std::optional<Instant> gathering_since;  // there is a proposal to make (LedgerConfig::gathers)
+  std::optional<Instant> gathering_since;  // there is a proposal to make (kGatheringMost)
   std::uint64_t next_batch = 1;
   std::uint64_t next_counter = 1;
   std::optional<wire::CommandId> genesis_proposed;

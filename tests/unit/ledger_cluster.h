@@ -47,7 +47,7 @@ class Cluster {
   std::uint64_t snapshot_bytes_per_interval = kSnapshotBytesPerInterval;
   std::shared_ptr<const wire::ClientList> clients;
   std::optional<wire::Archive> archive;
-  bool gathers = false;
+  bool timers_fire = true;  // false: hosts that always have another event ready
 
   // Starts (again) with an empty memory; replays from index 1 and reconnects to all others.
   void boot(std::uint16_t i, std::optional<LoadedTables> tables = std::nullopt) {
@@ -64,7 +64,6 @@ class Cluster {
     config.snapshot_interval = snapshot_interval_;
     config.clients = clients;
     config.archive = archive;
-    config.gathers = gathers;
     config.snapshot_chunk_bytes = 1000;
     config.snapshot_bytes_per_interval = snapshot_bytes_per_interval;
     node.machine = std::make_unique<Ledger>(config);
@@ -499,6 +498,7 @@ class Cluster {
     }
   }
   [[nodiscard]] std::optional<Instant> earliest_deadline() const {
+    if (!timers_fire) return std::nullopt;
     std::optional<Instant> earliest;
     for (const auto& node : nodes_) {
       if (!node->alive || node->paused || !node->machine) continue;

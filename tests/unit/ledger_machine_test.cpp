@@ -112,14 +112,11 @@ TEST_CASE("commands that arrive during a proposal share the next batch") {
   for (int i = 0; i < 200; ++i) (void)cluster.submit(client, withdraw_of("k" + std::to_string(i)));
   cluster.run(milliseconds(100));
   CHECK(client.all<wire::LedgerApplied>().size() == 200);
-  CHECK(cluster.log().size() - before == 5);  // 1, then 64, 64, 64, 7
+  CHECK(cluster.log().size() - before == 4);  // 64, 64, 64, 8
 }
 
 TEST_CASE("commands of one moment share an entry, and each has its own answer") {
   Cluster cluster(1);
-  cluster.kill(0);
-  cluster.gathers = true;
-  cluster.boot(0);
   auto& client = cluster.client(0);
   cluster.run(milliseconds(50));
   const std::size_t before = cluster.log().size();
@@ -129,6 +126,22 @@ TEST_CASE("commands of one moment share an entry, and each has its own answer") 
   CHECK(cluster.log().size() - before == 1);
   for (const auto& [key, request] : requests)
     CHECK(answer_to(client, request).value().view.value().key == key);
+}
+
+TEST_CASE("a host that never comes to its timers proposes what it has gathered after 2 ms") {
+  Cluster cluster(1);
+  auto& client = cluster.client(0);
+  cluster.run(milliseconds(50));
+  const std::size_t before = cluster.proposals(0);
+  cluster.timers_fire = false;
+  for (const char* key : {"at-0-ms", "at-1-ms", "at-2-ms"}) {
+    CHECK(cluster.proposals(0) == before);
+    (void)cluster.submit(client, withdraw_of(key));
+    cluster.run(milliseconds(1));
+  }
+  cluster.run(milliseconds(10));
+  CHECK(cluster.proposals(0) == before + 1);
+  CHECK(client.all<wire::LedgerApplied>().size() == 3);
 }
 
 TEST_CASE("a large batch is cut by bytes") {
