@@ -575,6 +575,8 @@ void blames(const Records& records, Violations& out) {
       session.bad.clear();
       has_signatures[life].insert(added->withdrawal_id);
     }
+    // Between two blames of one session, where the first leaves too few signers.
+    if (fact != nullptr && std::holds_alternative<coordinator::SigningGivenUp>(*fact)) continue;
     for (auto& [digest, session] : sessions) {
       const bool others = blamed != nullptr && blamed->session_digest == digest;
       if (session.due && !session.bad.empty() && !others) wrong(note, "did not blame a bad share");

@@ -142,6 +142,13 @@ TEST_CASE("two bad shares whose errors cancel out make a signature, and nobody i
       "fault bad_signer at=618984 down=504000 a=signer-4\n");
 }
 
+TEST_CASE("two liars of two are both blamed, though the work is given up after the first") {
+  const Outcome outcome = require_green_text(
+      "seed 7806\nscheme musig2\nsigners 2\nthreshold 2\n"
+      "fault bad_signer a=signer-1\nfault bad_signer a=signer-0\n");
+  CHECK(outcome.probes.hits(Probe::BadSignerBlamed) >= 2);
+}
+
 TEST_CASE("who was to lag and loses its journal meanwhile comes with the others") {
   (void)require_green_text(
       "seed 66393\nscheme stand-in\ncoordinators 3\nhop 4224..4454\ndisk 2633..9212\n"
