@@ -15,6 +15,8 @@ namespace roulette {
 
 class CanonicalWriter {
  public:
+  CanonicalWriter() { out_.reserve(kUsualBytes); }
+
   void u8(std::uint8_t v) { out_.push_back(v); }
   void u16(std::uint16_t v) { big_endian(v, 2); }
   void u32(std::uint32_t v) { big_endian(v, 4); }
@@ -35,6 +37,7 @@ class CanonicalWriter {
   [[nodiscard]] Bytes take() { return std::move(out_); }
 
  private:
+  static constexpr std::size_t kUsualBytes = 256;  // from nothing it would move eight times
   void big_endian(std::uint64_t v, int width) {
     for (int i = width - 1; i >= 0; --i) out_.push_back(static_cast<std::uint8_t>(v >> (8 * i)));
   }

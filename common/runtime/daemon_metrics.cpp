@@ -8,8 +8,13 @@ std::string DaemonMetrics::full_name(const char* name) const {
 }
 
 void DaemonMetrics::message(const char* name) {
-  registry_.counter(full_name("messages_total"), "Messages taken, by name", {{"message", name}})
-      .increment();
+  for (const auto& [known, counter] : messages_) {
+    if (known == name) return counter->increment();
+  }
+  Counter& counter = registry_.counter(full_name("messages_total"), "Messages taken, by name",
+                                       {{"message", name}});
+  messages_.emplace_back(name, &counter);
+  counter.increment();
 }
 
 void DaemonMetrics::dropped(const std::string& why) {

@@ -7,6 +7,8 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "common/base/ids.h"
 #include "common/runtime/event_log.h"
@@ -22,7 +24,7 @@ class DaemonMetrics {
   DaemonMetrics& operator=(const DaemonMetrics&) = delete;
 
   [[nodiscard]] Metrics& registry() { return registry_; }
-  void message(const char* name);        // one that was taken
+  void message(const char* name);        // one that was taken; `name` is a literal
   void dropped(const std::string& why);  // a message or greeting that was not
   void misrouted();                      // a message that its sender's role may not send
   // The highest values since start beside their bounds, for `limits` events.
@@ -38,6 +40,7 @@ class DaemonMetrics {
   [[nodiscard]] std::string full_name(const char* name) const;
 
   Role role_;
+  std::vector<std::pair<const char*, Counter*>> messages_;  // by the address of the name
 };
 
 }  // namespace roulette::runtime

@@ -10,18 +10,10 @@
 #include <prometheus/registry.h>
 #include <prometheus/text_serializer.h>
 
-#include <map>
+#include <unordered_map>
 
 namespace roulette::runtime {
 namespace {
-
-std::string key_of(std::string_view name, const Labels& labels) {
-  std::string key(name);
-  for (const auto& [label, value] : labels) {
-    key.append("\n").append(label).append("=").append(value);
-  }
-  return key;
-}
 
 prometheus::Labels to_labels(const Labels& labels) { return {labels.begin(), labels.end()}; }
 
@@ -29,9 +21,18 @@ prometheus::Labels to_labels(const Labels& labels) { return {labels.begin(), lab
 
 struct Metrics::State {
   prometheus::Registry registry;
-  std::map<std::string, Counter> counters;
-  std::map<std::string, Gauge> gauges;
-  std::map<std::string, Histogram> histograms;
+  std::unordered_map<std::string, Counter> counters;
+  std::unordered_map<std::string, Gauge> gauges;
+  std::unordered_map<std::string, Histogram> histograms;
+  std::string key;  // reused
+
+  const std::string& key_of(std::string_view name, const Labels& labels) {
+    key.assign(name);
+    for (const auto& [label, value] : labels) {
+      key.append("\n").append(label).append("=").append(value);
+    }
+    return key;
+  }
 };
 
 void Counter::increment(double by) {
@@ -54,7 +55,7 @@ Metrics::~Metrics() = default;
 // prometheus-cpp throws on a bad name and on one name with two types: our own bugs, so it is not
 // caught and ends the process.
 Counter& Metrics::counter(std::string_view name, std::string_view help, Labels labels) {
-  Counter& counter = state_->counters[key_of(name, labels)];
+  Counter& counter = state_->counters[state_->key_of(name, labels)];
   if (counter.counter_ == nullptr) {
     counter.counter_ = &prometheus::BuildCounter()
                             .Name(std::string(name))
@@ -66,7 +67,7 @@ Counter& Metrics::counter(std::string_view name, std::string_view help, Labels l
 }
 
 Gauge& Metrics::gauge(std::string_view name, std::string_view help, Labels labels) {
-  Gauge& gauge = state_->gauges[key_of(name, labels)];
+  Gauge& gauge = state_->gauges[state_->key_of(name, labels)];
   if (gauge.gauge_ == nullptr) {
     gauge.gauge_ = &prometheus::BuildGauge()
                         .Name(std::string(name))
@@ -79,7 +80,7 @@ Gauge& Metrics::gauge(std::string_view name, std::string_view help, Labels label
 
 Histogram& Metrics::histogram(std::string_view name, std::string_view help,
                               std::vector<double> buckets, Labels labels) {
-  Histogram& histogram = state_->histograms[key_of(name, labels)];
+  Histogram& histogram = state_->histograms[state_->key_of(name, labels)];
   if (histogram.histogram_ == nullptr) {
     histogram.histogram_ = &prometheus::BuildHistogram()
                                 .Name(std::string(name))

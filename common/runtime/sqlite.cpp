@@ -47,13 +47,32 @@ const char* synchronous_sql(Database::Synchronous level) {
   ROULETTE_ASSERT(false);
 }
 
+// An empty view may have no address, and SQLite reads a null address as NULL.
+void bind_text(sqlite3_stmt* statement, int parameter, std::string_view text,
+               sqlite3_destructor_type kept) {
+  const char* const data = text.empty() ? "" : text.data();
+  ROULETTE_ASSERT(
+      sqlite3_bind_text64(statement, parameter, data, text.size(), kept, SQLITE_UTF8) == SQLITE_OK);
+}
+
+void bind_blob(sqlite3_stmt* statement, int parameter, ByteSpan blob,
+               sqlite3_destructor_type kept) {
+  const void* const data = blob.empty() ? static_cast<const void*>("") : blob.data();
+  ROULETTE_ASSERT(sqlite3_bind_blob64(statement, parameter, data, blob.size(), kept) == SQLITE_OK);
+}
+
 }  // namespace
 
 struct Database::State {
   std::filesystem::path path;
   sqlite3* db = nullptr;
   Duration commit_delay{};
-  ~State() { sqlite3_close_v2(db); }
+  std::optional<Statement> begin, commit;  // prepared once
+  ~State() {
+    begin.reset();
+    commit.reset();
+    sqlite3_close_v2(db);
+  }
 };
 
 struct Statement::State {
@@ -74,17 +93,22 @@ Statement& Statement::bind(int parameter, std::int64_t value) {
 }
 
 Statement& Statement::bind(int parameter, std::string_view text) {
-  // An empty view may have no address, and SQLite reads a null address as NULL.
-  const char* const data = text.empty() ? "" : text.data();
-  ROULETTE_ASSERT(sqlite3_bind_text64(state_->statement, parameter, data, text.size(),
-                                      SQLITE_TRANSIENT, SQLITE_UTF8) == SQLITE_OK);
+  bind_text(state_->statement, parameter, text, SQLITE_TRANSIENT);
   return *this;
 }
 
 Statement& Statement::bind(int parameter, ByteSpan blob) {
-  const void* const data = blob.empty() ? static_cast<const void*>("") : blob.data();
-  ROULETTE_ASSERT(sqlite3_bind_blob64(state_->statement, parameter, data, blob.size(),
-                                      SQLITE_TRANSIENT) == SQLITE_OK);
+  bind_blob(state_->statement, parameter, blob, SQLITE_TRANSIENT);
+  return *this;
+}
+
+Statement& Statement::lend(int parameter, std::string_view text) {
+  bind_text(state_->statement, parameter, text, SQLITE_STATIC);
+  return *this;
+}
+
+Statement& Statement::lend(int parameter, ByteSpan blob) {
+  bind_blob(state_->statement, parameter, blob, SQLITE_STATIC);
   return *this;
 }
 
@@ -143,6 +167,9 @@ Database::~Database() = default;
 Result<Database> Database::open(const std::filesystem::path& path) { return open(path, Options{}); }
 
 Result<Database> Database::open(const std::filesystem::path& path, Options options) {
+  // Nobody reads how much memory SQLite has, and counting it takes a lock at each allocation. Where
+  // a library of this process has used SQLite before, this is refused, and it goes on counting.
+  [[maybe_unused]] static const int uncounted = sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
   auto state = std::make_unique<State>();
   state->path = path;
   // Asked here, for SQLite says the same "unable to open" for a missing file and a missing right.
@@ -203,7 +230,16 @@ Result<Statement> Database::prepare(std::string_view sql) {
   return Statement(std::move(state));
 }
 
-Status Database::begin() { return execute("BEGIN IMMEDIATE"); }
+Status Database::run_kept(std::optional<Statement>& kept, std::string_view sql) {
+  if (!kept) {
+    auto prepared = prepare(sql);
+    if (!prepared) return prepared.error();
+    kept.emplace(std::move(prepared).value());
+  }
+  return kept->run();
+}
+
+Status Database::begin() { return run_kept(state_->begin, "BEGIN IMMEDIATE"); }
 
 void Database::delay_commits(Duration delay) { state_->commit_delay = delay; }
 
@@ -211,7 +247,7 @@ Status Database::commit() {
   // Before it: a process that dies in the wait has committed nothing.
   if (state_->commit_delay.us > 0)
     std::this_thread::sleep_for(std::chrono::microseconds(state_->commit_delay.us));
-  Status committed = execute("COMMIT");
+  Status committed = run_kept(state_->commit, "COMMIT");
   if (!committed) rollback();
   return committed;
 }

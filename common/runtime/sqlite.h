@@ -31,6 +31,9 @@ class Statement {
   Statement& bind(int parameter, std::string_view text);
   Statement& bind(int parameter, ByteSpan blob);
   Statement& bind_null(int parameter);
+  // Not copied: they stay where they are until run() or reset() returns.
+  Statement& lend(int parameter, std::string_view text);
+  Statement& lend(int parameter, ByteSpan blob);
 
   // true: a row stands ready; false: done.
   [[nodiscard]] Result<bool> step();
@@ -87,6 +90,7 @@ class Database {
   struct State;
   explicit Database(std::unique_ptr<State> state);
   [[nodiscard]] Status force_wal();
+  [[nodiscard]] Status run_kept(std::optional<Statement>& kept, std::string_view sql);
   std::unique_ptr<State> state_;
 };
 

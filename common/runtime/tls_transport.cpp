@@ -151,11 +151,15 @@ struct Connection {
   std::uint64_t frames = 0;        // delivered
   std::uint64_t watched_frame = 0;  // `frame_deadline` is for the one after so many
   Bytes in;                        // plaintext of incomplete frames
+  Bytes unsealed;                  // frames that will share their records
+  std::vector<std::string> unsealed_subjects;
   std::vector<std::uint8_t> out;   // ciphertext the kernel did not take
   std::size_t out_sent = 0;        // of `out`
   std::uint64_t encrypted = 0;     // ciphertext bytes made since the start
   std::uint64_t taken = 0;         // ciphertext bytes the kernel took
   std::deque<PendingAfter> after;
+
+  [[nodiscard]] std::size_t unsent() const { return unsealed.size() + out.size() - out_sent; }
 };
 using ConnectionPtr = std::shared_ptr<Connection>;
 
@@ -229,7 +233,7 @@ struct TlsTransport::State : std::enable_shared_from_this<TlsTransport::State> {
   void watch_frame(const ConnectionPtr& c);
   [[nodiscard]] std::size_t inbound_of(ProcessName peer) const;
   bool send(const ConnectionPtr& c, ByteSpan payload, std::string_view subject);
-  bool encrypt(const ConnectionPtr& c, ByteSpan bytes);
+  bool seal(const ConnectionPtr& c);
   void collect(const ConnectionPtr& c);
   void gather(const ConnectionPtr& c);
   void flush_gathered();
@@ -536,6 +540,9 @@ void TlsTransport::State::read_frames(const ConnectionPtr& c) {
     if (code == 1) {
       append(c->in, ByteSpan(plaintext).first(n));
       if (!deliver_frames(c)) return;
+      // Asking again only to hear that nothing is left costs as much as a short record.
+      if (BIO_ctrl_pending(c->from_peer) == 0 && SSL_has_pending(c->ssl.get()) == 0)
+        return flush(c);
       continue;
     }
     const int error = SSL_get_error(c->ssl.get(), code);
@@ -588,7 +595,7 @@ void TlsTransport::State::watch_frame(const ConnectionPtr& c) {
 
 bool TlsTransport::State::send(const ConnectionPtr& c, ByteSpan payload, std::string_view subject) {
   ROULETTE_ASSERT(payload.size() <= options.limits.frame_payload_bytes);
-  const std::size_t queued = c->out.size() - c->out_sent;
+  const std::size_t queued = c->unsent();
   if (queued + kFrameHeaderBytes + payload.size() > options.limits.unsent_bytes) {
     end(c, {"queue_overflow", std::to_string(queued) + " bytes unsent"});
     return false;
@@ -607,26 +614,34 @@ bool TlsTransport::State::send(const ConnectionPtr& c, ByteSpan payload, std::st
     points->announce(PointEffect::Send, subject, PointWhen::Before);
     if (points->is_armed(PointEffect::Send, subject, PointWhen::During)) {
       // Half of the frame travels as a TLS record of its own, so the peer really sees a prefix.
-      if (!encrypt(c, rest.first(frame.size() / 2)) || !flush_prefix(c)) return false;
+      append(c->unsealed, rest.first(frame.size() / 2));
+      if (!flush_prefix(c)) return false;
       rest = rest.subspan(frame.size() / 2);
     }
     points->announce(PointEffect::Send, subject, PointWhen::During);
   }
-  if (!encrypt(c, rest)) return false;
-  if (points != nullptr) c->after.push_back({c->encrypted, std::string(subject)});
+  append(c->unsealed, rest);
+  if (points != nullptr) c->unsealed_subjects.emplace_back(subject);
   if (frames_out != nullptr) frames_out->increment();
   gather(c);
   return c->open;
 }
 
-bool TlsTransport::State::encrypt(const ConnectionPtr& c, ByteSpan bytes) {
-  ERR_clear_error();
-  std::size_t n = 0;
-  if (SSL_write_ex(c->ssl.get(), bytes.data(), bytes.size(), &n) != 1) {
-    end(c, {"tls_error", openssl_reason()});  // a memory BIO takes everything
-    return false;
+// A record costs both sides more than the bytes of a message do. False when the connection ended.
+bool TlsTransport::State::seal(const ConnectionPtr& c) {
+  if (!c->unsealed.empty()) {
+    ERR_clear_error();
+    std::size_t n = 0;
+    if (SSL_write_ex(c->ssl.get(), c->unsealed.data(), c->unsealed.size(), &n) != 1) {
+      end(c, {"tls_error", openssl_reason()});  // a memory BIO takes everything
+      return false;
+    }
+    c->unsealed.clear();
   }
-  collect(c);
+  collect(c);  // handshake and control records, too
+  for (std::string& subject : c->unsealed_subjects)
+    c->after.push_back({c->encrypted, std::move(subject)});
+  c->unsealed_subjects.clear();
   return true;
 }
 
@@ -642,11 +657,11 @@ void TlsTransport::State::collect(const ConnectionPtr& c) {
   ROULETTE_ASSERT(taken == static_cast<int>(made));
 }
 
-// What the handlers that are ready now send to one peer goes in one system call.
+// What the handlers that are ready now send to one peer goes in one record and system call.
 void TlsTransport::State::gather(const ConnectionPtr& c) {
   const bool at_once =
       !options.gathers || (options.points != nullptr && options.points->any_armed());
-  if (at_once || c->out.size() - c->out_sent >= kMostGathered) return flush(c);
+  if (at_once || c->unsent() >= kMostGathered) return flush(c);
   if (std::exchange(c->gathered, true)) return;
   gathered.push_back(c);
   if (gathered.size() > 1) return;
@@ -664,7 +679,7 @@ void TlsTransport::State::flush_gathered() {
 
 // Hands the kernel what it takes now and waits for room when it does not take all.
 void TlsTransport::State::flush(const ConnectionPtr& c) {
-  collect(c);  // handshake and control records
+  if (!seal(c)) return;
   while (c->out_sent < c->out.size()) {
     const ssize_t n = ::send(c->socket.native_handle(), c->out.data() + c->out_sent,
                              c->out.size() - c->out_sent, MSG_NOSIGNAL | MSG_DONTWAIT);
@@ -719,7 +734,7 @@ void TlsTransport::State::announce_taken(const ConnectionPtr& c) {
 void TlsTransport::State::end(const ConnectionPtr& c, Ending ending) {
   if (!c->open) return;
   c->open = false;
-  if (c->ssl && c->established && c->out.empty()) {
+  if (c->ssl && c->established && c->unsent() == 0) {
     // Best effort: tells the peer that this was on purpose.
     SSL_shutdown(c->ssl.get());
     char* data = nullptr;
@@ -813,7 +828,7 @@ void TlsTransport::close(ConnectionId connection, const std::string& reason) {
 
 std::size_t TlsTransport::unsent_bytes() const {
   std::size_t total = 0;
-  for (const auto& [id, c] : state_->connections) total += c->out.size() - c->out_sent;
+  for (const auto& [id, c] : state_->connections) total += c->unsent();
   return total;
 }
 

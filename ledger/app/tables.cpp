@@ -376,9 +376,9 @@ Status Tables::put(const char* name, const std::vector<Value>& values) {
     if (const auto* number = std::get_if<std::int64_t>(&value))
       insert.bind(column, *number);
     else if (const auto* text = std::get_if<std::string>(&value))
-      insert.bind(column, *text);
+      insert.lend(column, *text);
     else if (const auto* blob = std::get_if<Bytes>(&value))
-      insert.bind(column, ByteSpan(*blob));
+      insert.lend(column, ByteSpan(*blob));
     else
       insert.bind_null(column);
   }
@@ -472,8 +472,9 @@ Status Tables::write_entry(const WriteTables& entry, Changes& changes) {
       add_to_balance("customer:" + name, 0, changes);
   }
   for (const wire::WithdrawalView& view : entry.changed) {
-    if (done = number_row(view.id); !done) return done;
-    changes.withdrawals[view.id] = &view;
+    const Result<Row*> row = number_row(view.id);
+    if (!row) return row.error();
+    changes.withdrawals.insert_or_assign((*row)->ordinal, std::pair(*row, &view));
   }
   for (const Posting& posting : entry.postings) {
     if (done = write_posting(entry.index, posting); !done) return done;
@@ -485,8 +486,9 @@ Status Tables::write_entry(const WriteTables& entry, Changes& changes) {
 }
 
 // In the order in which withdrawals are first heard of.
-Status Tables::number_row(const WithdrawalId& id) {
-  if (rows_.contains(id)) return {};
+Result<Tables::Row*> Tables::number_row(const WithdrawalId& id) {
+  const auto place = rows_.lower_bound(id);
+  if (place != rows_.end() && place->first == id) return &place->second;
   if (!row_of_id_) {
     auto made =
         database_.prepare("SELECT ordinal, txid IS NOT NULL FROM withdrawals WHERE id = ?");
@@ -496,17 +498,14 @@ Status Tables::number_row(const WithdrawalId& id) {
   runtime::Statement& query = *row_of_id_;
   const auto known = query.bind(1, ByteSpan(id.value())).step();
   if (!known) return known.error();
-  if (*known)
-    rows_.emplace(id, Row{query.integer(0), query.integer(1) != 0});
-  else
-    rows_.emplace(id, Row{next_row_++, false});
+  const Row row = *known ? Row{query.integer(0), query.integer(1) != 0} : Row{next_row_++, false};
   query.reset();
-  return {};
+  return &rows_.emplace_hint(place, id, row)->second;
 }
 
 Status Tables::write_changes(const Changes& changes) {
-  for (const auto& [id, view] : changes.withdrawals) {
-    if (auto done = write_withdrawal(*view); !done) return done;
+  for (const auto& [ordinal, change] : changes.withdrawals) {
+    if (auto done = write_withdrawal(*change.first, *change.second); !done) return done;
   }
   for (const std::string& account : changes.balances) {
     if (auto done = put("balances", {account, balances_.at(account)}); !done) return done;
@@ -514,8 +513,7 @@ Status Tables::write_changes(const Changes& changes) {
   return {};
 }
 
-Status Tables::write_withdrawal(const wire::WithdrawalView& view) {
-  Row& row = rows_.at(view.id);
+Status Tables::write_withdrawal(Row& row, const wire::WithdrawalView& view) {
   std::vector<Value> values = {row.ordinal,
                                blob_of(view.id.value()),
                                view.key,
@@ -605,8 +603,9 @@ Status Tables::restore_rows(const RestoreTables& order, const State& state) {
   auto done = put("base", {signed_of(order.index), blob_of(order.digest), order.snapshot});
   if (!done) return done;
   for (const wire::WithdrawalView& view : state.all()) {
-    if (done = number_row(view.id); !done) return done;
-    if (done = write_withdrawal(view); !done) return done;
+    const Result<Row*> row = number_row(view.id);
+    if (!row) return row.error();
+    if (done = write_withdrawal(**row, view); !done) return done;
   }
   for (const wire::Balance& line : state.balances()) {
     balances_[line.account] = line.amount_sat;

@@ -103,20 +103,21 @@ class Tables {
   [[nodiscard]] Status prepare_schema(const std::string& cluster_id);
   [[nodiscard]] Status write_at_once(std::span<const WriteTables> entries,
                                      const std::optional<Final>& at_stop);
-  // What the entries of one write leave: the last view of each withdrawal, and whose balance moved.
-  struct Changes {
-    std::map<WithdrawalId, const wire::WithdrawalView*> withdrawals;
-    std::set<std::string> balances;
-  };
   struct Row {
     std::int64_t ordinal = 0;
     bool reserved = false;  // its reservations are written
   };
+  // What the entries of one write leave: the last view of each withdrawal, in the order in which
+  // the table has them, and whose balance moved.
+  struct Changes {
+    std::map<std::int64_t, std::pair<Row*, const wire::WithdrawalView*>> withdrawals;
+    std::set<std::string> balances;
+  };
   [[nodiscard]] Status verify_newest(std::optional<std::size_t> rows);
-  [[nodiscard]] Status number_row(const WithdrawalId& id);
+  [[nodiscard]] Result<Row*> number_row(const WithdrawalId& id);
   [[nodiscard]] Status write_entry(const WriteTables& entry, Changes& changes);
   [[nodiscard]] Status write_changes(const Changes& changes);
-  [[nodiscard]] Status write_withdrawal(const wire::WithdrawalView& view);
+  [[nodiscard]] Status write_withdrawal(Row& row, const wire::WithdrawalView& view);
   [[nodiscard]] Status write_posting(std::uint64_t index, const Posting& posting);
   void add_to_balance(const std::string& account, std::int64_t amount_sat, Changes& changes);
   [[nodiscard]] Status write_digest(const StoredDigest& stored);

@@ -60,8 +60,9 @@ class Cluster {
 struct Node {
   Node(EventLoop& loop, TlsIdentity identity, TlsLimits limits = {},
        std::function<bool(ProcessName)> accepts = [](ProcessName) { return true; },
-       KillPoints* points = nullptr) {
+       KillPoints* points = nullptr, bool gathers = false) {
     TlsTransport::Options options;
+    options.gathers = gathers;
     options.identity = std::move(identity);
     options.limits = limits;
     options.accepts = std::move(accepts);
@@ -209,6 +210,28 @@ TEST_CASE("two processes of a cluster exchange frames of every size both ways") 
   }
   CHECK(coordinator.transport->unsent_bytes() == 0);
   CHECK(signer.lost.empty());
+}
+
+TEST_CASE("frames that share records arrive whole and in order, also before a close") {
+  EventLoop loop;
+  Cluster cluster;
+  Node signer(loop, cluster.identity(kSigner0));
+  Node coordinator(loop, cluster.identity(kCoordinator), {}, [](ProcessName) { return true; },
+                   nullptr, true);
+  coordinator.transport->connect(kSigner0, "127.0.0.1", signer.listen());
+  REQUIRE(loop.run_until([&] { return signer.connected == 1 && coordinator.connected == 1; },
+                         kPatience));
+  std::vector<Bytes> sent;
+  for (std::size_t i = 1; i <= 100; ++i) {
+    sent.emplace_back(i * 5, static_cast<std::uint8_t>(i));
+    REQUIRE(coordinator.transport->send(coordinator.last, sent.back()));
+  }
+  CHECK(coordinator.transport->unsent_bytes() == 100 * 4 + 5 * 5050);  // none has left
+  const bool closes = GENERATE(false, true);
+  if (closes) coordinator.transport->close(coordinator.last, "all is said");
+  REQUIRE(loop.run_until([&] { return signer.frames.size() == sent.size(); }, kPatience));
+  CHECK(signer.frames == sent);
+  if (closes) REQUIRE(loop.run_until([&] { return signer.lost.size() == 1; }, kPatience));
 }
 
 TEST_CASE("a role that is not expected never connects") {
