@@ -19,7 +19,11 @@ struct RetryKey {
   Hash32 session_digest{};
   WithdrawalId withdrawal_id;
   Hash32 payload_digest{};
-  friend auto operator<=>(const RetryKey&, const RetryKey&) = default;
+  friend std::strong_ordering operator<=>(const RetryKey& a, const RetryKey& b) {
+    if (const auto order = compared(a.session_digest, b.session_digest); order != 0) return order;
+    if (const auto order = a.withdrawal_id <=> b.withdrawal_id; order != 0) return order;
+    return a.payload_digest <=> b.payload_digest;
+  }
 };
 
 struct KeptAnswer {

@@ -35,6 +35,8 @@ class NoncePool {
   static constexpr std::size_t kMostSpares = 4;
   // As many as signed since this was last asked, within the bound: an idle signer makes none.
   [[nodiscard]] std::size_t take_demand();
+  // Requests come faster than spares are made.
+  [[nodiscard]] bool out_of_spares() const { return demand_ > 0 && spares_.empty(); }
   void keep_spare(crypto::SecretNonce secret);
   [[nodiscard]] std::optional<crypto::SecretNonce> take_spare();
 

@@ -131,13 +131,18 @@ Result<Signer> Signer::restore(SignerConfig config, BootId boot, std::span<const
   return Signer(std::move(state));
 }
 
-void Signer::step(Instant, const Event& event, EntropySource& entropy, Effects& out) {
+void Signer::step(Instant now, const Event& event, EntropySource& entropy, Effects& out) {
+  state_->last_step = now;
   std::visit([&](const auto& happened) { state_->on(happened, entropy, out); }, event);
   state_->finish_drain(out);
 }
 
+// For spares alone, where pings are too rare for them: behind the answers, before the next request.
 std::optional<Instant> Signer::next_deadline() const {
-  return std::nullopt;
+  const auto lacks = [](const auto& connection) { return connection.second.pool.out_of_spares(); };
+  if (state_->outbox.waiting() > 0 || std::ranges::none_of(state_->connections, lacks))
+    return std::nullopt;
+  return state_->last_step + microseconds(1);
 }
 
 Hash32 Signer::durable_state_digest() const {
@@ -215,7 +220,11 @@ void Signer::State::on(const ShutdownRequested&, EntropySource&, Effects& out) {
   for (const ConnectionId id : open) send_status(id, 0, out);
 }
 
-void Signer::State::on(const DeadlineReached&, EntropySource&, Effects&) {}
+void Signer::State::on(const DeadlineReached&, EntropySource& entropy, Effects&) {
+  for (auto& [id, connection] : connections) {
+    if (connection.pool.out_of_spares()) make_spares(connection.pool, entropy);
+  }
+}
 
 void Signer::State::finish_drain(Effects& out) {
   if (phase != Phase::Draining) return;
@@ -355,7 +364,7 @@ std::vector<wire::PubNonce> Signer::State::make_nonces(Connection& connection, s
   return made;
 }
 
-// At a ping, which wakes the process anyway and for which no payment waits.
+// Best at a ping, which wakes the process anyway and for which no payment waits.
 void Signer::State::make_spares(NoncePool& pool, EntropySource& entropy) {
   for (std::size_t left = pool.take_demand(); left > 0; --left) {
     if (auto nonce = next_nonce(entropy)) pool.keep_spare(*std::move(nonce));

@@ -91,6 +91,7 @@ struct Signer::State {
   std::map<ConnectionId, Connection> connections;
   std::map<std::vector<SignerId>, crypto::SignerSetPtr> quorums;
   Phase phase = Phase::Restored;
+  Instant last_step;
 #ifdef ROULETTE_MUTANTS
   void persist_late(Record record, Effects& out);
   void give_back(Connection& connection, const std::vector<wire::PubNonce>& used) const;

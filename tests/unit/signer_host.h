@@ -80,6 +80,7 @@ class SignerHost {
   void lose(ConnectionId connection);
   void receive(ConnectionId connection, wire::Message message);
   void shut_down();
+  void deadline() { step(DeadlineReached{}); }
   // The disk took the first `count` records (all without a number) that wait.
   void make_durable();
   void make_durable(std::size_t count);

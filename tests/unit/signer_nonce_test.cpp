@@ -82,6 +82,29 @@ TEST_CASE("the next nonces are made at a ping, for their connection, and handed 
   }
 }
 
+TEST_CASE("where no spare is left the next nonce is made behind the share, not before it",
+          "[signer]") {
+  SignerHost host;
+  const auto connection = host.connect();
+  const auto made = [&] { return host.machine().gauges().nonces_made; };
+  const auto first = host.nonces(connection, 2);
+  CHECK_FALSE(host.machine().next_deadline().has_value());
+  host.commit_at_once(false);
+  host.receive(connection, host.request(payment(1), {first[0]}));
+  CHECK_FALSE(host.machine().next_deadline().has_value());
+  host.make_durable();
+  REQUIRE(host.take<wire::SignResponse>(connection).has_value());
+  REQUIRE(host.machine().next_deadline().has_value());
+  host.deadline();
+  CHECK_FALSE(host.machine().next_deadline().has_value());
+
+  const std::uint64_t before = made();
+  host.receive(connection, host.request(payment(2), {first[1]}));
+  host.make_durable();
+  CHECK(host.take<wire::SignResponse>(connection).value().next_nonces.size() == 1);
+  CHECK(made() == before);
+}
+
 TEST_CASE("a nonce signs once", "[signer]") {
   SignerHost host;
   const auto connection = host.connect();
