@@ -40,8 +40,8 @@ add_subdirectory(token)
 
 # Half of what is built is this tool, and -O1 takes a fifth less time. The simulator computes for
 # long; a judge reads records just as fast.
-foreach(target check conform escalation evidence govern live plan power programme run serve signed
-               system)
+foreach(target cells check comparison conform escalation evidence govern live plan power programme
+               run serve signed system upkeep)
   target_compile_options(roulette_chaos_${target} PRIVATE $<$<CONFIG:Release>:-O1>)
 endforeach()
 foreach(target roulette roulette_one_run roulette-first-run)

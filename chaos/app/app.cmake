@@ -11,8 +11,9 @@ add_executable(roulette app/compare.cpp app/conform.cpp app/doctor.cpp app/evide
   app/renew.cpp app/replay.cpp app/report.cpp app/reprovision.cpp
   app/run.cpp app/shrunk.cpp app/sim.cpp app/sim_ceremonies.cpp app/tap.cpp app/up.cpp)
 target_compile_definitions(roulette PRIVATE ROULETTE_VERSION="${PROJECT_VERSION}")
-target_link_libraries(roulette PRIVATE roulette_one_run roulette_chaos_run roulette_chaos_live
-  roulette_chaos_conform roulette_chaos_check
+target_link_libraries(roulette PRIVATE roulette_one_run roulette_chaos_cells roulette_chaos_run
+  roulette_chaos_system roulette_chaos_upkeep roulette_chaos_live
+  roulette_chaos_conform roulette_chaos_comparison roulette_chaos_check
   roulette_chaos_evidence roulette_chaos_plan roulette_chaos_serve
   roulette_chaos_sim roulette_crypto nlohmann_json::nlohmann_json)
 target_sources(roulette PRIVATE app/bench.cpp app/bench_service.cpp app/carry.cpp

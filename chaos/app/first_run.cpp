@@ -1,5 +1,6 @@
 // `roulette run EXPERIMENT` by itself, which `tools/run` builds first: a new checkout has its
-// verdict before the other commands are compiled. Never installed.
+// verdict before the other commands are compiled. Never installed, and for the tool's
+// own cluster only: what runs a system of the user's is a fifteenth of the compiling.
 #include <csignal>
 #include <cstdlib>
 #include <exception>
@@ -9,6 +10,21 @@
 #include <sys/prctl.h>
 
 #include "chaos/app/one_run.h"
+#include "chaos/system/system_subject.h"
+
+namespace roulette::system {
+
+Status describe_system(const chaos::SystemPlan&, const chaos::Subject::Say&) {
+  return Error{ErrorKind::Usage, "a system of your own (`system:`) is run by `roulette run`"};
+}
+
+Result<std::unique_ptr<chaos::Subject>> make_subject(runtime::EventLoop&,
+                                                     const chaos::SystemPlan& plan,
+                                                     const SystemPlace&) {
+  return describe_system(plan, {}).error();
+}
+
+}  // namespace roulette::system
 
 int main(int argc, char** argv) {
   using namespace roulette::chaos;

@@ -1,7 +1,5 @@
 add_library(roulette_chaos_check STATIC
   check/books.cpp
-  check/comparison.cpp
-  check/comparison_report.cpp
   check/continuity.cpp
   check/coverage.cpp
   check/droppings.cpp
@@ -39,3 +37,8 @@ add_library(roulette_chaos_check STATIC
 target_link_libraries(roulette_chaos_check
   PUBLIC roulette_chaos_plan roulette_base roulette_bitcoin
   PRIVATE roulette_who_was_paid roulette_crypto roulette_wire nlohmann_json::nlohmann_json)
+
+# Several runs beside each other.
+add_library(roulette_chaos_comparison STATIC check/comparison.cpp check/comparison_report.cpp)
+target_link_libraries(roulette_chaos_comparison PUBLIC roulette_chaos_check
+  PRIVATE roulette_crypto nlohmann_json::nlohmann_json)

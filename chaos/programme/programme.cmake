@@ -11,4 +11,5 @@ add_library(roulette_chaos_programme STATIC
   programme/runbook.cpp)
 target_link_libraries(roulette_chaos_programme
   PUBLIC roulette_chaos_check roulette_chaos_evidence roulette_base
-  PRIVATE roulette_chaos_plan roulette_runtime roulette_crypto nlohmann_json::nlohmann_json)
+  PRIVATE roulette_chaos_comparison roulette_chaos_plan roulette_runtime roulette_crypto
+    nlohmann_json::nlohmann_json)
