@@ -125,6 +125,17 @@ class Bench(unittest.TestCase):
         self.assertAlmostEqual(float(rows["idle,"][2]), float(rows["sum"][0]) / 1e6, delta=0.001)
         self.assertGreater(float(rows["sum"][4]), 0, "heartbeats and pings go on")
 
+    def test_profile_of_kills(self):
+        """Each withdrawal stands in one row of what it met."""
+        done = subprocess.run([ROOT / "tools/profile", "--kills", "--clients", "4", "--seconds",
+                               "4", "--binary", TOOL], capture_output=True, text=True, timeout=110)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        counts = {line[:32].strip(): int(line.split()[-1]) for line in done.stdout.splitlines()[3:]}
+        met = [count for name, count in counts.items() if name.startswith("of them, met ")]
+        self.assertIn("of them, met a start", counts)
+        # A row of one has no quantiles, and is left out.
+        self.assertAlmostEqual(sum(met), counts["asked to at the node"], delta=3 - len(met))
+
     def test_wrong_flags(self):
         for words, named in [(["steeps"], "steeps"), (["--signatures", "1"], "--signatures"),
                              (["--repetitions", "0"], "--repetitions"),
