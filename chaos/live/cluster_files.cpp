@@ -672,6 +672,10 @@ class Maker {
                                             "60",
                                             "--election-timeout",
                                             "300",
+                                            // Its B-tree, not its log: no write is applied while
+                                            // that is committed, by default every 100 ms.
+                                            "--backend-batch-interval",
+                                            "500ms",
                                             "--auto-compaction-mode",
                                             "periodic",
                                             "--auto-compaction-retention",
