@@ -40,6 +40,7 @@ enum class Probe : std::uint8_t {
   UnrequestedRefused,           // a payment that no client asked for was refused
   ArchivedKeyAnswered,          // a key was repeated whose withdrawal had left the books
   ArchivePageBack,              // blocks were undone that an archived payment stood on
+  WaitedForSignature,           // a proposal waited for a signature, to share its entry
   kCount
 };
 
@@ -75,6 +76,7 @@ inline constexpr std::size_t kProbes = static_cast<std::size_t>(Probe::kCount);
     case Probe::KeyAwayInRound: return "a token is away in the middle of a round";
     case Probe::ArchivedKeyAnswered: return "a key in the archive answered";
     case Probe::ArchivePageBack: return "a page of the archive brought back";
+    case Probe::WaitedForSignature: return "a proposal waits for a signature";
     case Probe::kCount: break;
   }
   return "";

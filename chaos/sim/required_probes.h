@@ -27,7 +27,7 @@ inline constexpr std::array kRequiredProbes = {
     Probe::OldEpochRefused,           Probe::DamagedSnapshotRefused,
     Probe::KeyAwayTold,               Probe::KeyAwayInRound,
     Probe::UnrequestedRefused,        Probe::ArchivedKeyAnswered,
-    Probe::ArchivePageBack,
+    Probe::ArchivePageBack,           Probe::WaitedForSignature,
 };
 
 // Where all must sign, no journal is ever taken: the quorum would be lost for good. So none is

@@ -36,6 +36,7 @@ void ReplicaHost::start(LedgerSeat& seat) {
   config.peer_silent = config.peer_silent * options_.pace;
   seat.machine.emplace(std::move(config));
   seat.ready = false;
+  seat.signature_waits = 0;
   seat.read_whole.clear();
   seat.read_damaged = false;
   engine_.open(seat);
@@ -63,6 +64,10 @@ void ReplicaHost::execute(LedgerSeat& seat, ledger::Effect& effect) {
       return host.processes_.at_place(seat, what, subject, act);
     }
     void operator()(const ledger::Propose& order) const {
+      if (seat.machine && seat.machine->gauges().signature_waits > seat.signature_waits) {
+        seat.signature_waits = seat.machine->gauges().signature_waits;
+        host.probes_.hit(Probe::WaitedForSignature);
+      }
       at_place("append", "command_batch", [&] { host.engine_.propose(seat, order); });
     }
     void operator()(const ledger::ReadBarrier& order) const {

@@ -114,6 +114,7 @@ struct LedgerSeat : Seat {
   };
   std::vector<Row> tables;             // digests by index, ascending
   std::set<std::uint64_t> read_whole;  // snapshots, in this life, when last read
+  std::uint64_t signature_waits = 0;   // of this life, as its last proposal left them
   bool read_damaged = false;           // one, and not started from another yet
 };
 

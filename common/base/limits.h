@@ -111,5 +111,7 @@ inline constexpr std::size_t kMaxAllowedAddresses = 10'000;  // of one account
 
 // Process
 inline constexpr Duration kDrain = milliseconds(3000);  // rule orderly-stop
+inline constexpr Duration kRestAfter = seconds(1);           // without work on a payment: rest.h
+inline constexpr Duration kRestingBeat = milliseconds(200);  // heartbeats and pings from then on
 
 }  // namespace roulette::limits

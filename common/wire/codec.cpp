@@ -308,6 +308,7 @@ void put(const LedgerFeed& v, pb::Envelope& envelope) {
 void put(const CoordinatorHeartbeat& v, pb::Envelope& envelope) {
   envelope.mutable_coordinator_heartbeat()->set_steps(v.steps);
   envelope.mutable_coordinator_heartbeat()->set_draining(v.draining);
+  envelope.mutable_coordinator_heartbeat()->set_resting(v.resting);
 }
 
 void put(const LedgerForward& v, pb::Envelope& envelope) {
@@ -318,6 +319,7 @@ void put(const LedgerForward& v, pb::Envelope& envelope) {
 void put(const LedgerHeartbeat& v, pb::Envelope& envelope) {
   envelope.mutable_ledger_heartbeat()->set_index(v.index);
   envelope.mutable_ledger_heartbeat()->set_ready(v.ready);
+  envelope.mutable_ledger_heartbeat()->set_resting(v.resting);
 }
 
 // ---- reading ------------------------------------------------------------------------------------
@@ -712,10 +714,12 @@ Message get(const pb::Envelope& in, Checked& check) {
     case pb::Envelope::kLedgerFeed: return get(in.ledger_feed(), check);
     case pb::Envelope::kCoordinatorHeartbeat:
       return CoordinatorHeartbeat{in.coordinator_heartbeat().steps(),
-                                  in.coordinator_heartbeat().draining()};
+                                  in.coordinator_heartbeat().draining(),
+                                  in.coordinator_heartbeat().resting()};
     case pb::Envelope::kLedgerForward: return get(in.ledger_forward(), check);
     case pb::Envelope::kLedgerHeartbeat:
-      return LedgerHeartbeat{in.ledger_heartbeat().index(), in.ledger_heartbeat().ready()};
+      return LedgerHeartbeat{in.ledger_heartbeat().index(), in.ledger_heartbeat().ready(),
+                             in.ledger_heartbeat().resting()};
     case pb::Envelope::MESSAGE_NOT_SET: break;
   }
   check.refuse("message");

@@ -23,7 +23,7 @@
 namespace roulette::wire {
 
 inline constexpr std::uint16_t kProtocolMajor = 1;
-inline constexpr std::uint16_t kProtocolMinor = 5;
+inline constexpr std::uint16_t kProtocolMinor = 6;
 
 // Of whatever scheme the group signs with; the machines check sizes against SchemeFacts.
 using PubNonce = BoundedBytes<limits::kMaxPublicNonceBytes>;
@@ -251,6 +251,7 @@ struct LedgerFeed {
 struct CoordinatorHeartbeat {
   std::uint64_t steps = 0;  // grows while its loop makes progress
   bool draining = false;
+  bool resting = false;  // common/base/rest.h. Since 1.6
   friend bool operator==(const CoordinatorHeartbeat&, const CoordinatorHeartbeat&) = default;
 };
 
@@ -262,6 +263,7 @@ struct LedgerForward {  // to the preferred proposer; never answered: watch the 
 struct LedgerHeartbeat {
   std::uint64_t index = 0;
   bool ready = false;
+  bool resting = false;  // common/base/rest.h. Since 1.6
   friend bool operator==(const LedgerHeartbeat&, const LedgerHeartbeat&) = default;
 };
 

@@ -39,6 +39,7 @@ static_assert(live_cadence(50).signer_ping == limits::kSignerPing);
 static_assert(live_cadence(50).signer_silent == limits::kSignerSilent);
 // A loss of the quorum is known 1 s after it (docs/INVARIANTS.md, safe-refusal).
 static_assert(live_cadence(128).signer_silent + live_cadence(128).signer_ping < seconds(1));
+static_assert(limits::kSignerSilent + limits::kRestingBeat * 2 < seconds(1));
 
 // With no withdrawal on its way and all blocks told, only the next block is news of the node. A
 // longer gap between two steps than a peer's silence means that we stood still.

@@ -27,6 +27,7 @@ namespace {
 void Coordinator::Machine::on(Step& s, const Started&) {
   started_ = true;
   takeover_.started(s.now);
+  rest_.worked(s.now);
   polled_at_ = s.now - kIdleChainPoll;
 }
 

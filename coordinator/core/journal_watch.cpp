@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "common/base/limits.h"
+#include "common/base/rest.h"
 
 namespace roulette::coordinator {
 
@@ -16,7 +17,7 @@ void JournalWatch::tick(Step& s) {
   if (reading_ || joined_.empty()) return;
   const bool waiting = std::any_of(joined_.begin(), joined_.end(),
                                    [this](const auto& entry) { return entry.second > reads_; });
-  if (!waiting && s.now < last_read_ + limits::kJournalRecheck) return;
+  if (!waiting && s.now < next_multiple(last_read_, limits::kJournalRecheck)) return;
   reading_ = true;
   last_read_ = s.now;
   ++reads_;
@@ -37,7 +38,7 @@ void JournalWatch::answered(Step& s, const std::vector<wire::JournalHead>& kept)
 
 std::optional<Instant> JournalWatch::next_deadline() const {
   if (reading_ || joined_.empty()) return std::nullopt;
-  return last_read_ + limits::kJournalRecheck;
+  return next_multiple(last_read_, limits::kJournalRecheck);
 }
 
 }  // namespace roulette::coordinator

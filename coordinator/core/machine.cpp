@@ -60,14 +60,21 @@ void Coordinator::Machine::notice_pause(Step& s) {
   signers_.forgive_silence(s.now);
 }
 
+// What is with the node, or waits for coins, may be so for an hour.
+bool Coordinator::Machine::has_work() const {
+  return clients_.open() > 0 || !working_.in_state(State::Planned).empty() ||
+         !working_.in_state(State::Signed).empty();
+}
+
 void Coordinator::Machine::tick(Step& s) {
+  if (has_work()) rest_.worked(s.now);
   ledger_.tick(s);
   if (ledger_.take_followed_changed()) working_.feed_lost();
   report_quorum(s);
-  signers_.tick(s);
+  signers_.tick(s, rest_);
   journals_.tick(s);
   signing_.overdue(s);
-  takeover_.beat(s, draining_since_.has_value());
+  takeover_.beat(s, draining_since_.has_value(), rest_);
   clients_.tick(s);
   if (next_poll() > s.now) return;
   polled_at_ = s.now;
@@ -269,7 +276,8 @@ Instant Coordinator::Machine::next_poll() const {
   const bool idle = working_.items().empty() && node_up_ && !chain_.differ_since();
   Duration period = idle ? kIdleChainPoll : limits::kChainPoll;
   if (ROULETTE_MUTANT("control-slow-poll")) period = period + limits::kChainPoll;
-  return polled_at_ + period;
+  // At rest with the beats, whose awakening it shares.
+  return rest_.resting(polled_at_) ? next_multiple(polled_at_, period) : polled_at_ + period;
 }
 
 std::optional<Instant> Coordinator::Machine::next_deadline() const {

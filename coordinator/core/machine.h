@@ -32,6 +32,7 @@ struct Coordinator::Machine {
  private:
   // machine.cpp: time, readiness, what is worked on
   void notice_pause(Step& s);
+  [[nodiscard]] bool has_work() const;
   void tick(Step& s);
   void work(Step& s);
   void reconsider(Step& s, const WithdrawalId& id);
@@ -102,6 +103,7 @@ struct Coordinator::Machine {
   Clients clients_;
 
   bool started_ = false;
+  Rest rest_;
   std::optional<Instant> last_step_;
   [[nodiscard]] Instant next_poll() const;
   Instant polled_at_;

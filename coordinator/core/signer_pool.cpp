@@ -37,7 +37,7 @@ SignerPool::SignerPool(const crypto::SigningGroup& group, std::uint32_t nonce_ta
 void SignerPool::connected(Step& s, SignerId id, ConnectionId connection) {
   Signer fresh;
   fresh.connection = connection;
-  fresh.last_heard = s.now;
+  fresh.silent_after = s.now + cadence_.signer_silent;
   fresh.next_ping = s.now + cadence_.signer_ping;
   fresh.suspicious = signers_[id.value()].suspicious;  // until the epoch changes
   fresh.last_epoch = signers_[id.value()].last_epoch;
@@ -112,12 +112,16 @@ void SignerPool::nonces(Step& s, SignerId id, const wire::NonceBatch& batch) {
   if (signer.pool.size() > before) refill(s, signer, target_ / 2);
 }
 
+// However rarely it is asked, it has the same time for its answer.
 void SignerPool::heard(SignerId id, Instant now) {
-  signers_[id.value()].last_heard = now;
+  Signer& signer = signers_[id.value()];
+  const Instant from = std::max(now, signer.next_ping - cadence_.signer_ping);
+  signer.silent_after = from + cadence_.signer_silent;
 }
 
 void SignerPool::forgive_silence(Instant now) {
-  for (Signer& signer : signers_) signer.last_heard = std::max(signer.last_heard, now);
+  for (Signer& signer : signers_)
+    signer.silent_after = std::max(signer.silent_after, now + cadence_.signer_silent);
 }
 
 void SignerPool::draining(SignerId id) {
@@ -125,7 +129,7 @@ void SignerPool::draining(SignerId id) {
 }
 
 // Whoever is due soon is asked along with whoever is due: one awakening does for all.
-void SignerPool::tick(Step& s) {
+void SignerPool::tick(Step& s, const Rest& rest) {
   const auto due_by = [](Instant when) {
     return [when](const Signer& signer) { return signer.connection && signer.next_ping <= when; };
   };
@@ -133,7 +137,7 @@ void SignerPool::tick(Step& s) {
   const auto soon = due_by(s.now + Duration{cadence_.signer_ping.us / 4});
   for (Signer& signer : signers_) {
     if (!soon(signer)) continue;
-    signer.next_ping = s.now + cadence_.signer_ping;
+    signer.next_ping = rest.next(s.now, cadence_.signer_ping);
     s.send(*signer.connection, wire::SignerPing{++signer.pings});
     if (signer.check && !signer.check_answered) s.send(*signer.connection, *signer.check);
     refill(s, signer, target_);
@@ -146,8 +150,7 @@ std::optional<Instant> SignerPool::next_deadline(Instant now) const {
   for (const Signer& signer : signers_) {
     if (!signer.connection) continue;
     due = std::min(due, signer.next_ping);
-    const Instant silent = signer.last_heard + cadence_.signer_silent;
-    if (silent >= now) due = std::min(due, silent + microseconds(1));
+    if (signer.silent_after >= now) due = std::min(due, signer.silent_after + microseconds(1));
   }
   if (due.us == INT64_MAX) return std::nullopt;
   return due;
@@ -177,7 +180,7 @@ bool SignerPool::known(SignerId id, Instant now) const {
   const Signer& signer = signers_[id.value()];
   return signer.connection && signer.epoch && !signer.draining && !signer.foreign &&
          !signer.keyless && signer.standing == wire::JournalStanding::Holds &&
-         now - signer.last_heard <= cadence_.signer_silent;
+         now <= signer.silent_after;
 }
 
 bool SignerPool::in_epoch(SignerId id, const BootId& epoch) const {

@@ -3,8 +3,9 @@
 //
 // Invariant: a public nonce is handed to take() once and belongs to the connection it came over; a
 // new epoch or a new connection starts with none. A signer is *known* while connected, announced
-// as a member of our group, not draining, its key at hand, heard within cadence.signer_silent, and
-// its journal holds what the ledger keeps of it. Does not know withdrawals, and blames nobody.
+// as a member of our group, not draining, its key at hand, heard within cadence.signer_silent (and
+// what its next ping comes later at rest), and its journal holds what the ledger keeps of it. Does
+// not know withdrawals, and blames nobody.
 #pragma once
 
 #include <deque>
@@ -13,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/rest.h"
 #include "coordinator/core/cadence.h"
 #include "coordinator/core/step.h"
 
@@ -35,7 +37,7 @@ class SignerPool {
   void forgive_silence(Instant now);
   void draining(SignerId id);
   void stop_refilling() { refilling_ = false; }
-  void tick(Step& s);  // pings and what the pools lack
+  void tick(Step& s, const Rest& rest);  // pings and what the pools lack
   [[nodiscard]] std::optional<Instant> next_deadline(Instant now) const;
 
   [[nodiscard]] std::optional<SignerId> of(ConnectionId connection) const;
@@ -84,7 +86,7 @@ class SignerPool {
     bool check_answered = false;
     bool suspicious = false;
     Instant busy_until;
-    Instant last_heard;
+    Instant silent_after;
     Instant next_ping;
     std::uint64_t pings = 0;
     std::deque<wire::PubNonce> pool;

@@ -17,7 +17,7 @@ namespace roulette::coordinator {
 
 void Takeover::connected(Step& s, ConnectionId connection, CoordinatorId peer) {
   const Patience silence(cadence_.peer_silent, cadence_.peer_silent * kPeerSilentFactorMost);
-  peers_.insert_or_assign(peer, Peer{connection, silence, s.now, s.now, 0, false});
+  peers_.insert_or_assign(peer, Peer{connection, silence, s.now, s.now, 0, false, false});
 }
 
 void Takeover::lost(ConnectionId connection) {
@@ -30,10 +30,12 @@ void Takeover::heartbeat(ConnectionId connection, const wire::CoordinatorHeartbe
                          Instant now) {
   for (auto& [id, peer] : peers_) {
     if (peer.connection != connection) continue;
-    // Those that arrive together say nothing about how long a silence is.
-    if ((now - peer.last_heard) * 2 >= cadence_.heartbeat) peer.silence.took(now - peer.last_heard);
+    // Those that arrive together, or end a rest, say nothing about how long a silence is.
+    if (!peer.resting && (now - peer.last_heard) * 2 >= cadence_.heartbeat)
+      peer.silence.took(now - peer.last_heard);
     peer.last_heard = now;
     peer.draining = beat.draining;
+    peer.resting = beat.resting;
     if (beat.steps == peer.steps) continue;
     peer.steps = beat.steps;
     peer.last_progress = now;
@@ -49,12 +51,15 @@ void Takeover::resumed(Instant now, Duration pause, const std::set<WithdrawalId>
   unread_ = held;
 }
 
-void Takeover::beat(Step& s, bool draining) {
-  if (next_beat_ > s.now) return;
-  next_beat_ = s.now + cadence_.heartbeat;
+void Takeover::beat(Step& s, bool draining, const Rest& rest) {
+  const bool resting = rest.resting(s.now);
+  if (next_beat_ > s.now && (resting || !said_resting_)) return;
+  next_beat_ = rest.next(s.now, cadence_.heartbeat);
+  said_resting_ = resting;
   if (ROULETTE_MUTANT("control-heartbeat")) next_beat_ = next_beat_ + cadence_.heartbeat;
   for (const auto& [id, peer] : peers_) {
-    if (peer.connection) s.send(*peer.connection, wire::CoordinatorHeartbeat{steps_, draining});
+    if (peer.connection)
+      s.send(*peer.connection, wire::CoordinatorHeartbeat{steps_, draining, resting});
   }
 }
 
@@ -63,7 +68,8 @@ bool Takeover::presumed_alive(CoordinatorId id, Instant now) const {
   const auto at = peers_.find(id);
   if (at == peers_.end()) return now - started_ < cadence_.peer_silent;
   const Peer& peer = at->second;
-  const Duration silence = peer.silence.now();
+  const Duration silence =
+      peer.silence.now() + (peer.resting ? longer_at_rest(cadence_.heartbeat) : Duration{});
   return peer.connection && !peer.draining && now - peer.last_heard <= silence &&
          now - peer.last_progress <= std::max(silence, limits::kPeerStuck);
 }

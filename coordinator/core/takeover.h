@@ -10,6 +10,7 @@
 #include <map>
 #include <set>
 
+#include "common/base/rest.h"
 #include "coordinator/core/cadence.h"
 #include "coordinator/core/patience.h"
 #include "coordinator/core/step.h"
@@ -29,7 +30,8 @@ class Takeover {
   // We stood still for longer than a peer may be silent: nobody's silence was observed, and what we
   // held may be done.
   void resumed(Instant now, Duration pause, const std::set<WithdrawalId>& held);
-  void beat(Step& s, bool draining);               // to every peer, every cadence.heartbeat
+  // To every peer, every cadence.heartbeat or as `rest` says; at once when a rest is over.
+  void beat(Step& s, bool draining, const Rest& rest);
   void beat_at_once() { next_beat_ = Instant{}; }  // the next beat() has news
   void count_step() { ++steps_; }
 
@@ -59,11 +61,13 @@ class Takeover {
     Instant last_progress;  // when `steps` last grew
     std::uint64_t steps = 0;
     bool draining = false;
+    bool resting = false;
   };
   CoordinatorId self_;
   Cadence cadence_;
   Instant started_;
   Instant next_beat_;
+  bool said_resting_ = false;
   std::uint64_t steps_ = 0;
   std::map<CoordinatorId, Peer> peers_;  // all that ever connected
   std::set<WithdrawalId> reading_;

@@ -98,6 +98,8 @@ std::string LedgerMetrics::text(const Gauges& gauges, const LogCounters& log, bo
       gauges.dropped);
   count("roulette_ledger_unrequested_total", "Withdrawals that no listed client asked for",
         gauges.unrequested);
+  count("roulette_ledger_signature_waits_total",
+        "Proposals that waited for a signature, to share its commit", gauges.signature_waits);
   set("roulette_ledger_snapshot_index", "Index of the newest snapshot stored or loaded here",
       number(gauges.newest_snapshot));
   set("roulette_ledger_trimmed_to", "Entries up to this index were removed by this replica",

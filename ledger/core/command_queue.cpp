@@ -30,6 +30,7 @@ bool CommandQueue::add(wire::Command command, Instant now, bool own_duty) {
   const std::size_t bytes = wire::encode_command(command).size();
   if (wire::kBatchOverheadBytes + bytes > limits::kMaxBatchBytes) return false;
   by_id_.emplace(command.id, next_);
+  if (std::holds_alternative<wire::Signed>(command.body)) ++signatures_;
   commands_.emplace(next_++, QueuedCommand{std::move(command), bytes, now, own_duty, false, {}});
   return true;
 }
@@ -39,6 +40,7 @@ bool CommandQueue::remove(const wire::CommandId& id) {
   if (found == by_id_.end()) return false;
   const auto queued = commands_.find(found->second);
   const bool proposed = queued->second.proposed;
+  if (std::holds_alternative<wire::Signed>(queued->second.command.body)) --signatures_;
   commands_.erase(queued);
   by_id_.erase(found);
   return proposed;

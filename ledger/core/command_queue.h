@@ -45,6 +45,7 @@ class CommandQueue {
 
   // When the oldest command that is neither proposed nor `own_duty` arrived.
   [[nodiscard]] std::optional<Instant> oldest_waiting(Instant after) const;
+  [[nodiscard]] bool has_signature() const { return signatures_ > 0; }  // a `Signed`
   [[nodiscard]] bool empty() const { return commands_.empty(); }
   [[nodiscard]] std::size_t size() const { return commands_.size(); }
 
@@ -52,6 +53,7 @@ class CommandQueue {
   std::map<std::uint64_t, QueuedCommand> commands_;  // by arrival
   std::map<wire::CommandId, std::uint64_t> by_id_;
   std::uint64_t next_ = 0;
+  std::size_t signatures_ = 0;
 };
 
 }  // namespace roulette::ledger

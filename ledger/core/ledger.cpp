@@ -39,6 +39,7 @@ Gauges Ledger::gauges() const {
   gauges.known_head = std::max(machine_->known_head, machine_->applied);
   gauges.dropped = machine_->dropped;
   gauges.unrequested = machine_->unrequested;
+  gauges.signature_waits = machine_->signature_waits;
   gauges.queued_commands = machine_->queue.size();
   gauges.waiting_requests = machine_->waiting;
   gauges.waiting_reads = machine_->reads;
@@ -81,7 +82,7 @@ void Machine::step(Instant at, const Event& event, Effects& effects) {
     advance_snapshot();
     order_barrier();
     refresh_readiness();
-    if (started && now >= next_heartbeat) heartbeat();
+    if (started && (now >= next_heartbeat || (said_resting && !rest.resting(now)))) heartbeat();
     finish_drain();
   }
   out = nullptr;
@@ -92,6 +93,7 @@ void Machine::handle(const Started& event) {
   loaded = event.tables;
   if (loaded && loaded->index == 0) loaded.reset();
   fresh_at = now;
+  rest.worked(now);
   next_heartbeat = now;
 }
 
@@ -144,9 +146,12 @@ void Machine::apply_command(const wire::Command& command, WriteTables& entry, Pl
   if (done.needs_page) recall_wanted = true;
   if (std::holds_alternative<wire::Recall>(command.body)) recalling.reset();
   if (queue.remove(command.id) && in_flight) --in_flight->unapplied;
+  note_signature(command);
+  if (done.outcome.withdrawal) rest.worked(now);
   entry.outcomes.push_back(std::move(done.outcome));
   for (const WithdrawalId& id : done.changed) {
     wire::WithdrawalView view = *state.by_id(id);
+    if (view.state == wire::WithdrawalState::Planned) signature_wait.planned(id, now);
     history.changed(view, applied, std::holds_alternative<wire::Withdraw>(command.body) &&
                                        done.outcome.withdrawal == id);
     const auto [place, fresh] = places.try_emplace(id, entry.changed.size());
@@ -206,7 +211,7 @@ void Machine::handle(const PeerConnected& event) {
   if (event.peer.role == Role::Coordinator) {
     send(event.connection, wire::LedgerStatus{serving(), applied, why_not});
   } else if (event.peer.role == Role::Ledger) {
-    send(event.connection, wire::LedgerHeartbeat{applied, serving()});
+    send(event.connection, wire::LedgerHeartbeat{applied, serving(), said_resting});
   }
 }
 
@@ -239,6 +244,7 @@ void Machine::handle(const MessageReceived& event) {
   } else if (const auto* h = std::get_if<wire::LedgerHeartbeat>(&event.message); h && ledger) {
     if (peer.ready != h->ready) queue_moved = true;
     peer.ready = h->ready;
+    peer.resting = h->resting;
     peer.heard = now;
   } else {
     ++dropped;
@@ -302,9 +308,16 @@ void Machine::refresh_readiness() {
 }
 
 void Machine::heartbeat() {
-  next_heartbeat = now + config.heartbeat;
+  next_heartbeat = rest.next(now, config.heartbeat);
+  said_resting = rest.resting(now);
+  // A coordinator that hears nothing asks, and that costs a barrier. One that waits for an answer
+  // must hear nothing: so it finds the replica whose log hangs.
+  const bool reassures = said_resting && serving() && waiting == 0 && reads == 0;
   for (const auto& [connection, peer] : peers) {
-    if (peer.name.role == Role::Ledger) send(connection, wire::LedgerHeartbeat{applied, serving()});
+    if (peer.name.role == Role::Ledger)
+      send(connection, wire::LedgerHeartbeat{applied, serving(), said_resting});
+    else if (peer.follows && reassures)
+      send(connection, wire::LedgerStatus{true, applied, why_not});
   }
 }
 
@@ -317,11 +330,11 @@ void Machine::finish_drain() {
 std::optional<Instant> Machine::next_deadline() const {
   if (!started || stopped) return std::nullopt;
   Instant next = next_heartbeat;
-  if (gathering_since) next = std::min(next, *gathering_since + microseconds(1));
+  if (gathering) next = std::min(next, gathering->until);
   if (!barrier && !log_lost) {
     const Instant due_at =
         barrier_wanted() ? barrier_not_before
-                         : std::max(last_barrier + limits::kBarrierPeriod, barrier_not_before);
+                         : std::max(next_idle_barrier(), barrier_not_before);
     next = std::min(next, due_at);
   }
   if (serving()) next = std::min(next, fresh_at + limits::kMaxReplicaLag + microseconds(1));

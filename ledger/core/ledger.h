@@ -234,6 +234,7 @@ struct Gauges {
   std::uint64_t known_head = 0;  // the highest index a barrier has shown
   std::uint64_t dropped = 0;     // messages of a wrong kind or over a bound
   std::uint64_t unrequested = 0;  // withdrawals that no listed client asked for
+  std::uint64_t signature_waits = 0;  // proposals that waited for a signature (signature_wait.h)
   std::size_t queued_commands = 0;
   std::size_t waiting_requests = 0;
   std::size_t waiting_reads = 0;

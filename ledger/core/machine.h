@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/rest.h"
 #include "ledger/core/checkpoints.h"
 #include "ledger/core/history.h"
 #include "ledger/core/ledger.h"
@@ -68,6 +69,9 @@ struct Machine : Proposals, Reads, Snapshots, Lookups {
   void answer_waiters(const wire::Command& command, const wire::Outcome& outcome);
   void settle_proposal();
   void move_commands(bool at_deadline);
+  // Whether a proposal that could be made now waits for more commands, having waited `so_far`.
+  [[nodiscard]] bool gathers(const Gathering& so_far, bool at_deadline);
+  void note_signature(const wire::Command& command);
   [[nodiscard]] bool can_propose() const;
   // The connection of the preferred proposer; nothing: this replica itself.
   [[nodiscard]] std::optional<ConnectionId> preferred() const;
@@ -77,6 +81,7 @@ struct Machine : Proposals, Reads, Snapshots, Lookups {
   void follow(ConnectionId from);
   void order_barrier();
   [[nodiscard]] bool barrier_wanted() const;
+  [[nodiscard]] Instant next_idle_barrier() const;
   void log_head_known(std::uint64_t head, Instant ordered);
   void serve_reads();
   void refuse_reads();
@@ -127,6 +132,7 @@ struct Machine : Proposals, Reads, Snapshots, Lookups {
   struct Peer {
     ProcessName name;
     bool ready = false;  // a ledger's own word
+    bool resting = false;  // likewise
     Instant heard;
     bool follows = false;       // hears of every change
     bool wants_follow = false;  // asked before we were ready
@@ -151,6 +157,8 @@ struct Machine : Proposals, Reads, Snapshots, Lookups {
   std::string why_not = "starting";
 
   std::map<ConnectionId, Peer> peers;
+  Rest rest;
+  bool said_resting = false;
   Instant next_heartbeat;
   std::uint64_t dropped = 0;
 

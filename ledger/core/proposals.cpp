@@ -52,6 +52,7 @@ void Machine::submit(ConnectionId from, const wire::LedgerSubmit& message) {
     ++dropped;
     return;
   }
+  note_signature(message.command);
   if (wanted != nullptr && ROULETTE_MUTANT("answer-before-apply")) {
     wire::WithdrawalView view;
     view.id = wanted->id;
@@ -83,8 +84,14 @@ void Machine::take_forwarded(const wire::LedgerForward& message) {
   for (const wire::Command& command : message.commands) {
     // The sender keeps it and proposes it itself after kForwardPatience.
     if (draining || !queue.add(command, now, true)) ++dropped;
+    note_signature(command);
   }
   queue_moved = true;
+}
+
+void Machine::note_signature(const wire::Command& command) {
+  if (const auto* made = std::get_if<wire::Signed>(&command.body))
+    signature_wait.came(made->withdrawal_id, now);
 }
 
 std::optional<wire::CommandId> Machine::propose_own(wire::CommandBody body) {
@@ -144,6 +151,7 @@ void Machine::handle(const ProposeDone& event) {
     propose_not_before = now + limits::kFullLogRetry;
   } else if (accepted) {
     log_full = false;
+    signature_wait.committed(now - in_flight->since);
   }
   // An answer to a barrier that is under way may be older than this outcome.
   if (barrier) barrier->for_proposal = false;
@@ -177,7 +185,8 @@ std::optional<ConnectionId> Machine::preferred() const {
   std::uint16_t lowest = 0;
   for (const auto& [connection, peer] : peers) {
     if (peer.name.role != Role::Ledger || !peer.ready) continue;
-    if (now - peer.heard > config.peer_silent) continue;
+    const Duration more = peer.resting ? longer_at_rest(config.heartbeat) : Duration{};
+    if (now - peer.heard > config.peer_silent + more) continue;
     if (best && peer.name.index >= lowest) continue;
     best = connection;
     lowest = peer.name.index;
@@ -186,8 +195,21 @@ std::optional<ConnectionId> Machine::preferred() const {
   return best;
 }
 
+bool Machine::gathers(const Gathering& so_far, bool at_deadline) {
+  // A signature waits for no other.
+  const auto signature = queue.has_signature() ? std::nullopt : signature_wait.until(now);
+  const Instant most = so_far.since + SignatureWait::kMost;
+  if (signature && now < most) {
+    if (!so_far.for_signature) ++signature_waits;
+    gathering = Gathering{so_far.since, std::min(*signature, most), true};
+  } else if (!at_deadline && now - so_far.since < kGatheringMost) {
+    gathering = Gathering{so_far.since, so_far.since + microseconds(1), so_far.for_signature};
+  }
+  return gathering.has_value();
+}
+
 void Machine::move_commands(bool at_deadline) {
-  const Instant since = std::exchange(gathering_since, std::nullopt).value_or(now);
+  const Gathering so_far = std::exchange(gathering, std::nullopt).value_or(Gathering{now, now});
   if (queue.empty()) {
     log_full = false;  // somebody got it in
     return;
@@ -201,17 +223,14 @@ void Machine::move_commands(bool at_deadline) {
     }
   }
   if (in_flight || !can_propose() || (log_full && now < propose_not_before)) return;
-  if (!other && !at_deadline && now - since < kGatheringMost) {
-    gathering_since = since;
-    return;
-  }
+  if (!other && gathers(so_far, at_deadline)) return;
   const auto eligible = [this, &other](const QueuedCommand& queued) {
     if (!state.genesis()) return std::holds_alternative<wire::Genesis>(queued.command.body);
     return !other || queued.own_duty || now - queued.since >= limits::kForwardPatience;
   };
   std::vector<wire::Command> batch = queue.take_batch(eligible);
   if (batch.empty()) return;
-  in_flight = InFlight{next_batch++, batch.size(), InFlight::Phase::Outstanding, 0, false};
+  in_flight = InFlight{next_batch++, batch.size(), InFlight::Phase::Outstanding, 0, false, now};
   out->push_back(Propose{in_flight->batch, std::move(batch)});
 }
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "ledger/core/command_queue.h"
+#include "ledger/core/signature_wait.h"
 
 namespace roulette::ledger {
 
@@ -26,12 +27,20 @@ struct Proposals {
     } phase = Phase::Outstanding;
     std::uint64_t head = 0;  // CatchingUp: whatever is not applied by then is not in the log
     bool jumped = false;     // a snapshot took the place of entries that may have held it
+    Instant since;
+  };
+  struct Gathering {  // there is a proposal to make, and it waits for more commands
+    Instant since;
+    Instant until;
+    bool for_signature = false;  // now or before
   };
 
   CommandQueue queue;
   bool queue_moved = false;  // new commands or changed peers: something to forward
   std::optional<InFlight> in_flight;
-  std::optional<Instant> gathering_since;  // there is a proposal to make (kGatheringMost)
+  std::optional<Gathering> gathering;
+  SignatureWait signature_wait;
+  std::uint64_t signature_waits = 0;
   std::uint64_t next_batch = 1;
   std::uint64_t next_counter = 1;
   std::optional<wire::CommandId> genesis_proposed;

@@ -30,9 +30,15 @@ bool Machine::barrier_wanted() const {
   return !arrived.empty() || asks || (!caught_up && !catch_up_to);
 }
 
+// At rest with a heartbeat, or half way between two.
+Instant Machine::next_idle_barrier() const {
+  if (!rest.resting(last_barrier)) return last_barrier + limits::kBarrierPeriod;
+  return next_multiple(last_barrier, limits::kBarrierPeriod);
+}
+
 void Machine::order_barrier() {
   if (!started || barrier || log_lost || now < barrier_not_before) return;
-  if (!barrier_wanted() && now < last_barrier + limits::kBarrierPeriod) return;
+  if (!barrier_wanted() && now < next_idle_barrier()) return;
   last_barrier = now;
   Barrier ordered{next_barrier++, now, applied, std::move(arrived), false};
   arrived.clear();

@@ -5,6 +5,7 @@ roulette_test(NAME test_coordinator TIER unit
   SOURCES coordinator_clients_test.cpp coordinator_signing_test.cpp
           coordinator_ledger_test.cpp coordinator_chain_test.cpp coordinator_takeover_test.cpp
           coordinator_journal_test.cpp coordinator_news_test.cpp coordinator_node_choice_test.cpp
+          coordinator_rest_test.cpp
   LINK coordinator_world)
 roulette_test(NAME test_coordinator_api TIER unit
   SOURCES coordinator_api_test.cpp coordinator_openapi_test.cpp coordinator_tokens_test.cpp

@@ -355,7 +355,7 @@ inline Message message(Draw& d, std::size_t alternative) {
                         d.flag(), d.flag(), d.flag(),
                         d.list<WithdrawalView>(limits::kMaxFeedViewsPerFrame, 3,
                                                [&] { return view(d); })};
-    case 15: return CoordinatorHeartbeat{d.number<std::uint64_t>(), d.flag()};
+    case 15: return CoordinatorHeartbeat{d.number<std::uint64_t>(), d.flag(), d.flag()};
     case 16:
       return LedgerForward{d.list<Command>(16, 4, [&] { return command(d); })};
     case 18:
@@ -363,7 +363,7 @@ inline Message message(Draw& d, std::size_t alternative) {
     case 19:
       return JournalAnswer{d.number<std::uint32_t>(), d.number<std::uint64_t>(),
                            d.one_of(JournalStanding::Holds, JournalStanding::Forked)};
-    default: return LedgerHeartbeat{d.number<std::uint64_t>(), d.flag()};
+    default: return LedgerHeartbeat{d.number<std::uint64_t>(), d.flag(), d.flag()};
   }
 }
 

@@ -1,0 +1,150 @@
+// What a replica does with time: a proposal that waits for a signature, and its rest.
+#include "common/base/rest.h"
+#include "common/bitcoin/spend.h"
+#include "ledger/core/signature_wait.h"
+#include "tests/unit/ledger_cluster.h"
+
+namespace roulette::ledger {
+namespace {
+
+// One replica whose commits take Cluster::kEngine, and a coordinator that pays.
+struct Paying {
+  Cluster cluster{1};
+  Cluster::Client& client = cluster.client(0);
+  int keys = 0;
+
+  Paying() {
+    cluster.run(milliseconds(50));
+    fund(cluster, client, 60);
+  }
+  std::string request() {
+    const std::string key = "k" + std::to_string(++keys);
+    (void)cluster.submit(client, withdraw_of(key));
+    return key;
+  }
+  // How long it took until the books had it.
+  Duration applied(const std::string& key) {
+    const Instant from = cluster.now();
+    while (!cluster.state(0).by_key(key)) {
+      REQUIRE(cluster.now() - from < seconds(1));
+      cluster.run(microseconds(50));
+    }
+    return cluster.now() - from;
+  }
+  std::string planned() {
+    const std::string key = request();
+    (void)applied(key);
+    return key;
+  }
+  void sign(const std::string& key) {
+    const wire::WithdrawalView view = cluster.state(0).by_key(key).value();
+    const wire::Template& plan = view.planned.value();
+    wire::Signed command{view.id, plan.txid, {}, {}, {}};
+    const auto hashes =
+        bitcoin::sighashes(test_genesis().signature_form,
+                           bitcoin::parse_transaction(plan.unsigned_tx).value(), plan.prevouts);
+    for (const Hash32& hash : *hashes) command.signatures.emplace_back(WalletKey().sign(hash));
+    (void)cluster.submit(client, command);
+  }
+  void pay_some(Duration signing) {
+    for (int i = 0; i < 8; ++i) {
+      const std::string key = planned();
+      cluster.run(signing);
+      sign(key);
+      cluster.run(milliseconds(20));
+    }
+  }
+  [[nodiscard]] std::uint64_t waits() const { return cluster.machine(0).gauges().signature_waits; }
+};
+
+TEST_CASE("a request just behind a planned withdrawal shares an entry with its quick signature") {
+  Paying paying;
+  paying.pay_some(milliseconds(1));
+  REQUIRE(paying.waits() == 0);
+  const std::string first = paying.planned();
+  const std::size_t entries = paying.cluster.log().size();
+  const std::string second = paying.request();
+  paying.cluster.run(milliseconds(1));
+  paying.sign(first);
+  (void)paying.applied(second);
+  CHECK(paying.cluster.log().size() == entries + 1);
+  CHECK(paying.cluster.state(0).by_key(first)->state == wire::WithdrawalState::Signed);
+  CHECK(paying.waits() == 1);
+}
+
+TEST_CASE("a signature that does not come is waited for twice, and within the bound") {
+  Paying paying;
+  const Duration alone = paying.applied(paying.request());
+  paying.pay_some(milliseconds(1));
+  (void)paying.planned();
+  for (int i = 0; i < 2; ++i) {
+    const Duration took = paying.applied(paying.request());
+    CHECK(took > alone);
+    CHECK(took <= alone + SignatureWait::kMost);
+  }
+  for (int i = 0; i < 5; ++i) CHECK(paying.applied(paying.request()) == alone);
+  CHECK(paying.waits() == 2);
+}
+
+TEST_CASE("nobody waits for signers that are slower than two commits") {
+  Paying paying;
+  paying.pay_some(milliseconds(20));
+  (void)paying.planned();
+  (void)paying.planned();
+  CHECK(paying.waits() == 0);
+}
+
+TEST_CASE("a signature waits for no other") {
+  Paying paying;
+  paying.pay_some(milliseconds(1));
+  const std::string first = paying.request();
+  (void)paying.planned();
+  paying.sign(first);
+  paying.cluster.run(milliseconds(20));
+  CHECK(paying.cluster.state(0).by_key(first)->state == wire::WithdrawalState::Signed);
+  CHECK(paying.waits() == 0);
+}
+
+TEST_CASE("a replica at rest stays the proposer of choice, and is passed over when it is silent") {
+  Cluster cluster(2);
+  auto& client = cluster.client(1);
+  cluster.run(milliseconds(50));
+  fund(cluster, client, 2);
+  cluster.run(limits::kRestAfter * 2);
+  // Just before its next beat: longer ago than one at work may be silent.
+  cluster.run(next_multiple(cluster.now(), limits::kRestingBeat) - cluster.now() +
+              limits::kRestingBeat - milliseconds(20));
+  const std::size_t own = cluster.proposals(1);
+  const bool paused = GENERATE(false, true);
+  if (paused) {
+    cluster.pause(0);
+    cluster.run(limits::kLedgerPeerSilent);
+  }
+  (void)cluster.submit(client, withdraw_of("k"));
+  cluster.run(milliseconds(15));
+  CHECK(cluster.state(1).by_key("k").has_value());
+  CHECK(cluster.proposals(1) == own + (paused ? 1 : 0));
+}
+
+TEST_CASE("a replica at rest tells who follows it that it serves, unless it owes an answer") {
+  Cluster cluster(1);
+  auto& follower = cluster.client(0);
+  auto& other = cluster.client(0);
+  cluster.run(milliseconds(50));
+  cluster.send(follower, wire::LedgerFollow{});
+  cluster.run(limits::kRestAfter * 2);
+  follower.got.clear();
+  other.got.clear();
+  const bool owes = GENERATE(false, true);
+  if (owes) {
+    cluster.stall_watch(0);
+    cluster.append_foreign({cluster.command(wire::Broadcast{})});
+    (void)cluster.ask(follower, wire::QueryBalances{});
+  }
+  cluster.run(limits::kRestingBeat * 2);
+  CHECK(follower.all<wire::LedgerStatus>().size() == (owes ? 0 : 2));
+  CHECK(other.got.empty());
+}
+
+}  // namespace
+}  // namespace roulette::ledger
