@@ -30,9 +30,10 @@ void Takeover::heartbeat(ConnectionId connection, const wire::CoordinatorHeartbe
                          Instant now) {
   for (auto& [id, peer] : peers_) {
     if (peer.connection != connection) continue;
-    // Those that arrive together, or end a rest, say nothing about how long a silence is.
-    if (!peer.resting && (now - peer.last_heard) * 2 >= cadence_.heartbeat)
-      peer.silence.took(now - peer.last_heard);
+    // Those that arrive together say nothing about how long a silence is. Those at rest count as
+    // well, or a night's late awakenings would only ever add to it.
+    const Duration gap = now - peer.last_heard - rest_of(peer);
+    if (gap * 2 >= cadence_.heartbeat) peer.silence.took(gap);
     peer.last_heard = now;
     peer.draining = beat.draining;
     peer.resting = beat.resting;
@@ -63,13 +64,16 @@ void Takeover::beat(Step& s, bool draining, const Rest& rest) {
   }
 }
 
+Duration Takeover::rest_of(const Peer& peer) const {
+  return peer.resting ? longer_at_rest(cadence_.heartbeat) : Duration{};
+}
+
 bool Takeover::presumed_alive(CoordinatorId id, Instant now) const {
   if (id == self_) return true;
   const auto at = peers_.find(id);
   if (at == peers_.end()) return now - started_ < cadence_.peer_silent;
   const Peer& peer = at->second;
-  const Duration silence =
-      peer.silence.now() + (peer.resting ? longer_at_rest(cadence_.heartbeat) : Duration{});
+  const Duration silence = peer.silence.now() + rest_of(peer);
   return peer.connection && !peer.draining && now - peer.last_heard <= silence &&
          now - peer.last_progress <= std::max(silence, limits::kPeerStuck);
 }

@@ -63,6 +63,8 @@ class Takeover {
     bool draining = false;
     bool resting = false;
   };
+  [[nodiscard]] Duration rest_of(const Peer& peer) const;  // what its next beat comes later
+
   CoordinatorId self_;
   Cadence cadence_;
   Instant started_;

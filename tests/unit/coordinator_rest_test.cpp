@@ -25,11 +25,15 @@ std::vector<Message> sent_within(World& w, std::int64_t ms) {
   return sent;
 }
 
-// Until just behind a beat.
+// And until just behind a beat.
+void rest_on(World& w, std::int64_t ms) {
+  w.advance(ms);
+  w.advance((next_multiple(w.now(), limits::kRestingBeat) - w.now()).us / 1000 + 1);
+}
+
 void come_to_rest(World& w) {
   w.start_all();
-  w.advance(limits::kRestAfter.us / 1000 * 20);
-  w.advance((next_multiple(w.now(), limits::kRestingBeat) - w.now()).us / 1000 + 1);
+  rest_on(w, limits::kRestAfter.us / 1000 * 20);
 }
 
 void silence_signers(World& w, Manners manners) {
@@ -57,6 +61,14 @@ TEST_CASE("at rest a coordinator beats and pings five times a second, at work as
 TEST_CASE("an owner that stands still just behind a long rest is noticed as soon as any") {
   World w(2);
   come_to_rest(w);
+  for (int late = GENERATE(0, 50); late > 0; --late) {  // awakenings, as on a shared machine
+    w.pause_coordinator(0);
+    w.pause_coordinator(1);
+    w.advance(kBeatMs + 60);
+    w.resume_coordinator(1);
+    w.resume_coordinator(0);
+    rest_on(w, 1000);
+  }
   silence_signers(w, Manners::Silent);
   w.create(0, "k1");
   w.pause_coordinator(0);

@@ -36,7 +36,8 @@ struct Paying {
     (void)applied(key);
     return key;
   }
-  void sign(const std::string& key) {
+  void sign(const std::string& key) { (void)cluster.submit(client, signature(key)); }
+  [[nodiscard]] wire::Signed signature(const std::string& key) const {
     const wire::WithdrawalView view = cluster.state(0).by_key(key).value();
     const wire::Template& plan = view.planned.value();
     wire::Signed command{view.id, plan.txid, {}, {}, {}};
@@ -44,7 +45,7 @@ struct Paying {
         bitcoin::sighashes(test_genesis().signature_form,
                            bitcoin::parse_transaction(plan.unsigned_tx).value(), plan.prevouts);
     for (const Hash32& hash : *hashes) command.signatures.emplace_back(WalletKey().sign(hash));
-    (void)cluster.submit(client, command);
+    return command;
   }
   void pay_some(Duration signing) {
     for (int i = 0; i < 8; ++i) {
@@ -75,6 +76,8 @@ TEST_CASE("a request just behind a planned withdrawal shares an entry with its q
 TEST_CASE("a signature that does not come is waited for twice, and within the bound") {
   Paying paying;
   const Duration alone = paying.applied(paying.request());
+  paying.sign("k1");
+  paying.cluster.run(milliseconds(20));
   paying.pay_some(milliseconds(1));
   (void)paying.planned();
   for (int i = 0; i < 2; ++i) {
@@ -103,6 +106,50 @@ TEST_CASE("a signature waits for no other") {
   paying.cluster.run(milliseconds(20));
   CHECK(paying.cluster.state(0).by_key(first)->state == wire::WithdrawalState::Signed);
   CHECK(paying.waits() == 0);
+}
+
+TEST_CASE("a signature that another replica put into the log is not waited for") {
+  Paying paying;
+  paying.pay_some(milliseconds(1));
+  paying.cluster.append_foreign({paying.cluster.command(paying.signature(paying.planned()))});
+  paying.cluster.run(milliseconds(2));
+  (void)paying.planned();
+  CHECK(paying.waits() == 0);
+}
+
+TEST_CASE("signatures that keep being about to come hold a proposal up for the bound, no longer") {
+  Paying paying;
+  paying.pay_some(milliseconds(1));
+  Cluster& cluster = paying.cluster;
+  std::string open = paying.planned();
+  const std::size_t proposals = cluster.proposals(0);
+  const Instant asked = cluster.now() + Cluster::kHop;
+  (void)paying.request();
+  for (int i = 0; cluster.proposals(0) == proposals; ++i) {
+    REQUIRE(cluster.now() <= asked + SignatureWait::kMost);
+    const std::string next = "elsewhere " + std::to_string(i);
+    cluster.append_foreign(
+        {cluster.command(withdraw_of(next)), cluster.command(paying.signature(open))});
+    (void)paying.applied(next);
+    open = next;
+  }
+  CHECK(cluster.now() >= asked + SignatureWait::kMost);
+}
+
+TEST_CASE("a replica's rest ends with the first withdrawal, and the others know it at once") {
+  Cluster cluster(2);
+  auto& client = cluster.client(1);
+  cluster.run(milliseconds(50));
+  fund(cluster, client, 2);
+  cluster.run(limits::kRestAfter * 2);
+  cluster.run(next_multiple(cluster.now(), limits::kRestingBeat) - cluster.now());
+  (void)cluster.submit(client, withdraw_of("wakes them"));
+  cluster.run(milliseconds(15));
+  cluster.pause(0);
+  cluster.run(limits::kLedgerPeerSilent);
+  (void)cluster.submit(client, withdraw_of("k"));
+  cluster.run(milliseconds(15));
+  CHECK(cluster.state(1).by_key("k").has_value());
 }
 
 TEST_CASE("a replica at rest stays the proposer of choice, and is passed over when it is silent") {
@@ -135,15 +182,32 @@ TEST_CASE("a replica at rest tells who follows it that it serves, unless it owes
   cluster.run(limits::kRestAfter * 2);
   follower.got.clear();
   other.got.clear();
-  const bool owes = GENERATE(false, true);
-  if (owes) {
+  const auto log_hangs = [&] {
     cluster.stall_watch(0);
     cluster.append_foreign({cluster.command(wire::Broadcast{})});
-    (void)cluster.ask(follower, wire::QueryBalances{});
+  };
+  const auto told_so = [&] {
+    cluster.run(limits::kRestingBeat * 2);
+    return std::ranges::count(follower.all<wire::LedgerStatus>(), true, &wire::LedgerStatus::ready);
+  };
+  SECTION("it owes none") {
+    CHECK(told_so() == 2);
+    CHECK(other.got.empty());
   }
-  cluster.run(limits::kRestingBeat * 2);
-  CHECK(follower.all<wire::LedgerStatus>().size() == (owes ? 0 : 2));
-  CHECK(other.got.empty());
+  SECTION("to a question") {
+    log_hangs();
+    (void)cluster.ask(follower, wire::QueryBalances{});
+    CHECK(told_so() == 0);
+  }
+  SECTION("to a command") {
+    log_hangs();
+    (void)cluster.submit(follower, withdraw_of("k"));
+    CHECK(told_so() == 0);
+  }
+  SECTION("or does not serve") {
+    cluster.lose_log(0);
+    CHECK(told_so() == 0);
+  }
 }
 
 }  // namespace

@@ -874,3 +874,29 @@ TEST_CASE("a send passes its three points in order even when none of them stops 
   REQUIRE(loop.run_until([&] { return coordinator.frames.size() == 1; }, kPatience));
   CHECK(coordinator.frames[0] == Bytes(10, 4));
 }
+
+TEST_CASE("a send has not passed its last point while the kernel has only a part of it") {
+  EventLoop loop;
+  Cluster cluster;
+  ControlChannel channel;
+  channel.tell("arm a signer.send.refusal.after 100000");
+  auto points = KillPoints::open(Role::Signer, channel.take_process_end());
+  REQUIRE(points.ok());
+  Node signer(loop, cluster.identity(kSigner0), {}, [](ProcessName) { return true; },
+              points->get());
+  Node coordinator(loop, cluster.identity(kCoordinator));
+  coordinator.transport->connect(kSigner0, "127.0.0.1", signer.listen());
+  REQUIRE(loop.run_until([&] { return signer.connected == 1; }, kPatience));
+  const std::string passed = "seen a signer.send.refusal.after";
+  std::size_t sent = 0;
+  for (;;) {  // the loop stands: nobody reads
+    REQUIRE(++sent < 1000);
+    REQUIRE(signer.transport->send(signer.last, Bytes(256 << 10, 4), "refusal"));
+    if (signer.transport->unsent_bytes() > 0) break;
+    REQUIRE(channel.hear() == passed);
+  }
+  (*points)->event("nothing before this");
+  CHECK(channel.hear() == "event nothing before this");
+  REQUIRE(loop.run_until([&] { return coordinator.frames.size() == sent; }, kPatience));
+  CHECK(channel.hear() == passed);
+}
