@@ -1,6 +1,6 @@
 // `roulette run EXPERIMENT` by itself, which `tools/run` builds first: a new checkout has its
-// verdict before the other commands are compiled. Never installed, and for the tool's
-// own cluster only: what runs a system of the user's is a fifteenth of the compiling.
+// verdict before the other commands are compiled. Never installed, and for the tool's own cluster
+// only: what runs a system of the user's is not compiled for it.
 #include <csignal>
 #include <cstdlib>
 #include <exception>
