@@ -4,7 +4,9 @@ Invariant: no figure is judged by the clock; only that it exists and that peers 
 """
 import json
 import os
+import pathlib
 import subprocess
+import tempfile
 import unittest
 
 from run_tool import ROOT, TOOL, fresh_runs, roulette
@@ -135,6 +137,21 @@ class Bench(unittest.TestCase):
         self.assertIn("of them, met a start", counts)
         # A row of one has no quantiles, and is left out.
         self.assertAlmostEqual(sum(met), counts["asked to at the node"], delta=3 - len(met))
+
+    def test_profile_of_no_pass(self):
+        """A run that asks for more than it can have: no figures, and the verdict's reason."""
+        with tempfile.TemporaryDirectory() as folder:
+            demanding = pathlib.Path(folder, "roulette")
+            demanding.write_text("#!/bin/sh\n"
+                                 "sed -i 's/\"settled\": 1/\"settled\": 900000/' \"$2\"\n"
+                                 f"exec '{TOOL}' \"$@\"\n")
+            demanding.chmod(0o755)
+            done = subprocess.run([ROOT / "tools/profile", "--clients", "1", "--seconds", "2",
+                                   "--binary", demanding], capture_output=True, text=True,
+                                  timeout=110)
+        self.assertEqual((done.returncode, done.stdout), (1, ""), done.stderr)
+        self.assertRegex(done.stderr, r"^profile: the run did not pass \(2\):\n  .*900000.*\n"
+                                      r"(  .*\n)*--runs DIR keeps its records\n$")
 
     def test_wrong_flags(self):
         for words, named in [(["steeps"], "steeps"), (["--signatures", "1"], "--signatures"),

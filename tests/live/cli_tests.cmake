@@ -148,6 +148,8 @@ tool_test(NAME "a profile names what an idle cluster costs" TIMEOUT 120
   COMMAND bench_test.py Bench.test_idle_profile)
 tool_test(NAME "a profile names the withdrawals that met a signer's kill or start" TIMEOUT 120
   COMMAND bench_test.py Bench.test_profile_of_kills)
+tool_test(NAME "a profile of a run that does not pass gives the reason and no figures" TIMEOUT 120
+  COMMAND bench_test.py Bench.test_profile_of_no_pass)
 tool_test(NAME "bench refuses what it cannot measure" TIMEOUT 30
   COMMAND bench_test.py Bench.test_wrong_flags)
 tool_test(NAME "two schemes are compared under the same blows, by what their records hold"
