@@ -18,11 +18,13 @@ add_library(roulette_coordinator_core STATIC
 target_link_libraries(roulette_coordinator_core
   PUBLIC roulette_base roulette_crypto roulette_bitcoin roulette_wire)
 
-# The HTTP API's spelling, without a server: for the daemon, its tests and the fuzz targets.
+# The HTTP API's spelling, without a server, and the node's client: for the daemon, its tests and
+# the fuzz targets.
 add_library(roulette_coordinator_api STATIC
   app/api.cpp
   app/api_reads.cpp
   app/api_render.cpp
+  app/node_client.cpp
   app/routes.cpp
   app/token_file.cpp
   app/tokens.cpp)
@@ -37,10 +39,6 @@ configure_file(app/openapi_text.h.in
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
   ${CMAKE_SOURCE_DIR}/docs/openapi.json)
 
-add_library(roulette_node_client STATIC app/node_client.cpp)
-target_link_libraries(roulette_node_client
-  PUBLIC roulette_coordinator_api PRIVATE nlohmann_json::nlohmann_json)
-
 add_executable(roulette-coordinator
   app/coordinator_metrics.cpp
   app/ceremony.cpp
@@ -51,5 +49,5 @@ target_include_directories(roulette-coordinator PRIVATE ${CMAKE_BINARY_DIR}/gene
 target_link_libraries(roulette-coordinator PRIVATE ${ROULETTE_ALLOCATOR})
 target_compile_definitions(roulette-coordinator PRIVATE ROULETTE_VERSION="${PROJECT_VERSION}")
 target_link_libraries(roulette-coordinator PRIVATE
-  roulette_node_client roulette_coordinator_api roulette_coordinator_core roulette_daemon
+  roulette_coordinator_api roulette_coordinator_core roulette_daemon
   roulette_group_file roulette_clients_file nlohmann_json::nlohmann_json)

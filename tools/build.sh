@@ -5,13 +5,13 @@
 # sanitizers have presets of their own.
 set -euo pipefail
 
-# The heaviest sources take 0.8 GB each in the compiler, so memory bounds the jobs as well as cores
-# do.
+# The heaviest groups of sources take 1.4 GB each in the compiler, so memory bounds the jobs as well
+# as cores do.
 build_jobs() {
   local cores memory_mb jobs
   cores=$(nproc)
   memory_mb=$(($(sed -n 's/^MemAvailable: *\([0-9]*\) kB$/\1/p' /proc/meminfo) / 1024))
-  jobs=$((memory_mb / 1200))
+  jobs=$((memory_mb / 1500))
   [ "$jobs" -lt "$cores" ] || jobs=$cores
   [ "$jobs" -ge 1 ] || jobs=1
   echo "$jobs"

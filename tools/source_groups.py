@@ -9,7 +9,8 @@ any header that it reads. Otherwise a function of another file could be called i
 fits better, or hide one that was meant. Where nothing but the source itself knows a name, it gets a
 number in the group, behind all headers. Members behind a dot, other libraries' names and an alias
 that both write in the same words cannot be mistaken. Sources whose headers take most of their time
-and memory stay alone, and those with a macro of their own.
+and memory stay alone, and those with a macro or a condition of their own; but for planted bugs that
+need no header.
 """
 import collections
 import functools
@@ -20,12 +21,14 @@ from collections.abc import Iterable, Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 
-MOST = 8  # in a group: a change of one compiles them all
-ALONE = re.compile(r'#include <(?:boost/(?:beast|asio/impl)|CLI/|valijson/|benchmark/)'
-                   r'|^#(?:define|if)', re.MULTILINE)
+# Of source in a group: a change of one member compiles them all, and memory grows with it.
+MOST_BYTES = 200_000
+ALONE = re.compile(r'#include <(?:boost/asio/impl|CLI/|valijson/|benchmark/)'
+                   r'|^#(?:define|if(?!def ROULETTE_MUTANTS$))'
+                   r'|^#if.*\n(?:(?!#endif).*\n)*?#include', re.MULTILINE)
 BEGINS, ENDS = "namespace {", "}  // namespace"
 TYPE = re.compile(r"(?:template <.*> )?(?:struct|class|enum class|enum|union) (\w+)")
-ALIAS = re.compile(r"using (?:(\w+) =|(?!namespace)[\w:]*?(\w+);)")
+ALIAS = re.compile(r"(?:using|namespace) (?:(\w+) =|(?!namespace)[\w:]*?(\w+);)")
 INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
 OTHERS_HEADER = re.compile(r"^#include <.*", re.MULTILINE)
 WORD = re.compile(r"[A-Za-z_]\w*")
@@ -34,8 +37,12 @@ ANOTHER = re.compile(r", (\w+)(?:\[[^\]]*\])* = ")  # of one declaration
 UNREAD = re.compile(r'//.*|"(?:\\.|[^"\\\n])*"|^#include.*|\b(?!(?:roulette|chaos)::)\w+(?:::\w+)+'
                     r'|(?:\.|->)[A-Za-z_]\w*', re.MULTILINE)
 CALLED = re.compile(r"([A-Za-z_]\w*)\s*[(<]")
+# Behind a type: a member that is declared there, not a call.
+TYPED = re.compile(r"(?:\b(?!(?:return|else|throw|case|new|do|and|or|not)\b)\w+|(?<![\s>=])>+)"
+                   r"[&*]{0,2} [A-Za-z_]\w*(?=\()")
 # Whose name another scope decides: a member, or something that is called by its full name.
 SCOPED = re.compile(r"(?:\.|->|::|~)\s*([A-Za-z_]\w*)")
+OUTERMOST = re.compile(r"(?<![\w:])(\w+)::")
 MACRO = re.compile(r"(?:static_assert|[A-Z_]+)\(")  # which declares nothing by its own name
 FUNCTION = re.compile(r"[^=(]*?(\w+)\(")
 VALUE = re.compile(r"[^({=]*?(\w+)(?:\[[^\]]*\])*(?: = |\{|;| =$)")
@@ -55,7 +62,8 @@ def declared(lines: Iterable[str]) -> tuple[set[str], set[str]]:
             if match := TYPE.match(line):
                 others.add(match[1])
             elif match := FUNCTION.match(line):
-                functions.add(match[1])
+                if not line[:match.start(1)].endswith("::"):  # else a member of some type
+                    functions.add(match[1])
             elif match := VALUE.match(line):
                 others |= {match[1], *ANOTHER.findall(line, match.end(1))}
     return functions, others
@@ -82,7 +90,9 @@ def known(header: pathlib.Path) -> frozenset[str]:
     first, so they are what it declares and what its templates call."""
     text = read(header)
     functions, others = declared(text.splitlines())
-    called = CALLED.findall(text) if "template <" in text else []
+    called = []
+    if "template <" in text:
+        called = CALLED.findall(UNREAD.sub("", TYPED.sub("", header.read_text(encoding="utf8"))))
     return frozenset(functions | others | aliases(text).keys() | set(called))
 
 
@@ -110,23 +120,30 @@ class Source:
     def __init__(self, file: pathlib.Path) -> None:
         text = file.read_text(encoding="utf8")
         self.file = file
-        self.aliases = aliases(text)
+        self.size = len(text)
         functions, others = declared(own_lines(text))
         used = {word for header in headers(file) for word in WORD.findall(read(header))}
-        used |= set(SCOPED.findall(text)) | self.aliases.keys()
+        used |= set(SCOPED.findall(text))
         # What only this file knows, and nothing but what is meant goes by.
-        self.numbered = (functions | others) - used
+        self.numbered = (functions | others | aliases("\n".join(own_lines(text))).keys()) - used
+        own = functions | others | self.numbered
+        # The same words say something else in another file where they name what is this one's own.
+        self.aliases = {name: line if own.isdisjoint(WORD.findall(line)) else str(file)
+                        for name, line in aliases(text).items() if name not in self.numbered}
         self.functions = functions - self.numbered
         self.others = others - self.numbered
         outer = {name for header in headers(file) for name in known(header)}
         self.called = outer | set(CALLED.findall(read(file))) - self.numbered
-        self.mentioned = outer | set(WORD.findall(read(file))) - self.numbered
+        words = set(WORD.findall(read(file))) - self.numbered
+        self.mentioned = outer | words
+        # An alias stands behind all headers: only a source's own words can be taken for it.
+        self.written = words | set(OUTERMOST.findall(text)) - self.numbered
 
     def spoils(self, other: "Source") -> bool:
         """Whether the other one could take something of this one for what it means itself."""
         return not self.functions.isdisjoint(other.called) or \
             not self.others.isdisjoint(other.mentioned) or any(
-                name in other.mentioned and other.aliases.get(name) != line
+                name in other.written and other.aliases.get(name) != line
                 for name, line in self.aliases.items())
 
 
@@ -139,8 +156,8 @@ def groups(sources: list[pathlib.Path], taken: set[pathlib.Path]) -> list[list[S
             continue
         source = Source(file)
         for group in found:
-            if len(group) < MOST and not any(source.spoils(one) or one.spoils(source)
-                                             for one in group):
+            if source.size + sum(one.size for one in group) <= MOST_BYTES and \
+                    not any(source.spoils(one) or one.spoils(source) for one in group):
                 group.append(source)
                 break
         else:

@@ -1,9 +1,9 @@
 # Sources of one target are compiled several at a time: most of a compiler's work here is reading
-# headers, and a group reads them once. Included last, when all targets are there. Not of signers
-# and common/crypto: where secrets are, a file of its own also keeps a compiler from seeing through.
+# headers, and a group reads them once. Included last, when all targets are there.
 #
-# tools/source_groups.py says who goes with whom. Where a name clashes all the same, which is an
-# error of the compiler, ROULETTE_ALONE on one of the two sources is the remedy.
+# tools/source_groups.py says who goes with whom. ROULETTE_ALONE keeps a source out. It is on all
+# that compute with a secret: a file of its own keeps a compiler from seeing through. It is also the
+# remedy where a name clashes all the same, which is an error of the compiler.
 define_property(SOURCE PROPERTY ROULETTE_ALONE BRIEF_DOCS "Compiled by itself")
 
 function(roulette_compile_together folder list)
@@ -52,7 +52,8 @@ find_program(ROULETTE_PYTHON_COMMAND python3 REQUIRED)
 set(together ${CMAKE_BINARY_DIR}/generated/together)
 file(MAKE_DIRECTORY ${together})
 file(WRITE ${together}/sources.txt "")
-foreach(folder common/bitcoin common/etcd common/runtime common/wire coordinator ledger chaos tests)
+foreach(folder common/bitcoin common/crypto common/etcd common/runtime common/wire signer
+    coordinator ledger chaos tests)
   roulette_compile_together(${CMAKE_SOURCE_DIR}/${folder} ${together}/sources.txt)
 endforeach()
 execute_process(COMMAND ${ROULETTE_PYTHON_COMMAND} -B ${CMAKE_CURRENT_LIST_DIR}/source_groups.py

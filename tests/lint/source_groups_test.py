@@ -92,6 +92,45 @@ class SourceGroups(unittest.TestCase):
         self.assertEqual(self.grouped({"a.cpp": "using outer::Part;\n", "b.cpp": "Part x();\n"}),
                          [])
 
+    def test_an_alias_meets_sources_only(self):
+        own = "using outer::Part;\n"
+        header = {"a.cpp": own, "b.cpp": '#include "outer.h"\n', "outer.h": "struct Part {\n};\n"}
+        self.assertEqual(len(self.grouped(header)), 1)
+        for other in ("Part b();\n", "auto b = Part::One;\n"):
+            self.assertEqual(self.grouped({**header, "b.cpp": header["b.cpp"] + other}), [], other)
+
+    def test_short_names_of_namespaces(self):
+        short = "namespace pb = first::v1;\n"
+        self.assertEqual(len(self.grouped({"a.cpp": short, "b.cpp": short + "pb::B b;\n"})), 1)
+        for other in ("namespace pb = second::v1;\n", "pb::B b;\n"):
+            self.assertEqual(self.grouped({"a.cpp": short, "b.cpp": other}), [], other)
+
+    def test_the_same_words_for_two_types(self):
+        own = ("namespace {\n\nstruct Link {\n};\nusing LinkPtr = Link*;\n\n}  // namespace\n"
+               "int x = a.LinkPtr;\n")
+        self.assertEqual(self.grouped({"a.cpp": own, "b.cpp": own}), [])
+
+    def test_what_a_template_of_a_header_calls(self):
+        files = {"a.cpp": OWN, "b.cpp": '#include "box.h"\n'}
+        box = "template <class T>\nstruct Box {{\n  {}\n}};\n"
+        for member in ("std::string quoted() const;", "const T& quoted();", "Box<T> quoted(int);"):
+            self.assertEqual(len(self.grouped({**files, "box.h": box.format(member)})), 1, member)
+        for call in ("return quoted(t);", "else quoted(t);", "x = t > quoted(t);",
+                     "t >> quoted(t);", "t && quoted(t);", "t * quoted(t);", "T v(quoted(t));",
+                     "t <=> quoted(t);"):
+            self.assertEqual(self.grouped({**files, "box.h": box.format(call)}), [], call)
+
+    def test_conditions(self):
+        planted = "#ifdef ROULETTE_MUTANTS\nint bug;\n{}#endif\n#include <map>\n"
+        self.assertEqual(len(self.grouped({"a.cpp": planted.format(""), "b.cpp": ""})), 1)
+        for text in (planted.format("#include <set>\n"), "#ifdef OTHER\n#endif\n"):
+            self.assertEqual(self.grouped({"a.cpp": text, "b.cpp": ""}), [], text)
+
+    def test_a_group_has_a_size(self):
+        large = "int x;\n" * 12_000
+        self.assertEqual(self.grouped({name: large for name in ("a.cpp", "b.cpp", "c.cpp")}),
+                         [["a.cpp", "b.cpp"]])
+
     def test_a_comment_is_no_mention(self):
         self.assertEqual(self.grouped({"a.cpp": OWN, "b.cpp": '// quoted\nauto b = "quoted";\n'}),
                          [["a.cpp", "b.cpp"]])

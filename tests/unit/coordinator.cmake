@@ -14,4 +14,4 @@ target_include_directories(test_coordinator_api SYSTEM PRIVATE ${VALIJSON_INCLUD
 target_compile_definitions(test_coordinator_api PRIVATE
   ROULETTE_OPENAPI="${CMAKE_SOURCE_DIR}/docs/openapi.json")
 roulette_test(NAME test_node_client TIER unit SOURCES coordinator_node_client_test.cpp
-  LINK roulette_node_client nlohmann_json::nlohmann_json)
+  LINK roulette_coordinator_api nlohmann_json::nlohmann_json)
