@@ -10,7 +10,8 @@ fits better, or hide one that was meant. Where nothing but the source itself kno
 number in the group, behind all headers. Members behind a dot, other libraries' names and an alias
 that both write in the same words cannot be mistaken. Sources whose headers take most of their time
 and memory stay alone, and those with a macro or a condition of their own; but for planted bugs that
-need no header.
+need no header. Not seen, as in any such build: a better overload in a header that only a neighbour
+reads, or one that the neighbour defines outside its unnamed namespace and no header declares.
 """
 import collections
 import functools
@@ -34,8 +35,8 @@ OTHERS_HEADER = re.compile(r"^#include <.*", re.MULTILINE)
 WORD = re.compile(r"[A-Za-z_]\w*")
 ANOTHER = re.compile(r", (\w+)(?:\[[^\]]*\])* = ")  # of one declaration
 # Comments, texts, headers' names; what another scope or an object is asked for.
-UNREAD = re.compile(r'//.*|"(?:\\.|[^"\\\n])*"|^#include.*|\b(?!(?:roulette|chaos)::)\w+(?:::\w+)+'
-                    r'|(?:\.|->)[A-Za-z_]\w*', re.MULTILINE)
+UNREAD = re.compile(r"""//.*|'\\?"'|"(?:\\.|[^"\\\n])*"|^#include.*"""
+                    r'|\b(?!(?:roulette|chaos)::)\w+(?:::\w+)+|(?:\.|->)[A-Za-z_]\w*', re.MULTILINE)
 CALLED = re.compile(r"([A-Za-z_]\w*)\s*[(<]")
 # Behind a type: a member that is declared there, not a call.
 TYPED = re.compile(r"(?:\b(?!(?:return|else|throw|case|new|do|and|or|not)\b)\w+|(?<![\s>=])>+)"
@@ -43,6 +44,11 @@ TYPED = re.compile(r"(?:\b(?!(?:return|else|throw|case|new|do|and|or|not)\b)\w+|
 # Whose name another scope decides: a member, or something that is called by its full name.
 SCOPED = re.compile(r"(?:\.|->|::|~)\s*([A-Za-z_]\w*)")
 OUTERMOST = re.compile(r"(?<![\w:])(\w+)::")
+QUALIFIED = re.compile(r"(\w+)::(?=(\w+))")
+OPENED = re.compile(r"^namespace (?:\w+::)*(\w+) \{", re.MULTILINE)
+DIRECTIVE = re.compile(r"^using namespace .*", re.MULTILINE)
+DEFINED = re.compile(r"^#define (?:.*\\\n)*.*", re.MULTILINE)
+NAMELESS = re.compile(r"enum (?!class)|\S.*\boperator\b")  # declares what no word of it names
 MACRO = re.compile(r"(?:static_assert|[A-Z_]+)\(")  # which declares nothing by its own name
 FUNCTION = re.compile(r"[^=(]*?(\w+)\(")
 VALUE = re.compile(r"[^({=]*?(\w+)(?:\[[^\]]*\])*(?: = |\{|;| =$)")
@@ -85,15 +91,21 @@ def read(file: pathlib.Path) -> str:
 
 
 @functools.cache
+def looked_up_late(header: pathlib.Path) -> frozenset[str]:
+    """What its templates call and its macros name: behind the sources' own declarations."""
+    text = header.read_text(encoding="utf8")
+    # A dot stays for what is unread: `json.empty()` calls no json.
+    called = CALLED.findall(UNREAD.sub(".", TYPED.sub("", text))) if "template <" in text else []
+    return frozenset(called + WORD.findall(" ".join(DEFINED.findall(read(header)))))
+
+
+@functools.cache
 def known(header: pathlib.Path) -> frozenset[str]:
     """Names that another file's could be taken for, or be taken instead of: the headers are read
-    first, so they are what it declares and what its templates call."""
+    first, so they are what it declares and what is looked up late."""
     text = read(header)
     functions, others = declared(text.splitlines())
-    called = []
-    if "template <" in text:
-        called = CALLED.findall(UNREAD.sub("", TYPED.sub("", header.read_text(encoding="utf8"))))
-    return frozenset(functions | others | aliases(text).keys() | set(called))
+    return frozenset(functions | others | aliases(text).keys() | looked_up_late(header))
 
 
 @functools.cache
@@ -136,15 +148,22 @@ class Source:
         self.called = outer | set(CALLED.findall(read(file))) - self.numbered
         words = set(WORD.findall(read(file))) - self.numbered
         self.mentioned = outer | words
-        # An alias stands behind all headers: only a source's own words can be taken for it.
-        self.written = words | set(OUTERMOST.findall(text)) - self.numbered
+        # An alias stands behind all headers: what they only declare cannot be taken for it.
+        self.written = (words | set(OUTERMOST.findall(text)) - self.numbered).union(
+            *map(looked_up_late, headers(file)))
+        self.qualified = set(QUALIFIED.findall(text))
+        self.spaces = set(OPENED.findall(text))
+        self.directives = set(DIRECTIVE.findall(text))
+        self.nameless = any(map(NAMELESS.match, own_lines(text)))
 
     def spoils(self, other: "Source") -> bool:
         """Whether the other one could take something of this one for what it means itself."""
-        return not self.functions.isdisjoint(other.called) or \
+        return self.nameless or not self.directives <= other.directives or \
+            not self.functions.isdisjoint(other.called) or \
             not self.others.isdisjoint(other.mentioned) or any(
-                name in other.written and other.aliases.get(name) != line
-                for name, line in self.aliases.items())
+                name in other.written or
+                any((space, name) in other.qualified for space in self.spaces)
+                for name, line in self.aliases.items() if other.aliases.get(name) != line)
 
 
 def groups(sources: list[pathlib.Path], taken: set[pathlib.Path]) -> list[list[Source]]:

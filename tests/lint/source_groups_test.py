@@ -120,6 +120,24 @@ class SourceGroups(unittest.TestCase):
                      "t <=> quoted(t);"):
             self.assertEqual(self.grouped({**files, "box.h": box.format(call)}), [], call)
 
+    def test_an_alias_reaches_further_than_a_word(self):
+        own = "namespace top::check {\nusing lib::sum;\n}\n"
+        for header in ("template <class T>\nint g(T t) {\n  return sum(t);\n}\n",
+                       "#define ALL \\\n  sum\n"):
+            self.assertEqual(self.grouped({"a.cpp": own, "b.cpp": '#include "late.h"\n',
+                                           "late.h": header}), [], header)
+        for other in ("int b = check::sum(1);\n", "int b = '\"' + sum(1) + '\"';\n"):
+            self.assertEqual(self.grouped({"a.cpp": own, "b.cpp": other}), [], other)
+        self.assertEqual(len(self.grouped({"a.cpp": own, "b.cpp": "int b = lib::sum(1);\n"})), 1)
+
+    def test_what_no_word_names(self):
+        for own in ("using namespace lib;", "enum Bound { kMost = 2 };",
+                    "bool operator==(const S&, const S&);"):
+            text = f"namespace {{\n\n{own}\n\n}}  // namespace\n"
+            self.assertEqual(self.grouped({"a.cpp": text, "b.cpp": ""}), [], own)
+        both = "using namespace lib;\n"
+        self.assertEqual(len(self.grouped({"a.cpp": both, "b.cpp": both})), 1)
+
     def test_conditions(self):
         planted = "#ifdef ROULETTE_MUTANTS\nint bug;\n{}#endif\n#include <map>\n"
         self.assertEqual(len(self.grouped({"a.cpp": planted.format(""), "b.cpp": ""})), 1)
