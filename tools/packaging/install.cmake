@@ -30,7 +30,7 @@ install(FILES chaos/evidence/web/charts.js chaos/evidence/web/live.js
   chaos/evidence/web/package.json chaos/evidence/web/page.js chaos/evidence/web/render.mjs
   chaos/evidence/web/system.js
   DESTINATION ${shipped}/report)
-install(DIRECTORY chaos/serve/web/ DESTINATION ${shipped}/live-page)
+install(DIRECTORY chaos/serve/web/ DESTINATION ${shipped}/live-page PATTERN package.json EXCLUDE)
 # Of ECharts what the page is made with, from where tools/package had npm put it.
 set(echarts chaos/evidence/web/node_modules/echarts)
 install(FILES ${echarts}/package.json ${echarts}/NOTICE ${echarts}/LICENSE
