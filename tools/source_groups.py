@@ -5,13 +5,17 @@
 Writes a source for each group, which includes its members, and OUT, which gives it to its targets.
 
 Invariant: what one source of a group calls by a name of its own, no other one of them mentions, nor
-any header that it reads. Otherwise a function of another file could be called in silence where it
-fits better, or hide one that was meant. Where nothing but the source itself knows a name, it gets a
-number in the group, behind all headers. Members behind a dot, other libraries' names and an alias
-that both write in the same words cannot be mistaken. Sources whose headers take most of their time
-and memory stay alone, and those with a macro or a condition of their own; but for planted bugs that
-need no header. Not seen, as in any such build: a better overload in a header that only a neighbour
-reads, or one that the neighbour defines outside its unnamed namespace and no header declares.
+any header that it reads; an alias meets only a header's templates and macros. Otherwise a function
+of another file could be called in silence where it fits better, or hide one that was meant. Where
+nothing but the source itself knows a name, it gets a number in the group, behind all headers.
+Members behind a dot, other libraries' names and an alias that both write in the same words cannot
+be mistaken. Those go together that use the same namespaces.
+
+Alone stay sources with a heavy header, a macro, an operator or a plain enum of their own, or a
+condition other than a planted bug that needs no header.
+
+Not seen: a better overload in a header that only a neighbour reads, or one that the neighbour
+defines outside its unnamed namespace and no header declares. `__func__` shows the number.
 """
 import collections
 import functools
