@@ -30,6 +30,7 @@ namespace {
 using nlohmann::json;
 
 constexpr std::int64_t kUsualAmountSat = 50'000;
+constexpr Duration kSilence = seconds(1);
 constexpr Duration kCallDeadline = seconds(6);
 constexpr Duration kFirstPause = milliseconds(100);
 constexpr Duration kLongestPause = seconds(2);
@@ -96,9 +97,12 @@ Result<Order> order_of(const PayOptions& options, const RunningCluster& cluster)
   return order;
 }
 
-// The coordinators, asked in turn; every answer comes back on this thread.
+// The coordinators: one is asked until it fails, then the next. One that is silent may be paused or
+// just slow, so the next is asked beside it. Every answer comes back on this thread.
 class Api {
  public:
+  using Answer = Result<runtime::HttpResponse>;
+
   Api(const RunningCluster& cluster, std::string token) : token_(std::move(token)) {
     for (const runtime::HttpUrl& url : cluster.coordinators)
       clients_.push_back(std::make_unique<runtime::HttpClient>(
@@ -108,15 +112,29 @@ class Api {
   [[nodiscard]] Instant now() const { return loop_.now(); }
   [[nodiscard]] runtime::EventLoop& loop() { return loop_; }
 
-  Result<runtime::HttpResponse> ask(runtime::HttpCall call, Duration limit) {
+  // The first answer that is the key's last word; else one that leaves in doubt; else any.
+  Answer ask(runtime::HttpCall call, Duration limit) {
     call.headers.emplace_back("authorization", "Bearer " + token_);
-    call.deadline = std::min(kCallDeadline, limit);
-    const auto answer = std::make_shared<std::optional<Result<runtime::HttpResponse>>>();
-    clients_[next_++ % clients_.size()]->call(
-        std::move(call), [answer](Result<runtime::HttpResponse> r) { *answer = std::move(r); });
-    if (!loop_.run_until([&] { return answer->has_value(); }, kCallDeadline + seconds(1)))
-      return Error{ErrorKind::Network, "no answer in time"};
-    return std::move(**answer);
+    const Instant end = now() + std::min(kCallDeadline, limit);
+    const auto told = std::make_shared<std::vector<Told>>();
+    std::size_t calls = 0;
+    const auto over = [&] {
+      return told->size() == calls || std::ranges::any_of(*told, &Told::last_word);
+    };
+    do {
+      const std::size_t by = (first_ + calls++) % clients_.size();
+      call.deadline = end - now();
+      clients_[by]->call(call, [told, by](Answer said) { told->push_back({by, std::move(said)}); });
+    } while (!loop_.run_until(over, kSilence) && calls < clients_.size() && now() < end);
+    const bool in_time = loop_.run_until(over, kCallDeadline + seconds(1));
+    if (const auto last = std::ranges::find_if(*told, &Told::last_word); last != told->end()) {
+      first_ = last->by;
+      return last->answer;
+    }
+    first_ = (first_ + 1) % clients_.size();
+    if (!in_time) return Error{ErrorKind::Network, "no answer in time"};
+    const auto doubt = std::ranges::find_if(*told, &Told::in_doubt);
+    return doubt == told->end() ? told->front().answer : doubt->answer;
   }
 
   void pause(Duration how_long) {
@@ -124,10 +142,23 @@ class Api {
   }
 
  private:
+  struct Told {
+    std::size_t by = 0;
+    Answer answer;
+
+    [[nodiscard]] bool last_word() const {
+      return answer && (answer->status / 100 == 2 || answer->status == 422);
+    }
+    // Whether it proposed something.
+    [[nodiscard]] bool in_doubt() const {
+      return answer ? answer->status / 100 != 4 : !runtime::HttpClient::not_sent(answer.error());
+    }
+  };
+
   runtime::EventLoop loop_;
   std::string token_;
   std::vector<std::unique_ptr<runtime::HttpClient>> clients_;
-  std::size_t next_ = 0;
+  std::size_t first_ = 0;  // to be asked
 };
 
 struct Paid {

@@ -169,6 +169,10 @@ tool_test(NAME "the payment that up ends with is made once, and a terminal shows
   COMMAND up_test.py Up.test_first_payment)
 tool_test(NAME "pay asks with one key until it is answered" TIMEOUT 60
   COMMAND pay_test.py Pay.test_lost_answers)
+tool_test(NAME "pay stays with the coordinator that answers when another is paused" TIMEOUT 60
+  COMMAND pay_test.py Pay.test_paused_coordinator)
+tool_test(NAME "pay takes a slow answer, and a refusal beside a silence is no certainty" TIMEOUT 60
+  COMMAND pay_test.py Pay.test_slow_coordinator)
 tool_test(NAME "pay says what is not known and how to ask again" TIMEOUT 60
   COMMAND pay_test.py Pay.test_nobody_answers)
 tool_test(NAME "pay that is interrupted says how to go on, and it is one payment" TIMEOUT 60

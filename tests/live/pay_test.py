@@ -10,8 +10,10 @@ import json
 import re
 import shlex
 import signal
+import socket
 import subprocess
 import threading
+import time
 import unittest
 
 import run_tool
@@ -43,8 +45,11 @@ class Coordinator(http.server.BaseHTTPRequestHandler):
             answers = self.server.answers
             told = answers.pop(0) if len(answers) > 1 else answers[0]
         else:
-            told = 200, withdrawal("confirmed")[1]
+            self.server.looks += 1
+            late = self.server.looks <= self.server.looks_until_confirmed
+            told = 200, withdrawal("planned" if late else "confirmed")[1]
         self.close_connection = True
+        time.sleep(self.server.slow_s)
         if told is LOST:
             return
         text = json.dumps(told[1]).encode()
@@ -61,17 +66,20 @@ class Coordinator(http.server.BaseHTTPRequestHandler):
 
 
 @contextlib.contextmanager
-def cluster(runs, *answers, name="20261127T000000Z-up-0001"):
-    """A run folder as `up` leaves it while it runs, with one coordinator."""
+def cluster(runs, *answers, name="20261127T000000Z-up-0001", earlier_ports=(), later_ports=()):
+    """A run folder as `up` leaves it while it runs, with one coordinator that is played here."""
     work = runs / name / "work"
     work.mkdir(parents=True, exist_ok=True)
     (work / "token").write_text("a token\n")
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Coordinator)
     server.answers, server.asked = list(answers), []
+    server.looks = server.looks_until_confirmed = server.slow_s = 0
     thread = threading.Thread(target=server.serve_forever)
     thread.start()
     (work / "up.json").write_text(json.dumps({
-        "coordinators": [f"http://127.0.0.1:{server.server_port}"], "accounts": ["alice", "bob"],
+        "coordinators": [f"http://127.0.0.1:{port}"
+                         for port in (*earlier_ports, server.server_port, *later_ports)],
+        "accounts": ["alice", "bob"],
         "withdrawal_fee_sat": 10_000, "token_file": str(work / "token"), "client": None}))
     with open(work / "lock", "w", encoding="utf-8") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
@@ -104,6 +112,38 @@ class Pay(unittest.TestCase):
             self.assertEqual(again.returncode, 0, again.stderr)
             self.assertEqual(server.asked[-1], server.asked[0], "the same key, the same payment")
             self.assertIn(f"{payload['amount_sat']} and the flat fee of 10000", again.stdout)
+
+    def test_paused_coordinator(self):
+        """Its kernel takes calls and it says nothing: who answers is asked from then on."""
+        runs = fresh_runs("pay-paused")
+        with socket.create_server(("127.0.0.1", 0)) as paused, \
+                cluster(runs, withdrawal("planned"),
+                        earlier_ports=[paused.getsockname()[1]]) as server:
+            server.looks_until_confirmed = 10
+            done = roulette("pay", "--runs", runs, "--json", "--seconds", 40)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertEqual(json.loads(done.stdout)["state"], "confirmed")
+            paused.setblocking(False)
+            calls = 0
+            with contextlib.suppress(BlockingIOError):
+                while calls < 100:
+                    paused.accept()[0].close()
+                    calls += 1
+            self.assertIn(calls, range(1, 6), "by turns it would be one for each look")
+
+    def test_slow_coordinator(self):
+        """Its answer counts though another was asked meanwhile, who may have made the payment."""
+        runs = fresh_runs("pay-slow")
+        for answer, code, words in ((withdrawal("confirmed"), 0, "confirmed"),
+                                    (REJECTED, 1, "nothing was paid"),
+                                    (UNAUTHORIZED, 2, "not known whether it is paid")):
+            with socket.create_server(("127.0.0.1", 0)) as paused, \
+                    cluster(runs, answer, later_ports=[paused.getsockname()[1]]) as server:
+                server.slow_s = 1.5
+                done = roulette("pay", "--runs", runs, "--seconds", 8 if code == 2 else 40)
+                self.assertEqual(done.returncode, code, done.stderr)
+                self.assertIn(words, done.stderr)
+                self.assertEqual(len({json.dumps(request) for request in server.asked}), 1)
 
     def test_nobody_answers(self):
         """What is not known is said, with the command that asks for the same payment again."""
