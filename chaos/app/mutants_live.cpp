@@ -16,6 +16,8 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/app/fan_out.h"
+#include "chaos/check/judged_run.h"
+#include "chaos/check/run_journal.h"
 #include "common/runtime/planted_bug.h"
 
 namespace roulette::chaos {
@@ -32,7 +34,8 @@ constexpr std::size_t kShownViolations = 2;  // of each invariant
 
 struct LiveRow {
   const Mutant* mutant = nullptr;
-  json end;  // {verdict, seconds, run_dir, reasons[], failed[{id, violations[]}]} or {broke}
+  // {verdict, seconds, run_dir, diverged, reasons[], failed[{id, violations[]}]} or {broke}
+  json end;
 
   [[nodiscard]] bool control() const { return mutant->control(); }
   [[nodiscard]] std::string verdict() const { return end.value("verdict", std::string("none")); }
@@ -46,10 +49,16 @@ struct LiveRow {
     const std::string said = "(" + std::string(mutant->live_must_fail) + ")";
     return end.value("broke", std::string()).find(said) != std::string::npos;
   }
+  // A replica that finds itself diverged ends. Before its first checkpoint it exports no state,
+  // and then the run fails by that exit while the invariant stays inconclusive.
+  [[nodiscard]] bool stopped_itself() const {
+    return mutant->live_must_fail == "ledger-replicas-agree" && end.value("diverged", false);
+  }
   [[nodiscard]] const char* judged() const {
     if (control()) return verdict() == "pass" ? "green" : "NOT GREEN";
     if (never_started()) return "found";
     if (verdict() != "fail") return "SURVIVED";
+    if (stopped_itself()) return "found";
     const auto ids = failed();
     const bool named = std::find(ids.begin(), ids.end(), mutant->live_must_fail) != ids.end();
     return named ? "found" : "WRONG CHECK";
@@ -79,6 +88,8 @@ std::string run_with_bug(const Mutant& mutant, const MutantOptions& options) {
            {"run_dir", end->run_dir},
            {"reasons", end->verdict.reasons},
            {"failed", json::array()}};
+  const auto records = check::judge_folder_records(end->run_dir);
+  out["diverged"] = records && !records->history.events.diverged.empty();
   for (const check::InvariantResult& invariant : end->verdict.invariants) {
     if (invariant.status == check::InvariantStatus::Fail)
       out["failed"].push_back({{"id", invariant.id}, {"violations", invariant.violations}});
@@ -106,6 +117,7 @@ void print(const LiveRow& row, std::FILE* to) {
                std::string(row.mutant->live_cell).c_str(),
                !ids.empty()          ? ids.c_str()
                : row.never_started() ? "it never started, and says why"
+               : row.stopped_itself() ? "a replica ended, and says that it diverged"
                                      : "nothing");
   if (row.good()) return;
   if (!row.control())

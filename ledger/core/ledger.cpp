@@ -114,8 +114,13 @@ void Machine::handle(const EntryDelivered& event) {
     answer_waiters(event.commands[i], entry.outcomes[ROULETTE_MUTANT("batch-one-answer") ? 0 : i]);
   compare_digest(entry, state.closed() != closed_before);
   if (stopped || loading) return;
-  if (ROULETTE_MUTANT("batch-applied-twice") && loaded && loaded->index == applied)
+  // More than one, so that a withdrawal is among them.
+  if (ROULETTE_MUTANT("batch-applied-twice") && loaded && applied >= loaded->index &&
+      applied < loaded->index + 8) {
+    mutants::set_process_salt(1);  // the books take it for new
     for (const wire::Command& command : event.commands) (void)state.apply(command);
+    mutants::set_process_salt(0);
+  }
   if (state.genesis() && *state.genesis() != config.genesis) {
     return stop("the log's genesis is not the configured one");
   }

@@ -53,7 +53,10 @@ void Machine::submit(ConnectionId from, const wire::LedgerSubmit& message) {
     return;
   }
   note_signature(message.command);
-  if (wanted != nullptr && ROULETTE_MUTANT("answer-before-apply")) {
+  const bool early = ROULETTE_MUTANT("answer-before-apply") ||
+                     (ROULETTE_MUTANT("answer-while-waiting") && !in_flight && !preferred() &&
+                      !queue.has_signature() && signature_wait.until(now));
+  if (wanted != nullptr && early) {
     wire::WithdrawalView view;
     view.id = wanted->id;
     view.key = wanted->key;

@@ -225,7 +225,7 @@ Applied apply_withdraw(Books& books, const wire::Withdraw& withdraw) {
   if (const auto known = books.by_key.find(withdraw.key); known != books.by_key.end()) {
     const wire::WithdrawalView& first = books.withdrawals[known->second].view;
     if (ROULETTE_MUTANT("template-rebuilt")) return rebuild_template(books, known->second);
-    if (ROULETTE_MUTANT("batch-applied-twice") && first.id == withdraw.id)
+    if (ROULETTE_MUTANT("batch-applied-twice") && mutants::process_salt() == 1)
       return hold_again(books, withdraw);
     if (first.payload_digest == withdraw.payload_digest ||
         ROULETTE_MUTANT("key-without-payload")) {

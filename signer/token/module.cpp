@@ -14,6 +14,8 @@
 #include <iterator>
 #include <utility>
 
+#include "common/base/mutants.h"
+
 namespace roulette::signer {
 namespace {
 
@@ -183,6 +185,7 @@ Status Module::login() {
   Status in = look_and_enter();
   const auto now = std::chrono::steady_clock::now();
   if (in || in.error().kind != ErrorKind::Io || now - *initialized_at_ < kInitializeRest) return in;
+  if (ROULETTE_MUTANT("hsm-session-after-fork")) return in;
   if (const Status again = initialize(); !again) return again;
   return look_and_enter();
 }

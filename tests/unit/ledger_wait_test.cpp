@@ -117,6 +117,24 @@ TEST_CASE("a signature that another replica put into the log is not waited for")
   CHECK(paying.waits() == 0);
 }
 
+TEST_CASE("a forwarded signature is as quick as its arrival, not as its commit") {
+  Paying paying;
+  Cluster& cluster = paying.cluster;
+  paying.pay_some(milliseconds(1));
+  const ConnectionId other(7000);
+  cluster.inject(0, PeerConnected{other, {Role::Ledger, 1}, {}});
+  for (int i = 0; i < 8; ++i) {
+    const wire::Command made = cluster.command(paying.signature(paying.planned()));
+    cluster.run(milliseconds(3));  // within two commits, until its own is added
+    cluster.inject(0, MessageReceived{other, wire::LedgerForward{{made}}});
+    cluster.run(milliseconds(20));
+  }
+  REQUIRE(cluster.state(0).by_key("k16")->state == wire::WithdrawalState::Signed);
+  (void)paying.planned();
+  (void)paying.planned();
+  CHECK(paying.waits() == 1);
+}
+
 TEST_CASE("signatures that keep being about to come hold a proposal up for the bound, no longer") {
   Paying paying;
   paying.pay_some(milliseconds(1));
