@@ -25,8 +25,9 @@ if(ROULETTE_MUTANTS)
   target_compile_definitions(roulette_flags INTERFACE ROULETTE_MUTANTS)
 endif()
 if(ROULETTE_SANITIZE)
+  # Under a sanitizer GCC doubts <regex> and <variant>; the release build keeps the warning.
   target_compile_options(roulette_flags INTERFACE -fsanitize=${ROULETTE_SANITIZE}
-    -fno-omit-frame-pointer)
+    -fno-omit-frame-pointer $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
   target_link_options(roulette_flags INTERFACE -fsanitize=${ROULETTE_SANITIZE})
 endif()
 
