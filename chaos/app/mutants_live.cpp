@@ -51,9 +51,7 @@ struct LiveRow {
   }
   // A replica that finds itself diverged ends. Before its first checkpoint it exports no state,
   // and then the run fails by that exit while the invariant stays inconclusive.
-  [[nodiscard]] bool stopped_itself() const {
-    return mutant->live_must_fail == "ledger-replicas-agree" && end.value("diverged", false);
-  }
+  [[nodiscard]] bool stopped_itself() const { return end.value("diverged", false); }
   [[nodiscard]] const char* judged() const {
     if (control()) return verdict() == "pass" ? "green" : "NOT GREEN";
     if (never_started()) return "found";
@@ -88,8 +86,11 @@ std::string run_with_bug(const Mutant& mutant, const MutantOptions& options) {
            {"run_dir", end->run_dir},
            {"reasons", end->verdict.reasons},
            {"failed", json::array()}};
-  const auto records = check::judge_folder_records(end->run_dir);
-  out["diverged"] = records && !records->history.events.diverged.empty();
+  if (mutant.live_must_fail == "ledger-replicas-agree") {
+    const auto records = check::judge_folder_records(end->run_dir);
+    if (!records) return json{{"broke", records.error().message}}.dump();
+    out["diverged"] = !records->history.events.diverged.empty();
+  }
   for (const check::InvariantResult& invariant : end->verdict.invariants) {
     if (invariant.status == check::InvariantStatus::Fail)
       out["failed"].push_back({{"id", invariant.id}, {"violations", invariant.violations}});

@@ -124,7 +124,8 @@ class Bench(unittest.TestCase):
                                "--etcd-members", "1", "--runs", runs], capture_output=True,
                               text=True, timeout=110)
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertEqual([one.name for one in runs.glob("*/work/etcd-?")], ["etcd-0"])
+        (work,) = (run / "work" for run in runs.iterdir() if (run / "work").is_dir())
+        self.assertEqual([one.name for one in work.glob("etcd-?")], ["etcd-0"])
         self.assertRegex(done.stdout, r"^idle, 5 signers: \d\.\d+ cores\n\na second ")
         rows = {line.split()[0]: line.split()[1:] for line in done.stdout.splitlines() if line}
         self.assertAlmostEqual(float(rows["idle,"][2]), float(rows["sum"][0]) / 1e6, delta=0.001)

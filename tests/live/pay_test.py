@@ -8,12 +8,12 @@ import fcntl
 import http.server
 import json
 import re
+import select
 import shlex
 import signal
 import socket
 import subprocess
 import threading
-import time
 import unittest
 
 import run_tool
@@ -49,7 +49,8 @@ class Coordinator(http.server.BaseHTTPRequestHandler):
             late = self.server.looks <= self.server.looks_until_confirmed
             told = 200, withdrawal("planned" if late else "confirmed")[1]
         self.close_connection = True
-        time.sleep(self.server.slow_s)
+        if self.server.behind:  # not before somebody has called there
+            select.select([self.server.behind], [], [], 60)
         if told is LOST:
             return
         text = json.dumps(told[1]).encode()
@@ -73,7 +74,8 @@ def cluster(runs, *answers, name="20261127T000000Z-up-0001", earlier_ports=(), l
     (work / "token").write_text("a token\n")
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Coordinator)
     server.answers, server.asked = list(answers), []
-    server.looks = server.looks_until_confirmed = server.slow_s = 0
+    server.looks = server.looks_until_confirmed = 0
+    server.behind = None
     thread = threading.Thread(target=server.serve_forever)
     thread.start()
     (work / "up.json").write_text(json.dumps({
@@ -139,7 +141,7 @@ class Pay(unittest.TestCase):
                                     (UNAUTHORIZED, 2, "not known whether it is paid")):
             with socket.create_server(("127.0.0.1", 0)) as paused, \
                     cluster(runs, answer, later_ports=[paused.getsockname()[1]]) as server:
-                server.slow_s = 1.5
+                server.behind = paused
                 done = roulette("pay", "--runs", runs, "--seconds", 8 if code == 2 else 40)
                 self.assertEqual(done.returncode, code, done.stderr)
                 self.assertIn(words, done.stderr)
