@@ -65,6 +65,7 @@ PaymentPlan read_payment(const json& object) {
   read(object, "accepted", out.accepted);
   read(object, "refused", out.refused);
   read(object, "paid_within_s", out.paid_within_s);
+  read(object, "wait_for_open_s", out.wait_for_open_s);
   read(object, "fee_from_amount_sat", out.fee_from_amount_sat);
   if (const auto found = object.find("status"); found != object.end()) {
     out.status.emplace();
@@ -229,6 +230,7 @@ SystemPlan read_system(const json& object) {
   read(chain, "cookie", out.chain.cookie);
   read(chain, "mine_every_ms", out.chain.mine_every_ms);
   read(chain, "confirmations", out.chain.confirmations);
+  read(chain, "hold_blocks_s", out.chain.hold_blocks_s);
   for (const auto& [name, part] : object.at("parts").items())
     out.parts.push_back(read_part(name, part));
   const json taps = object.value("taps", json::object());
@@ -247,6 +249,8 @@ std::string terms_json(const SystemPlan& plan) {
            {"paid_within_us", nullptr},
            {"status", payment.status.has_value()},
            {"returns_within_us", json::object()}};
+  if (plan.chain.hold_blocks_s != kDefaultHoldBlocksS)  // older records lack the key
+    out["hold_blocks_s"] = plan.chain.hold_blocks_s;
   if (payment.paid_within_s)
     out["paid_within_us"] = std::int64_t{*payment.paid_within_s} * 1'000'000;
   for (const PartPlan& part : plan.parts) {

@@ -49,6 +49,7 @@ struct PaymentPlan {
   std::set<int> accepted, refused;  // HTTP statuses; any other says neither
   std::optional<StatusTemplate> status;
   std::optional<std::uint32_t> paid_within_s;
+  std::uint32_t wait_for_open_s = 120;   // after the load, for orders that are still open
   std::int64_t fee_from_amount_sat = 0;  // most that the service may keep back
 };
 
@@ -70,11 +71,14 @@ struct TapPlan {
   std::string name, listen, to;  // "127.0.0.1:18500"
 };
 
+inline constexpr std::uint32_t kDefaultHoldBlocksS = 10;
+
 struct ChainPlan {
   std::string rpc;     // "http://127.0.0.1:18443"
   std::string cookie;  // path of a file that holds "user:password"; read for every call
   std::uint32_t mine_every_ms = 500;
   std::uint32_t confirmations = 1;
+  std::uint32_t hold_blocks_s = kDefaultHoldBlocksS;  // after recovery from a fault; 0: no holds
 };
 
 struct SystemPlan {

@@ -28,7 +28,8 @@ constexpr Duration kFirstRetry = milliseconds(10);  // at the next door
 // Those who wait together ask again 50 times a second at most, once each waited for a while: a
 // service that is slow gets no slower by them.
 constexpr Duration kRetryShare = milliseconds(20);
-constexpr std::uint32_t kMaxAttempts = 400;
+constexpr std::uint32_t kMaxAttempts = 400;  // at kLongestRetry; more where pauses are shorter
+constexpr Duration kAdmitAgain = milliseconds(50);
 constexpr std::uint32_t kMaxResolveAttempts = 10;
 constexpr std::size_t kLatencyWindow = 1000;
 constexpr double kPollShare = 0.05;  // of acknowledged withdrawals: read back at the next door
@@ -64,6 +65,11 @@ int rank_of(const std::string& state) {
   return found == kOrder.end() ? -1 : static_cast<int>(found - kOrder.begin());
 }
 
+const char* told_word(Told told) {
+  if (told == Told::Unknown) return "unknown";
+  return told == Told::Accepted ? "accepted" : "refused";
+}
+
 }  // namespace
 
 struct Load::State {
@@ -90,6 +96,8 @@ struct Load::State {
   std::deque<std::pair<Instant, bool>> recent;  // answers of the last second; true = error
   std::size_t resolving = 0;
   std::function<void()> resolved;
+  std::function<bool()> admit = [] { return true; };
+  std::function<Duration(Instant)> held_since = [](Instant) { return Duration{}; };
 
   State(runtime::EventLoop& l, const WorkloadPlan& p, std::uint64_t s, Payer& asked, Duration retry)
       : loop(l), plan(p), payer(asked), longest_retry(retry), prng(s ^ 0x6c6f6164ULL), seed(s) {}
@@ -257,6 +265,7 @@ struct Load::State {
     const bool error = !answer.ok() || answer->told == Told::Unknown;
     recent.emplace_back(now, error);
     if (error) ++counts.errors;
+    counts.last_status = answer.ok() ? answer->status : 0;
     if (!answer.ok()) {
       record(
           {{"type", "no_answer"}, {"t_us", now.us}, {"op", op}, {"error", answer.error().message}});
@@ -267,6 +276,7 @@ struct Load::State {
             {"t_us", now.us},
             {"op", op},
             {"status", answer->status},
+            {"told", told_word(answer->told)},
             {"id", answer->id},
             {"state", answer->state},
             {"txid", answer->txid},
@@ -308,7 +318,8 @@ struct Load::State {
 
   void retry_later(Withdrawal& w) {
     if (w.in_flight > 0 || closed) return;   // its duplicate may still be answered
-    if (w.attempts >= kMaxAttempts) return;  // stays open, so it stays indeterminate
+    if (longest_retry * w.attempts >= kLongestRetry * kMaxAttempts + held_since(w.intended))
+      return;  // stays open, so it stays indeterminate
     const Duration longest =
         std::max(longest_retry, kRetryShare * static_cast<std::int64_t>(counts.open));
     Duration delay = kFirstRetry;
@@ -343,8 +354,12 @@ struct Load::State {
 
   void arm_client(int client, Instant intended) {
     auto& timer = client_timers[static_cast<std::size_t>(client)];
-    timer = std::make_unique<runtime::Timer>(loop, [this, client, intended] {
-      if (!stopping) start_withdrawal(client, intended);
+    // Waiting for admission is the run's doing, and no part of the order's latency.
+    timer = std::make_unique<runtime::Timer>(loop, [this, client, due = intended]() mutable {
+      if (stopping) return;
+      if (admit()) return start_withdrawal(client, due);
+      due = loop.now() + kAdmitAgain;
+      client_timers[static_cast<std::size_t>(client)]->arm(due);
     });
     timer->arm(intended);
   }
@@ -355,8 +370,9 @@ struct Load::State {
   }
 
   void open_tick() {
-    while (!stopping && open_instant(open_sent) <= loop.now())
-      start_withdrawal(kOpenLoop, open_instant(open_sent++));
+    for (; !stopping && open_instant(open_sent) <= loop.now(); ++open_sent) {
+      if (admit()) start_withdrawal(kOpenLoop, open_instant(open_sent));
+    }
     if (!stopping) open_timer->arm(open_instant(open_sent));
   }
 
@@ -400,6 +416,11 @@ Result<std::unique_ptr<Load>> Load::create(runtime::EventLoop& loop, const Workl
                    {"cluster_id", client->cluster_id},
                    {"public_key", client->public_key}});
   return std::unique_ptr<Load>(new Load(std::move(state)));
+}
+
+void Load::limit_orders(std::function<bool()> admit, std::function<Duration(Instant)> held_since) {
+  state_->admit = std::move(admit);
+  state_->held_since = std::move(held_since);
 }
 
 void Load::begin(Instant began) {

@@ -40,6 +40,7 @@ struct LoadCounts {
   std::uint64_t open = 0;          // neither yet
   std::uint64_t answers = 0;       // requests that got any HTTP answer
   std::uint64_t errors = 0;        // no answer or 5xx
+  int last_status = 0;             // HTTP status of the newest answer; 0: none came
   double p99_ms = 0;               // of the last acknowledgements, from the intended start
 };
 
@@ -54,6 +55,9 @@ class Load {
                                                             Duration longest_retry = kLongestRetry);
   ~Load();
 
+  // A new order is sent only when `admit` says so: a closed-loop client waits, the open loop skips
+  // that order. Clients retry for as much longer as `held_since` says. Call before begin().
+  void limit_orders(std::function<bool()> admit, std::function<Duration(Instant)> held_since);
   void begin(Instant began);
   // No new withdrawals; open ones are retried until answered or drained.
   void stop();

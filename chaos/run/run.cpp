@@ -124,9 +124,12 @@ Status Run::start() {
   if (Status written = folder_->write("environment.json", subject_->environment_json()); !written)
     return written;
   auto load = Load::create(folder_->loop(), e_.workload, load_seed(e_, folder_->path()),
-                           subject_->payer(), folder_->path() + "/history.ndjson");
+                           subject_->payer(), folder_->path() + "/history.ndjson",
+                           subject_->longest_retry());
   if (!load) return load.error();
   load_ = std::move(load).value();
+  load_->limit_orders([this] { return subject_->admit_order(); },
+                      [this](Instant since) { return subject_->held_since(since); });
   return look_at_kpis();
 }
 
@@ -177,13 +180,26 @@ void Run::tick() {
   if (const auto why = stop_rules_.broken(*load_, now)) interrupt(*why);
   if (const auto why = kpis_ ? kpis_->broken(now) : std::nullopt; why && !stopped_) interrupt(*why);
   if (!load_->broken().empty()) interrupt(load_->broken());
-  if (stopped_ || now >= began_ + seconds(e_.workload.duration_s)) return folder_->loop().stop();
+  stop_if_hopeless();
+  if (stopped_ || load_time(now) >= seconds(e_.workload.duration_s)) return folder_->loop().stop();
   tick_->arm(now + kTick);
+}
+
+// While blocks are held there are few new orders, so that time is not taken from the load.
+Duration Run::load_time(Instant now) const {
+  return (now - began_) - subject_->held_since(began_);
+}
+
+void Run::stop_if_hopeless() {
+  const int status = load_->counts().last_status;
+  const bool lasting_error = status != 0 && status < 500 && status != 408 && status != 429;
+  if (const auto why = subject_->hopeless(lasting_error || load_over_); why && !stopped_)
+    interrupt("stopped early: " + *why);
 }
 
 void Run::show(Instant now) {
   LoadProgress facts;
-  facts.elapsed_s = static_cast<double>((now - began_).us) / 1e6;
+  facts.elapsed_s = static_cast<double>(load_time(now).us) / 1e6;
   facts.load = load_->counts();
   facts.fired = faults_->fired();
   for (const FaultInstance& planned : schedule_.instances)

@@ -73,6 +73,8 @@ class Run {
 
   void load_phase();
   void tick();
+  [[nodiscard]] Duration load_time(Instant now) const;
+  void stop_if_hopeless();
   void show(Instant now);
 
   // Its end (run_end.cpp).

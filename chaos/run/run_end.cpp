@@ -9,8 +9,6 @@
 namespace roulette::chaos {
 namespace {
 
-constexpr Duration kHealBound = seconds(45);  // for every accepted withdrawal to settle
-constexpr Duration kForBlocks = seconds(10);  // that hold what was paid at the last moment
 constexpr Duration kNextQuestion = milliseconds(200);
 constexpr Duration kLastAnswer = seconds(25);   // to a question that is still under way
 constexpr Duration kLastRefusals = seconds(3);  // that clients are still waiting for
@@ -27,7 +25,15 @@ void Run::heal() {
     return stopped_ || (faults_->settled() && (load_->drained() || quorum_is_gone()));
   };
   const Duration limit = subject_->return_limit();
-  if (!folder_->run_until(over, limit)) {
+  tick_ = std::make_unique<runtime::Timer>(folder_->loop(), [this] {
+    stop_if_hopeless();
+    tick_->arm(folder_->loop().now() + kNextQuestion);
+  });
+  tick_->arm(folder_->loop().now());
+  const bool drained = folder_->run_until(over, limit);
+  tick_->cancel();
+  if (stopped_) return;
+  if (!drained) {
     problems_.push_back("after " + std::to_string(limit.us / 1000000) +
                         " s not every victim was back or not every client was answered");
   }
@@ -43,13 +49,12 @@ void Run::settle() {
     bool asking = false;
   };
   const auto question = std::make_shared<Question>();
-  Duration bound = settings_.heal_s ? seconds(*settings_.heal_s) : kHealBound;
-  // By its own file a payment may take so long, and is lost only then.
-  if (e_.system && e_.system->payment.paid_within_s)
-    bound = std::max(bound, seconds(*e_.system->payment.paid_within_s) + kForBlocks);
-  const Instant deadline = loop.now() + bound;
+  const Duration bound = settings_.heal_s ? seconds(*settings_.heal_s) : subject_->settle_limit();
+  const Instant from = loop.now();
   const Duration paused = folder_->paused();
-  const auto late = [&] { return loop.now() >= deadline + (folder_->paused() - paused); };
+  const auto late = [&] {
+    return loop.now() >= from + bound + (folder_->paused() - paused) + subject_->held_since(from);
+  };
   while (!question->settled && !stopped_ && !late()) {
     if (!question->asking) {
       question->asking = true;

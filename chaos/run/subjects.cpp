@@ -1,6 +1,7 @@
 // See subjects.h.
 #include "chaos/run/subjects.h"
 
+#include <algorithm>
 #include <filesystem>
 
 #include "chaos/run/cluster_subject.h"
@@ -16,8 +17,11 @@ Result<MakeSubject> find_subject(const Experiment& experiment, const BinaryOptio
     std::error_code error;
     const std::string program = std::filesystem::read_symlink("/proc/self/exe", error).string();
     if (error) return Error{ErrorKind::Preflight, "/proc/self/exe: " + error.message()};
-    return MakeSubject([plan = *experiment.system, program](RunFolder& folder) {
-      return system::make_subject(folder.loop(), plan, {folder.path(), program});
+    Duration delay{};
+    for (const FaultRule& rule : experiment.faults)
+      delay = std::max(delay, milliseconds(rule.recover.after_ms));
+    return MakeSubject([plan = *experiment.system, program, delay](RunFolder& folder) {
+      return system::make_subject(folder.loop(), plan, {folder.path(), program, delay});
     });
   }
   const Result<Binaries> found = Session::preflight(experiment.cluster, binaries);

@@ -53,6 +53,19 @@ class Subject {
 
   // Longest that anybody who was struck may take to be back.
   [[nodiscard]] virtual Duration return_limit() const { return seconds(30); }
+  // The longest pause of a client between two attempts.
+  [[nodiscard]] virtual Duration longest_retry() const { return seconds(1); }
+  // Whether a client may send a new order now. Retries are never held back.
+  [[nodiscard]] virtual bool admit_order() { return true; }
+  // How long blocks have been held since then. That time counts towards no limit of the run.
+  [[nodiscard]] virtual Duration held_since(Instant /*since*/) const { return {}; }
+  // Why going on is pointless, if it is. `rejecting`: the last answer was an error that will not
+  // pass by itself, or the load is over.
+  [[nodiscard]] virtual std::optional<std::string> hopeless(bool /*rejecting*/) {
+    return std::nullopt;
+  }
+  // How long ask_settled() is asked before the run ends without its yes.
+  [[nodiscard]] virtual Duration settle_limit() const { return seconds(45); }
   // Whether everything it accepted is paid for good; `done` is called once.
   virtual void ask_settled(std::function<void(Result<bool>)> done) = 0;
   // The orderly end, with its records; every step that cannot be done is in the error.

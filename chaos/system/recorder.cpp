@@ -110,6 +110,13 @@ Status Recorder::close(const Chain& chain, std::int64_t at_us) {
   blocks.write("start", at_us, point(chain.start));
   for (const Bytes& raw : chain.blocks) blocks.write("block", at_us, {{"hex", to_hex(raw)}});
   for (const std::string& txid : chain.unmined) blocks.write("unmined", at_us, {{"txid", txid}});
+  for (const Hold& hold : chain.holds) {
+    blocks.write("hold", at_us,
+                 {{"from_us", hold.from_us},
+                  {"until_us", hold.until_us},
+                  {"from_height", hold.from_height},
+                  {"until_height", hold.until_height}});
+  }
   blocks.write("tip", at_us, point(chain.tip));
   Status first;
   for (LineFile* file : {&blocks, &state_->statuses, &state_->taps}) {

@@ -59,6 +59,9 @@ struct RegtestChain::State {
   mutable std::mutex shared;
   std::map<Bytes, std::int64_t> arrived;
   std::string trouble;
+  std::int64_t kept_blocks = 0;
+  std::set<std::string> newest;  // the txids of the last kept block
+  bool held = false, mining = false, mine_at_once = false;
   std::uint64_t seen = 0;  // the newest wish that a whole look came behind
   std::condition_variable looked_again;
   std::atomic<std::uint64_t> wishes = 0;
@@ -95,8 +98,11 @@ struct RegtestChain::State {
 
   void count(const Kept& kept, bool there) {
     const std::lock_guard lock(shared);
+    kept_blocks += there ? 1 : -1;
+    newest.clear();
     for (std::size_t i = 0; i < kept.block.transactions.size(); ++i) {
       const std::string txid = bitcoin::txid_to_hex(kept.block.txids[i]);
+      if (there) newest.insert(txid);
       there ? static_cast<void>(mined.insert(txid)) : static_cast<void>(mined.erase(txid));
       for (const bitcoin::TxOut& output : kept.block.transactions[i].outputs)
         arrived[output.script] += there ? output.amount_sat : -output.amount_sat;
@@ -167,7 +173,7 @@ struct RegtestChain::State {
     std::set<std::string> now;
     for (const json& txid : *pool) now.insert(txid.get<std::string>());
     for (const std::string& txid : now) {
-      if (!all && loop.now() >= mine_at) break;
+      if (!all && block_is_due()) break;
       if (known.contains(txid)) continue;
       const Result<json> hex = ask("getrawtransaction", json::array({txid}));
       if (hex && hex->is_string()) keep_payment(txid, hex->get<std::string>());
@@ -196,9 +202,22 @@ struct RegtestChain::State {
     if (const Status followed = follow(); !followed) return followed;
     if (const auto pool = waiting(wished); !pool) return pool.error();
     if (wished) return flush();
-    if (before_kill || loop.now() < mine_at) return {};
+    if (before_kill || !take_turn_to_mine()) return {};
     mine_at = loop.now() + milliseconds(plan.mine_every_ms);
-    return mine(1);
+    const Status made = mine(1);
+    return made ? follow() : made;  // hold() returns with the new block known
+  }
+
+  // `mining` stays set until this look is over.
+  bool take_turn_to_mine() {
+    const std::lock_guard lock(shared);
+    mining = !held && (std::exchange(mine_at_once, false) || loop.now() >= mine_at);
+    return mining;
+  }
+
+  bool block_is_due() const {
+    const std::lock_guard lock(shared);
+    return !held && loop.now() >= mine_at;
   }
 
   void go_on() {
@@ -209,6 +228,7 @@ struct RegtestChain::State {
         const std::lock_guard lock(shared);
         trouble = looked ? "" : looked.error().message;
         if (looked) seen = wished;
+        mining = false;
       }
       looked_again.notify_all();
       pause(kLook);
@@ -290,6 +310,34 @@ std::int64_t RegtestChain::arrived(const std::string& address) const {
   const std::lock_guard lock(state_->shared);
   const auto found = script ? state_->arrived.find(*script) : state_->arrived.end();
   return found == state_->arrived.end() ? 0 : found->second;
+}
+
+std::int64_t RegtestChain::height() const {
+  const std::lock_guard lock(state_->shared);
+  return state_->start.height + state_->kept_blocks;
+}
+
+bool RegtestChain::in_newest_block(const std::string& txid) const {
+  const std::lock_guard lock(state_->shared);
+  return state_->newest.contains(txid);
+}
+
+void RegtestChain::hold(Duration limit, const std::function<void()>& meanwhile) {
+  for (Duration waited{}; waited < limit; waited = waited + kLook) {
+    std::unique_lock lock(state_->shared);
+    state_->held = true;
+    if (state_->looked_again.wait_for(lock, std::chrono::microseconds(kLook.us),
+                                      [&] { return !state_->mining; }))
+      return;
+    lock.unlock();
+    meanwhile();
+  }
+}
+
+void RegtestChain::resume() {
+  const std::lock_guard lock(state_->shared);
+  state_->held = false;
+  state_->mine_at_once = true;
 }
 
 bool RegtestChain::see_all(Duration limit, const std::function<void()>& meanwhile) {

@@ -33,6 +33,14 @@ class RegtestChain {
   void mine_steadily();
   // What stands in blocks for this address, in satoshi. Any thread.
   [[nodiscard]] std::int64_t arrived(const std::string& address) const;
+  // The newest block that was seen, and whether it has this transaction. Any thread.
+  [[nodiscard]] std::int64_t height() const;
+  [[nodiscard]] bool in_newest_block(const std::string& txid) const;
+  // No block is mined until resume(). Waits up to `limit` for one that is being mined, calling
+  // `meanwhile` ten times a second.
+  void hold(Duration limit, const std::function<void()>& meanwhile);
+  // The next block is mined at once, whatever the interval is.
+  void resume();
   // Before the node is killed: what it holds now is kept, it writes its blocks down, and none is
   // mined until mine_on(). Its wallet may pay until the very kill, and offers such a payment again
   // once, at its start: a node that is back at a lower height refuses it by its lock time, and it

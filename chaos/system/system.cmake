@@ -6,6 +6,7 @@ add_library(roulette_program_answer STATIC system/program_answer.cpp)
 target_link_libraries(roulette_program_answer PUBLIC roulette_base)
 
 add_library(roulette_chaos_system STATIC
+  system/block_hold.cpp system/open_orders.cpp
   system/container_keeper.cpp system/held_process.cpp system/http_framer.cpp system/http_payer.cpp
   system/left_parts.cpp system/node_rpc.cpp system/part.cpp system/payment_request.cpp
   system/recorder.cpp system/regtest_chain.cpp system/rpc_message.cpp system/standing_taps.cpp

@@ -14,8 +14,10 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/system/block_hold.h"
 #include "chaos/system/http_payer.h"
 #include "chaos/system/left_parts.h"
+#include "chaos/system/open_orders.h"
 #include "chaos/system/part.h"
 #include "chaos/system/recorder.h"
 #include "chaos/system/regtest_chain.h"
@@ -39,10 +41,9 @@ constexpr Duration kStatesLimit = seconds(60);
 constexpr Duration kChainLimit = seconds(60);
 constexpr Duration kLook = milliseconds(100);
 constexpr Duration kStands = seconds(5);     // for a part that is on its way back by itself
-constexpr std::uint32_t kLateWorkS = 10;     // after a fault: who recovers may pay once more,
-constexpr std::uint32_t kMaxLateWorkS = 60;  // or for as long as a payment may take
-constexpr std::size_t kAskedAtOnce = 64;     // unpaid ones, whether they failed
-constexpr Duration kAskAgain = seconds(1);   // when none had
+constexpr Duration kAskAgain = seconds(1);   // about orders that are still open
+constexpr Duration kLongestRetry = milliseconds(250);  // the resolution of a measured outage
+constexpr int kMaxConfirmedHits = 3;  // of one fault, let through because their block came first
 constexpr Duration kSeenLimit = seconds(8);  // for the node to tell what it holds
 
 Victim victim_of(const std::string& name) {
@@ -93,6 +94,13 @@ class SystemSubject final : public chaos::Subject, public chaos::Victims, public
   chaos::Payer& payer() override { return *payer_; }
   chaos::Standing standing() const override;
   Duration return_limit() const override;
+  Duration longest_retry() const override { return kLongestRetry; }
+  bool admit_order() override { return hold_->admit_order(); }
+  Duration held_since(Instant since) const override { return hold_->held_since(since); }
+  std::optional<std::string> hopeless(bool rejecting) override {
+    return orders_->hopeless(rejecting);
+  }
+  Duration settle_limit() const override { return orders_->longest_wait() + kEndLimit; }
   void ask_settled(std::function<void(Result<bool>)> done) override;
   Status finish(const std::function<Status()>& last_questions, const Say& say) override;
   void abandon() override { static_cast<void>(end_parts()); }
@@ -154,8 +162,10 @@ class SystemSubject final : public chaos::Subject, public chaos::Victims, public
   void on_gone(const std::string& name, const Status& gone);
   Status wait_for(const std::string& name, bool start);
   void on_back(const std::string& name, const Result<ProcessFacts>& back);
-  bool is_quiet() const;
-  void ask_unpaid(const std::vector<Order>& unpaid);
+  void keep_taps();
+  void watch_orders();
+  bool is_confirmed_too_early(const Waiting& waiting, const TapMessage& message);
+  void ask_open(const std::vector<Order>& open);
   void start_struck();
   void go_on();
   Status end_parts();
@@ -181,11 +191,11 @@ class SystemSubject final : public chaos::Subject, public chaos::Victims, public
   std::vector<Released> released_;  // once nobody is dying
   runtime::Timer gate_;
   bool open_ = false;  // somebody may be struck
-  std::optional<Instant> last_back_;
-  std::set<std::string> failed_;  // orders that were accepted, and told as failed later
-  std::optional<Instant> last_failed_;
+  std::optional<BlockHold> hold_;  // these two exist once it has started
+  std::optional<OpenOrders> orders_;
+  std::map<std::uint32_t, int> confirmed_hits_;  // by fault
   Instant next_question_;
-  bool asking_ = false, recorded_ = false;
+  bool asking_ = false, asked_all_ = false, recorded_ = false;
   bool cancelled_ = false;
   chaos::VictimWatcher* ends_ = nullptr;
   chaos::PointWatcher* hits_ = nullptr;
@@ -210,7 +220,7 @@ Status SystemSubject::start_taps(const Say& say) {
          [this](std::int64_t number, const TapMessage& message) { on_hit(number, message); },
          [this](std::int64_t, const TapMessage& message) {
            recorder_->message(message);
-           last_back_ = loop_.now();
+           orders_->recovered();
            ends_->ended(victim_of(message.tap), {Instant{message.at_us}, {}, {}, {}});
          },
          [this](const std::string& why) { trouble(why); }, [this](pid_t pid) { on_guarded(pid); },
@@ -264,6 +274,7 @@ Status SystemSubject::start(const Say& say) {
   Result<std::unique_ptr<HttpPayer>> payer = HttpPayer::create(loop_, plan_.payment);
   if (!payer) return payer.error();
   payer_ = std::move(payer).value();
+  watch_orders();
   return {};
 }
 
@@ -287,43 +298,46 @@ Duration SystemSubject::return_limit() const {
   return longest;
 }
 
-// Who came back, or gave a payment up, may still pay.
-bool SystemSubject::is_quiet() const {
-  const std::uint32_t late_s =
-      std::clamp(plan_.payment.paid_within_s.value_or(kLateWorkS), kLateWorkS, kMaxLateWorkS);
-  const auto over = [&](const std::optional<Instant>& since, std::uint32_t wait_s) {
-    return !since || loop_.now() - *since >= seconds(wait_s);
-  };
-  return over(last_back_, late_s) && over(last_failed_, kLateWorkS);
+void SystemSubject::keep_taps() {
+  for (const auto& [name, tap] : taps_) tap->renew();
+}
+
+void SystemSubject::watch_orders() {
+  const auto is_down = [](const auto& one) { return !one.second.up; };
+  hold_.emplace(loop_, seconds(plan_.chain.hold_blocks_s),
+                place_.longest_recovery_delay + return_limit() + kEndLimit,
+                BlockHold::Hooks{[this] { chain_->hold(kSeenLimit, [this] { keep_taps(); }); },
+                                 [this] { chain_->resume(); }, [this] { return chain_->height(); },
+                                 [this, is_down] { return std::ranges::any_of(members_, is_down); }});
+  orders_.emplace(
+      plan_, OpenOrders::View{
+                 [this] { return loop_.now(); },
+                 [this](Instant since) { return held_since(since); },
+                 [this]() -> const std::vector<Order>& { return payer_->asked(); },
+                 [this]() -> const std::vector<Order>& { return payer_->accepted(); },
+                 [this](const Order& order) { return chain_->arrived(order.address) > 0; }});
 }
 
 void SystemSubject::ask_settled(std::function<void(Result<bool>)> done) {
-  std::vector<Order> unpaid;
-  for (const Order& order : payer_->accepted()) {
-    if (unpaid.size() < kAskedAtOnce && !failed_.contains(order.id) &&
-        chain_->arrived(order.address) == 0)
-      unpaid.push_back(order);
-  }
-  if (!unpaid.empty()) ask_unpaid(unpaid);
-  const bool all = unpaid.empty() && is_quiet();
-  loop_.post([all, done = std::move(done)] { done(all); });
+  OpenOrders::Look look = orders_->look();
+  if (!look.gave_up.empty()) trouble(look.gave_up);
+  // The first round asks about every order: one without an answer may be open at the service.
+  if (!look.over) ask_open(asked_all_ ? look.open : payer_->asked());
+  const bool over = look.over && !hold_->active();
+  loop_.post([over, done = std::move(done)] { done(over); });
 }
 
-// What failed after all is not waited for.
-void SystemSubject::ask_unpaid(const std::vector<Order>& unpaid) {
-  if (asking_ || loop_.now() < next_question_) return;
-  asking_ = true;
+void SystemSubject::ask_open(const std::vector<Order>& open) {
+  if (open.empty() || asking_ || loop_.now() < next_question_) return;
+  asking_ = asked_all_ = true;
   payer_->ask_states(
-      unpaid,
+      open,
       [this](const StatusAnswer& answer) {
-        if (recorded_ || answer.told != Told::Failed) return;
-        recorder_->status(answer);
-        failed_.insert(answer.order);
-        last_failed_ = loop_.now();
+        if (!recorded_ && orders_->heard(answer)) recorder_->status(answer);
       },
-      [this, known = failed_.size()] {
+      [this] {
         asking_ = false;
-        next_question_ = loop_.now() + (failed_.size() > known ? Duration{} : kAskAgain);
+        next_question_ = loop_.now() + kAskAgain;
       });
 }
 
@@ -374,15 +388,13 @@ bool SystemSubject::is_node(const Part& part) const {
 
 int SystemSubject::strike(const Victim& victim, chaos::Signal how) {
   if (!open_) return -EAGAIN;
+  hold_->begin();
   if (how == chaos::Signal::Pause) return pause(victim.name);
   if (how != chaos::Signal::Kill && how != chaos::Signal::Term) return -EOPNOTSUPP;
   Member& member = members_.at(victim.name);
   // A network would have heard of the newest payments; a node alone forgets them.
   member.is_node = is_node(member.part);
-  const auto keep_taps = [this] {
-    for (const auto& [name, tap] : taps_) tap->renew();
-  };
-  if (member.is_node && !chain_->see_all(kSeenLimit, keep_taps)) {
+  if (member.is_node && !chain_->see_all(kSeenLimit, [this] { keep_taps(); })) {
     const std::string why = chain_->trouble();
     trouble("part " + victim.name + " did not tell which payments it held when it was struck" +
             (why.empty() ? "" : ": " + why));
@@ -437,7 +449,7 @@ Status SystemSubject::lift(const Victim& victim, chaos::Signal) {
   const pid_t pid = std::exchange(member.paused, 0);
   if (!taps_.empty()) taps_.begin()->second->unguard(pid);
   member.up = goes_on.ok();
-  last_back_ = loop_.now();
+  orders_->recovered();
   if (!goes_on) {
     member.struck = true;
     trouble(goes_on.error().message);
@@ -480,7 +492,7 @@ void SystemSubject::on_back(const std::string& name, const Result<ProcessFacts>&
   if (back) {
     member.up = true;
     member.struck = false;
-    last_back_ = loop_.now();
+    orders_->recovered();
     return ends_->serves(victim_of(name));
   }
   if (back.error().kind != ErrorKind::Refused || member.started)
@@ -524,12 +536,31 @@ void SystemSubject::disarm(const Victim& by, std::uint32_t arm_id) {
   });
 }
 
+// A block that was mined between the node's answer and its arrival here has confirmed the very
+// transaction that the hold is for. The fault then waits for the next message.
+bool SystemSubject::is_confirmed_too_early(const Waiting& waiting, const TapMessage& message) {
+  if (!hold_->enabled() || hold_->active() || message.txid.empty()) return false;
+  chain_->hold(kSeenLimit, [this] { keep_taps(); });
+  if (!chain_->in_newest_block(message.txid) ||
+      ++confirmed_hits_[waiting.arm.id] > kMaxConfirmedHits)
+    return false;
+  chain_->resume();
+  return true;
+}
+
 void SystemSubject::on_hit(std::int64_t number, const TapMessage& message) {
   recorder_->message(message);
   const auto found = waiting_.find(number);
   if (found == waiting_.end()) return taps_.at(message.tap)->release(number);
   const Waiting waiting = found->second;
   waiting_.erase(found);
+  if (is_confirmed_too_early(waiting, message)) {
+    chaos::Arm next = waiting.arm;
+    next.passes = 1;
+    arm(victim_of(waiting.tap), next);
+    return taps_.at(message.tap)->release(number);
+  }
+  hold_->begin();
   hits_->hit(victim_of(waiting.tap), {waiting.arm.id, waiting.arm.point, waiting.arm.passes,
                                       static_cast<std::uint64_t>(number), loop_.now()});
 }
@@ -645,7 +676,9 @@ Status SystemSubject::finish(const std::function<Status()>& last_questions, cons
                              place_.run_dir + "/events.ndjson", error);
   if (error) trouble("events.ndjson: " + error.message());
   say("exporting the chain");
-  const Result<Chain> chain = chain_->finish(plan_.chain.confirmations, kChainLimit);
+  std::vector<Hold> holds = hold_->finish();
+  Result<Chain> chain = chain_->finish(plan_.chain.confirmations, kChainLimit);
+  if (chain) chain->holds = std::move(holds);
   recorded_ = true;
   if (chain_->lost_blocks()) {
     trouble(

@@ -19,6 +19,7 @@ namespace roulette::system {
 struct SystemPlace {
   std::string run_dir;
   std::string program;  // this tool: taps are processes of it
+  Duration longest_recovery_delay{};  // that the run itself waits before it brings a part back
 };
 
 // Starts nothing.

@@ -293,6 +293,16 @@ class Judge {
 
 }  // namespace
 
+std::int64_t held_between(const std::vector<Hold>& holds, std::int64_t from_us,
+                          std::int64_t until_us) {
+  std::int64_t sum = 0;
+  for (const Hold& hold : holds) {
+    sum += std::max<std::int64_t>(
+        0, std::min(hold.until_us, until_us) - std::max(hold.from_us, from_us));
+  }
+  return sum;
+}
+
 const char* told_name(Told told) {
   switch (told) {
     case Told::Paid:

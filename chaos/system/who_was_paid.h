@@ -67,11 +67,20 @@ struct ChainPoint {
   std::int64_t height = 0;
   Hash32 hash{};  // internal byte order
 };
+// A time in which the run mined nothing, and the height of the chain at both of its ends.
+struct Hold {
+  std::int64_t from_us = 0, until_us = 0;
+  std::int64_t from_height = 0, until_height = 0;
+};
+[[nodiscard]] std::int64_t held_between(const std::vector<Hold>& holds, std::int64_t from_us,
+                                        std::int64_t until_us);
+
 // Every block of the active chain behind `start` (the tip before the first order), up to `tip`.
 struct Chain {
   ChainPoint start, tip;
   std::vector<Bytes> blocks;
   std::vector<std::string> unmined;  // txids that waited for a block when the chain was exported
+  std::vector<Hold> holds;           // in the order of time
 };
 
 struct Payments {

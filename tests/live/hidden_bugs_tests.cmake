@@ -1,0 +1,24 @@
+# Bugs of payout services that fast blocks or a short run would hide, and their correct twins.
+function(hidden_bug_test case name)
+  tool_test(NAME "${name}" TIMEOUT 150 WAITS COMMAND hidden_bugs_test.py ${case})
+endfunction()
+
+hidden_bug_test(Unconfirmed.test_ignores_mempool "a recovery that ignores the mempool pays twice")
+hidden_bug_test(Unconfirmed.test_reads_mempool "a recovery that reads the mempool passes")
+hidden_bug_test(Unconfirmed.test_pays_stuck_again
+  "a service that pays an unconfirmed order again fails")
+hidden_bug_test(Unconfirmed.test_bumps_fees "a service that bumps the fee instead passes")
+hidden_bug_test(Unconfirmed.test_confirmed_only
+  "a wallet that spends only confirmed change passes while blocks are held")
+hidden_bug_test(Unconfirmed.test_single_coin
+  "a wallet with a single coin passes, and blocks are mined between two holds")
+hidden_bug_test(Unconfirmed.test_other_miner "blocks of another miner during a hold are no pass")
+hidden_bug_test(Open.test_never_closes "orders that stay open make a run inconclusive")
+hidden_bug_test(Open.test_without_status
+  "without a status the headline says that later retries were not observed")
+hidden_bug_test(Open.test_nothing_works "a run in which no order is accepted stops early")
+hidden_bug_test(Open.test_point_never_occurs
+  "a point that never occurred is reported with those that did")
+hidden_bug_test(JobQueue.test_late_retry "a BullMQ job that runs again after its lock pays twice")
+hidden_bug_test(JobQueue.test_stored_transaction
+  "a BullMQ job that stores its transaction first passes")
