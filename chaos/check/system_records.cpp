@@ -8,6 +8,8 @@
 
 #include "chaos/check/coverage.h"
 #include "chaos/check/record_reader.h"
+#include "chaos/check/wording.h"
+#include "chaos/plan/sender_rules.h"
 #include "chaos/system/records.h"
 
 namespace roulette::check {
@@ -51,7 +53,7 @@ bool held_for(const History& history, const FaultRecord& fault) {
 }
 
 // What the tool's own log does not tell of it at that time.
-std::string untold_moment_of(const History& history, const FaultRecord& fault) {
+std::optional<Finding> untold_moment_of(const History& history, const FaultRecord& fault) {
   constexpr std::int64_t kSlackUs = 250'000;  // between what happened and its line
   const std::pair<const char*, std::optional<std::int64_t>> due[] = {
       {"sent", fault.sent_us},
@@ -66,9 +68,24 @@ std::string untold_moment_of(const History& history, const FaultRecord& fault) {
                  told.moment == name && std::abs(told.t_us - *t_us) <= kSlackUs;
         }))
       continue;
-    return std::string("the tool's log does not tell that it was ") + name + " at that time";
+    return Finding("moment-not-logged", {{"moment", std::string(name)}});
   }
-  return "";
+  return std::nullopt;
+}
+
+// A kill of an idle replica says nothing about the one whose message was held.
+std::optional<Finding> sender_defect(const History& history, const FaultRecord& fault) {
+  if (history.recorded_under == kFirstRules || loses_message(fault)) return std::nullopt;
+  const std::string& relation = fault.sender_relation;
+  if (relation == "other-program" || (relation == "victim" && fault.sender == fault.victim))
+    return std::nullopt;
+  if (relation == "other-instance-intended") {
+    const auto rules = chaos::sender_rules(history.experiment);
+    if (fault.rule < rules.size() && rules[fault.rule].other_instance) return std::nullopt;
+  }
+  if (relation == "other-instance" || relation == "other-instance-intended")
+    return Finding("hit-other-instance", {{"sender", fault.sender}});
+  return Finding("sender-unknown");
 }
 
 std::optional<Told> told_of(const std::string& name) {
@@ -103,6 +120,15 @@ void read_file(const std::string& run_dir, const system::RecordFile& file, Histo
   if (source.whole() && !ended) note_defect(source, 0, "its last line is missing");
 }
 
+void read_hold(Fields& fields, std::vector<system::Hold>& holds) {
+  const system::Hold hold{fields.integer("from_us"), fields.integer("until_us"),
+                          fields.integer("from_height"), fields.integer("until_height")};
+  if (hold.from_us < (holds.empty() ? 0 : holds.back().until_us) || hold.until_us < hold.from_us ||
+      hold.from_height < 0 || hold.until_height < 0)
+    return fields.fail("holds are not in the order of time");
+  holds.push_back(hold);
+}
+
 void read_blocks(const std::string& run_dir, History& history, Payments& out) {
   int starts = 0, tips = 0;
   const auto point = [](Fields& fields) {
@@ -121,6 +147,8 @@ void read_blocks(const std::string& run_dir, History& history, Payments& out) {
                 out.chain.blocks.push_back(from_hex(fields.any_hex("hex")).value_or(Bytes{}));
               } else if (record == "unmined") {
                 out.chain.unmined.push_back(fields.hex("txid", 32));
+              } else if (record == "hold" && history.recorded_under > kFirstRules) {
+                read_hold(fields, out.chain.holds);
               } else if (record == "tip") {
                 ++tips;
                 out.chain.tip = point(fields);
@@ -174,26 +202,32 @@ void take_operations(const History& history, Payments& out) {
       if (const auto told = told_of(op.state))
         out.statuses.push_back({op.key, *told, op.answered_us});
       else if (!op.state.empty())
-        out.defects.push_back(history.where(op.answer_at) + ": no state of a payment");
+        out.defects.push_back(Finding("state-unknown", {{"at", history.ref(op.answer_at)}}));
       continue;
     }
     const ClientKey& order = *orders.at(op.key);  // a record that has none is refused
     if (op.address != order.address || op.amount_sat != order.amount_sat)
-      out.defects.push_back(history.where(op.at) + ": it asks for another payment than its order");
+      out.defects.push_back(Finding("request-differs", {{"at", history.ref(op.at)}}));
     out.attempts.push_back({op.key, outcome_of(op, history.experiment.system->payment),
-                            op.invoked_us, op.answered_us});
+                            op.invoked_us, op.answered_us, op.problem});
   }
 }
 
-std::string why_not(const History& history, const FaultRecord& fault) {
-  if (fault.fired) return strike_defect(history, fault);
-  return fault.why_not.empty() ? "no reason is recorded" : fault.why_not;
+std::optional<Finding> why_not(const History& history, const FaultRecord& fault) {
+  std::optional<Finding> cause = Finding("reason-recorded", {{"why", fault.why_not}});
+  if (fault.why_not.empty()) cause = Finding("reason-not-recorded");
+  if (fault.fired) cause = strike_defect(history, fault);
+  if (!cause) return std::nullopt;
+  return Finding("fault-did-not-happen", {{"fault", fault.fault_id},
+                                          {"signal", fault.signal},
+                                          {"victim", fault.victim},
+                                          {"point", fault.point}})
+      .because(*cause);
 }
 
 void take_faults(const History& history, Payments& out) {
   for (const FaultRecord& fault : history.faults) {
-    out.faults.push_back({fault.signal + " to " + fault.victim + " at " + fault.point,
-                          why_not(history, fault), fault.sent_us});
+    out.faults.push_back({why_not(history, fault), fault.sent_us});
     if (!fault.fired) continue;
     const auto& parts = history.experiment.system->parts;
     const auto part = std::find_if(parts.begin(), parts.end(), [&](const chaos::PartPlan& known) {
@@ -219,7 +253,7 @@ Payments system_payments(const std::string& run_dir, History& history) {
   std::stable_sort(out.statuses.begin(), out.statuses.end(),
                    [](const auto& a, const auto& b) { return a.at_us < b.at_us; });
   for (const Source& source : history.sources) {
-    if (!source.present) out.defects.push_back(source.file + " is missing");
+    if (!source.present) out.defects.push_back(source.first_defect());
     out.defects.insert(out.defects.end(), source.defects.begin(), source.defects.end());
   }
   return out;
@@ -228,6 +262,9 @@ Payments system_payments(const std::string& run_dir, History& history) {
 Outcome outcome_of(const Operation& op, const chaos::PaymentPlan& plan) {
   if (op.not_sent) return Outcome::NotSent;
   if (!op.answered) return Outcome::Unanswered;
+  // The body is not recorded, only what the client made of it.
+  if (op.told == "accepted") return Outcome::Accepted;
+  if (!op.told.empty()) return op.told == "refused" ? Outcome::Refused : Outcome::Unanswered;
   if (plan.accepted.contains(op.status)) return Outcome::Accepted;
   return plan.refused.contains(op.status) ? Outcome::Refused : Outcome::Unanswered;
 }
@@ -252,32 +289,37 @@ bool pauses_victim(const FaultRecord& fault) {
   return fault.signal == chaos::signal_name(chaos::Signal::Pause);
 }
 
-std::string strike_defect(const History& history, const FaultRecord& fault) {
-  if (!fault.has_proof) return "it has no proof";
-  if (fault.send_result != 0) return "the signal was not sent";
+std::optional<Finding> strike_defect(const History& history, const FaultRecord& fault) {
+  if (!fault.has_proof) return Finding("no-proof");
+  if (fault.send_result != 0) return Finding("signal-not-sent", {{"result", fault.send_result}});
   if (pauses_victim(fault)) {
-    if (!fault.stopped || !fault.continued) return "its victim did not stand still and go on";
+    if (!fault.stopped || !fault.continued) return Finding("victim-not-paused");
   } else if (!fault.reaped_us) {
-    return "its victim was not seen to be gone";
+    return Finding("victim-not-gone");
   } else if (*fault.reaped_us < fault.sent_us) {
-    return "its victim was gone before it was struck";
+    return Finding("victim-gone-before");
   }
-  if (const std::string untold = untold_moment_of(history, fault); !untold.empty()) return untold;
-  if (loses_message(fault) && !lost_by_tap(history, fault))
-    return "its tap has no record of the loss";
+  if (auto untold = untold_moment_of(history, fault)) return untold;
+  if (loses_message(fault) && !lost_by_tap(history, fault)) return Finding("loss-not-recorded");
   if (!fault.point.ends_with(".at_time")) {
-    if (!fault.has_hit) return "its point was never hit";
-    if (!held_for(history, fault)) return "no tap recorded the message that it was struck at";
+    if (!fault.has_hit) return Finding("point-not-hit");
+    if (!held_for(history, fault)) return Finding("message-not-recorded");
+    if (auto missed = sender_defect(history, fault)) return missed;
   }
-  return fault.proven ? "" : "the tool itself does not call it proven";
+  if (!fault.proven) return Finding("not-called-proven");
+  return std::nullopt;
 }
 
 std::string fault_defect(const History& history, const FaultRecord& fault) {
-  return history.experiment.system ? strike_defect(history, fault) : proof_defect(fault);
+  const auto defect =
+      history.experiment.system ? strike_defect(history, fault) : proof_defect(fault);
+  return defect ? text_of(*defect) : "";
 }
 
-system::Terms system_terms(const chaos::SystemPlan& plan) {
+system::Terms system_terms(const History& history) {
+  const chaos::SystemPlan& plan = *history.experiment.system;
   system::Terms out;
+  out.rules = history.rules;
   out.confirmations = plan.chain.confirmations;
   out.fee_from_amount_sat = plan.payment.fee_from_amount_sat;
   out.asks_status = plan.payment.status.has_value();

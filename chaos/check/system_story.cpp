@@ -8,63 +8,44 @@
 #include <utility>
 
 #include "chaos/check/system_records.h"
+#include "chaos/check/wording.h"
 #include "chaos/system/records.h"
 
 namespace roulette::check {
 namespace {
 
-using system::Finding;
 using system::Outcome;
 using system::Wrong;
 
 constexpr std::size_t kMostSteps = 40;    // a client may ask for as long as the load lasts
 constexpr std::size_t kShownDigits = 12;  // of a txid that the last steps have in full
 
-struct Words {
-  const char* title;
-  const char* remedy;
-};
-Words words_of(Wrong rule) {
+const char* title_of(Wrong rule) {
   switch (rule) {
     case Wrong::PaidTwice:
-      return {"paid more than once",
-              "Write the signed transaction down under the payment's id before you broadcast it, "
-              "and look that id up before you pay: whoever asks again then gets the same "
-              "transaction."};
+      return "paid more than once";
     case Wrong::Lost:
-      return {"promised and never paid",
-              "Say yes only to what is written down, and after each start go on with all that is "
-              "written down and in no block yet."};
+      return "promised and never paid";
     case Wrong::RefusedAndPaid:
-      return {"refused, and paid all the same",
-              "Refuse only what can never be paid any more. While a transaction may be under way "
-              "the answer is neither yes nor no (a 5xx), and the client asks again."};
+      return "refused, and paid all the same";
     case Wrong::PaidButToldFailed:
-      return {"paid, and told as failed",
-              "Call a payment failed only when its transaction can never reach a block: who reads "
-              "`failed` pays again. After an error ask the node for the transaction first."};
+      return "paid, and told as failed";
     case Wrong::OtherAmount:
-      return {"paid another amount",
-              "Pay the amount that was asked. Where the fee is taken from it, say so in the file: "
-              "payment.fee_from_amount_sat."};
+      return "paid another amount";
     case Wrong::NotBackInTime:
-      return {"not back in time",
-              "Let somebody start it again at once (systemd: Restart=always; a container: "
-              "--restart always), see in its log what "
-              "its start waits for, or set a longer returns_within_ms."};
+      return "not back in time";
   }
-  return {"wrong", ""};
+  return "wrong";
 }
 
 class Teller {
  public:
-  Teller(const History& history, const system::Payments& payments, const Finding& finding)
+  Teller(const History& history, const system::Payments& payments, const system::Finding& finding)
       : history_(history), payments_(payments), finding_(finding) {}
 
   PaymentStory tell() {
-    const Words words = words_of(finding_.rule);
-    PaymentStory out{
-        system::wrong_name(finding_.rule), finding_.order, words.title, {}, words.remedy};
+    PaymentStory out{system::wrong_name(finding_.rule), finding_.order, title_of(finding_.rule), {},
+                     remedy_of(finding_.stated)};
     if (finding_.rule == Wrong::NotBackInTime) {
       out.subject = finding_.part;
       add_faults(finding_.part);
@@ -217,7 +198,7 @@ class Teller {
 
   const History& history_;
   const system::Payments& payments_;
-  const Finding& finding_;
+  const system::Finding& finding_;
   std::vector<StoryStep> steps_;
   std::optional<std::int64_t> from_us_;
   std::int64_t to_us_ = 0;
@@ -228,7 +209,7 @@ class Teller {
 std::vector<PaymentStory> stories_of(const History& history, const system::Payments& payments,
                                      const system::Judgement& judged) {
   std::vector<PaymentStory> out;
-  for (const Finding& finding : judged.findings) {
+  for (const system::Finding& finding : judged.findings) {
     if (out.size() == kMaxStories) break;
     out.push_back(Teller(history, payments, finding).tell());
   }

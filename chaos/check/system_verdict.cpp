@@ -5,7 +5,6 @@
 #include <filesystem>
 #include <fstream>
 #include <map>
-#include <set>
 #include <sstream>
 #include <utility>
 
@@ -14,6 +13,7 @@
 #include "chaos/check/checkers.h"
 #include "chaos/check/coverage.h"
 #include "chaos/check/latency.h"
+#include "chaos/check/system_coverage.h"
 #include "chaos/check/system_records.h"
 #include "chaos/check/system_story.h"
 #include "chaos/check/whole_records.h"
@@ -41,31 +41,20 @@ const std::vector<Broken>& all_invariants() {
   return kAll;
 }
 
-InvariantResult result_of(const Broken& broken, const Judgement& judged, std::size_t faults) {
-  InvariantResult out;
-  out.id = broken.invariant;
+InvariantResult result_of(const History& history, const Broken& broken, const Judgement& judged,
+                          std::size_t faults) {
+  Findings out(history, broken.invariant);
   const bool of_parts = broken.wrongs.front() == Wrong::NotBackInTime;
-  out.checked = of_parts ? faults : judged.orders;
-  std::uint64_t found = 0;
+  const std::uint64_t checked = of_parts ? faults : judged.orders;
+  out.checked(checked);
   for (const system::Finding& finding : judged.findings) {
     if (std::find(broken.wrongs.begin(), broken.wrongs.end(), finding.rule) == broken.wrongs.end())
       continue;
-    if (++found <= kMaxViolationsKept)
-      out.violations.push_back(std::string(system::wrong_name(finding.rule)) + ": " + finding.text);
+    out.violation(finding.stated);
   }
-  if (found > kMaxViolationsKept)
-    out.violations.push_back("and " + std::to_string(found - kMaxViolationsKept) + " more");
-  if (found > 0) {
-    out.status = InvariantStatus::Fail;
-  } else if (!judged.doubts.empty()) {
-    out.note = judged.doubts.front();
-  } else if (out.checked == 0) {
-    out.status = InvariantStatus::NotExercised;
-    out.note = "nobody was struck";
-  } else {
-    out.status = InvariantStatus::Pass;
-  }
-  return out;
+  if (!out.failed() && !judged.doubts.empty()) out.inconclusive(judged.doubts.front());
+  if (checked == 0) out.not_exercised({"no-fault-injected"});
+  return out.result();
 }
 
 void count(const History& history, const Judgement& judged, Verdict& verdict) {
@@ -73,12 +62,7 @@ void count(const History& history, const Judgement& judged, Verdict& verdict) {
   verdict.load_settled = judged.paid;
   verdict.load_rejected = judged.refused + judged.failed;
   verdict.load_indeterminate = judged.unresolved;
-  std::set<std::string> accepted;
-  for (const Operation& op : history.operations) {
-    if (!op.get() && history.experiment.system->payment.accepted.contains(op.status))
-      accepted.insert(op.key);
-  }
-  verdict.load_acknowledged = accepted.size();
+  verdict.load_acknowledged = first_accepted(history).size();
   for (const FaultRecord& fault : history.faults) {
     ++verdict.faults_requested;
     verdict.faults_fired += fault.fired ? 1 : 0;
@@ -89,33 +73,27 @@ void count(const History& history, const Judgement& judged, Verdict& verdict) {
 }
 
 // Whether it is the run that its file and seed ask for.
-void weigh_run(const History& history, const RunFacts& facts, Verdict& verdict,
-               std::vector<std::string>& doubts) {
-  if (facts.interrupted) doubts.push_back("interrupted: " + facts.interruption);
-  doubts.insert(doubts.end(), facts.problems.begin(), facts.problems.end());
-  for (const std::string& exit : facts.unasked_exits) doubts.push_back("unasked exit: " + exit);
+void weigh_run(const History& history, const RunFacts& facts, Verdict& verdict, Reasons& reasons) {
+  weigh_ending(facts, reasons);
+  std::vector<Finding>& doubts = reasons.inconclusive;
+  for (const std::string& exit : facts.unasked_exits)
+    doubts.push_back(Finding("unasked-exit", {{"exit", exit}}));
   const auto& phases = history.events.phases;
   if (std::none_of(phases.begin(), phases.end(),
                    [](const Phase& phase) { return phase.name == "settle"; }))
-    doubts.emplace_back("events.ndjson ends before the run did");
-  if (facts.schedule_hash.empty())
-    doubts.emplace_back("no record says which schedule was followed");
-  Reasons reasons;
+    doubts.emplace_back("run-not-ended");
+  if (facts.schedule_hash.empty()) doubts.emplace_back("schedule-not-recorded");
   weigh_schedule(history, facts, verdict, reasons);
-  doubts.insert(doubts.end(), reasons.inconclusive.begin(), reasons.inconclusive.end());
   const chaos::Floor& floor = history.experiment.floor;
-  const auto least = [&](std::uint64_t have, std::uint64_t want, const char* what) {
-    if (have < want)
-      doubts.push_back("floor: " + std::to_string(have) + " " + what + ", at least " +
-                       std::to_string(want) + " wanted");
-  };
-  least(verdict.load_settled, floor.settled, "payments in blocks");
-  least(verdict.faults_proven, floor.kills, "proven faults");
-  least(verdict.faults_by_point.size(), floor.points, "different points");
+  if (verdict.load_settled < floor.settled) {
+    doubts.push_back(
+        Finding("floor-paid", {{"count", verdict.load_settled}, {"wanted", floor.settled}}));
+  }
+  weigh_fault_floors(floor, verdict, reasons);
 }
 
 // What ran, and the terms of the experiment, by which verify_bundle.py judges: it reads no YAML.
-std::string terms_defect(const std::string& run_dir, const chaos::SystemPlan& plan) {
+std::optional<Finding> terms_defect(const std::string& run_dir, const chaos::SystemPlan& plan) {
   const std::string name = "environment.json";
   std::ifstream in(run_dir + "/" + name, std::ios::binary);
   std::ostringstream text;
@@ -123,38 +101,44 @@ std::string terms_defect(const std::string& run_dir, const chaos::SystemPlan& pl
   const json told = json::parse(text.str(), nullptr, false);
   if (!told.is_object() || told.value("format", json()) != "roulette-environment" ||
       told.dump(2, ' ', false, json::error_handler_t::replace) + "\n" != text.str())
-    return name + " is not as the tool wrote it";
+    return Finding("file-reformatted", {{"file", name}});
   if (told.value("terms", json()) != json::parse(chaos::terms_json(plan)))
-    return name + " does not tell the terms of the experiment";
+    return Finding("terms-differ", {{"file", name}});
   const json parts = told.value("parts", json::object()), taps = told.value("taps", json::object());
   for (const chaos::PartPlan& part : plan.parts) {
     const json ran = parts.value(part.name, json::object());
     if (!ran.contains("pid") || !ran.contains("executable"))
-      return name + " does not say which process " + part.name + " was";
+      return Finding("part-not-described", {{"file", name}, {"part", part.name}});
   }
   for (const chaos::TapPlan& tap : plan.taps) {
-    if (!taps.contains(tap.name)) return name + " does not say where " + tap.name + " stood";
+    if (!taps.contains(tap.name))
+      return Finding("tap-not-described", {{"file", name}, {"tap", tap.name}});
   }
-  return told.contains("chain") ? "" : name + " does not say which node was asked";
+  if (told.contains("chain")) return std::nullopt;
+  return Finding("file-field-missing", {{"file", name}, {"field", std::string("chain")}});
 }
 
 std::string counted(std::uint64_t count, const std::string& what) {
   return std::to_string(count) + " " + what + (count == 1 ? "" : "s");
 }
 
-// Where nobody was ever promised anything, that is what to look at first; empty otherwise.
-std::string never_accepted(const History& history) {
-  std::map<std::string, std::uint64_t> answers;
+// Where no order was ever accepted, that is what to look at first: each status, with its last text.
+std::optional<Finding> never_accepted(const History& history) {
+  if (!first_accepted(history).empty()) return std::nullopt;
+  std::map<int, std::pair<std::uint64_t, std::string>> answers;  // 0: none came
   for (const Operation& op : history.operations) {
     if (op.get()) continue;
-    if (history.experiment.system->payment.accepted.contains(op.status)) return "";
-    ++answers[op.answered ? "HTTP " + std::to_string(op.status) : "no answer"];
+    auto& [count, error] = answers[op.status];
+    ++count;
+    if (!op.problem.empty()) error = op.problem;
   }
-  std::string out;
-  for (const auto& [answer, times] : answers)
-    out +=
-        (out.empty() ? "the service accepted no request (`accepted` says what counts): " : ", ") +
-        answer + " " + counted(times, "time");
+  if (answers.empty()) return std::nullopt;
+  Finding out("nothing-accepted");
+  for (const auto& [status, seen] : answers) {
+    out.causes.push_back(
+        Finding(status == 0 ? "no-answers" : "answers-with-status",
+                {{"status", status}, {"count", seen.first}, {"error", seen.second}}));
+  }
   return out;
 }
 
@@ -181,7 +165,7 @@ std::string headline_of(const History& history, const Judgement& judged) {
   };
   const auto told = [&](Wrong wrong, const std::string& bad, const std::string& good) {
     if (found(wrong) > 0) return std::to_string(found(wrong)) + " " + bad;
-    return judged.ruling == system::Ruling::Inconclusive ? "not shown that " + good : good;
+    return judged.findings.empty() && !judged.doubts.empty() ? "not shown that " + good : good;
   };
   std::string out = proven_faults(history) + ", " + counted(judged.orders, "payment") + ": " +
                     told(Wrong::Lost, "LOST", "none was lost") + ", " +
@@ -195,6 +179,8 @@ std::string headline_of(const History& history, const Judgement& judged) {
   for (const auto& [wrong, bad] : others) {
     if (found(wrong) > 0) out += ", " + std::to_string(found(wrong)) + " " + bad;
   }
+  if (judged.findings.empty() && !history.experiment.system->payment.status)
+    out += "; later retries were not observed (the file has no `status`)";
   return out;
 }
 
@@ -208,39 +194,36 @@ Result<JudgedRun> judge_system_records(const std::string& run_dir,
   JudgedRun out;
   History& history = out.history;
   history.experiment = experiment;
+  history.rules = facts.rules;
+  history.recorded_under = facts.recorded_under;
   load::client(run_dir, history);
   load::faults(run_dir, history);
   load::events(run_dir, history);
   const system::Payments payments = system_payments(run_dir, history);
-  const Judgement judged = judge_payments(payments, system_terms(*experiment.system));
+  Judgement judged = judge_payments(payments, system_terms(history));
+  const std::vector<Finding> uncovered = coverage_doubts(history, payments);
+  judged.doubts.insert(judged.doubts.end(), uncovered.begin(), uncovered.end());
 
   Verdict& verdict = out.verdict;
   verdict.of_own_system = true;
+  verdict.rules = facts.rules;
   verdict.seed = experiment.seed;
   verdict.memory_mb = facts.memory_mb;
   for (const Broken& broken : all_invariants())
-    verdict.invariants.push_back(result_of(broken, judged, payments.faults.size()));
-  for (const InvariantResult& result : verdict.invariants) {
-    for (const std::string& violation : result.violations)
-      verdict.reasons.push_back(result.id + ": " + violation);
-  }
+    verdict.invariants.push_back(result_of(history, broken, judged, payments.faults.size()));
+  Reasons reasons;
+  for (const InvariantResult& result : verdict.invariants)
+    reasons.fail.insert(reasons.fail.end(), result.findings.begin(), result.findings.end());
   count(history, judged, verdict);
-  std::vector<std::string> doubts = judged.doubts;
-  if (const std::string defect = terms_defect(run_dir, *experiment.system); !defect.empty())
-    doubts.push_back(defect);
-  weigh_run(history, facts, verdict, doubts);
-  if (std::string why = never_accepted(history); !why.empty())
-    doubts.insert(doubts.begin(), std::move(why));
-  if (doubts.empty()) {
-    Reasons reasons;
-    weigh_wholeness(run_dir, history, facts, reasons);
-    doubts = std::move(reasons.inconclusive);
-  }
-  verdict.verdict = !judged.findings.empty() ? VerdictKind::Fail
-                    : !doubts.empty()        ? VerdictKind::Inconclusive
-                                             : VerdictKind::Pass;
-  verdict.reasons.insert(verdict.reasons.end(), doubts.begin(), doubts.end());
+  std::vector<Finding>& doubts = reasons.inconclusive;
+  if (const auto why = never_accepted(history)) doubts.push_back(*why);
+  doubts.insert(doubts.end(), judged.doubts.begin(), judged.doubts.end());
+  if (const auto defect = terms_defect(run_dir, *experiment.system)) doubts.push_back(*defect);
+  weigh_run(history, facts, verdict, reasons);
+  if (doubts.empty()) weigh_wholeness(run_dir, history, facts, reasons);
+  conclude(verdict, std::move(reasons));
   measure(history, verdict);
+  describe_coverage(history, payments, verdict);
   verdict.headline = headline_of(history, judged);
   verdict.stories = stories_of(history, payments, judged);
   return out;

@@ -1,6 +1,7 @@
 # A system that is not ours, under test. The judge is apart: the checkers use it, who run nothing.
 add_library(roulette_who_was_paid STATIC system/who_was_paid.cpp)
-target_link_libraries(roulette_who_was_paid PUBLIC roulette_base PRIVATE roulette_bitcoin)
+target_link_libraries(roulette_who_was_paid PUBLIC roulette_base roulette_chaos_finding
+  PRIVATE roulette_bitcoin)
 
 add_library(roulette_program_answer STATIC system/program_answer.cpp)
 target_link_libraries(roulette_program_answer PUBLIC roulette_base)

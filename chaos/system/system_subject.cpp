@@ -124,6 +124,7 @@ class SystemSubject final : public chaos::Subject, public chaos::Victims, public
   void disarm(const Victim& by, std::uint32_t arm_id) override;
   void release(const Victim& by, const chaos::Hit& hit) override;
   Status lose(const Victim& by, const chaos::Hit& hit) override {
+    hold_->begin();
     taps_.at(by.name)->lose(static_cast<std::int64_t>(hit.sequence));
     return {};
   }
@@ -164,7 +165,6 @@ class SystemSubject final : public chaos::Subject, public chaos::Victims, public
   void on_back(const std::string& name, const Result<ProcessFacts>& back);
   void keep_taps();
   void watch_orders();
-  bool is_confirmed_too_early(const Waiting& waiting, const TapMessage& message);
   void ask_open(const std::vector<Order>& open);
   void start_struck();
   void go_on();
@@ -536,33 +536,25 @@ void SystemSubject::disarm(const Victim& by, std::uint32_t arm_id) {
   });
 }
 
-// A block that was mined between the node's answer and its arrival here has confirmed the very
-// transaction that the hold is for. The fault then waits for the next message.
-bool SystemSubject::is_confirmed_too_early(const Waiting& waiting, const TapMessage& message) {
-  if (!hold_->enabled() || hold_->active() || message.txid.empty()) return false;
-  chain_->hold(kSeenLimit, [this] { keep_taps(); });
-  if (!chain_->in_newest_block(message.txid) ||
-      ++confirmed_hits_[waiting.arm.id] > kMaxConfirmedHits)
-    return false;
-  chain_->resume();
-  return true;
-}
-
 void SystemSubject::on_hit(std::int64_t number, const TapMessage& message) {
   recorder_->message(message);
   const auto found = waiting_.find(number);
   if (found == waiting_.end()) return taps_.at(message.tap)->release(number);
   const Waiting waiting = found->second;
   waiting_.erase(found);
-  if (is_confirmed_too_early(waiting, message)) {
-    chaos::Arm next = waiting.arm;
-    next.passes = 1;
-    arm(victim_of(waiting.tap), next);
-    return taps_.at(message.tap)->release(number);
+  const bool first = hold_->enabled() && !hold_->active();
+  if (first) chain_->hold(kSeenLimit, [this] { keep_taps(); });
+  // A block that was mined while the node's answer was on its way has confirmed the very
+  // transaction that the hold is for. The fault then waits for the next message.
+  if (first && chain_->in_newest_block(message.txid) &&
+      ++confirmed_hits_[waiting.arm.id] <= kMaxConfirmedHits) {
+    arm(victim_of(waiting.tap), {waiting.arm.id, waiting.arm.point, 1});
+    taps_.at(message.tap)->release(number);
+  } else {
+    hits_->hit(victim_of(waiting.tap), {waiting.arm.id, waiting.arm.point, waiting.arm.passes,
+                                        static_cast<std::uint64_t>(number), loop_.now()});
   }
-  hold_->begin();
-  hits_->hit(victim_of(waiting.tap), {waiting.arm.id, waiting.arm.point, waiting.arm.passes,
-                                      static_cast<std::uint64_t>(number), loop_.now()});
+  if (first && !hold_->active()) chain_->resume();  // no fault was injected
 }
 
 // Whoever would have sent the answer a moment later is being killed.

@@ -13,15 +13,12 @@ namespace roulette::system {
 namespace {
 
 using bitcoin::txid_to_hex;
+using Doubt = check::Finding;
 
 struct Blocks {
   std::map<Bytes, std::vector<Arrival>> by_script;
-  std::string defect;  // why these are not one whole chain
+  std::optional<Doubt> defect;  // why these are not one whole chain
 };
-
-std::string at_height(std::int64_t height) {
-  return "block " + std::to_string(height);
-}
 
 // Outputs of another branch would count as second payments, so a chain with one bad link counts for
 // nothing.
@@ -32,8 +29,12 @@ Blocks read_chain(const Chain& chain, const std::set<Bytes>& wanted) {
   for (const Bytes& raw : chain.blocks) {
     ++height;
     const Result<bitcoin::Block> block = bitcoin::parse_block(raw);
-    if (!block) return {{}, at_height(height) + " is damaged: " + block.error().message};
-    if (block->prev != last) return {{}, at_height(height) + " does not follow the one before it"};
+    if (!block) {
+      return {{},
+              Doubt("exported-block-damaged", {{"height", height}})
+                  .with_detail(block.error().message)};
+    }
+    if (block->prev != last) return {{}, Doubt("exported-block-unlinked", {{"height", height}})};
     last = block->hash;
     for (std::size_t i = 0; i < block->transactions.size(); ++i) {
       const auto& outputs = block->transactions[i].outputs;
@@ -46,7 +47,7 @@ Blocks read_chain(const Chain& chain, const std::set<Bytes>& wanted) {
     }
   }
   if (height != chain.tip.height || last != chain.tip.hash)
-    return {{}, "the blocks do not reach the tip, " + at_height(chain.tip.height)};
+    return {{}, Doubt("exported-chain-short", {{"height", chain.tip.height}})};
   return out;
 }
 
@@ -57,6 +58,7 @@ struct Word {
   std::optional<Told> last_status;
   bool ever_failed = false;  // whoever heard that pays by other means
   std::int64_t status_us = 0;
+  std::string last_error;
 
   [[nodiscard]] bool only_refused() const { return attempts > 0 && refused == attempts; }
   [[nodiscard]] bool told_failed() const { return last_status == Told::Failed; }
@@ -89,41 +91,45 @@ class Judge {
   }
 
  private:
-  void doubt(std::string why) { out_.doubts.push_back(std::move(why)); }
+  void doubt(const char* code, std::initializer_list<check::Argument> arguments = {}) {
+    out_.doubts.emplace_back(code, arguments);
+  }
 
   void collect_orders() {
     std::set<std::string> ids;
     for (const Order& order : payments_.orders) {
       const Result<Bytes> script = bitcoin::script_from_address(order.address);
       if (!script) {
-        doubt("order " + order.id + ": " + script.error().message);
+        out_.doubts.push_back(Doubt("order-address-invalid", {{"order", order.id}})
+                                  .with_detail(script.error().message));
         continue;
       }
-      if (!ids.insert(order.id).second) doubt("order " + order.id + " is recorded twice");
+      if (!ids.insert(order.id).second) doubt("order-recorded-twice", {{"order", order.id}});
       if (!scripts_.insert(*script).second)
-        doubt("order " + order.id + " shares its address, " + order.address + ", with another one");
+        doubt("order-shares-address", {{"order", order.id}, {"address", order.address}});
       if (order.amount_sat <= 2 * terms_.fee_from_amount_sat) {
-        doubt("order " + order.id + ": of " + std::to_string(order.amount_sat) + " sat, " +
-              std::to_string(terms_.fee_from_amount_sat) +
-              " may be kept back: one payment cannot be told from two");
+        doubt("order-too-small", {{"order", order.id},
+                                  {"asked_sat", order.amount_sat},
+                                  {"fee_sat", terms_.fee_from_amount_sat}});
       }
       words_[order.id];
     }
-    if (payments_.orders.empty()) doubt("no payment was asked for");
+    if (payments_.orders.empty()) doubt("no-order");
   }
 
-  Word* word_of(const std::string& order, const char* what) {
+  Word* word_of(const std::string& order, const std::string& record) {
     const auto found = words_.find(order);
     if (found != words_.end()) return &found->second;
-    doubt(std::string(what) + " names order " + order + ", which is not recorded");
+    doubt("order-not-recorded", {{"record", record}, {"order", order}});
     return nullptr;
   }
 
   void collect_words() {
     for (const Attempt& attempt : payments_.attempts) {
-      Word* word = word_of(attempt.order, "a request");
+      Word* word = word_of(attempt.order, "request");
       if (word == nullptr || attempt.outcome == Outcome::NotSent) continue;
       ++word->attempts;
+      if (!attempt.error.empty()) word->last_error = attempt.error;
       if (attempt.outcome == Outcome::Refused) ++word->refused;
       if (attempt.outcome == Outcome::Accepted)
         word->accepted_us =
@@ -132,7 +138,7 @@ class Judge {
           std::min(word->first_sent_us.value_or(attempt.sent_us), attempt.sent_us);
     }
     for (const StatusAnswer& answer : payments_.statuses) {
-      Word* word = word_of(answer.order, "a status");
+      Word* word = word_of(answer.order, "status");
       if (word == nullptr) continue;
       word->ever_failed = word->ever_failed || answer.told == Told::Failed;
       if (word->last_status && answer.at_us < word->status_us) continue;
@@ -143,7 +149,7 @@ class Judge {
 
   void weigh() {
     const Blocks blocks = read_chain(payments_.chain, scripts_);
-    if (!blocks.defect.empty()) return doubt(blocks.defect);
+    if (blocks.defect) return out_.doubts.push_back(*blocks.defect);
     weigh_faults();
     weigh_absences();
     for (const Order& order : payments_.orders) {
@@ -151,26 +157,23 @@ class Judge {
       weigh_order(order, words_[order.id],
                   found == blocks.by_script.end() ? std::vector<Arrival>{} : found->second);
     }
-    if (!payments_.chain.unmined.empty()) {
-      doubt(std::to_string(payments_.chain.unmined.size()) +
-            " transactions still waited for a block at the end, " +
-            payments_.chain.unmined.front() + " among them: one may be a second payment");
-    }
-    if (out_.paid == 0) doubt("no payment reached this chain");
-    if (terms_.asks_status && out_.paid > 0 && !status_speaks_) {
-      doubt("status: it said neither paid nor failed of any of the " + std::to_string(out_.paid) +
-            " payments in blocks: are its url, headers and JSON pointers right?");
-    }
+    const std::vector<std::string>& unmined = payments_.chain.unmined;
+    if (!unmined.empty())
+      doubt("transactions-unmined", {{"count", unmined.size()}, {"txid", unmined.front()}});
+    if (out_.paid == 0) doubt("nothing-paid");
+    if (terms_.asks_status && out_.paid > 0 && !status_speaks_)
+      doubt("status-never-final", {{"count", out_.paid}});
+    else if (terms_.rules > check::kFirstRules && !open_.empty())
+      doubt("orders-still-open", {{"count", open_.size()}, {"order", open_.front()}});
     if (!payments_.faults.empty() && out_.paid_after_faults < terms_.paid_after_faults) {
-      doubt("payments asked for and made after the last fault: " +
-            std::to_string(out_.paid_after_faults) + ", wanted " +
-            std::to_string(terms_.paid_after_faults));
+      doubt("nothing-paid-after-fault",
+            {{"count", out_.paid_after_faults}, {"wanted", terms_.paid_after_faults}});
     }
   }
 
   void weigh_faults() {
     for (const Fault& fault : payments_.faults) {
-      if (!fault.why_not.empty()) doubt(fault.what + " did not happen: " + fault.why_not);
+      if (fault.unproven) out_.doubts.push_back(*fault.unproven);
       last_fault_us_ = std::max(last_fault_us_, fault.at_us);
     }
   }
@@ -179,38 +182,38 @@ class Judge {
     for (const Absence& absence : payments_.absences) {
       const std::int64_t away = absence.back_us.value_or(payments_.end_us) - absence.gone_us;
       last_return_us_ = std::max(last_return_us_, absence.back_us.value_or(payments_.end_us));
-      const std::string took = std::to_string(away / 1000) + " ms";
       const bool late = absence.returns_within_us && away > *absence.returns_within_us;
       if (late || (!absence.back_us && !absence.stays_away.empty())) {
-        Finding finding;
-        finding.rule = Wrong::NotBackInTime;
-        finding.part = absence.part;
-        finding.text =
-            absence.part + (absence.back_us ? " was back after " : " is not back after ") + took;
-        if (late)
-          finding.text +=
-              "; its objective is " + std::to_string(*absence.returns_within_us / 1000) + " ms";
-        if (!absence.stays_away.empty()) finding.text += "; " + absence.stays_away;
-        out_.findings.push_back(std::move(finding));
+        check::Finding stated(
+            wrong_name(Wrong::NotBackInTime),
+            {{"part", absence.part}, {absence.back_us ? "back_ms" : "away_ms", away / 1000}});
+        if (late) stated.arguments["objective_ms"] = *absence.returns_within_us / 1000;
+        if (!absence.stays_away.empty()) stated.arguments["stays_away"] = absence.stays_away;
+        out_.findings.push_back({Wrong::NotBackInTime, {}, {}, absence.part, 0, 0, {}, stated});
       } else if (!absence.back_us) {
-        doubt(absence.part + " has not come back, " + took + " after it was gone");
+        doubt("part-not-back", {{"part", absence.part}, {"away_ms", away / 1000}});
       }
     }
   }
 
   void found(Wrong rule, const Order& order, const std::vector<Arrival>& arrivals,
-             const std::string& how) {
-    Finding finding{rule, order.id, order.address, {}, order.amount_sat, 0, arrivals, {}};
-    std::string where;
+             std::initializer_list<check::Argument> arguments = {}) {
+    check::Finding stated(wrong_name(rule), arguments);
+    std::int64_t paid_sat = 0;
     for (const Arrival& arrival : arrivals) {
-      finding.paid_sat += arrival.amount_sat;
-      where += (where.empty() ? ": " : ", ") + std::to_string(arrival.amount_sat) + " sat in " +
-               arrival.txid + ":" + std::to_string(arrival.vout) + " (" +
-               at_height(arrival.height) + ", " + arrival.block + ")";
+      paid_sat += arrival.amount_sat;
+      stated.causes.push_back(check::Finding("output", {{"sat", arrival.amount_sat},
+                                                        {"txid", arrival.txid},
+                                                        {"vout", arrival.vout},
+                                                        {"height", arrival.height},
+                                                        {"block", arrival.block}}));
     }
-    finding.text = "order " + order.id + ", " + std::to_string(order.amount_sat) + " sat to " +
-                   order.address + ", " + how + where;
-    out_.findings.push_back(std::move(finding));
+    stated.arguments["order"] = order.id;
+    stated.arguments["address"] = order.address;
+    stated.arguments["asked_sat"] = order.amount_sat;
+    stated.arguments["paid_sat"] = paid_sat;
+    out_.findings.push_back(
+        {rule, order.id, order.address, {}, order.amount_sat, paid_sat, arrivals, stated});
   }
 
   void weigh_order(const Order& order, const Word& word, const std::vector<Arrival>& arrivals) {
@@ -223,23 +226,20 @@ class Judge {
     const std::int64_t least = order.amount_sat - terms_.fee_from_amount_sat;
     const std::int64_t times = sum / least;
     if (times >= 2) {
-      found(Wrong::PaidTwice, order, arrivals, "was paid " + std::to_string(times) + " times");
+      found(Wrong::PaidTwice, order, arrivals, {{"times", times}});
     } else if (sum < least || sum > order.amount_sat) {
-      found(Wrong::OtherAmount, order, arrivals, "was paid " + std::to_string(sum) + " sat");
+      found(Wrong::OtherAmount, order, arrivals);
     }
-    if (word.only_refused()) found(Wrong::RefusedAndPaid, order, arrivals, "was refused and paid");
-    if (word.ever_failed)
-      found(Wrong::PaidButToldFailed, order, arrivals, "was paid, and its status said failed");
-    if (word.refused > 0 && !word.only_refused() && !word.promised_us()) {
-      doubt("order " + order.id +
-            " was paid, and its client heard nothing but a refusal: if that " +
-            "status means that the payment exists already, take it out of `refused`");
-    }
-    if (word.attempts == 0) doubt("order " + order.id + " was paid, and no request is recorded");
+    if (word.only_refused()) found(Wrong::RefusedAndPaid, order, arrivals);
+    if (word.ever_failed) found(Wrong::PaidButToldFailed, order, arrivals);
+    if (word.refused > 0 && !word.only_refused() && !word.promised_us())
+      doubt("paid-after-refusal", {{"order", order.id}});
+    if (word.attempts == 0) doubt("paid-without-request", {{"order", order.id}});
+    if (terms_.asks_status && !word.told_either()) open_.push_back(order.id);
     const std::int64_t depth = payments_.chain.tip.height - newest + 1;
     if (depth < terms_.confirmations) {
-      return doubt("order " + order.id + " has " + std::to_string(depth) + " of " +
-                   std::to_string(terms_.confirmations) + " confirmations");
+      return doubt("too-few-confirmations",
+                   {{"order", order.id}, {"depth", depth}, {"wanted", terms_.confirmations}});
     }
     ++out_.paid;
     status_speaks_ = status_speaks_ || word.told_either();
@@ -254,32 +254,29 @@ class Judge {
     }
     const std::optional<std::int64_t> promised = word.promised_us();
     if (!promised && word.only_refused()) {
+      if (word.last_status == Told::Open) open_.push_back(order.id);
       ++out_.refused;
       return;
     }
-    if (!promised) {
-      return unresolved(order, word.refused > 0
-                                   ? "was refused after a request without an answer, and not paid: "
-                                     "by that one it still may be"
-                                   : "was never answered and not paid: it still may be");
-    }
-    if (!terms_.paid_within_us) {
-      return unresolved(order, "was accepted and not paid; without paid_within_s it still may be");
-    }
-    const std::int64_t due = std::max(*promised, last_return_us_) + *terms_.paid_within_us;
+    if (!promised && word.refused > 0)
+      return unresolved("refused-after-no-answer", {{"order", order.id}});
+    if (!promised)
+      return unresolved("never-answered", {{"order", order.id}, {"error", word.last_error}});
+    if (!terms_.paid_within_us) return unresolved("unpaid-without-deadline", {{"order", order.id}});
+    const std::int64_t from = std::max(*promised, last_return_us_);
+    const std::int64_t due =
+        from + *terms_.paid_within_us + held_between(payments_.chain.holds, from, payments_.end_us);
     if (payments_.end_us < due) {
-      return unresolved(order, "was accepted and not paid, and the run ended " +
-                                   std::to_string((due - payments_.end_us) / 1000) +
-                                   " ms before its time was over");
+      return unresolved("unpaid-before-deadline",
+                        {{"order", order.id}, {"left_ms", (due - payments_.end_us) / 1000}});
     }
     found(Wrong::Lost, order, {},
-          std::string(word.accepted_us ? "was accepted" : "is told as paid") +
-              ", and nothing arrived");
+          {{"promise", std::string(word.accepted_us ? "accepted" : "paid")}});
   }
 
-  void unresolved(const Order& order, const std::string& how) {
+  void unresolved(const char* code, std::initializer_list<check::Argument> arguments) {
     ++out_.unresolved;
-    doubt("order " + order.id + " " + how);
+    doubt(code, arguments);
   }
 
   const Payments& payments_;
@@ -287,6 +284,7 @@ class Judge {
   std::set<Bytes> scripts_;
   std::map<std::string, Word> words_;
   std::int64_t last_fault_us_ = -1, last_return_us_ = 0;
+  std::vector<std::string> open_;  // by their status, though the chain or a refusal settles them
   bool status_speaks_ = false;  // of payments that were made
   Judgement out_;
 };

@@ -11,6 +11,8 @@
 #include <string>
 #include <vector>
 
+#include "chaos/check/finding.h"
+#include "chaos/check/rules.h"
 #include "common/base/bytes.h"
 
 namespace roulette::system {
@@ -22,6 +24,7 @@ struct Terms {
   std::int64_t fee_from_amount_sat = 0;        // most that the service may keep back of an amount
   std::uint32_t paid_after_faults = 1;  // least payments asked for and made after the last fault
   bool asks_status = false;             // and so it has to say something
+  check::RulesVersion rules = check::kCurrentRules;
 };
 
 // One payment that we want. Its address is fresh, so whatever reaches it is for this order.
@@ -37,6 +40,7 @@ struct Attempt {
   std::string order;
   Outcome outcome = Outcome::Unanswered;
   std::int64_t sent_us = 0, ended_us = 0;
+  std::string error = {};  // the service's own words, or why no answer came
 };
 
 enum class Told : std::uint8_t { Paid, Failed, Open };
@@ -58,8 +62,7 @@ struct Absence {
 };
 
 struct Fault {
-  std::string what;     // "SIGKILL to payout at node-rpc.sendrawtransaction.answer.before"
-  std::string why_not;  // empty: struck, with its proof
+  std::optional<check::Finding> unproven;  // nothing: injected, with its proof
   std::int64_t at_us = 0;
 };
 
@@ -91,7 +94,7 @@ struct Payments {
   std::vector<Fault> faults;
   Chain chain;
   std::int64_t end_us = 0;           // when the chain was exported
-  std::vector<std::string> defects;  // of the records that all this was read from
+  std::vector<check::Finding> defects;  // of the records that all this was read from
 };
 
 enum class Wrong : std::uint8_t {
@@ -119,14 +122,14 @@ struct Finding {
   std::string part;            // of NotBackInTime
   std::int64_t asked_sat = 0, paid_sat = 0;
   std::vector<Arrival> arrivals;
-  std::string text;  // all of it in a sentence
+  check::Finding stated;  // all of it, for the verdict
 };
 
 enum class Ruling : std::uint8_t { Pass, Fail, Inconclusive };
 struct Judgement {
   Ruling ruling = Ruling::Inconclusive;
   std::vector<Finding> findings;    // each makes it fail
-  std::vector<std::string> doubts;  // each makes it inconclusive where nothing was found
+  std::vector<check::Finding> doubts;  // each makes it inconclusive where nothing was found
   std::uint64_t orders = 0, paid = 0, refused = 0, failed = 0, unresolved = 0;
   std::uint64_t paid_after_faults = 0;
 };

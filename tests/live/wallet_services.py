@@ -95,9 +95,12 @@ class ConfirmedCoinsOnly(payout_service.Payouts):
 
 
 class Handler(payout_service.Handler):
+    """The kind `never-closes` reports its first order as open for ever."""
+
     def answer(self, status, body):
         if self.command == "GET" and sys.orig_argv[2] == "never-closes":
-            body = {"state": "open"}
+            first = self.payouts.books.execute("SELECT id FROM payouts ORDER BY rowid").fetchone()
+            body = {"state": "open"} if self.path.endswith(first[0]) else body
         super().answer(status, body)
 
 

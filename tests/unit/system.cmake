@@ -12,6 +12,7 @@ target_link_libraries(roulette_test_system_run PUBLIC roulette_test_chain roulet
 roulette_test(NAME test_system TIER unit
   SOURCES system_keeper_test.cpp system_part_test.cpp system_request_test.cpp system_safety_test.cpp
           system_tap_test.cpp system_verdict_test.cpp
+          system_coverage_test.cpp system_waiting_test.cpp
   LINK roulette_test_system_run roulette_test_chain roulette_chaos_system roulette_chaos_check
        roulette_chaos_plan roulette_runtime)
 target_link_libraries(test_system PRIVATE nlohmann_json::nlohmann_json)

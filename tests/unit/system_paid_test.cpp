@@ -5,10 +5,12 @@
 
 #include <catch2/catch.hpp>
 
+#include "chaos/check/wording.h"
 #include "tests/unit/system_chain.h"
 
 using namespace roulette;
 using namespace roulette::system;
+using check::text_of;
 using test::TestChain;
 
 namespace {
@@ -50,7 +52,7 @@ struct Case {
     REQUIRE(judged.findings.empty());
     REQUIRE(judged.doubts.size() == 1);
     CHECK(judged.ruling == Ruling::Inconclusive);
-    return judged.doubts[0];
+    return text_of(judged.doubts[0]);
   }
 };
 
@@ -82,10 +84,10 @@ TEST_CASE("a second transaction to an order's address is paid twice, and both ar
   CHECK(finding.paid_sat == 2 * kAmount);
   REQUIRE(finding.arrivals.size() == 2);
   for (const auto& tx : {first, second})
-    CHECK(says(finding.text, bitcoin::txid_to_hex(bitcoin::txid(tx))));
-  for (const Arrival& arrival : finding.arrivals) CHECK(says(finding.text, arrival.block));
-  CHECK(says(finding.text, twice.order.address));
-  CHECK(says(finding.text, "block 102"));
+    CHECK(says(text_of(finding.stated), bitcoin::txid_to_hex(bitcoin::txid(tx))));
+  for (const Arrival& arrival : finding.arrivals) CHECK(says(text_of(finding.stated), arrival.block));
+  CHECK(says(text_of(finding.stated), twice.order.address));
+  CHECK(says(text_of(finding.stated), "block 102"));
 }
 
 TEST_CASE("one transaction, even one output, can pay twice") {
@@ -107,11 +109,45 @@ TEST_CASE("accepted and not paid is lost only when its time is over") {
   judged = lost.judge();
   CHECK(judged.findings.empty());
   CHECK(judged.ruling == Ruling::Inconclusive);
-  CHECK(says(judged.doubts.at(0), "5000 ms before its time was over"));
+  CHECK(says(text_of(judged.doubts.at(0)), "5000 ms before its time was over"));
 
   lost.payments.absences.clear();
   lost.terms.paid_within_us.reset();
-  CHECK(says(lost.judge().doubts.at(0), "without paid_within_s"));
+  CHECK(says(text_of(lost.judge().doubts.at(0)), "without paid_within_s"));
+}
+
+TEST_CASE("the time of a payment does not run while blocks are held") {
+  Case held;
+  held.blocks.mine({held.blocks.pay({{"", test::test_address(9), 1}})});
+  const auto judged = [&](std::int64_t until_s) {
+    Payments payments = held.payments;
+    payments.chain = held.blocks.chain();
+    payments.chain.holds = {{0, until_s * kSecond, 101, 101}};
+    return judge_payments(payments, held.terms);
+  };
+  CHECK(judged(90).ruling == Ruling::Fail);
+  CHECK(says(text_of(judged(91).doubts.at(0)), "1000 ms before its time was over"));
+}
+
+TEST_CASE("an order that its status leaves open is a doubt, and was none under the first rules") {
+  Case open;
+  const Order other{"pay-2", test::test_address(2), kAmount};
+  open.pay().terms.asks_status = true;
+  open.payments.orders.push_back(other);
+  open.payments.statuses = {{"pay-1", Told::Paid, 5 * kSecond}};
+  SECTION("it is in a block") {
+    open.payments.attempts.push_back({"pay-2", Outcome::Accepted, 1, 2});
+    open.blocks.mine({open.blocks.pay({other})});
+    CHECK(says(open.doubted(), "1, pay-2 among them"));  // its status never answered
+  }
+  SECTION("it was refused") {
+    open.payments.attempts.push_back({"pay-2", Outcome::Refused, 1, 2});
+    CHECK(open.judge().ruling == Ruling::Pass);
+  }
+  open.payments.statuses.push_back({"pay-2", Told::Open, 6 * kSecond});
+  CHECK(says(open.doubted(), "1, pay-2 among them"));
+  open.terms.rules = check::kFirstRules;
+  CHECK(open.judge().ruling == Ruling::Pass);
 }
 
 TEST_CASE("what the status calls paid and is not is lost, too") {
@@ -194,14 +230,14 @@ TEST_CASE("who was never answered and is paid once is fine, unpaid it is undecid
 TEST_CASE("a service that pays nothing after the last fault does not pass") {
   Case dead;
   dead.pay();
-  dead.payments.faults = {{"SIGKILL to payout", "", 50 * kSecond}};
+  dead.payments.faults = {{std::nullopt, 50 * kSecond}};
   CHECK(says(dead.doubted(), "made after the last fault: 0, wanted 1"));
   dead.payments.orders.push_back({"pay-2", test::test_address(2), kAmount});
   dead.payments.attempts.push_back({"pay-2", Outcome::Accepted, 51 * kSecond, 52 * kSecond});
   dead.blocks.mine({dead.blocks.pay({dead.payments.orders[1]})});
   CHECK(dead.judge().ruling == Ruling::Pass);
-  dead.payments.faults[0].why_not = "the point was never passed";
-  CHECK(says(dead.doubted(), "SIGKILL to payout did not happen: the point was never passed"));
+  dead.payments.faults[0].unproven = check::Finding("point-not-hit");
+  CHECK(says(dead.doubted(), "its point was never hit"));
 }
 
 TEST_CASE("a part has to come back, and in the time that the file gives it") {
@@ -223,7 +259,7 @@ TEST_CASE("too few confirmations, and transactions that wait for a block, leave 
   young.terms.confirmations = 2;
   const Judgement judged = young.judge();
   CHECK(judged.ruling == Ruling::Inconclusive);
-  CHECK(says(judged.doubts.at(0), "1 of 2 confirmations"));
+  CHECK(says(text_of(judged.doubts.at(0)), "1 of 2 confirmations"));
   young.blocks.mine({});
   CHECK(young.judge().ruling == Ruling::Pass);
   Case waiting;
@@ -245,7 +281,7 @@ TEST_CASE("a chain with a damaged, missing, foreign or surplus block shows nothi
     const Judgement judgement = judge_payments(payments, whole.terms);
     CHECK(judgement.findings.empty());
     CHECK(judgement.ruling == Ruling::Inconclusive);
-    return judgement.doubts.at(0);
+    return text_of(judgement.doubts.at(0));
   };
   for (std::size_t i = 0; i < chain.blocks.size(); ++i) {
     Chain changed = chain;
@@ -275,7 +311,7 @@ TEST_CASE("records that contradict themselves show nothing") {
   };
   REQUIRE(shown([](Payments&) {}).ruling == Ruling::Fail);
   const std::vector<std::pair<const char*, std::function<void(Payments&)>>> changes = {
-      {"a defect of the reader", [](Payments& p) { p.defects = {"orders.ndjson:7: torn"}; }},
+      {"a defect of the reader", [](Payments& p) { p.defects = {check::Finding("record-torn")}; }},
       {"an id twice",
        [](Payments& p) {
          p.orders.push_back({"pay-1", test::test_address(2), kAmount});
@@ -308,6 +344,6 @@ TEST_CASE("a run without orders or payments is no pass") {
   CHECK(empty.doubted() == "no payment reached this chain");
   empty.payments.attempts.clear();
   empty.payments.orders.clear();
-  CHECK(says(empty.judge().doubts.at(0), "no payment was asked for"));
+  CHECK(says(text_of(empty.judge().doubts.at(0)), "no payment was asked for"));
   CHECK(empty.judge().ruling == Ruling::Inconclusive);
 }

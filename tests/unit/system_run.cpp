@@ -98,6 +98,8 @@ json fault() {
           {"hit", {{"t_us", ms(7'040)}, {"sequence", 1}, {"occurrence", 1}}},
           {"proof", {{"send_result", 0}, {"sent_us", ms(7'045)}, {"reaped_us", ms(7'050)}}},
           {"proven", true},
+          {"sender", "payout"},
+          {"sender_relation", "victim"},
           {"restarted_us", ms(8'000)},
           {"ready_us", ms(8'900)},
           {"why_not", ""}};
@@ -154,7 +156,9 @@ void SystemRun::record(Service service) {
     (*recorder)->message(
         {"node-rpc", "sendrawtransaction", true, "passed", 200, 110, ms(9'040), txids[1]});
   for (const Order& order : orders) (*recorder)->status({order.id, Told::Paid, ms(22'500)});
-  ROULETTE_ASSERT((*recorder)->close(chain.chain(), ms(60'000)).ok());
+  system::Chain blocks = chain.chain();
+  blocks.holds = {{ms(7'042), ms(18'950), 101, 101}};
+  ROULETTE_ASSERT((*recorder)->close(blocks, ms(60'000)).ok());
 }
 
 void SystemRun::record_requests() const {

@@ -43,7 +43,9 @@ TEST_CASE("a system whose payments were each made once over a kill passes") {
   CHECK(verdict.load_settled == 3);
   CHECK(verdict.faults_proven == 1);
   CHECK(verdict.faults_by_point.at("node-rpc.sendrawtransaction.answer.before") == 1);
-  CHECK(verdict.headline == "1 kill, 3 payments: none was lost, none was paid twice");
+  CHECK(verdict.headline ==
+        "1 kill, 3 payments: none was lost, none was paid twice; later retries were not observed "
+        "(the file has no `status`)");
   CHECK(verdict.withdrawal_undisturbed.n == 1);
   CHECK(verdict.withdrawal_disturbed.max == Approx(2'099));
   CHECK(verdict.recovery_ms.at("payout").max == Approx(1'855));
@@ -174,7 +176,7 @@ TEST_CASE("a fault of a system counts with its victim's death and the message it
   changed({{"fired", false}, {"why_not", "nobody came by"}}, "nobody came by");
   changed({{"proof", {{"send_result", -3}}}}, "the signal was not sent");
   changed({{"proof", {{"reaped_us", nullptr}}}}, "was not seen to be gone");
-  changed({{"proof", {{"reaped_us", 7'044'999}}}}, "was gone before it was struck");
+  changed({{"proof", {{"reaped_us", 7'044'999}}}}, "was gone before the signal was sent");
   changed({{"proof", nullptr}}, "it has no proof");
   changed({{"proof", {{"sent_us", 6'000'000}}}}, "does not tell that it was sent");
   changed({{"restarted_us", 8'300'000}}, "does not tell that it was restarted");

@@ -148,6 +148,47 @@ class Faults(Forgeries):
         self.refused("no tap recorded the message")
 
 
+class Coverage(Forgeries):
+    def hold(self, **changed):
+        self.passed.edit("state/blocks.ndjson", lambda line: line.update(changed), record="hold")
+
+    def test_a_hold_that_began_late_or_ended_early(self):
+        for changed in ({"from_us": 8_000_000}, {"until_us": 17_000_000}):
+            self.setUp()
+            self.hold(**changed)
+            self.refused("blocks were not held around fault 1")
+
+    def test_a_block_during_a_hold(self):
+        self.hold(until_height=102)
+        self.refused("the chain grew during a hold")
+
+    def test_a_watch_that_was_cut_short(self):
+        self.terms(paid_within_us=45_000_000)
+        self.refused("watched for less than paid_within_s")
+
+    def test_an_order_that_stayed_open(self):
+        self.terms(status=True)
+        self.passed.edit("state/statuses.ndjson", lambda line: line.update(told="open"), key=FIRST)
+        self.refused("order %s was still open" % FIRST)
+
+    def test_a_port_that_was_open_before_the_service_worked(self):
+        self.terms(returns_within_us={"payout": 2_000_000})
+        self.refused("no order was accepted within the objective of payout")
+
+    def test_a_kill_of_another_replica(self):
+        for changed in ({"sender_relation": "other-instance"}, {"sender_relation": None},
+                        {"sender": "payout-2"}):
+            self.setUp()
+            self.passed.edit("faults.ndjson", lambda line, what=changed: line.update(what),
+                             fault_id=1)
+            self.refused("may have missed the instance that sent the message")
+
+    def test_a_refusal_under_status_200(self):
+        self.passed.edit("history.ndjson", lambda line: line.update(told="refused"), type="answer",
+                         op=0)
+        self.refused("refused-and-paid: " + FIRST)
+
+
 class Verdicts(Forgeries):
     def wrong(self, said, change):
         self.setUp()

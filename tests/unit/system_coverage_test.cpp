@@ -1,0 +1,111 @@
+// What a verdict on a user's system says that it covered, and what it must have covered to pass.
+#include <algorithm>
+
+#include <catch2/catch.hpp>
+#include <nlohmann/json.hpp>
+
+#include "tests/unit/system_run.h"
+
+using namespace roulette;
+using nlohmann::json;
+using test::SystemRun;
+
+namespace {
+
+using Codes = std::vector<std::string>;
+
+Codes codes_of(const std::vector<check::Finding>& findings) {
+  Codes out;
+  for (const check::Finding& finding : findings) out.push_back(finding.code);
+  return out;
+}
+
+Codes doubts_of(const SystemRun& run) {
+  return codes_of(run.judged().findings.inconclusive);
+}
+
+// After a change of the experiment.
+void record_terms(const SystemRun& run) {
+  json environment = json::parse(run.read("environment.json"));
+  environment["terms"] = json::parse(chaos::terms_json(*run.experiment.system));
+  run.write("environment.json", environment.dump(2) + "\n");
+}
+
+}  // namespace
+
+TEST_CASE("a verdict on a system states points, watch time, holds, outage and its limits") {
+  const check::Verdict verdict = SystemRun().judged();
+  const std::map<std::string, std::uint64_t> observed{
+      {"node-rpc.sendrawtransaction.answer.before", 4}};
+  CHECK(verdict.coverage.points_observed == observed);
+  CHECK(verdict.coverage.points_tested.size() == 1);
+  CHECK(verdict.coverage.watched_ms == 52'955);
+  CHECK(verdict.coverage.chain.holds == 1);
+  CHECK(verdict.coverage.chain.held_ms == 11'908);
+  CHECK(codes_of(verdict.coverage.limits) == Codes{"retries-not-observed", "readiness-unproven"});
+  REQUIRE(verdict.outages.size() == 1);
+  CHECK(verdict.outages[0].returned_ms == 1'855);
+  CHECK_FALSE(verdict.outages[0].return_proven);
+  CHECK(verdict.outages[0].service_outage_ms == 2'055);
+}
+
+TEST_CASE("a hold that does not cover its fault, or in which a block came, is no pass") {
+  const auto doubts_with = [](const json& changed) {
+    const SystemRun run;
+    run.edit("state/blocks.ndjson", {{"record", "hold"}}, changed);
+    return doubts_of(run);
+  };
+  CHECK(doubts_with({{"from_us", 8'000'000}}) == Codes{"hold-missing"});
+  CHECK(doubts_with({{"until_us", 17'000'000}}) == Codes{"hold-missing"});
+  CHECK(doubts_with({{"until_height", 102}}) == Codes{"mined-during-hold"});
+  CHECK(doubts_with({{"until_us", 1}}).at(0) == "record-invalid");
+}
+
+TEST_CASE("a run that watched for less than paid_within_s is no pass") {
+  SystemRun run;
+  run.experiment.system->payment.paid_within_s = 41;
+  record_terms(run);
+  CHECK(doubts_of(run).empty());
+  run.experiment.system->payment.paid_within_s = 42;  // the hold does not count
+  record_terms(run);
+  CHECK(doubts_of(run) == Codes{"watch-too-short"});
+}
+
+TEST_CASE("an open port meets an objective only together with an accepted order") {
+  SystemRun run;
+  run.experiment.system->parts[0].returns_within_ms = 2'000;  // the port was open after 1,855 ms
+  record_terms(run);
+  const check::Verdict verdict = run.judged();
+  REQUIRE(codes_of(verdict.findings.inconclusive) == Codes{"return-not-shown"});
+  CHECK(verdict.reasons[0].ends_with("the first one was accepted after 2055 ms"));
+  CHECK(verdict.invariants.back().status == check::InvariantStatus::Inconclusive);
+}
+
+TEST_CASE("a kill at a message is proven only when it did not miss the sender's instance") {
+  const auto proven = [](const json& changed) {
+    const SystemRun run;
+    run.edit("faults.ndjson", {{"fault_id", 1}}, changed);
+    const check::Verdict verdict = run.judged();
+    CHECK((verdict.verdict == check::VerdictKind::Pass) == (verdict.faults_proven == 1));
+    return verdict.faults_proven == 1;
+  };
+  CHECK(proven({{"sender", "worker"}, {"sender_relation", "other-program"}}));
+  CHECK_FALSE(proven({{"sender", "payout-2"}}));
+  CHECK_FALSE(proven({{"sender_relation", "other-instance"}}));
+  CHECK_FALSE(proven({{"sender_relation", "other-instance-intended"}}));  // not by its file
+  CHECK_FALSE(proven({{"sender_relation", "unknown"}}));
+  CHECK_FALSE(proven({{"sender_relation", nullptr}}));
+}
+
+TEST_CASE("the judge goes by what the client made of an answer's body") {
+  const SystemRun run;
+  run.edit("history.ndjson", {{"type", "answer"}, {"op", 0}}, {{"told", "refused"}});
+  CHECK(codes_of(run.judged().findings.fail) == Codes{"refused-and-paid"});
+  for (const int op : {0, 4, 5}) {
+    run.edit("history.ndjson", {{"type", "answer"}, {"op", op}},
+             {{"told", "unknown"}, {"problem", "Insufficient funds"}});
+  }
+  const check::Verdict verdict = run.judged();
+  CHECK(verdict.load_acknowledged == 0);
+  CHECK(verdict.reasons.at(0).ends_with("HTTP 200, 3 times: \"Insufficient funds\""));
+}
