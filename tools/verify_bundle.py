@@ -2,17 +2,19 @@
 """Verifies a bundle of `roulette bundle` with Python's standard library and nothing of ours.
 
   verify_bundle.py BUNDLE.tar [--trust SHA256:...|PUBLIC-KEY.pem] [--governance SHA256:...]
-                   [--first]
+                   [--min-rules N] [--first]
 
 Every hash, curve, parser and money rule below is this file's own, written from docs/EVIDENCE.md,
 docs/RECORDS.md and docs/INVARIANTS.md, so that it can be wrong only in other places than the tool
-whose word it checks. --first stops at the first finding.
+whose word it checks. --first stops at the first finding. --min-rules refuses a verdict that was
+judged under an older version of the rules.
 
 Invariant: exit 0 only when every check below was made and found nothing. Each finding is a line
 `NOT AUTHENTIC  <what and where>` and ends with exit 1; what is not checked here is said. Exit 2: no
-file that can be read, or no Python 3.8; 64: usage; 70: this program failed, or nobody could be told
-what it found, which says nothing of the bundle. A failed run has an authentic bundle, too: its
-violations are lines `VIOLATION  ...`, and the verdict stands in the last line.
+file that can be read, rules or views of a later release, or no Python 3.8; 64: usage; 70: this
+program failed, or nobody could be told what it found, which says nothing of the bundle. A failed
+run has an authentic bundle, too: its violations are lines `VIOLATION  ...`, and the verdict stands
+in the last line.
 """
 import base64
 import bisect
@@ -111,12 +113,25 @@ def ed_times(scalar, key):
 ED_BASE = (4 * pow(5, -1, ED_P) % ED_P).to_bytes(32, "little")
 
 
+def ed_is_usable(text):
+    """A canonical encoding of a point that is not of small order. With a key of small order one
+    signature fits many messages, and nobody needs a secret to make it."""
+    point = ed_decode(text)
+    if point is None:
+        return False
+    for _ in range(3):  # times the cofactor, 8
+        point = ed_add(point, point)
+    return point[0] != 0
+
+
 def ed25519_verify(key, message, signature):
-    """S B = R + k A, compared as encodings."""
+    """S B = R + k A, compared as encodings; accepts what libsodium accepts."""
     if len(key) != 32 or len(signature) != 64:
         return False
+    if not ed_is_usable(key) or not ed_is_usable(signature[:32]):
+        return False
     s = int.from_bytes(signature[32:], "little")
-    if ed_multiples(bytes(key)) is None or s >= ED_L:
+    if s >= ED_L:
         return False
     k = int.from_bytes(hashlib.sha512(signature[:32] + key + message).digest(), "little") % ED_L
     x, y, z, t = ed_times(k, bytes(key))
@@ -553,12 +568,23 @@ class Unreadable(Exception):
     """A record that is not what docs/RECORDS.md says: file:line and why."""
 
 
+class LaterRules(Exception):
+    """The verdict names rules that this file does not know."""
+
+
+# docs/EVIDENCE.md lists what each version changed. A verdict.json of the first names none.
+FIRST_RULES, CURRENT_RULES = 1, 2
+RECORDED_UNDER = {2: 1, 3: 2}  # version of journal.json -> the oldest rules that may judge it
+
+
 class Report:
     def __init__(self, first):
         self.first = first
         self.findings, self.violations, self.unchecked = [], [], []
         self.counts = collections.OrderedDict()
-        self.other_views = None  # their number, where it is not ours
+        self.other_views = None  # their number, where it is later than ours
+        self.rules = CURRENT_RULES  # that verdict.json names
+        self.today = None  # (result, why) under today's rules, where that is another
         self.own_system = False  # its user's, which has other invariants
         self.allowed = ""  # by whose rules
 
@@ -728,7 +754,7 @@ MANIFEST, ENVELOPE, PUBLIC_KEY = "manifest.json", "statement.dsse.json", "operat
 VIEWS = {"junit.xml", "operations.csv", "report.json", "report.html", "chaos-toolkit/journal.json",
          "oscal/assessment-plan.json", "oscal/assessment-results.json", "attached/matrix.json",
          "attached/mutants.json", "attached/compare.json"}
-VIEWS_NUMBER = 1  # those are its names
+VIEWS_NUMBER = 2  # those are the names of this number and of all before it
 TIME_STAMP = "statement.tsr"  # beside the manifest, as the envelope that it is of
 IDENTITY = "identity.dsse.json"
 TOP_RECORDS = ["environment.json", "events.ndjson", "experiment.yaml", "faults.ndjson",
@@ -748,6 +774,8 @@ PROGRAMS = {"bitcoind", "etcd", "roulette", "roulette-coordinator", "roulette-le
             "roulette-signer"}
 VERDICT_SAYS = {"verdict", "reasons", "seed", "schedule_hash", "invariants", "faults", "load",
                 "latency_ms", "recovery_ms", "availability", "memory_mb"}
+SINCE_RULES_2 = {"rules", "wording", "findings", "violation_counts", "coverage", "outages",
+                 "unanswered"}
 
 
 def no_number(word):
@@ -1044,6 +1072,14 @@ def says(written, name, value):
     return re.search(entry, written, flags=re.M) is not None
 
 
+def recorded_under(archive):
+    """The oldest rules that may judge these records: older records lack what later rules read."""
+    try:
+        return RECORDED_UNDER[archive.json("journal.json")["version"]]
+    except (Unreadable, *MISREAD):
+        return CURRENT_RULES
+
+
 class Operation:
     def __init__(self, where, record):
         self.where, self.number = where, integer(record, "op")
@@ -1056,7 +1092,8 @@ class Operation:
             self.payload = (text(record, "account"), text(record, "address"),
                             integer(record, "amount_sat"))
         self.ended = self.status = None
-        self.id = self.state = self.txid = self.problem = self.error = ""
+        self.id = self.state = self.txid = self.problem = self.told = ""
+        self.not_sent = False
         self.answer_where = ""
 
     def end(self, where, record):
@@ -1067,8 +1104,11 @@ class Operation:
             self.status = integer(record, "status")
             self.id, self.state = record.get("id") or "", record.get("state") or ""
             self.txid, self.problem = record.get("txid") or "", record.get("problem") or ""
+            self.told = record.get("told") or ""
+        elif record.get("not_sent") is None:  # then a fixed prefix marks it
+            self.not_sent = (record.get("error") or "").startswith("not sent: ")
         else:
-            self.error = record.get("error") or ""
+            self.not_sent = record["not_sent"] is True
 
     @property
     def ok(self):
@@ -1292,8 +1332,9 @@ class Chain:
 class Run:
     """All records, or for each source why it cannot be used."""
 
-    def __init__(self, archive):
+    def __init__(self, archive, rules=CURRENT_RULES):
         self.archive, self.defects = archive, collections.defaultdict(list)
+        self.rules, self.recorded_under = rules, recorded_under(archive)
         self.same, self.parsed, self.spawned = {}, {}, set()
         self.client, self.keys, self.operations, self.faults = None, {}, {}, []
         self.events = collections.defaultdict(list)
@@ -1523,8 +1564,9 @@ class Run:
 
     def load_journal_json(self):
         self.journal = self.archive.json("journal.json")
-        if (self.journal["format"], self.journal["version"]) != ("roulette-run", 2):
-            raise Unreadable("journal.json: not roulette-run of version 2")
+        if self.journal["format"] != "roulette-run" or \
+                self.journal["version"] not in RECORDED_UNDER:
+            raise Unreadable("journal.json: not roulette-run of version 2 or 3")
         self.interrupted = self.journal["interrupted"] is True
         for name, digest in self.journal["records"].items():
             if is_dropping(name):
@@ -2761,6 +2803,58 @@ def compare(check, stated, word, report):
     report.count(check.name, check.checked)
 
 
+def check_rules(archive, report, verdict, least):
+    """Which rules the verdict names, and whether it may."""
+    rules = verdict.get("rules", FIRST_RULES)
+    if type(rules) is not int or rules < FIRST_RULES:
+        return report.find("verdict.json: %s is no version of the rules" % json.dumps(rules))
+    if rules < least:
+        report.find("verdict.json: judged under rules %d, and --min-rules asks for %d or later" %
+                    (rules, least))
+    if rules > CURRENT_RULES:
+        raise LaterRules("its verdict names rules %d, and this file knows rules up to %d: use the "
+                         "verify_bundle.py of a later release" % (rules, CURRENT_RULES))
+    report.rules = rules
+    if rules < recorded_under(archive):
+        report.find("verdict.json names rules %d, but its records were written for rules %d or "
+                    "later" % (rules, recorded_under(archive)))
+    if SINCE_RULES_2 & set(verdict) != (set() if rules == FIRST_RULES else SINCE_RULES_2):
+        return report.find("verdict.json: its keys are not those of rules %d" % rules)
+    wording = verdict.get("wording", 1)
+    if type(wording) is not int or wording < min(rules, 2):
+        return report.find("verdict.json: %s is no wording of its rules" % json.dumps(wording))
+    if archive.views is not None and archive.views < wording:
+        report.find("%s: it claims views of number %d, which are older than its verdict.json" %
+                    (MANIFEST, archive.views))
+    return None
+
+
+def check_findings(report, verdict):
+    """From rules 2 on: the findings and the coverage fit the result, statuses and counts."""
+    kinds = collections.Counter(one["kind"] for one in verdict["findings"])
+    due = "fail" if kinds["violation"] else "inconclusive" if kinds["doubt"] else "pass"
+    if verdict["verdict"] != due:
+        report.find("verdict.json: %s, though its findings give %s" % (verdict["verdict"], due))
+    listed = collections.Counter(one.get("invariant") for one in verdict["findings"]
+                                 if one["kind"] == "violation")
+    for one in verdict["invariants"]:
+        count = verdict["violation_counts"].get(one["id"], 0)
+        if (one["status"] == "fail") != (count > 0) or listed[one["id"]] != min(count, MOST_LISTED):
+            report.find("verdict.json: the findings of %s do not fit its status and its count" %
+                        one["id"])
+    if verdict["coverage"]["points_tested"] != verdict["faults"]["by_point"]:
+        report.find("verdict.json: its coverage names other points than its proven faults")
+
+
+def admits_change(verdict, rules, record):
+    """Whether the verdict itself says that this record is not the one of the run's end."""
+    if verdict["verdict"] != "inconclusive":
+        return False
+    if rules == FIRST_RULES:  # which had sentences only, and those releases no longer change
+        return any(reason.startswith(record + " ") for reason in verdict["reasons"])
+    return any(one["arguments"].get("file") == record for one in verdict["findings"])
+
+
 def check_identity(archive, report, run):
     """The cluster's own signature, under the key that its coins were spent with."""
     if IDENTITY not in archive.files:
@@ -2812,8 +2906,9 @@ class System(Run):
     """Who was paid, by the blocks: each order's answers held against what reached its address.
     `found` has (rule, order or part); a doubt leaves no pass."""
 
-    def __init__(self, archive):
+    def __init__(self, archive, rules=CURRENT_RULES):
         self.archive, self.defects = archive, collections.defaultdict(list)
+        self.rules, self.recorded_under = rules, recorded_under(archive)
         self.same, self.spawned, self.signers = {}, set(), 0
         self.client, self.keys, self.operations, self.faults = None, {}, {}, []
         self.clients_sign, self.uses_keys = False, True
@@ -2985,7 +3080,7 @@ class System(Run):
     def answers(self, key):
         """(sent, accepted at or None, refused) of each request that may have left."""
         for one in self.operations.values():
-            if one.key != key or one.intent in GETS or one.error.startswith("not sent: "):
+            if one.key != key or one.intent in GETS or one.not_sent:
                 continue
             yield (one.invoked, one.ended if one.status in self.terms["accepted"] else None,
                    one.status in self.terms["refused"])
@@ -3081,6 +3176,28 @@ def check_system_weights(system, report, verdict):
     return None
 
 
+def stated_violations(verdict, rules):
+    """(rule, order or part) of each violation that the verdict lists."""
+    if rules > FIRST_RULES:
+        return {(one["code"], one["arguments"].get("order", one["arguments"].get("part")))
+                for one in verdict["findings"] if one["kind"] == "violation" and
+                BROKEN.get(one["code"]) == one.get("invariant", "")}
+    stated = set()
+    for invariant in verdict["invariants"]:
+        for violation in invariant["violations"]:
+            told = re.match(r"([a-z-]+): (?:order (?=[^ ]+, ))?([^ ,]+)", violation)
+            if told and BROKEN.get(told.group(1)) == invariant["id"]:
+                stated.add(told.groups())
+    return stated
+
+
+def result_of(system):
+    """(result, why) by the rules that this file checks."""
+    if system.found:
+        return "fail", ["%s: %s" % one for one in sorted(system.found)]
+    return "inconclusive" if system.doubts else "pass", system.doubts
+
+
 def check_system(archive, report, verdict):
     """The verdict on a system that is not ours, derived again."""
     written = archive.read("experiment.yaml").decode("utf-8")
@@ -3089,14 +3206,13 @@ def check_system(archive, report, verdict):
                            "none")
     if IDENTITY in archive.files:
         report.find(IDENTITY + ": no cluster signed a run on somebody's own system")
-    system = System(archive).judge()
+    system = System(archive, report.rules).judge()
+    if report.rules < CURRENT_RULES:
+        today = result_of(System(archive).judge())
+        if today[0] not in (result_of(system)[0], verdict["verdict"]):
+            report.today = today
     check_system_weights(system, report, verdict)
-    stated = set()
-    for invariant in verdict["invariants"]:
-        for violation in invariant["violations"]:
-            told = re.match(r"([a-z-]+): (?:order (?=[^ ]+, ))?([^ ,]+)", violation)
-            if told and BROKEN.get(told.group(1)) == invariant["id"]:
-                stated.add(told.groups())
+    stated = stated_violations(verdict, report.rules)
     for rule, whom in sorted(stated - system.found):
         report.find("verdict.json says %s of %s, and no record shows it" % (rule, whom))
     unsaid = sorted(system.found - stated)
@@ -3124,13 +3240,11 @@ def check_run(archive, report, verdict):
     report.own_system = "terms" in archive.json("environment.json")
     if report.own_system:
         return check_system(archive, report, verdict)
-    run = Run(archive)
+    run = Run(archive, report.rules)  # rules 2 changed no result of a cluster's run
     check_identity(archive, report, run)
     for defect in run.defects["journal.json"]:
         record = defect.split(": ", 1)[-1].split(" ", 1)[0]
-        admitted = verdict["verdict"] == "inconclusive" and any(
-            reason.startswith(record + " ") for reason in verdict["reasons"])
-        if not admitted:
+        if not admits_change(verdict, report.rules, record):
             report.find("%s, yet verdict.json says %s" % (defect, verdict["verdict"]))
     if not run.defects["journal.json"] and \
             verdict["schedule_hash"] != run.journal["schedule_hash"]:
@@ -3600,7 +3714,7 @@ def check_governance(archive, report, asked):
         report.find("%s: it is the log %s, asked for is %s" % (AUDIT, log.fingerprint(), asked))
 
 
-def verify(file, trusted, first, report, governance=None):
+def verify(file, trusted, first, report, governance=None, min_rules=FIRST_RULES):
     """The verdict as stated, and the fingerprint of the signer; None where there is none."""
     archive = Archive(file, report)
     if not archive.whole:
@@ -3613,12 +3727,19 @@ def verify(file, trusted, first, report, governance=None):
         check_time_stamp(archive, report)
         check_chains(archive, report)
         check_governance(archive, report, governance)
+        check_rules(archive, report, verdict, min_rules)
         check_run(archive, report, verdict)
+        if report.rules > FIRST_RULES:
+            check_findings(report, verdict)
+    except LaterRules:
+        if not report.findings:
+            raise
     except Unreadable as error:
         report.find(str(error))
     except MISREAD as error:
         report.find("the bundle cannot be read to its end: %r" % error)
-    if archive.views == VIEWS_NUMBER:
+    known_views = archive.views is not None and archive.views <= VIEWS_NUMBER
+    if known_views:
         for name in sorted(name for name in VIEWS if name != "report.html" and
                            not name.startswith("attached/") and name not in archive.files):
             report.find(name + " is missing")
@@ -3626,12 +3747,13 @@ def verify(file, trusted, first, report, governance=None):
                                TIME_STAMP, AUDIT])
     views = [name for name in archive.files if name not in known and not name.startswith("state/")]
     for name in views:
-        if archive.views == VIEWS_NUMBER and name not in VIEWS:
+        if known_views and name not in VIEWS:
             report.find(name + " is no file of a bundle")
-    if archive.views not in (None, VIEWS_NUMBER):
+    if not known_views:
         report.other_views = archive.views
     report.unchecked += ([] if report.own_system else ELSEWHERE) + [
         "the schedule against its seed, floors, the steady state and latencies",
+        "the sentences in verdict.json, the arguments of its findings, and its coverage figures",
         "what these files say (views of number %s): %s"
         % (archive.views, ", ".join(sorted(views) or ["none"]))]
     return verdict, signer
@@ -3661,11 +3783,20 @@ def say(report, verdict, signer, trusted):
         print("NOT AUTHENTIC: findings above: %d; what this bundle states counts for nothing" %
               len(report.findings))
         return
+    print("rules: %d" % report.rules)
+    if report.rules < CURRENT_RULES:
+        print("written by an earlier release: its wording and its views are covered by the "
+              "signature only")
     print("allowed by: " + report.allowed)
     print("signed by the trusted key" if trusted
           else "consistent, signer not pinned: " + signer)
     print("verdict stated: %s; money rules violated: %d" %
           (verdict["verdict"], len(report.violations)))
+    if report.today:
+        print("under rules %d, which judged the run: %s; under today's rules %d: %s (the worse "
+              "result counts)" % (report.rules, verdict["verdict"], CURRENT_RULES, report.today[0]))
+        for why in report.today[1][:MOST_LISTED]:
+            print("  rules %d: %s" % (CURRENT_RULES, why))
     if report.other_views is not None:
         print("CHECKED IN PART: the bundle has views of number %d, this file knows those of number "
               "%d: their names and what they say were not looked at" %
@@ -3673,12 +3804,12 @@ def say(report, verdict, signer, trusted):
 
 
 USAGE = ("usage: verify_bundle.py BUNDLE.tar [--trust SHA256:...|PUBLIC-KEY.pem] "
-         "[--governance SHA256:...] [--first]")
+         "[--governance SHA256:...] [--min-rules N] [--first]")
 
 
 def main(arguments):
     words, trust, governance, first = [], None, None, False
-    arguments = list(arguments)
+    arguments, min_rules = list(arguments), FIRST_RULES
     while arguments:
         word = arguments.pop(0)
         if word == "--trust" and arguments:
@@ -3686,6 +3817,8 @@ def main(arguments):
         elif word == "--governance" and arguments and \
                 re.match(r"SHA256:[0-9a-f]{64}\Z", arguments[0]):
             governance = arguments.pop(0)
+        elif word == "--min-rules" and arguments and re.match(r"[1-9][0-9]{0,5}\Z", arguments[0]):
+            min_rules = int(arguments.pop(0))
         elif word == "--first":
             first = True
         elif word.startswith("-"):
@@ -3709,9 +3842,12 @@ def main(arguments):
             if why:
                 print("%s: %s" % (words[0], why), file=sys.stderr)
                 return 2
-            verdict, signer = verify(file, trusted, first, report, governance)
+            verdict, signer = verify(file, trusted, first, report, governance, min_rules)
     except FirstFinding:
         pass
+    except LaterRules as error:
+        print("%s: not verified: %s" % (words[0], error), file=sys.stderr)
+        return 2
     except IsADirectoryError:
         print(words[0] + ": a folder: `roulette bundle` makes the file of it", file=sys.stderr)
         return 2

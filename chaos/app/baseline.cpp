@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "chaos/app/commands.h"
+#include "chaos/check/verdict_summary.h"
 #include "chaos/evidence/operator_key.h"
 #include "chaos/programme/regression.h"
 #include "common/runtime/durable_file.h"
@@ -26,8 +27,10 @@ Result<EvidenceRun> read_one(const std::string& path, const std::string& trusted
                                                    : programme::read_bundle(path, trusted);
   if (!run) return run;
   if (run->verdict.verdict == check::VerdictKind::Pass) return run;
+  const std::vector<std::string> both = check::other_result_lines(run->verdict);
   return Error{ErrorKind::Preflight, path + ": no baseline: its own verdict is " +
-                                         check::verdict_name(run->verdict.verdict)};
+                                         check::verdict_name(run->verdict.verdict) +
+                                         (both.empty() ? "" : "; " + both.front())};
 }
 
 // Not authentic is a finding of `verify`; here there is nothing to hold a run against.

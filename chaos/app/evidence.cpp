@@ -1,10 +1,13 @@
 // `roulette key`, `roulette bundle` and `roulette verify`. See commands.h.
+#include <algorithm>
 #include <filesystem>
 #include <iostream>
 
 #include <nlohmann/json.hpp>
 
 #include "chaos/app/commands.h"
+#include "chaos/check/stated_verdict.h"
+#include "chaos/check/verdict_summary.h"
 #include "chaos/evidence/bundle.h"
 #include "chaos/evidence/operator_key.h"
 #include "chaos/evidence/views.h"
@@ -63,36 +66,68 @@ std::string audit_words(const evidence::Verification& found) {
          (names.empty() ? ", no approval needed" : ", approved by " + names);
 }
 
+std::string file_names(const std::vector<std::string>& files) {
+  std::string names;
+  for (const std::string& name : files) names += (names.empty() ? "" : " ") + name;
+  return names;
+}
+
+// All that is said of the verdict is derived from the records, never quoted from the bundle.
+void print_derived(const evidence::Verification& found) {
+  const check::Verdict& verdict = *found.verdict;
+  std::cout << "rules: " << verdict.rules << "\n";
+  for (const std::string& line : check::coverage_lines(verdict))
+    std::cout << "coverage: " << line << "\n";
+  if (!found.older_text.empty())
+    std::cout << "written by an earlier release: result, statuses and counts were compared; the "
+                 "wording of these files is covered by the signature only: "
+              << file_names(found.older_text) << "\n";
+  std::cout << "verdict, derived again from the records: " << check::verdict_name(verdict.verdict)
+            << "\n"
+            << verdict.headline << "\n";
+  for (const std::string& line : check::other_result_lines(verdict)) std::cout << line << "\n";
+}
+
 void print_consistent(const evidence::Verification& found) {
   std::cout << found.run << ": " << found.files << " files, " << found.bytes << " bytes, "
             << signer_words(found)
             << "\nrecords signed by the cluster's own key (which cluster, not who ran it): "
-            << (found.identity.empty() ? "no" : found.identity) << "\ntime stamp: "
-            << (found.time_stamp ? found.time_stamp->at : "none")
+            << (found.identity.empty() ? "no" : found.identity)
+            << "\ntime stamp: " << (found.time_stamp ? found.time_stamp->at : "none")
             << (found.time_stamp && !found.time_stamp->pinned ? ", authority not pinned" : "")
-            << "\nallowed by: " << audit_words(found)
-            << "\nverdict, derived again from the records: "
-            << check::verdict_name(found.verdict->verdict) << "\n"
-            << found.verdict->headline << "\n";
-  if (found.report_page)
+            << "\nallowed by: " << audit_words(found) << "\n";
+  print_derived(found);
+  const auto page_among = [](const std::vector<std::string>& files) {
+    return std::find(files.begin(), files.end(), "report.html") != files.end();
+  };
+  if (found.report_page && !page_among(found.older_text) && !page_among(found.unchecked))
     std::cout << "report.html: its figures were compared, how it presents them was not\n";
 }
 
 // The last line: what was not checked is not passed over.
 void print_unchecked(const evidence::Verification& found) {
-  std::string names;
-  for (const std::string& name : found.unchecked) names += (names.empty() ? "" : " ") + name;
-  std::cout << "CHECKED IN PART: the bundle has views of number " << found.views
-            << ", this build makes number " << evidence::kViews
-            << ": records, verdict, hashes, chains and signatures were checked, and by their "
+  std::cout << "CHECKED IN PART: ";
+  if (found.views > evidence::kViews)
+    std::cout << "the bundle has views of number " << found.views << ", this build makes number "
+              << evidence::kViews;
+  else
+    std::cout << "the sentences in verdict.json are not those that this build writes for its "
+                 "findings (`roulette explain` prints them)";
+  std::cout << ": records, verdict, hashes, chains and signatures were checked, and by their "
                "hashes alone: "
-            << names << "\n";
+            << file_names(found.unchecked) << "\n";
 }
 
 // A part that could not be looked at is no 0.
 int verify_code(const evidence::Verification& found) {
   if (!found.consistent()) return kExitFail;
   return found.whole() ? kExitPass : kExitInconclusive;
+}
+
+json todays_result(const evidence::Verification& found) {
+  if (!found.verdict) return nullptr;
+  const check::Verdict& verdict = *found.verdict;
+  return check::verdict_name(verdict.other ? verdict.other->verdict : verdict.verdict);
 }
 
 json as_json(const evidence::Verification& found) {
@@ -110,8 +145,11 @@ json as_json(const evidence::Verification& found) {
           {"run_identity", found.identity.empty() ? json(nullptr) : json(found.identity)},
           {"audit_log", found.audit ? json(found.audit->fingerprint) : json(nullptr)},
           {"approved_by", found.audit ? json(found.audit->approvers) : json(nullptr)},
-          {"verdict", found.verdict ? json(check::verdict_name(found.verdict->verdict))
-                                    : json(nullptr)},
+          {"verdict",
+           found.verdict ? json(check::verdict_name(found.verdict->verdict)) : json(nullptr)},
+          {"rules", found.verdict ? json(found.verdict->rules) : json(nullptr)},
+          {"verdict_under_current_rules", todays_result(found)},
+          {"covered_by_signature_only", found.older_text},
           {"findings", found.findings}};
 }
 
@@ -145,7 +183,14 @@ Status add_missing_report(const BundleOptions& options) {
   report.run_dir = options.run_dir;
   report.web_dir = options.web_dir;
   std::error_code unused;
-  if (!options.time_stamp.empty() || fs::exists(report_page(report), unused)) return {};
+  if (!options.time_stamp.empty()) return {};
+  if (!fs::exists(report_page(report), unused)) return make_report(report);
+  // The page of an earlier release shows that release's views.
+  const auto verdict =
+      runtime::read_whole_file(fs::path(options.run_dir) / "verdict.json", kMaxBundle);
+  if (!verdict ||
+      check::stated_wording(std::string(verdict->begin(), verdict->end())) >= evidence::kViews)
+    return {};
   return make_report(report);
 }
 
@@ -170,6 +215,8 @@ int bundle_command(const BundleOptions& options) {
   std::cerr << bundle->files << " files, verdict "
             << check::verdict_name(bundle->verdict.verdict) << ", signed by "
             << evidence::fingerprint(key->public_key()) << "\n";
+  for (const std::string& line : check::other_result_lines(bundle->verdict))
+    std::cerr << line << "\n";
   std::cout << out << "\n";
   return kExitPass;
 }
@@ -199,8 +246,8 @@ int verify_command(const VerifyOptions& options) {
   const auto archive = runtime::read_whole_file(options.bundle, kMaxBundle);
   if (!archive) return report_error({ErrorKind::Preflight, archive.error().message});
   const auto found = evidence::verify_bundle(
-      {reinterpret_cast<const char*>(archive->data()), archive->size()}, trusted,
-      *authority, options.governance.value_or(""));
+      {reinterpret_cast<const char*>(archive->data()), archive->size()}, trusted, *authority,
+      options.governance.value_or(""), options.min_rules);
   if (!found) return report_error(found.error().with_context(options.bundle));
   const int code = verify_code(*found);
   if (options.json) {

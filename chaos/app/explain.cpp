@@ -11,6 +11,8 @@
 
 #include "chaos/app/commands.h"
 #include "chaos/check/run_journal.h"
+#include "chaos/check/verdict_summary.h"
+#include "chaos/check/wording.h"
 #include "chaos/programme/run_story.h"
 
 namespace roulette::chaos {
@@ -19,9 +21,13 @@ namespace {
 using nlohmann::json;
 namespace fs = std::filesystem;
 using programme::Moment;
-using programme::remedy_of;
-
 constexpr std::size_t kMostLines = 80;
+
+// Of `verdict.reasons[index]`.
+const check::Finding& finding_of_reason(const check::Verdict& verdict, std::size_t index) {
+  const std::vector<check::Finding>& fail = verdict.findings.fail;
+  return index < fail.size() ? fail[index] : verdict.findings.inconclusive.at(index - fail.size());
+}
 
 void print_story(const std::vector<Moment>& story) {
   const std::int64_t began = story.front().t_us;
@@ -47,13 +53,17 @@ void print_text(const check::Verdict& verdict, const std::string& run_dir,
               static_cast<unsigned long long>(verdict.load_settled));
   if (verdict.reasons.empty())
     std::printf("Nothing speaks against it: every required invariant was checked and holds.\n");
-  for (const std::string& reason : verdict.reasons) {
-    std::printf("- %s\n", reason.c_str());
-    if (const std::string advice = remedy_of(reason); !advice.empty())
+  for (std::size_t i = 0; i < verdict.reasons.size(); ++i) {
+    std::printf("- %s\n", verdict.reasons[i].c_str());
+    if (const std::string advice = check::remedy_of(finding_of_reason(verdict, i)); !advice.empty())
       std::printf("    %s\n", advice.c_str());
   }
   for (const std::string& id : check::not_applicable(verdict))
     std::printf("Did not apply: %s\n", id.c_str());
+  for (const std::string& line : check::other_result_lines(verdict))
+    std::printf("%s\n", line.c_str());
+  for (const std::string& line : check::coverage_lines(verdict))
+    std::printf("Coverage: %s\n", line.c_str());
   if (violation.empty()) return;
   std::printf("\nThe first violation, as the records tell it:\n  %s\n", violation.c_str());
   if (!story.empty()) print_story(story);
@@ -76,12 +86,17 @@ int explain_command(const ExplainOptions& options) {
     return kExitPass;
   }
   json out{{"verdict", check::verdict_name(verdict->verdict)},
+           {"rules", verdict->rules},
            {"headline", verdict->headline},
            {"reasons", json::array()},
            {"violation", violation},
            {"story", json::array()}};
-  for (const std::string& reason : verdict->reasons)
-    out["reasons"].push_back({{"text", reason}, {"remedy", remedy_of(reason)}});
+  for (std::size_t i = 0; i < verdict->reasons.size(); ++i) {
+    const check::Finding& finding = finding_of_reason(*verdict, i);
+    out["reasons"].push_back({{"text", verdict->reasons[i]},
+                              {"code", finding.code},
+                              {"remedy", check::remedy_of(finding)}});
+  }
   for (const Moment& m : story)
     out["story"].push_back(
         {{"t_us", m.t_us == 0 ? json(nullptr) : json(m.t_us)},

@@ -6,14 +6,25 @@
 
 #include "chaos/app/commands.h"
 #include "chaos/app/progress.h"
+#include "chaos/check/judged_run.h"
 #include "chaos/check/run_journal.h"
+#include "chaos/check/stated_verdict.h"
 
 namespace roulette::chaos {
+namespace {
+
+Result<check::Verdict> judge_unsigned(const std::string& run_dir) {
+  Result<check::JudgedRun> judged = check::judge_folder_again(run_dir);
+  if (!judged) return judged.error();
+  return std::move(judged->verdict);
+}
+
+}  // namespace
 
 int judge_command(const JudgeOptions& options) {
   const std::string run_dir = std::filesystem::path(options.run_dir).lexically_normal().string();
   const Result<check::Verdict> verdict =
-      options.without_signature ? check::judge_folder(run_dir) : check::judge_finished(run_dir);
+      options.without_signature ? judge_unsigned(run_dir) : check::judge_finished(run_dir);
   if (!verdict) return report_error(verdict.error());
   const std::string text = check::verdict_json(*verdict);
   if (options.json) std::cout << text << std::flush;
@@ -21,7 +32,10 @@ int judge_command(const JudgeOptions& options) {
   std::ostringstream recorded;
   if (std::ifstream file(run_dir + "/verdict.json", std::ios::binary); file)
     recorded << file.rdbuf();
-  if (recorded.str() != text)
+  // Today's worse result replaces the recorded one, and print_verdict() has named both.
+  const bool superseded = verdict->other && verdict->other->rules < verdict->rules;
+  const check::Match match = check::compare_stated(recorded.str(), *verdict).match;
+  if (!superseded && match != check::Match::Identical && match != check::Match::OlderWording)
     std::cerr << "note: " << run_dir << "/verdict.json says something else, or is missing\n";
   return check::verdict_exit_code(verdict->verdict);
 }

@@ -38,16 +38,15 @@ class Books {
   void recompute() {
     std::uint64_t index = 0;
     for (const PostingRow& posting : replica_.postings) {
-      if (posting.index < index)
-        out_.violation(posting.at, "postings are not in the order of their entries");
+      if (posting.index < index) out_.violation(posting.at, {"postings-out-of-order"});
       if (posting.index != index) check_overdrawn(index);
       index = posting.index;
       last_ = posting.at;
       out_.checked();
       if (posting.amount_sat <= 0)
-        out_.violation(posting.at, "a posting of " + std::to_string(posting.amount_sat) + " sat");
+        out_.violation(posting.at, {"posting-not-positive", {{"amount_sat", posting.amount_sat}}});
       if (posting.debit == posting.credit)
-        out_.violation(posting.at, "a posting from " + posting.debit + " to itself");
+        out_.violation(posting.at, {"posting-to-itself", {{"account", posting.debit}}});
       add(posting.debit, -posting.amount_sat);
       add(posting.credit, posting.amount_sat);
       note_reference(posting);
@@ -61,8 +60,8 @@ class Books {
       const bool bounded = account.starts_with("customer:") || account == "pending" ||
                            account == "fees" || account == "wallet";
       if (bounded && amount < 0 && overdrawn_.insert(account).second) {
-        out_.violation(last_, "account " + account + " is at " + std::to_string(amount) +
-                                  " sat after index " + std::to_string(index));
+        out_.violation(last_, {"account-overdrawn",
+                               {{"account", account}, {"amount_sat", amount}, {"index", index}}});
       }
     }
   }
@@ -77,17 +76,17 @@ class Books {
       const std::int64_t expected = found == balances_.end() ? 0 : found->second;
       out_.checked();
       if (row.amount_sat != expected) {
-        out_.violation(row.at, "account " + row.account + " holds " +
-                                   std::to_string(row.amount_sat) + " sat, its postings make " +
-                                   std::to_string(expected));
+        out_.violation(
+            row.at,
+            {"balance-differs",
+             {{"account", row.account}, {"amount_sat", row.amount_sat}, {"posted_sat", expected}}});
       }
     }
     if (sum != 0)
-      out_.violation(replica_.name + ": the balances sum to " + std::to_string(sum) +
-                     " sat, not to zero");
+      out_.violation({"balances-not-zero", {{"replica", replica_.name}, {"sum_sat", sum}}});
     for (const auto& [account, amount] : balances_) {
       if (amount != 0 && !seen.contains(account))
-        out_.violation(replica_.name + ": account " + account + " has postings, but no balance");
+        out_.violation({"balance-missing", {{"replica", replica_.name}, {"account", account}}});
     }
   }
 
@@ -100,7 +99,7 @@ class Books {
   void note_reference(const PostingRow& p) {
     if (p.reason == "deposit") {
       if (!deposits_.emplace(p.reference, p).second)
-        out_.violation(p.at, "deposit " + p.reference + " is credited twice");
+        out_.violation(p.at, {"deposit-credited-twice", {{"outpoint", p.reference}}});
       return;
     }
     Moved& moved = moved_[p.reference];
@@ -116,55 +115,59 @@ class Books {
     else if (p.reason == "network-fee")
       moved.network_fee += p.amount_sat;
     else
-      out_.violation(p.at, "a posting for the unknown reason '" + p.reason + "'");
+      out_.violation(p.at, {"posting-reason-unknown", {{"reason", p.reason}}});
   }
 
   void check_withdrawals() {
     for (const WithdrawalRow& row : replica_.withdrawals) {
-      const std::string name = "withdrawal " + row.withdrawal_id;
       const auto found = moved_.find(row.withdrawal_id);
       if (row.state == "rejected") {
         if (found != moved_.end())
-          out_.violation(found->second.at, name + " was rejected, but money moved for it");
+          out_.violation(found->second.at,
+                         {"rejected-but-posted", {{"withdrawal", row.withdrawal_id}}});
         continue;
       }
       if (found == moved_.end()) {
-        out_.violation(row.at, name + " was accepted, but nothing is held for it");
+        out_.violation(row.at, {"accepted-without-hold", {{"withdrawal", row.withdrawal_id}}});
         continue;
       }
-      check_movements(row, found->second, name);
+      check_movements(row, found->second);
     }
     for (const auto& [reference, moved] : moved_) {
       const bool known =
           std::any_of(replica_.withdrawals.begin(), replica_.withdrawals.end(),
                       [&](const WithdrawalRow& row) { return row.withdrawal_id == reference; });
       if (!known)
-        out_.violation(moved.at, "money moved for " + reference + ", which is no withdrawal");
+        out_.violation(moved.at, {"posted-without-withdrawal", {{"withdrawal", reference}}});
     }
   }
 
-  void check_movements(const WithdrawalRow& row, const Moved& moved, const std::string& name) {
+  void check_movements(const WithdrawalRow& row, const Moved& moved) {
     out_.checked();
     if (moved.holds != 1 || moved.hold < row.amount_sat) {
-      out_.violation(moved.at, name + " holds " + std::to_string(moved.hold) + " sat in " +
-                                   std::to_string(moved.holds) + " postings for " +
-                                   std::to_string(row.amount_sat) + " sat");
+      out_.violation(moved.at, {"hold-differs",
+                                {{"withdrawal", row.withdrawal_id},
+                                 {"held_sat", moved.hold},
+                                 {"postings", moved.holds},
+                                 {"amount_sat", row.amount_sat}}});
     }
     const bool paid = moved.payments > 0;
     if (row.state == "settled" && !paid)
-      out_.violation(row.at, name + " is settled, but its payment is not in the books");
+      out_.violation(row.at, {"settled-without-posting", {{"withdrawal", row.withdrawal_id}}});
     if (!paid) return;
     const bool right = moved.payments == 1 && moved.paid_out == row.amount_sat &&
                        moved.left_wallet == row.amount_sat &&
                        moved.fee == moved.hold - row.amount_sat && moved.network_fee == row.fee_sat;
     if (!right) {
-      out_.violation(moved.at, name + " of " + std::to_string(row.amount_sat) + " sat and fee " +
-                                   std::to_string(row.fee_sat) + " is booked as " +
-                                   std::to_string(moved.paid_out) + " paid in " +
-                                   std::to_string(moved.payments) + " postings, " +
-                                   std::to_string(moved.left_wallet) + " out of the wallet, fees " +
-                                   std::to_string(moved.fee) + " and " +
-                                   std::to_string(moved.network_fee));
+      out_.violation(moved.at, {"payment-posted-wrongly",
+                                {{"withdrawal", row.withdrawal_id},
+                                 {"amount_sat", row.amount_sat},
+                                 {"fee_sat", row.fee_sat},
+                                 {"paid_sat", moved.paid_out},
+                                 {"postings", moved.payments},
+                                 {"left_wallet_sat", moved.left_wallet},
+                                 {"posted_fee_sat", moved.fee},
+                                 {"network_fee_sat", moved.network_fee}}});
     }
   }
 
@@ -201,18 +204,19 @@ class Books {
     }
     for (const auto& [outpoint, posting] : deposits_) {
       if (!found_deposits.contains(outpoint))
-        out_.violation(posting.at,
-                       "deposit " + outpoint + " is not an output of the chain to the wallet");
+        out_.violation(posting.at, {"deposit-not-on-chain", {{"outpoint", outpoint}}});
     }
     std::int64_t coins = 0;
     for (const auto& [outpoint, amount] : unspent) coins += amount;
     out_.checked();
     const std::int64_t booked_sat = balances_["wallet"];
     if (coins + unbooked != booked_sat) {
-      out_.violation(replica_.name + ": the wallet's account holds " + std::to_string(booked_sat) +
-                     " sat, the chain's unspent outputs at height " + std::to_string(tip) +
-                     " make " + std::to_string(coins) + " (and " + std::to_string(unbooked) +
-                     " not yet booked)");
+      out_.violation({"wallet-differs-from-chain",
+                      {{"replica", replica_.name},
+                       {"posted_sat", booked_sat},
+                       {"height", tip},
+                       {"unspent_sat", coins},
+                       {"unposted_sat", unbooked}}});
     }
   }
 
@@ -223,16 +227,18 @@ class Books {
     if (posting == deposits_.end()) {
       const std::uint32_t depth = tip - tx.height + 1;
       if (!tx.coinbase && depth >= history_.settle_depth()) {
-        out_.violation(tx.at, replica_.name + ": deposit " + outpoint + " is " +
-                                  std::to_string(depth) + " deep, but not credited");
+        out_.violation(tx.at,
+                       {"deposit-not-credited",
+                        {{"replica", replica_.name}, {"outpoint", outpoint}, {"depth", depth}}});
       }
       return amount;
     }
     found_deposits.insert(outpoint);
     if (posting->second.amount_sat != amount) {
-      out_.violation(posting->second.at, "deposit " + outpoint + " is credited with " +
-                                             std::to_string(posting->second.amount_sat) +
-                                             " sat, the output holds " + std::to_string(amount));
+      out_.violation(posting->second.at, {"deposit-amount-differs",
+                                          {{"outpoint", outpoint},
+                                           {"credited_sat", posting->second.amount_sat},
+                                           {"amount_sat", amount}}});
     }
     return 0;
   }
@@ -271,10 +277,20 @@ void compare_replicas(const History& history, Findings& out) {
       out.checked();
       const auto found = expected.find(row.account);
       if (found != expected.end() && found->second == row.amount_sat) continue;
-      out.violation(row.at, replica.name + " has " + std::to_string(row.amount_sat) + " sat in " +
-                                row.account + ", " + first->name + " has " +
-                                (found == expected.end() ? "no such account"
-                                                         : std::to_string(found->second)));
+      if (found == expected.end()) {
+        out.violation(row.at, {"account-in-one-replica",
+                               {{"replica", replica.name},
+                                {"amount_sat", row.amount_sat},
+                                {"account", row.account},
+                                {"other", first->name}}});
+        continue;
+      }
+      out.violation(row.at, {"balances-disagree",
+                             {{"replica", replica.name},
+                              {"amount_sat", row.amount_sat},
+                              {"account", row.account},
+                              {"other", first->name},
+                              {"other_sat", found->second}}});
     }
   }
 }
@@ -291,7 +307,7 @@ InvariantResult check_books(const History& history) {
   for (const Replica& replica : history.replicas) {
     if (!replica.closed()) continue;
     if (replica.postings.empty())
-      out.inconclusive(replica.name + " exported no postings");
+      out.inconclusive({"no-postings", {{"replica", replica.name}}});
     else
       Books(history, replica, out).run();
   }

@@ -1,3 +1,7 @@
+add_library(roulette_chaos_finding STATIC check/finding.cpp check/wording.cpp
+  check/wording_cluster.cpp check/wording_run.cpp check/wording_system.cpp)
+target_link_libraries(roulette_chaos_finding PUBLIC roulette_base)
+
 add_library(roulette_chaos_check STATIC
   check/books.cpp
   check/continuity.cpp
@@ -25,6 +29,7 @@ add_library(roulette_chaos_check STATIC
   check/trims.cpp
   check/run_journal.cpp
   check/signatures.cpp
+  check/stated_verdict.cpp
   check/system_records.cpp
   check/system_story.cpp
   check/system_verdict.cpp
@@ -33,9 +38,11 @@ add_library(roulette_chaos_check STATIC
   check/told.cpp
   check/transactions.cpp
   check/verdict.cpp
+  check/verdict_json.cpp
+  check/verdict_summary.cpp
   check/whole_records.cpp)
 target_link_libraries(roulette_chaos_check
-  PUBLIC roulette_chaos_plan roulette_base roulette_bitcoin
+  PUBLIC roulette_chaos_finding roulette_chaos_plan roulette_base roulette_bitcoin
   PRIVATE roulette_who_was_paid roulette_crypto roulette_wire nlohmann_json::nlohmann_json)
 
 # Several runs beside each other.

@@ -27,23 +27,22 @@ class Findings {
   bool need_journals();  // of every signer of the plan
   bool need_replicas();  // of every ledger of the plan not declared lost, one that applied EndOfRun
   // Something this invariant rests on could not be established.
-  void inconclusive(const std::string& why);
-  void not_exercised(const std::string& why);
+  void inconclusive(const Finding& why);
+  void not_exercised(const Finding& why);
   void checked(std::uint64_t more = 1) { result_.checked += more; }
-  void violation(const At& at, const std::string& what);
-  void violation(const std::string& what);
-  void note(const std::string& text);
+  void violation(const At& at, Finding what);
+  void violation(Finding what);
+  void note(const Finding& what);
   [[nodiscard]] bool usable() const { return why_.empty(); }
-  [[nodiscard]] bool failed() const { return found_ > 0; }
+  [[nodiscard]] bool failed() const { return result_.violation_count > 0; }
   // fail > inconclusive > not-exercised > pass; nothing checked is inconclusive.
   [[nodiscard]] InvariantResult result();
 
  private:
   const History& history_;
   InvariantResult result_;
-  std::vector<std::string> why_;
-  std::string not_exercised_;
-  std::uint64_t found_ = 0;
+  std::vector<Finding> why_;
+  std::optional<Finding> not_exercised_;
 };
 
 using Checker = InvariantResult (*)(const History&);

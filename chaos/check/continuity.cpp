@@ -48,15 +48,18 @@ class Continuity {
     for (const auto& [key, ops] : by_key) check_key(key, ops);
     for (const Operation& op : history_.operations) check_quorum_lost_answer(op);
     check_broadcasts();
-    out_.note(std::to_string(operations_) + " operations in " + std::to_string(quorate_.size()) +
-              " intervals, bound " + std::to_string(bound_us_ / 1000) + " ms");
+    out_.note({"operations-timed",
+               {{"operations", operations_},
+                {"intervals", quorate_.size()},
+                {"bound_ms", bound_us_ / 1000}}});
     std::int64_t paused_us = 0;
     for (const MachinePause& pause : history_.events.machine_pauses)
       paused_us += pause.to_us - pause.from_us;
     if (paused_us > 0)
-      out_.note("the machine stood still for " + std::to_string(paused_us / 1000) + " ms in " +
-                std::to_string(history_.events.machine_pauses.size()) + " pauses");
-    if (waiting_ > 0) out_.note(std::to_string(waiting_) + " waited for coins and were not timed");
+      out_.note(
+          {"machine-paused",
+           {{"paused_ms", paused_us / 1000}, {"pauses", history_.events.machine_pauses.size()}}});
+    if (waiting_ > 0) out_.note({"waited-for-coins", {{"operations", waiting_}}});
   }
 
  private:
@@ -148,7 +151,7 @@ class Continuity {
     if (!lines_.up_throughout(op.coordinator, op.invoked_us, until) ||
         !inside(op.invoked_us, until))
       return false;
-    judge(op, from, until, done, "was sent to " + op.coordinator);
+    judge(op, from, until, done, {"request-sent", {{"coordinator", op.coordinator}}});
     return true;
   }
 
@@ -160,29 +163,31 @@ class Continuity {
       if (from >= interval.to || (done && *done <= from)) continue;
       const std::int64_t until = deadline(from, 0);
       if (until > interval.to) continue;
-      judge(op, from, until, done, "was acknowledged (" + history_.where(op.answer_at) + ")");
+      judge(op, from, until, done,
+            {"request-acknowledged", {{"answer", history_.ref(op.answer_at)}}});
       return true;
     }
     return false;
   }
 
   void judge(const Operation& op, std::int64_t from, std::int64_t until,
-             const std::optional<std::int64_t>& done, const std::string& how) {
+             const std::optional<std::int64_t>& done, const Finding& how) {
     out_.checked();
     if (done && *done <= until) return;
     if (!late_.insert(op.key).second) return;
     if (!measured_ && done) {  // a slow machine, or a cluster that stood still: nobody can tell
-      if (late_.size() == 1)
-        out_.inconclusive("nothing was signed before the faults began, so how long that takes here "
-                          "is not known, and key " + op.key + " took longer than the least bound: "
-                          "give the file a longer undisturbed_s");
+      if (late_.size() == 1) out_.inconclusive({"signing-time-unknown", {{"key", op.key}}});
       return;
     }
-    out_.violation(op.at,
-                   "key " + op.key + " " + how + ", a quorum stood from " + std::to_string(from) +
-                       " us on, and by " + std::to_string(until) + " us it was not signed (" +
-                       (done ? "signed at " + std::to_string(*done) : std::string("never signed")) +
-                       ")");
+    if (done)
+      return out_.violation(
+          op.at,
+          Finding("signed-late",
+                  {{"key", op.key}, {"from_us", from}, {"until_us", until}, {"signed_us", *done}})
+              .because(how));
+    out_.violation(
+        op.at, Finding("never-signed", {{"key", op.key}, {"from_us", from}, {"until_us", until}})
+                   .because(how));
   }
 
   bool took_payments(const std::string& coordinator, std::int64_t from, std::int64_t to) {
@@ -208,11 +213,11 @@ class Continuity {
     if (!lines_.up_throughout(op.coordinator, from, op.answered_us)) return;
     // On a busy machine signers fall silent for a moment: its clients ask again.
     if (took_payments(op.coordinator, from, op.answered_us)) return;
-    out_.violation(op.answer_at, op.coordinator + " answered 503 quorum-lost to key " + op.key +
-                                     ", though " +
-                                     std::to_string(history_.experiment.cluster.threshold) +
-                                     " signers had been up for " +
-                                     std::to_string(bound_us_ / 1000) + " ms");
+    out_.violation(op.answer_at, {"quorum-lost-with-quorum",
+                                  {{"coordinator", op.coordinator},
+                                   {"key", op.key},
+                                   {"signers", history_.experiment.cluster.threshold},
+                                   {"up_ms", bound_us_ / 1000}}});
   }
 
   // A signed payment reaches a node, in the first interval that gives it its time.
@@ -237,10 +242,9 @@ class Continuity {
       if (until > interval.to) continue;
       out_.checked();
       if (done <= until) return;
-      return out_.violation(row.at, "withdrawal " + row.withdrawal_id +
-                                        " was signed, a node and a quorum stood from " +
-                                        std::to_string(from) + " us on, and by " +
-                                        std::to_string(until) + " us no node had it");
+      return out_.violation(
+          row.at, {"not-broadcast-in-time",
+                   {{"withdrawal", row.withdrawal_id}, {"from_us", from}, {"until_us", until}}});
     }
   }
 
@@ -295,7 +299,7 @@ InvariantResult check_quorum_continuity(const History& history) {
   if (!whole) return out.result();
   const auto within = phases_of(history.events).load_and_drain();
   if (!within) {
-    out.inconclusive("the tool's log has no phase `undisturbed`: when the load began is unknown");
+    out.inconclusive({"load-start-unknown"});
     return out.result();
   }
   Continuity(history, *within, out).run();

@@ -21,11 +21,6 @@ namespace {
 constexpr int kSigKill = 9;
 constexpr int kSigTerm = 15;
 
-std::string name_of(const FaultRecord& fault) {
-  return "fault " + std::to_string(fault.fault_id) + " (" + fault.signal + " to " + fault.victim +
-         " at " + fault.point + ")";
-}
-
 bool timed(const FaultRecord& fault) {
   return fault.point.ends_with(".process.at_time");
 }
@@ -33,61 +28,70 @@ bool speaks(const FaultRecord& fault) {
   return fault.role != "etcd" && fault.role != "bitcoind";
 }
 
-std::string kill_defect(const FaultRecord& fault) {
-  return fault.wtermsig == kSigKill ? "" : "it was not seen to die of signal 9";
+std::optional<Finding> kill_defect(const FaultRecord& fault) {
+  if (fault.wtermsig == kSigKill) return std::nullopt;
+  return Finding("not-killed");
 }
 
-std::string term_defect(const FaultRecord& fault) {
+std::optional<Finding> term_defect(const FaultRecord& fault) {
   if (fault.escalated) return kill_defect(fault);
   // etcd and the node have no control channel to say that they began: their exit has to do; 0 for
   // the node, while etcd's last act is to send itself the signal again.
-  if (fault.role == "etcd" && fault.wtermsig == kSigTerm) return "";
-  if (speaks(fault) && !fault.shutdown_started) return "no shutdown_started";
-  return fault.exit_code == 0 ? "" : "it was not seen to exit with 0";
+  if (fault.role == "etcd" && fault.wtermsig == kSigTerm) return std::nullopt;
+  if (speaks(fault) && !fault.shutdown_started) return Finding("no-shutdown-started");
+  if (fault.exit_code == 0) return std::nullopt;
+  return Finding("no-clean-exit");
 }
 
-std::string stop_defect(const FaultRecord& fault) {
-  if (!fault.stopped) return "it was not seen stopped";
-  return fault.continued || fault.recover == "none" ? "" : "it was not seen continued";
+std::optional<Finding> stop_defect(const FaultRecord& fault) {
+  if (!fault.stopped) return Finding("not-stopped");
+  if (fault.continued || fault.recover == "none") return std::nullopt;
+  return Finding("not-continued");
 }
 
-std::string token_defect(const FaultRecord& fault) {
-  if (!fault.token_back_us) return "its token was not given back";
-  return fault.token_calls.value_or(0) > 0 ? "" : "no call of its token met the fault";
+std::optional<Finding> token_defect(const FaultRecord& fault) {
+  if (!fault.token_back_us) return Finding("token-not-returned");
+  if (fault.token_calls.value_or(0) > 0) return std::nullopt;
+  return Finding("token-not-called");
 }
 
 // What the tool counted is what the module itself wrote down, and its signer did as it must.
-std::string untold_calls(const History& history, const FaultRecord& fault) {
-  if (!token_fault(fault.signal)) return "";
-  if (!history.tokens.contains(fault.victim)) return "there is no record of its token";
+std::optional<Finding> untold_calls(const History& history, const FaultRecord& fault) {
+  if (!token_fault(fault.signal)) return std::nullopt;
+  if (!history.tokens.contains(fault.victim)) return Finding("token-record-missing");
   const auto calls = static_cast<std::int64_t>(calls_met(history, fault).size());
-  if (calls != fault.token_calls)
-    return "its token recorded " + std::to_string(calls) + " calls that met it";
-  return outlived_its_token(history, fault) ? "its signer waited longer than its patience" : "";
+  if (calls != fault.token_calls) return Finding("token-calls-differ", {{"calls", calls}});
+  if (!outlived_its_token(history, fault)) return std::nullopt;
+  return Finding("token-timeout-ignored");
 }
 
 void count_faults(const History& history, Verdict& verdict, Reasons& reasons) {
   const Source& source = history.source(history.faults_file);
-  if (!source.whole()) {
-    reasons.inconclusive.push_back(
-        source.present ? source.defects.front() : source.file + " is missing: no fault is proven");
-  }
+  if (!source.whole())
+    reasons.inconclusive.push_back(Finding("faults-unreadable").because(source.first_defect()));
   for (const FaultRecord& fault : history.faults) {
     ++verdict.faults_requested;
     if (!fault.fired) {
-      reasons.inconclusive.push_back(
-          name_of(fault) +
-          " did not fire: " + (fault.why_not.empty() ? "no reason recorded" : fault.why_not));
+      reasons.inconclusive.push_back({"fault-not-fired",
+                                      {{"fault", fault.fault_id},
+                                       {"signal", fault.signal},
+                                       {"victim", fault.victim},
+                                       {"point", fault.point},
+                                       {"why", fault.why_not}}});
       continue;
     }
     ++verdict.faults_fired;
-    std::string defect = proof_defect(fault);
-    if (defect.empty()) defect = untold_moment(history, fault);
-    if (defect.empty()) defect = untold_calls(history, fault);
-    if (defect.empty()) defect = untold_loss(history, fault);
-    if (defect.empty()) defect = unrestored_share(history, fault);
-    if (!defect.empty()) {
-      reasons.inconclusive.push_back(name_of(fault) + " is not proven: " + defect);
+    std::optional<Finding> defect = proof_defect(fault);
+    if (!defect) defect = untold_moment(history, fault);
+    if (!defect) defect = untold_calls(history, fault);
+    if (!defect) defect = untold_loss(history, fault);
+    if (!defect) defect = unrestored_share(history, fault);
+    if (defect) {
+      reasons.inconclusive.push_back(Finding("fault-not-proven", {{"fault", fault.fault_id},
+                                                                  {"signal", fault.signal},
+                                                                  {"victim", fault.victim},
+                                                                  {"point", fault.point}})
+                                         .because(*defect));
       continue;
     }
     ++verdict.faults_proven;
@@ -97,20 +101,22 @@ void count_faults(const History& history, Verdict& verdict, Reasons& reasons) {
 
 // What a record says about a fault excuses others (a victim lost for good may miss its records,
 // what was taken from a journal is missing in it), so it must be what the seed drew.
-std::string unlike(const FaultRecord& fault, const chaos::FaultInstance& drawn,
-                   const chaos::Victim& victim) {
-  if (fault.point != drawn.point) return "the point drawn is " + drawn.point;
-  if (fault.rule != drawn.rule) return "the rule drawn from is " + std::to_string(drawn.rule);
+std::optional<Finding> unlike(const FaultRecord& fault, const chaos::FaultInstance& drawn,
+                              const chaos::Victim& victim) {
+  if (fault.point != drawn.point) return Finding("drawn-other-point", {{"point", drawn.point}});
+  if (fault.rule != drawn.rule) return Finding("drawn-other-rule", {{"rule", drawn.rule}});
   if (fault.occurrence != drawn.occurrence)
-    return "the occurrence drawn is " + std::to_string(drawn.occurrence);
+    return Finding("drawn-other-occurrence", {{"occurrence", drawn.occurrence}});
   const std::string trigger = drawn.trigger_process ? drawn.trigger_process->name : "";
-  if (fault.trigger_process != trigger) return "the trigger drawn is " + trigger;
+  if (fault.trigger_process != trigger)
+    return Finding("drawn-other-trigger", {{"trigger", trigger}});
   const std::string signal = chaos::signal_name(drawn.signal);
-  if (fault.signal != signal) return "the signal drawn is " + signal;
-  if (fault.role != victim.group) return "role " + fault.role;
+  if (fault.signal != signal) return Finding("drawn-other-signal", {{"signal", signal}});
+  if (fault.role != victim.group) return Finding("drawn-other-role", {{"role", fault.role}});
   const std::string recover = chaos::recover_name(drawn.recover.how);
-  if (fault.recover != recover) return "the recovery drawn is " + recover;
-  return fault.over_budget == drawn.over_budget ? "" : "over_budget differs";
+  if (fault.recover != recover) return Finding("drawn-other-recovery", {{"recover", recover}});
+  if (fault.over_budget == drawn.over_budget) return std::nullopt;
+  return Finding("drawn-other-budget");
 }
 
 // Every instance the seed drew has its line, whatever became of it, and there are no others.
@@ -120,8 +126,8 @@ void compare_schedule(const History& history, const RunFacts& facts, Verdict& ve
   const std::string hash = to_hex(schedule.hash);
   verdict.schedule_hash = facts.schedule_hash.empty() ? hash : facts.schedule_hash;
   if (verdict.schedule_hash != hash) {
-    reasons.inconclusive.push_back("the run followed schedule " + verdict.schedule_hash +
-                                   ", its file and seed draw " + hash);
+    reasons.inconclusive.push_back(
+        {"schedule-differs", {{"followed", verdict.schedule_hash}, {"drawn", hash}}});
   }
   struct Drawn {
     const chaos::FaultInstance* instance;
@@ -137,23 +143,27 @@ void compare_schedule(const History& history, const RunFacts& facts, Verdict& ve
   std::set<std::pair<std::uint64_t, std::string>> recorded;
   for (const FaultRecord& fault : history.faults) {
     const auto found = drawn.find({fault.fault_id, fault.victim});
-    std::string defect;
+    std::optional<Finding> defect;
     if (found == drawn.end())
-      defect = "no seed drew it";
+      defect = Finding("not-drawn");
     else if (!recorded.emplace(found->first).second)
-      defect = "it is recorded twice";
+      defect = Finding("recorded-twice");
     else
       defect = unlike(fault, *found->second.instance, *found->second.victim);
-    if (!defect.empty()) {
-      reasons.inconclusive.push_back(name_of(fault) + " is no fault of the schedule: " + defect +
-                                     " (" + history.where(fault.at) + ")");
+    if (defect) {
+      reasons.inconclusive.push_back(Finding("fault-not-scheduled", {{"fault", fault.fault_id},
+                                                                     {"signal", fault.signal},
+                                                                     {"victim", fault.victim},
+                                                                     {"point", fault.point},
+                                                                     {"at", history.ref(fault.at)}})
+                                         .because(*defect));
     }
   }
   for (const auto& [id, fault] : drawn) {
     if (recorded.contains(id)) continue;
-    reasons.inconclusive.push_back("fault " + std::to_string(id.first) + " (" +
-                                   chaos::describe(*fault.instance) + ") has no record for " +
-                                   id.second);
+    reasons.inconclusive.push_back(
+        Finding("fault-without-record", {{"fault", id.first}, {"victim", id.second}})
+            .with_detail(chaos::describe(*fault.instance)));
   }
 }
 
@@ -204,24 +214,17 @@ void count_load(const std::map<std::string, KeyFate>& fates, Verdict& verdict) {
   }
 }
 
-void under_floor(std::uint64_t have, std::uint64_t want, const char* what, Reasons& reasons) {
-  if (have >= want) return;
-  reasons.inconclusive.push_back(std::string("floor: ") + std::to_string(have) + " " + what +
-                                 ", at least " + std::to_string(want) + " wanted");
-}
-
 void check_floors(const History& history, const Verdict& verdict, Reasons& reasons) {
   const chaos::Floor& floor = history.experiment.floor;
-  under_floor(verdict.load_settled, floor.settled, "settled withdrawals", reasons);
-  under_floor(verdict.faults_proven, floor.kills, "proven faults", reasons);
-  under_floor(verdict.faults_by_point.size(), floor.points, "different points", reasons);
+  if (verdict.load_settled < floor.settled)
+    reasons.inconclusive.push_back(
+        {"floor-settled", {{"count", verdict.load_settled}, {"wanted", floor.settled}}});
+  weigh_fault_floors(floor, verdict, reasons);
   if (!history.experiment.requires_unmined_payment) return;
   const Replica* replica = history.reference();
   const std::uint64_t unmined =
       replica == nullptr ? 0 : replay(*replica, history.settle_depth()).unmined_payment_blocks;
-  if (unmined == 0)
-    reasons.inconclusive.push_back(
-        "no block that held a payment was un-mined: the node's death cost nothing");
+  if (unmined == 0) reasons.inconclusive.push_back({"no-payment-unmined"});
 }
 
 std::string shown(double value) {
@@ -261,45 +264,64 @@ void check_steady_state(const History& history, const std::map<std::string, KeyF
   const Phases phases = phases_of(history.events);
   const std::int64_t from = phases.undisturbed.value_or(0);
   const struct {
-    const char* name;
+    Finding name;
     std::string suffix;
     Interval within;
-  } parts[] = {
-      {"in the undisturbed phase", "_undisturbed", {from, phases.disturbed.value_or(from)}},
-      {"over the load", "", {from, phases.drain.value_or(from)}}};
+  } parts[] = {{{"undisturbed-phase"}, "_undisturbed", {from, phases.disturbed.value_or(from)}},
+               {{"whole-load"}, "", {from, phases.drain.value_or(from)}}};
   for (const auto& part : parts) {
     const auto measured = metrics_of(history, fates, part.within);
     for (const chaos::SteadyProbe& probe : history.experiment.steady_state) {
-      const std::string what =
-          "steady state: " + probe.metric + " (" + probe.name + ") " + part.name;
       const auto found = measured.find(probe.metric);
       if (found == measured.end()) {
-        reasons.inconclusive.push_back(what + " could not be measured");
+        reasons.inconclusive.push_back(
+            Finding("steady-state-unmeasured", {{"metric", probe.metric}, {"probe", probe.name}})
+                .because(part.name));
         continue;
       }
       verdict.steady_state[probe.metric + part.suffix] = found->second;
       if (found->second >= probe.least && found->second <= probe.most) continue;
-      reasons.inconclusive.push_back(what + " is " + shown(found->second) + ", outside " +
-                                     shown(probe.least) + ".." + shown(probe.most));
+      reasons.inconclusive.push_back(
+          Finding("steady-state-outside", {{"metric", probe.metric},
+                                           {"probe", probe.name},
+                                           {"value", shown(found->second)},
+                                           {"least", shown(probe.least)},
+                                           {"most", shown(probe.most)}})
+              .because(part.name));
     }
   }
 }
 
 }  // namespace
 
-std::string proof_defect(const FaultRecord& fault) {
-  if (!fault.has_proof) return "it has no proof";
-  if (fault.send_result != 0)
-    return "the signal was not sent: " + std::to_string(fault.send_result);
-  if (!timed(fault) && !fault.has_hit) return "its point was never hit";
-  std::string defect = "unknown signal " + fault.signal;
+std::optional<Finding> proof_defect(const FaultRecord& fault) {
+  if (!fault.has_proof) return Finding("no-proof");
+  if (fault.send_result != 0) return Finding("signal-not-sent", {{"result", fault.send_result}});
+  if (!timed(fault) && !fault.has_hit) return Finding("point-not-hit");
+  std::optional<Finding> defect = Finding("signal-unknown", {{"signal", fault.signal}});
   if (fault.signal == "SIGKILL") defect = kill_defect(fault);
   if (fault.signal == "SIGTERM") defect = term_defect(fault);
   if (fault.signal == "SIGSTOP") defect = stop_defect(fault);
   if (fault.signal == "power-loss") defect = power_loss_defect(fault);
   if (token_fault(fault.signal)) defect = token_defect(fault);
-  if (defect.empty() && !fault.proven) return "the tool itself does not call it proven";
+  if (!defect && !fault.proven) return Finding("not-called-proven");
   return defect;
+}
+
+void weigh_fault_floors(const chaos::Floor& floor, const Verdict& verdict, Reasons& reasons) {
+  if (verdict.faults_proven < floor.kills)
+    reasons.inconclusive.push_back(
+        {"floor-faults", {{"count", verdict.faults_proven}, {"wanted", floor.kills}}});
+  if (verdict.faults_by_point.size() < floor.points)
+    reasons.inconclusive.push_back(
+        {"floor-points", {{"count", verdict.faults_by_point.size()}, {"wanted", floor.points}}});
+}
+
+void weigh_ending(const RunFacts& facts, Reasons& reasons) {
+  if (facts.interrupted)
+    reasons.inconclusive.push_back({"interrupted", {{"why", facts.interruption}}});
+  for (const std::string& problem : facts.problems)
+    reasons.inconclusive.push_back({"run-problem", {{"problem", problem}}});
 }
 
 void weigh_schedule(const History& history, const RunFacts& facts, Verdict& verdict,
@@ -310,17 +332,13 @@ void weigh_schedule(const History& history, const RunFacts& facts, Verdict& verd
 void weigh_coverage(const History& history, const RunFacts& facts, Verdict& verdict,
                     Reasons& reasons) {
   for (const std::string& exit : facts.unasked_exits)
-    reasons.fail.push_back("unasked exit: " + exit);
+    reasons.fail.push_back({"unasked-exit", {{"exit", exit}}});
   for (const Exited& e : history.events.exited) {
     if (e.asked || !facts.unasked_exits.empty()) continue;  // the tool's list names the same exits
     if (ended_by_token(history, e)) continue;
-    reasons.fail.push_back("unasked exit: " + e.name + " (" + history.where(e.at) + ")");
+    reasons.fail.push_back({"unasked-exit", {{"exit", e.name}, {"at", history.ref(e.at)}}});
   }
-  if (facts.interrupted) {
-    reasons.inconclusive.push_back(
-        "interrupted: " + (facts.interruption.empty() ? "no reason given" : facts.interruption));
-  }
-  for (const std::string& problem : facts.problems) reasons.inconclusive.push_back(problem);
+  weigh_ending(facts, reasons);
   const auto fates = fates_of(history);
   count_load(fates, verdict);
   compare_schedule(history, facts, verdict, reasons);

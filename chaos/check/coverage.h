@@ -5,22 +5,20 @@
 // graver.
 #pragma once
 
-#include <string>
-#include <vector>
+#include <optional>
 
 #include "chaos/check/history.h"
 #include "chaos/check/verdict.h"
 
 namespace roulette::check {
 
-struct Reasons {
-  std::vector<std::string> fail;
-  std::vector<std::string> inconclusive;
-};
-
-// Why the recorded proof does not prove the fault (rule fault-proof); empty when it does. The
+// Why the recorded proof does not prove the fault (rule fault-proof); nothing when it does. The
 // record's own `proven` is not believed.
-[[nodiscard]] std::string proof_defect(const FaultRecord& fault);
+[[nodiscard]] std::optional<Finding> proof_defect(const FaultRecord& fault);
+// The floors of proven faults and of different points.
+void weigh_fault_floors(const chaos::Floor& floor, const Verdict& verdict, Reasons& reasons);
+// An interruption, and the steps of the run's end that failed.
+void weigh_ending(const RunFacts& facts, Reasons& reasons);
 // The recorded faults are those that file and seed draw: each once, as drawn, and no others.
 void weigh_schedule(const History& history, const RunFacts& facts, Verdict& verdict,
                     Reasons& reasons);

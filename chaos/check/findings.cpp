@@ -2,20 +2,19 @@
 #include <algorithm>
 
 #include "chaos/check/checkers.h"
+#include "chaos/check/wording.h"
 
 namespace roulette::check {
 
 bool Findings::need(std::uint16_t index) {
   const Source& source = history_.source(index);
   if (source.whole()) return true;
-  if (!source.present) {
-    inconclusive(source.file + " is missing");
-    return false;
-  }
-  std::string why = source.defects.front();
-  const std::uint64_t more = source.defects.size() - 1 + source.more_defects;
-  if (more > 0) why += " (and " + std::to_string(more) + " more defects)";
-  inconclusive(why);
+  const std::uint64_t defects = source.defects.size() + source.more_defects;
+  if (defects <= 1)
+    inconclusive(source.first_defect());
+  else
+    inconclusive(
+        Finding("several-defects", {{"more", defects - 1}}).because(source.first_defect()));
   return false;
 }
 
@@ -26,7 +25,7 @@ bool Findings::need_journals() {
     for (const Journal::Taken& taken : journal.taken) whole = need(taken.source) && whole;
   }
   if (whole && !history_.wallet_script()) {
-    inconclusive("the signers' journals do not agree on a threshold key");
+    inconclusive({"threshold-keys-disagree"});
     return false;
   }
   return whole;
@@ -42,50 +41,54 @@ bool Findings::need_replicas() {
     whole = need(replica.source) && whole;
   }
   if (whole && history_.reference() == nullptr) {
-    inconclusive("no ledger replica applied EndOfRun: what the books say at the end is unknown");
+    inconclusive({"no-replica-closed"});
     return false;
   }
   return whole;
 }
 
-void Findings::inconclusive(const std::string& why) {
+void Findings::inconclusive(const Finding& why) {
   if (std::find(why_.begin(), why_.end(), why) == why_.end()) why_.push_back(why);
 }
 
-void Findings::not_exercised(const std::string& why) {
+void Findings::not_exercised(const Finding& why) {
   not_exercised_ = why;
 }
 
-void Findings::violation(const At& at, const std::string& what) {
-  violation(history_.where(at) + ": " + what);
+void Findings::violation(const At& at, Finding what) {
+  what.records.insert_or_assign("at", history_.ref(at));
+  violation(std::move(what));
 }
 
-void Findings::violation(const std::string& what) {
-  if (++found_ <= kMaxViolationsKept) result_.violations.push_back(what);
+void Findings::violation(Finding what) {
+  what.invariant = result_.id;
+  if (++result_.violation_count <= kMaxViolationsKept) result_.findings.push_back(std::move(what));
 }
 
-void Findings::note(const std::string& text) {
-  result_.note += (result_.note.empty() ? "" : "; ") + text;
+void Findings::note(const Finding& what) {
+  result_.notes.push_back(what);
 }
 
 InvariantResult Findings::result() {
-  if (found_ > kMaxViolationsKept) {
-    result_.violations.push_back("and " + std::to_string(found_ - kMaxViolationsKept) + " more");
-  }
-  for (const std::string& why : why_) note(why);
-  if (found_ > 0) {
+  for (const Finding& why : why_) note(why);
+  if (failed()) {
     result_.status = InvariantStatus::Fail;
   } else if (!why_.empty()) {
     result_.status = InvariantStatus::Inconclusive;
-  } else if (!not_exercised_.empty()) {
+  } else if (not_exercised_) {
     result_.status = InvariantStatus::NotExercised;
-    note(not_exercised_);
+    note(*not_exercised_);
   } else if (result_.checked == 0) {
     result_.status = InvariantStatus::Inconclusive;
-    note("nothing was checked");
+    note({"nothing-checked"});
   } else {
     result_.status = InvariantStatus::Pass;
   }
+  for (const Finding& found : result_.findings) result_.violations.push_back(text_of(found));
+  if (const std::uint64_t more = result_.violation_count - result_.findings.size(); more > 0)
+    result_.violations.push_back("and " + std::to_string(more) + " more");
+  for (const Finding& one : result_.notes)
+    result_.note += (result_.note.empty() ? "" : "; ") + text_of(one);
   return result_;
 }
 

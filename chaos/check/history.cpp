@@ -19,6 +19,15 @@ std::string History::where(const At& at) const {
   return sources.at(at.file).file + ":" + std::to_string(at.line);
 }
 
+RecordRef History::ref(const At& at) const {
+  return {sources.at(at.file).file, at.line};
+}
+
+Finding Source::first_defect() const {
+  if (defects.empty()) return {"file-missing", {{"file", file}}};
+  return defects.front();
+}
+
 const crypto::SchemeFacts& History::scheme() const {
   return chaos::facts_of(experiment.cluster);
 }

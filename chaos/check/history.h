@@ -13,11 +13,13 @@
 #include <string>
 #include <vector>
 
+#include "chaos/check/finding.h"
+#include "chaos/check/rules.h"
 #include "chaos/plan/experiment.h"
-#include "common/crypto/ed25519.h"
-#include "common/crypto/scheme.h"
 #include "common/base/result.h"
 #include "common/bitcoin/transaction.h"
+#include "common/crypto/ed25519.h"
+#include "common/crypto/scheme.h"
 
 namespace roulette::check {
 
@@ -30,9 +32,11 @@ struct At {
 struct Source {
   std::string file;  // relative to the run folder
   bool present = false;
-  std::vector<std::string> defects;  // "file:line: what", capped
+  std::vector<Finding> defects;  // each with its line; capped
   std::uint64_t more_defects = 0;
   [[nodiscard]] bool whole() const { return present && defects.empty(); }
+  // Of one that is not whole: that it is missing, or the first of `defects`.
+  [[nodiscard]] Finding first_defect() const;
 };
 
 // ---- history.ndjson ----
@@ -63,6 +67,7 @@ struct Operation {  // one request: invoke, then answer or no_answer
   std::int64_t answered_us = 0;  // of the answer or the no_answer
   int status = 0;
   std::string id, state, txid, problem;
+  std::string told;  // how the client understood the answer; empty where the record does not say
   [[nodiscard]] bool get() const { return intent == "poll" || intent == "resolve"; }
   [[nodiscard]] bool conflict() const { return intent == "conflict"; }
   [[nodiscard]] bool ok() const { return answered && status >= 200 && status < 300; }
@@ -79,6 +84,8 @@ struct FaultRecord {
   At at;
   std::uint64_t fault_id = 0, rule = 0, occurrence = 0;
   std::string role, point, victim, trigger_process, signal, recover, why_not, stays_away;
+  // The part that sent the message it was injected at, and what that part is to the victim.
+  std::string sender, sender_relation;
   bool fired = false, proven = false, has_hit = false, has_proof = false, over_budget = false;
   std::int64_t send_result = -1, sent_us = 0;
   std::optional<std::int64_t> wtermsig, exit_code, reaped_us, restarted_us, ready_us;
@@ -101,6 +108,7 @@ struct TapSeen {  // a message that its parts sent each other
   std::string tap, method;  // of a batch all methods, with commas
   std::string fate, txid;   // "passed", "held", "lost"; where an answer names a transaction
   bool answer = false;
+  std::string sender = {};  // the part that sent the request; empty where that is not known
 };
 
 // ---- events.ndjson ----
@@ -398,6 +406,8 @@ struct Replica {
 
 struct History {
   chaos::Experiment experiment;
+  RulesVersion rules = kCurrentRules;           // to judge by
+  RulesVersion recorded_under = kCurrentRules;  // older records lack what later rules read
   bool interrupted = false;  // the end-of-run order was not kept: liveness cannot be judged
   std::vector<Source> sources;
   std::uint16_t client = 0, faults_file = 0, events_file = 0, chain_file = 0, transactions_file = 0;
@@ -418,6 +428,7 @@ struct History {
   std::vector<GoesOver> gone_over;  // by time
 
   [[nodiscard]] std::string where(const At& at) const;
+  [[nodiscard]] RecordRef ref(const At& at) const;
   // What the cluster signed with. Sizes, and which rules there are to check (SignerForm).
   [[nodiscard]] const crypto::SchemeFacts& scheme() const;
   [[nodiscard]] const Source& source(std::uint16_t index) const { return sources.at(index); }

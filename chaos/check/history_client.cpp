@@ -139,13 +139,17 @@ class ClientReader {
       return fields.fail("op " + std::to_string(number) + " was answered before");
     if (!answered) {
       op.unanswered = true;
-      op.not_sent = fields.text_or_empty("error").starts_with("not sent: ");
+      // Records without the field mark it by a fixed prefix of `error` (docs/RECORDS.md).
+      op.not_sent = fields.has("not_sent")
+                        ? fields.boolean("not_sent")
+                        : fields.text_or_empty("error").starts_with("not sent: ");
     } else {
       const std::int64_t status = fields.integer("status");
       op.id = fields.text_or_empty("id");
       op.state = fields.text_or_empty("state");
       op.txid = fields.text_or_empty("txid");
       op.problem = fields.text_or_empty("problem");
+      op.told = fields.text_or_empty("told");
       if (!fields.good()) return;
       if (status < 100 || status > 599)
         return fields.fail("status " + std::to_string(status) + " is no HTTP status");
@@ -215,6 +219,8 @@ void faults(const std::string& run_dir, History& history) {
         fault.recover = fields.text("recover");
         fault.why_not = fields.text_or_empty("why_not");
         fault.stays_away = fields.text_or_empty("stays_away");
+        fault.sender = fields.text_or_empty("sender");
+        fault.sender_relation = fields.text_or_empty("sender_relation");
         fault.fired = fields.boolean("fired");
         fault.proven = fields.boolean("proven");
         fault.over_budget = fields.boolean_or_false("over_budget");

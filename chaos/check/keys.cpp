@@ -40,56 +40,60 @@ class KeyCheck {
     if (value.empty()) return;
     const auto [found, first] = known.emplace(key, Said{value, at});
     if (first || found->second.value == value) return;
-    out_.violation(at, "key " + key + " has " + what + " " + value + " here, but " +
-                           found->second.value + " at " + history_.where(found->second.at));
+    out_.violation(at, {"key-values-disagree",
+                        {{"key", key},
+                         {"field", what},
+                         {"value", value},
+                         {"other_value", found->second.value},
+                         {"other", history_.ref(found->second.at)}}});
   }
 
   void check_answer(const Operation& op) {
-    const std::string name = "key " + op.key;
     if (op.conflict()) {
       out_.checked();
       if (op.status != 422) {
-        out_.violation(op.answer_at, name + " was sent with another payload (" +
-                                         history_.where(op.at) + ") and answered with " +
-                                         std::to_string(op.status) + ", not 422");
+        out_.violation(
+            op.answer_at,
+            {"conflict-not-refused",
+             {{"key", op.key}, {"request", history_.ref(op.at)}, {"status", op.status}}});
       }
       return;
     }
     if (!op.get()) {
-      check_post_status(op, name);
+      check_post_status(op);
       if (op.amount_sat != keys_.at(op.key)->amount_sat ||
           op.address != keys_.at(op.key)->address ||
           op.account != keys_.at(op.key)->account) {
-        out_.violation(op.at,
-                       name + ": the client itself sent another payload as `" + op.intent + "`");
+        out_.violation(op.at, {"client-changed-payload", {{"key", op.key}, {"intent", op.intent}}});
       }
     }
     if (!op.ok()) return;
     if (op.id.empty())
-      out_.violation(op.answer_at, name + ": a " + std::to_string(op.status) + " without an id");
+      out_.violation(op.answer_at, {"answer-without-id", {{"key", op.key}, {"status", op.status}}});
     agree(ids_, op.key, op.id, op.answer_at, "id");
     agree(txids_, op.key, op.txid, op.answer_at, "txid");
     if (answers_[op.key]++ > 0) out_.checked();
   }
 
-  void check_post_status(const Operation& op, const std::string& name) {
+  void check_post_status(const Operation& op) {
     // 422 says "another payload", unless it names the recorded business refusal.
     const bool rejection = op.problem.find("withdrawal-rejected") != std::string::npos;
     if (op.status == 422 && !rejection) {
-      return out_.violation(op.answer_at,
-                            name + " was sent again with the same payload and refused with 422");
+      return out_.violation(op.answer_at, {"retry-refused", {{"key", op.key}}});
     }
     if (op.ok() && op.status != 202) {
-      return out_.violation(op.answer_at,
-                            name + " is answered with " + std::to_string(op.status) + ", not 202");
+      return out_.violation(
+          op.answer_at, {"accepted-with-other-status", {{"key", op.key}, {"status", op.status}}});
     }
     if (op.status == 429) return;  // asked to come back: not the key's answer
     const auto [found, first] =
         statuses_.emplace(op.key, Said{std::to_string(op.status), op.answer_at});
     if (first || found->second.value == std::to_string(op.status)) return;
-    out_.violation(op.answer_at, name + " is answered with " + std::to_string(op.status) +
-                                     " here, but with " + found->second.value + " at " +
-                                     history_.where(found->second.at));
+    out_.violation(op.answer_at, {"statuses-disagree",
+                                  {{"key", op.key},
+                                   {"status", op.status},
+                                   {"other_status", found->second.value},
+                                   {"other", history_.ref(found->second.at)}}});
   }
 
   void check_rows(const Replica& replica) {
@@ -97,26 +101,24 @@ class KeyCheck {
     for (const WithdrawalRow& row : replica.withdrawals) {
       const auto [earlier, first] = seen.emplace(row.key, row.at);
       if (!first)
-        out_.violation(row.at, "key " + row.key + " has a second withdrawal (first at " +
-                                   history_.where(earlier->second) + ")");
+        out_.violation(row.at, {"second-withdrawal",
+                                {{"key", row.key}, {"first", history_.ref(earlier->second)}}});
       agree(ids_, row.key, row.withdrawal_id, row.at, "id");
       agree(txids_, row.key, row.txid, row.at, "txid");
       const auto client = keys_.find(row.key);
       if (client == keys_.end()) {
-        out_.violation(row.at, "key " + row.key + " was made by no client");
+        out_.violation(row.at, {"key-of-no-client", {{"key", row.key}}});
         continue;
       }
       const ClientKey& key = *client->second;
       if (row.account != key.account || row.amount_sat != key.amount_sat ||
           row.script != to_hex(key.script)) {
-        out_.violation(row.at, "key " + row.key +
-                                   " stands with another payload than the client's (" +
-                                   history_.where(key.at) + ")");
+        out_.violation(row.at,
+                       {"payload-differs", {{"key", row.key}, {"client", history_.ref(key.at)}}});
       }
       if (row.payload_digest !=
           to_hex(wire::payload_digest(key.account, key.script, key.amount_sat))) {
-        out_.violation(
-            row.at, "key " + row.key + " stands with a payload digest that is not its payload's");
+        out_.violation(row.at, {"payload-digest-wrong", {{"key", row.key}}});
       }
     }
   }
@@ -138,17 +140,19 @@ class KeyCheck {
             firsts.emplace(command.key, First{command.payload_digest, entry.at});
           else if (command.outcome != "closed" && command.outcome != "invalid" &&
                    command.outcome != "ignored") {
-            out_.violation(entry.at, "key " + command.key + " is new here, but the outcome is " +
-                                         command.outcome);
+            out_.violation(entry.at, {"new-key-not-recorded",
+                                      {{"key", command.key}, {"outcome", command.outcome}}});
           }
           continue;
         }
         const std::string expected =
             found->second.digest == command.payload_digest ? "duplicate" : "key-conflict";
         if (command.outcome != expected) {
-          out_.violation(entry.at, "key " + command.key + " came again and was " + command.outcome +
-                                       ", not " + expected + " (first at " +
-                                       history_.where(found->second.at) + ")");
+          out_.violation(entry.at, {"repeated-key-outcome",
+                                    {{"key", command.key},
+                                     {"outcome", command.outcome},
+                                     {"expected", expected},
+                                     {"first", history_.ref(found->second.at)}}});
         }
       }
     }

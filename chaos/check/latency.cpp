@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "chaos/check/checkers.h"
 #include "chaos/check/system_records.h"
 #include "chaos/check/timelines.h"
 
@@ -33,11 +34,20 @@ Weather weather(const Phases& phases, std::int64_t start_us, std::int64_t end_us
   return begun == Weather::Undisturbed && overtaken ? Weather::Disturbed : begun;
 }
 
-void add(PhaseSamples& samples, const Phases& phases, std::int64_t start_us, std::int64_t end_us) {
+void add(PhaseSamples& samples, const Phases& phases, std::int64_t start_us, std::int64_t end_us,
+         bool unanswered = false) {
   const Weather when = weather(phases, start_us, end_us);
-  const Sample sample{start_us, ms(end_us - start_us)};
+  const Sample sample{start_us, ms(end_us - start_us), unanswered};
   if (when == Weather::Undisturbed) samples.undisturbed.push_back(sample);
   if (when == Weather::Disturbed) samples.disturbed.push_back(sample);
+}
+
+// When the clients stopped watching; nothing under rules that leave unanswered requests out.
+std::optional<std::int64_t> unanswered_until(const History& history, const Phases& phases) {
+  if (history.rules == kFirstRules) return std::nullopt;
+  std::int64_t end_us = phases.settle.value_or(0);
+  for (const Operation& op : history.operations) end_us = std::max(end_us, op.answered_us);
+  return end_us;
 }
 
 // session_opened to aggregated, of each withdrawal's first completed session.
@@ -52,6 +62,11 @@ PhaseSamples signing(const History& history, const Phases& phases) {
     const auto found = opened.find({e.boot, e.session_digest});
     if (found == opened.end() || !done.insert(e.withdrawal_id).second) continue;
     add(out, phases, found->second, e.t_us);
+  }
+  const auto end_us = unanswered_until(history, phases);
+  for (const SessionOpened& e : history.events.opened) {
+    if (end_us && done.insert(e.withdrawal_id).second)
+      add(out, phases, e.t_us, std::max(e.t_us, *end_us), true);
   }
   return out;
 }
@@ -69,35 +84,34 @@ std::map<std::string, const Operation*> first_invokes(const History& history) {
   return out;
 }
 
-// Until the service said yes: what it does until then is its own affair.
-PhaseSamples promises(const History& history, const Phases& phases) {
-  const auto yes = first_accepted(history);
-  PhaseSamples out;
-  for (const auto& [key, op] : first_invokes(history)) {
-    const auto at = yes.find(key);
-    if (at != yes.end()) add(out, phases, op->intended_us, at->second);
+// Keys whose request got a final refusal: they were answered, and have no time until a payment.
+std::set<std::string> refused_keys(const History& history) {
+  std::set<std::string> out;
+  for (const Operation& op : history.operations) {
+    if (op.get() || op.conflict() || !op.answered) continue;
+    const auto& own = history.experiment.system;
+    const bool refused =
+        own ? outcome_of(op, own->payment) == system::Outcome::Refused
+            : op.state == "rejected" || (op.status >= 400 && op.status < 500 && op.status != 429);
+    if (refused) out.insert(op.key);
   }
   return out;
 }
 
-PhaseSamples withdrawals(const History& history, const Phases& phases) {
-  const auto sent = first_held(history);
-  const auto ids = ids_by_key(history);
-  PhaseSamples out;
-  for (const auto& [key, op] : first_invokes(history)) {
-    const auto id = ids.find(key);
-    if (id == ids.end()) continue;
-    const auto at = sent.find(id->second);
-    if (at != sent.end()) add(out, phases, op->intended_us, at->second);
-  }
-  return out;
+// For a user's system, what its experiment file calls accepted: a 2xx may carry an error.
+bool is_promise(const History& history, const Operation& op) {
+  const auto& own = history.experiment.system;
+  if (!own || history.rules == kFirstRules) return op.ok();
+  return outcome_of(op, own->payment) == system::Outcome::Accepted;
 }
 
 Quantiles quantiles_of(const std::vector<Sample>& samples) {
   std::vector<double> values;
   values.reserve(samples.size());
   for (const Sample& sample : samples) values.push_back(sample.value);
-  return quantiles(std::move(values));
+  Quantiles out = quantiles(std::move(values));
+  for (const Sample& sample : samples) out.unanswered += sample.unanswered ? 1 : 0;
+  return out;
 }
 
 // Whether the fault ends its victim, which something then starts again.
@@ -158,9 +172,38 @@ std::optional<double> undisturbed_signed_p99_ms(const History& history) {
   return quantiles(std::move(values)).p99;
 }
 
+std::vector<Wait> waits_until(const History& history,
+                              const std::map<std::string, std::int64_t>& done_us) {
+  const auto refused = refused_keys(history);
+  const auto paid = payments_by_key(history);  // its sender may have died before it logged that
+  const auto end_us = unanswered_until(history, phases_of(history.events));
+  std::vector<Wait> out;
+  for (const auto& [key, op] : first_invokes(history)) {
+    if (const auto done = done_us.find(key); done != done_us.end())
+      out.push_back({op->intended_us, done->second, false});
+    else if (end_us && !refused.contains(key) && !paid.contains(key))
+      out.push_back({op->intended_us, std::max(op->intended_us, *end_us), true});
+  }
+  return out;
+}
+
+std::map<std::string, std::int64_t> times_by_key(const History& history,
+                                                 const std::map<std::string, std::int64_t>& by_id) {
+  std::map<std::string, std::int64_t> out;
+  for (const auto& [key, id] : ids_by_key(history)) {
+    if (const auto found = by_id.find(id); found != by_id.end()) out.emplace(key, found->second);
+  }
+  return out;
+}
+
 PhaseSamples payment_latencies(const History& history) {
   const Phases phases = phases_of(history.events);
-  return history.experiment.system ? promises(history, phases) : withdrawals(history, phases);
+  const auto done_us = history.experiment.system ? first_accepted(history)
+                                                 : times_by_key(history, first_held(history));
+  PhaseSamples out;
+  for (const Wait& wait : waits_until(history, done_us))
+    add(out, phases, wait.start_us, wait.end_us, wait.unanswered);
+  return out;
 }
 
 // From the moment the client first meant to send the key, whichever of its requests was answered.
@@ -169,7 +212,7 @@ std::vector<Sample> prompt_promises(const History& history) {
   for (const auto& [key, op] : first_invokes(history)) prompt.emplace(key, Sample{op->intended_us});
   for (const Operation& op : history.operations) {
     const auto found = prompt.find(op.key);
-    if (found == prompt.end() || op.get() || op.conflict() || !op.ok()) continue;
+    if (found == prompt.end() || op.get() || op.conflict() || !is_promise(history, op)) continue;
     if (op.answered_us - found->second.at_us <= kPromptAnswerUs) found->second.value = 1;
   }
   std::vector<Sample> out;

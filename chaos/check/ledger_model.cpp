@@ -37,12 +37,16 @@ class Replay {
   }
 
  private:
-  void defect(const std::string& what) { model_.defects.push_back({entry_->at, what}); }
+  void defect(const Finding& what) { model_.defects.push_back({entry_->at, what}); }
 
-  void expect(const LedgerCommand& c, bool applied, const std::string& what) {
+  // `id` is of a block or of a withdrawal, as `kind` says.
+  void expect(const LedgerCommand& c, bool applied, const char* kind, const std::string& id) {
     if ((c.outcome == "applied") == applied) return;
-    defect(c.command + " of " + what + " was " + c.outcome +
-           (applied ? ", but it had to be applied" : ", but it could not be applied"));
+    if (applied)
+      return defect({"command-not-applied",
+                     {{"command", c.command}, {"kind", kind}, {"id", id}, {"outcome", c.outcome}}});
+    defect({"command-wrongly-applied",
+            {{"command", c.command}, {"kind", kind}, {"id", id}, {"outcome", c.outcome}}});
   }
 
   void apply(const LedgerCommand& c) {
@@ -60,12 +64,12 @@ class Replay {
       return;  // which outcome a key may have is keys.cpp's
     if (model_.closed) {
       ++model_.withdrawals_after_end;
-      defect("a new withdrawal behind EndOfRun was " + c.outcome);
+      defect({"withdrawal-after-end", {{"outcome", c.outcome}}});
     }
     const auto [found, first] = model_.withdrawals.emplace(c.withdrawal_id, ModelWithdrawal{});
-    if (!first) return defect("withdrawal " + c.withdrawal_id + " was accepted before");
+    if (!first) return defect({"withdrawal-accepted-twice", {{"withdrawal", c.withdrawal_id}}});
     if (!model_.by_key.emplace(c.key, c.withdrawal_id).second)
-      defect("key " + c.key + " was accepted before");
+      defect({"key-accepted-twice", {{"key", c.key}}});
     ModelWithdrawal& w = found->second;
     w.withdraw = &c;
     w.rejected = c.outcome == "rejected";
@@ -82,11 +86,11 @@ class Replay {
   void take_signed(const LedgerCommand& c) {
     ModelWithdrawal* w = find(c.withdrawal_id);
     if (w == nullptr || w->rejected || (!w->txid.empty() && w->txid != c.txid))
-      return expect(c, false, "withdrawal " + c.withdrawal_id);
+      return expect(c, false, "withdrawal", c.withdrawal_id);
     if (c.outcome != "applied")
       return;  // whether signatures verify is signing-policy-respected's business
     if (w->signed_by != nullptr)
-      return expect(c, false, "withdrawal " + c.withdrawal_id + ", which had its bytes,");
+      return defect({"signed-applied-twice", {{"withdrawal", c.withdrawal_id}}});
     w->signed_by = &c;
     if (w->height != 0) w->broadcast = true;
     count_ancestors(c.txid);
@@ -97,7 +101,7 @@ class Replay {
     ModelWithdrawal* w = find(c.withdrawal_id);
     const bool fits = w != nullptr && w->signed_by != nullptr && !w->broadcast && w->height == 0 &&
                       w->txid == c.txid;
-    expect(c, fits, "withdrawal " + c.withdrawal_id);
+    expect(c, fits, "withdrawal", c.withdrawal_id);
     if (!fits) return;
     w->broadcast = true;
     refresh(*w);
@@ -111,7 +115,7 @@ class Replay {
       model_.anchor_height = c.height - 1;
     }
     const bool fits = c.prev == model_.chain.back() && c.height == model_.height() + 1;
-    expect(c, fits, "block " + c.hash);
+    expect(c, fits, "block", c.hash);
     if (!fits) return;
     model_.chain.push_back(c.hash);
     held_.push_back({});
@@ -131,7 +135,7 @@ class Replay {
     const bool fits = model_.chain.size() > 1 && c.hash == model_.chain.back();
     // Payments of that block are in the archive: it comes again behind their page.
     if (fits && archives_ && c.outcome == "ignored" && c.detail == wire::kRecallFirst) return;
-    expect(c, fits, "block " + c.hash);
+    expect(c, fits, "block", c.hash);
     if (!fits) return;
     model_.chain.pop_back();
     const auto gone = std::move(held_.back());

@@ -33,7 +33,7 @@ struct ModelWithdrawal {
 
 struct ModelDefect {
   At at;
-  std::string what;
+  Finding what;
 };
 struct ModelTip {
   std::string hash;

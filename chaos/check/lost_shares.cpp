@@ -54,14 +54,14 @@ bool signed_since(const History& history, const Journal& journal, std::int64_t t
 }
 
 // What shows that the share was away and is back; whether it signs comes after that.
-std::string unreturned_share(const History& history, const FaultRecord& fault) {
+std::optional<Finding> unreturned_share(const History& history, const FaultRecord& fault) {
   const auto gone = told(history, fault, "share_gone");
   const auto back = told(history, fault, "share_restored");
   if (!gone || !fault.reaped_us || *gone < *fault.reaped_us)
-    return "the tool's log does not tell that its share was gone after its end";
+    return Finding("share-loss-not-logged");
   if (!back || *back < *gone || !fault.ready_us || *back > *fault.ready_us)
-    return "the tool's log does not tell that its share was restored before it served again";
-  return "";
+    return Finding("share-restore-not-logged");
+  return std::nullopt;
 }
 
 bool asked_since(const History& history, const FaultRecord& fault) {
@@ -72,44 +72,39 @@ bool asked_since(const History& history, const FaultRecord& fault) {
   });
 }
 
-// Empty, or what it did wrong.
-std::string failure_of(const History& history, const FaultRecord& fault) {
+// Nothing, or what it did wrong.
+std::optional<Finding> failure_of(const History& history, const FaultRecord& fault) {
   if (!fault.ready_us)
-    return "never came back" + (fault.stays_away.empty() ? "" : ": " + fault.stays_away);
+    return Finding("restored-never-back", {{"signer", fault.victim}, {"why", fault.stays_away}});
   const auto gone = told(history, fault, "share_gone");
   const auto back = told(history, fault, "share_restored");
   for (const ShareEvent& share : history.events.released) {
     if (gone && back && share.signer == fault.victim && share.t_us > *gone && share.t_us < *back)
-      return "signed without one (" + history.where(share.at) + ")";
+      return Finding("signed-without-share",
+                     {{"signer", fault.victim}, {"share", history.ref(share.at)}});
   }
-  const bool idle =
-      unreturned_share(history, fault).empty() && !unrestored_share(history, fault).empty();
-  return idle && asked_since(history, fault)
-             ? "came back, was asked to sign, and is in no signature since"
-             : "";
+  const bool idle = !unreturned_share(history, fault) && unrestored_share(history, fault);
+  if (!idle || !asked_since(history, fault)) return std::nullopt;
+  return Finding("restored-does-not-sign", {{"signer", fault.victim}});
 }
 
 }  // namespace
 
-std::string unrestored_share(const History& history, const FaultRecord& fault) {
-  if (!takes_share(fault)) return "";
-  const std::string missing = unreturned_share(history, fault);
-  if (!missing.empty()) return missing;
+std::optional<Finding> unrestored_share(const History& history, const FaultRecord& fault) {
+  if (!takes_share(fault)) return std::nullopt;
+  if (auto missing = unreturned_share(history, fault)) return missing;
   const Journal* journal = journal_of(history, fault.victim);
   if (journal == nullptr || !history.source(journal->source).whole())
-    return "its journal cannot be read";
-  return signed_since(history, *journal, *fault.ready_us)
-             ? ""
-             : "no signature since has its share: strike others, so that it is needed";
+    return Finding("restored-journal-unreadable");
+  if (signed_since(history, *journal, *fault.ready_us)) return std::nullopt;
+  return Finding("restored-share-unused");
 }
 
 void weigh_lost_shares(const History& history, Reasons& reasons) {
   if (history.interrupted) return;  // they may have been on their way
   for (const FaultRecord& fault : history.faults) {
-    if (!takes_share(fault) || !proof_defect(fault).empty()) continue;
-    const std::string why = failure_of(history, fault);
-    if (!why.empty())
-      reasons.fail.push_back("restore: " + fault.victim + " lost its share and " + why);
+    if (!takes_share(fault) || proof_defect(fault)) continue;
+    if (const auto why = failure_of(history, fault)) reasons.fail.push_back(*why);
   }
 }
 
@@ -119,7 +114,7 @@ std::string told_of_lost_shares(const History& history) {
   for (const FaultRecord& fault : history.faults) {
     if (!takes_share(fault)) continue;
     bool& signs = lost.emplace(fault.victim, true).first->second;
-    signs = signs && unrestored_share(history, fault).empty();
+    signs = signs && !unrestored_share(history, fault);
     last_gone_us = std::max(last_gone_us, told(history, fault, "share_gone").value_or(INT64_MAX));
     first_back_us =
         std::min(first_back_us, told(history, fault, "share_restored").value_or(INT64_MAX));

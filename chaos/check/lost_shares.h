@@ -13,8 +13,9 @@
 
 namespace roulette::check {
 
-// What is missing to prove it; empty for a proven one, and for a fault of another kind.
-[[nodiscard]] std::string unrestored_share(const History& history, const FaultRecord& fault);
+// What is missing to prove it; nothing for a proven one, and for a fault of another kind.
+[[nodiscard]] std::optional<Finding> unrestored_share(const History& history,
+                                                      const FaultRecord& fault);
 
 void weigh_lost_shares(const History& history, Reasons& reasons);
 

@@ -1,7 +1,7 @@
 // What became of one payment that went wrong, step by step, for people.
 //
 // Invariant: each step is what a record says and names it; no verdict rests on a story, and it
-// stands in no verdict.json, whose bytes are derived again by others.
+// stands in no verdict.json.
 #pragma once
 
 #include <cstdint>

@@ -33,10 +33,6 @@ std::map<std::string, Told> what_was_told(const History& history) {
   return out;
 }
 
-std::string sat(std::int64_t amount) {
-  return std::to_string(amount) + " sat";
-}
-
 bool spends_wallet(const History& history, const ChainTx& tx, const Bytes& wallet) {
   return std::any_of(tx.tx.inputs.begin(), tx.tx.inputs.end(), [&](const bitcoin::TxIn& input) {
     const ChainTx* creator = history.chain.find(bitcoin::txid_to_hex(input.outpoint.txid));
@@ -47,28 +43,34 @@ bool spends_wallet(const History& history, const ChainTx& tx, const Bytes& walle
 
 void check_key_payments(const History& history, const ClientKey& key,
                         const std::vector<Payment>& payments, const Told& told, Findings& out) {
-  const std::string name = "key " + key.key;
   if (payments.size() > 1) {
     const At& first = history.chain.txs[payments[0].tx].at;
     for (std::size_t i = 1; i < payments.size(); ++i) {
       const ChainTx& tx = history.chain.txs[payments[i].tx];
-      out.violation(tx.at, name + " is paid again by " + tx.txid + ":" +
-                               std::to_string(payments[i].vout) + " (first at " +
-                               history.where(first) + ")");
+      out.violation(tx.at, {"key-paid-again",
+                            {{"key", key.key},
+                             {"txid", tx.txid},
+                             {"vout", payments[i].vout},
+                             {"first", history.ref(first)}}});
     }
   }
   for (const Payment& payment : payments) {
     const ChainTx& tx = history.chain.txs[payment.tx];
     out.checked();
     if (payment.amount_sat != key.amount_sat) {
-      out.violation(tx.at, name + " is paid " + sat(payment.amount_sat) + " by " + tx.txid +
-                               ", but asked for " + sat(key.amount_sat) + " (" +
-                               history.where(key.at) + ")");
+      out.violation(tx.at, {"key-paid-other-amount",
+                            {{"key", key.key},
+                             {"paid_sat", payment.amount_sat},
+                             {"txid", tx.txid},
+                             {"amount_sat", key.amount_sat},
+                             {"client", history.ref(key.at)}}});
     }
     if (told.accepted == nullptr && told.refused != nullptr) {
-      out.violation(tx.at, name + " was refused with " + std::to_string(told.refused->status) +
-                               " (" + history.where(told.refused->answer_at) + "), yet " + tx.txid +
-                               " pays it");
+      out.violation(tx.at, {"key-refused-and-paid",
+                            {{"key", key.key},
+                             {"status", told.refused->status},
+                             {"answer", history.ref(told.refused->answer_at)},
+                             {"txid", tx.txid}}});
     }
   }
 }
@@ -86,20 +88,23 @@ void check_orders(const History& history, const std::map<std::string, std::vecto
   }
   std::erase_if(twice, [](const auto& order) { return order.second.size() < 2; });
   const bool expected = history.experiment.expect == chaos::Expectation::Duplicate;
-  std::string names;
+  Finding as_expected("expected-duplicates");
   for (const auto& [order, keys] : twice) {
-    std::string text = "the order of key " + order + " is paid " + std::to_string(keys.size()) +
-                       " times, for its client asked again without its key:";
+    std::vector<std::string> txids;
     for (const ClientKey* key : keys)
-      text += " " + history.chain.txs[paid.at(key->key).front().tx].txid;
-    if (expected) names += (names.empty() ? "" : "; ") + text;
+      txids.push_back(history.chain.txs[paid.at(key->key).front().tx].txid);
+    const Finding again = {"order-paid-under-several-keys",
+                           {{"key", order}, {"times", keys.size()}, {"txids", txids}}};
+    if (expected)
+      as_expected.causes.push_back(again);
     else
-      out.violation(history.chain.txs[paid.at(keys.back()->key).front().tx].at, text);
+      out.violation(history.chain.txs[paid.at(keys.back()->key).front().tx].at, again);
   }
   if (!expected) return;
-  if (twice.empty()) out.inconclusive("expect: duplicate, but no order was paid twice");
+  if (twice.empty())
+    out.inconclusive({"expected-duplicate-absent"});
   else
-    out.note("as expected: " + names);
+    out.note(as_expected);
 }
 
 // Whatever leaves the wallet goes to somebody who asked, or back to the wallet.
@@ -111,9 +116,11 @@ void check_strangers(const History& history, const Bytes& wallet, Findings& out)
     for (std::size_t vout = 0; vout < tx.tx.outputs.size(); ++vout) {
       const Bytes& script = tx.tx.outputs[vout].script;
       if (script == wallet || asked.contains(script)) continue;
-      out.violation(tx.at, tx.txid + ":" + std::to_string(vout) + " pays " +
-                               sat(tx.tx.outputs[vout].amount_sat) + " to script " +
-                               to_hex(script) + ", which no client asked for");
+      out.violation(tx.at, {"paid-to-stranger",
+                            {{"txid", tx.txid},
+                             {"vout", vout},
+                             {"amount_sat", tx.tx.outputs[vout].amount_sat},
+                             {"script", to_hex(script)}}});
     }
   }
 }
@@ -165,18 +172,9 @@ bool paid_deep_enough(const History& history, const ClientKey& key,
   });
 }
 
-std::string what_is_there(const std::vector<Payment>& payments) {
-  if (payments.empty()) return "no output of the chain pays its address";
-  return "its payment is only " + std::to_string(payments[0].depth) + " deep, or of another amount";
-}
-
-// Only when the plan declares a lasting loss: how many stay unpaid, and which.
-void name_left_behind(const std::vector<std::string>& left, Findings& out) {
-  if (left.empty()) return;
-  std::string names = std::to_string(left.size()) +
-                      " accepted withdrawals left unpaid by the declared quorum loss:";
-  for (const std::string& key : left) names += " " + key;
-  out.note(names);
+Finding what_is_there(const std::vector<Payment>& payments) {
+  if (payments.empty()) return {"no-output"};
+  return {"payment-too-shallow", {{"depth", payments[0].depth}}};
 }
 
 }  // namespace
@@ -188,8 +186,7 @@ InvariantResult check_lost_withdrawal(const History& history) {
   whole = out.need(history.faults_file) && whole;
   whole = out.need_replicas() && whole;
   if (!whole) return out.result();
-  if (history.interrupted)
-    out.inconclusive("the run was interrupted: accepted withdrawals had no time to settle");
+  if (history.interrupted) out.inconclusive({"no-time-to-settle"});
   const auto payments = payments_by_key(history);
   const auto rows = rows_by_key(history);
   auto told = what_was_told(history);
@@ -204,26 +201,28 @@ InvariantResult check_lost_withdrawal(const History& history) {
     const std::vector<Payment> paid =
         found == payments.end() ? std::vector<Payment>{} : found->second;
     if (accepted != nullptr && row == rows.end()) {
-      out.violation(accepted->answer_at, "key " + key.key + " was acknowledged with " +
-                                             std::to_string(accepted->status) +
-                                             ", but no replica knows it");
+      out.violation(accepted->answer_at,
+                    {"acknowledged-and-unknown", {{"key", key.key}, {"status", accepted->status}}});
     } else if (accepted != nullptr && !known) {
-      out.violation(accepted->answer_at, "key " + key.key +
-                                             " was acknowledged, but the ledger rejected it (" +
-                                             history.where(row->second.row->at) + ")");
+      out.violation(accepted->answer_at,
+                    {"acknowledged-and-rejected",
+                     {{"key", key.key}, {"row", history.ref(row->second.row->at)}}});
     } else if (!paid_deep_enough(history, key, paid)) {
       if (history.lasting_quorum_loss()) {
         left.push_back(key.key);
       } else if (!history.interrupted) {
-        const At& at = accepted != nullptr ? accepted->answer_at : row->second.row->at;
-        out.violation(at,
-                      "key " + key.key +
-                          (accepted != nullptr ? " was acknowledged" : " stands in the ledger") +
-                          ", but " + what_is_there(paid));
+        if (accepted != nullptr)
+          out.violation(
+              accepted->answer_at,
+              Finding("acknowledged-and-unpaid", {{"key", key.key}}).because(what_is_there(paid)));
+        else
+          out.violation(
+              row->second.row->at,
+              Finding("recorded-and-unpaid", {{"key", key.key}}).because(what_is_there(paid)));
       }
     }
   }
-  name_left_behind(left, out);
+  if (!left.empty()) out.note({"unpaid-without-quorum", {{"count", left.size()}, {"keys", left}}});
   return out.result();
 }
 
@@ -254,15 +253,17 @@ class ChainAndLedger {
  private:
   // Block by block: what the replica followed is the active chain as far as it goes.
   void check_tip() {
-    if (model_.chain.empty()) return out_.inconclusive(replica_.name + " followed no block");
+    if (model_.chain.empty())
+      return out_.inconclusive({"no-block-followed", {{"replica", replica_.name}}});
     const std::vector<std::string>& active = history_.chain.hashes;
     for (std::size_t i = 0; i < model_.chain.size(); ++i) {
       out_.checked();
       const std::size_t height = model_.anchor_height + i;
       if (height < active.size() && active[height] == model_.chain[i]) continue;
-      return out_.violation(replica_.state->at,
-                            replica_.name + " followed block " + model_.chain[i] + " at height " +
-                                std::to_string(height) + ", which is not in the active chain");
+      return out_.violation(
+          replica_.state->at,
+          {"block-not-in-chain",
+           {{"replica", replica_.name}, {"block", model_.chain[i]}, {"height", height}}});
     }
   }
 
@@ -270,16 +271,18 @@ class ChainAndLedger {
     out_.checked();
     const auto found = by_txid_.find(tx.txid);
     if (found == by_txid_.end()) {
-      return out_.violation(tx.at, tx.txid + " spends the wallet's coins, but " + replica_.name +
-                                       " has no such withdrawal");
+      return out_.violation(
+          tx.at, {"spend-without-withdrawal", {{"txid", tx.txid}, {"replica", replica_.name}}});
     }
     const WithdrawalRow& row = *found->second;
     if (tx.height > model_.height()) return;  // a block after the coordinators were stopped
     if (row.height != tx.height) {
-      out_.violation(row.at, "withdrawal " + row.withdrawal_id + " stands at height " +
-                                 std::to_string(row.height) + ", its transaction " + tx.txid +
-                                 " at " + std::to_string(tx.height) + " (" + history_.where(tx.at) +
-                                 ")");
+      out_.violation(row.at, {"height-differs-from-chain",
+                              {{"withdrawal", row.withdrawal_id},
+                               {"height", row.height},
+                               {"txid", tx.txid},
+                               {"chain_height", tx.height},
+                               {"block", history_.ref(tx.at)}}});
     }
   }
 
@@ -287,24 +290,30 @@ class ChainAndLedger {
     const bool confirmed = row.state == "confirmed" || row.state == "settled";
     if (!confirmed) return;
     out_.checked();
-    const std::string name = "withdrawal " + row.withdrawal_id + " is " + row.state;
     const ChainTx* tx = history_.chain.find(row.txid);
     if (tx == nullptr)
-      return out_.violation(row.at, name + ", but " + row.txid + " is not in the active chain");
+      return out_.violation(
+          row.at, {"confirmed-not-in-chain",
+                   {{"withdrawal", row.withdrawal_id}, {"state", row.state}, {"txid", row.txid}}});
     const auto script = from_hex(row.script);
     const auto pays = std::count_if(
         tx->tx.outputs.begin(), tx->tx.outputs.end(), [&](const bitcoin::TxOut& output) {
           return script && output.script == *script && output.amount_sat == row.amount_sat;
         });
     if (pays != 1) {
-      out_.violation(row.at, name + ", but " + row.txid + " has " + std::to_string(pays) +
-                                 " outputs of " + sat(row.amount_sat) + " to its script (" +
-                                 history_.where(tx->at) + ")");
+      out_.violation(row.at, {"confirmed-outputs-differ",
+                              {{"withdrawal", row.withdrawal_id},
+                               {"state", row.state},
+                               {"txid", row.txid},
+                               {"outputs", pays},
+                               {"amount_sat", row.amount_sat},
+                               {"block", history_.ref(tx->at)}}});
     }
     const std::uint32_t depth =
         model_.height() >= row.height ? model_.height() - row.height + 1 : 0;
     if (row.state == "settled" && depth < history_.settle_depth()) {
-      out_.violation(row.at, name + ", but its block is only " + std::to_string(depth) + " deep");
+      out_.violation(row.at,
+                     {"settled-too-early", {{"withdrawal", row.withdrawal_id}, {"depth", depth}}});
     }
   }
 
@@ -336,8 +345,7 @@ InvariantResult check_chain_and_ledger(const History& history) {
     for (const Payment& payment : payments) {
       const ChainTx& tx = history.chain.txs[payment.tx];
       if (!spends_wallet(history, tx, wallet)) {
-        out.violation(tx.at, "key " + key + " is paid by " + tx.txid +
-                                 ", which spends no coin of the wallet");
+        out.violation(tx.at, {"paid-from-other-wallet", {{"key", key}, {"txid", tx.txid}}});
       }
     }
   }

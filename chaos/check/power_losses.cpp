@@ -12,21 +12,23 @@ std::optional<Dropped> read_dropped(Fields& fields) {
                  fields.count("writes_seen"), fields.count("syncs_seen"), fields.text("doubt")};
 }
 
-std::string power_loss_defect(const FaultRecord& fault) {
-  if (fault.wtermsig != 9) return "it was not seen to die of signal 9";
-  if (!fault.dropped) return "it does not say what was dropped";
-  if (!fault.dropped->doubt.empty()) return fault.dropped->doubt;
-  if (fault.dropped->writes_seen + fault.dropped->syncs_seen > 0) return "";
-  return "no write and no sync of its victim was seen";
+std::optional<Finding> power_loss_defect(const FaultRecord& fault) {
+  if (fault.wtermsig != 9) return Finding("not-killed");
+  if (!fault.dropped) return Finding("power-loss-undescribed");
+  if (!fault.dropped->doubt.empty())
+    return Finding("power-loss-in-doubt", {{"doubt", fault.dropped->doubt}});
+  if (fault.dropped->writes_seen + fault.dropped->syncs_seen > 0) return std::nullopt;
+  return Finding("power-loss-unwatched");
 }
 
-std::string untold_loss(const History& history, const FaultRecord& fault) {
-  if (!fault.dropped) return "";
+std::optional<Finding> untold_loss(const History& history, const FaultRecord& fault) {
+  if (!fault.dropped) return std::nullopt;
   const auto& exits = history.events.exited;
   const bool told = std::any_of(exits.begin(), exits.end(), [&](const Exited& e) {
     return e.name == fault.victim && e.t_us >= fault.sent_us && e.dropped == fault.dropped;
   });
-  return told ? "" : "the tool's log tells no such loss at the end of its victim";
+  if (told) return std::nullopt;
+  return Finding("power-loss-not-logged");
 }
 
 }  // namespace roulette::check

@@ -14,9 +14,9 @@ namespace roulette::check {
 
 // From a fault's `proof` or an `exited`; nothing where it has no `dropped`.
 [[nodiscard]] std::optional<Dropped> read_dropped(Fields& fields);
-// "" when the fault's own proof is whole.
-[[nodiscard]] std::string power_loss_defect(const FaultRecord& fault);
-// "" when the tool's log told the same of the victim's end; also of every other fault.
-[[nodiscard]] std::string untold_loss(const History& history, const FaultRecord& fault);
+// Nothing when the fault's own proof is whole.
+[[nodiscard]] std::optional<Finding> power_loss_defect(const FaultRecord& fault);
+// Nothing when the tool's log told the same of the victim's end; also of every other fault.
+[[nodiscard]] std::optional<Finding> untold_loss(const History& history, const FaultRecord& fault);
 
 }  // namespace roulette::check

@@ -38,14 +38,14 @@ constexpr KnownBound kBounds[] = {
     {"queued_reads", limits::kMaxQueuedReads},
 };
 
-// "" when the bound is the one that this limit has.
-std::string wrong_bound(const Limit& limit) {
+// Nothing when the bound is the one that this limit has.
+std::optional<Finding> wrong_bound(const Limit& limit) {
   for (const KnownBound& known : kBounds) {
     if (known.limit != limit.name) continue;
-    if (limit.bound == static_cast<double>(known.bound)) return "";
-    return "its bound is " + std::to_string(known.bound);
+    if (limit.bound == static_cast<double>(known.bound)) return std::nullopt;
+    return Finding("bound-is-other", {{"bound", known.bound}});
   }
-  return "no such limit is known";
+  return Finding("limit-unknown");
 }
 
 bool is_daemon(const std::string& name) {
@@ -72,20 +72,25 @@ class Stops {
  private:
   void check_fault(const FaultRecord& fault) {
     out_.checked();
-    const std::string name =
-        "SIGTERM to " + fault.victim + " (fault " + std::to_string(fault.fault_id) + ")";
     if (!fault.shutdown_started)
-      out_.violation(fault.at, name + " was never followed by shutdown_started");
-    if (fault.escalated) return out_.violation(fault.at, name + " had to be escalated to SIGKILL");
-    if (fault.exit_code != 0) {
+      out_.violation(fault.at,
+                     {"sigterm-ignored", {{"process", fault.victim}, {"fault", fault.fault_id}}});
+    if (fault.escalated)
       return out_.violation(
-          fault.at, name + (fault.exit_code ? " ended with exit " + std::to_string(*fault.exit_code)
-                                            : std::string(" did not end with an exit code")));
-    }
+          fault.at, {"sigterm-escalated", {{"process", fault.victim}, {"fault", fault.fault_id}}});
+    if (!fault.exit_code)
+      return out_.violation(fault.at, {"sigterm-without-exit-code",
+                                       {{"process", fault.victim}, {"fault", fault.fault_id}}});
+    if (*fault.exit_code != 0)
+      return out_.violation(fault.at, {"sigterm-exit-code",
+                                       {{"process", fault.victim},
+                                        {"fault", fault.fault_id},
+                                        {"exit_code", *fault.exit_code}}});
     if (fault.reaped_us && *fault.reaped_us - fault.sent_us > kGraceUs) {
-      out_.violation(
-          fault.at,
-          name + " took " + std::to_string((*fault.reaped_us - fault.sent_us) / 1000) + " ms");
+      out_.violation(fault.at, {"sigterm-too-slow",
+                                {{"process", fault.victim},
+                                 {"fault", fault.fault_id},
+                                 {"took_ms", (*fault.reaped_us - fault.sent_us) / 1000}}});
     }
   }
 
@@ -97,33 +102,36 @@ class Stops {
       return e.event == "shutdown_started" && e.process == term.name && e.t_us >= term.t_us &&
              (exit == nullptr || e.t_us <= exit->t_us);
     });
-    if (!announced)
-      out_.violation(
-          term.at, term.name + " got SIGTERM, but its log has no shutdown_started before its exit");
+    if (!announced) out_.violation(term.at, {"stop-not-announced", {{"process", term.name}}});
   }
 
   void check_stop(const Lifecycle& start) {
     if (killed_meanwhile(start)) return;
     out_.checked();
-    const std::string name = start.process + " began to stop";
     const Exited* exit = next_exit(start.process, start.t_us);
-    if (exit == nullptr) return out_.violation(start.at, name + ", but the tool never saw it exit");
-    if (exit->code != 0 || exit->signal != 0) {
-      return out_.violation(exit->at,
-                            name + " (" + history_.where(start.at) + ") and ended with " +
-                                (exit->signal != 0 ? "signal " + std::to_string(exit->signal)
-                                                   : "exit " + std::to_string(exit->code)));
-    }
+    if (exit == nullptr)
+      return out_.violation(start.at, {"stop-without-exit", {{"process", start.process}}});
+    if (exit->signal != 0)
+      return out_.violation(exit->at, {"stop-ended-by-signal",
+                                       {{"process", start.process},
+                                        {"start", history_.ref(start.at)},
+                                        {"signal", exit->signal}}});
+    if (exit->code != 0)
+      return out_.violation(exit->at, {"stop-exit-code",
+                                       {{"process", start.process},
+                                        {"start", history_.ref(start.at)},
+                                        {"exit_code", exit->code}}});
     if (exit->t_us - start.t_us > kGraceUs) {
-      out_.violation(
-          exit->at, name + " and took " + std::to_string((exit->t_us - start.t_us) / 1000) + " ms");
+      out_.violation(exit->at,
+                     {"stop-too-slow",
+                      {{"process", start.process}, {"took_ms", (exit->t_us - start.t_us) / 1000}}});
     }
     const Lifecycle* stopped = nullptr;
     for (const Lifecycle& e : history_.events.lifecycle) {
       if (e.event == "stopped" && e.boot == start.boot) stopped = &e;
     }
     if (stopped == nullptr)
-      return out_.violation(start.at, name + ", but its log has no `stopped`");
+      return out_.violation(start.at, {"stop-not-logged", {{"process", start.process}}});
     check_work(start, *stopped);
   }
 
@@ -147,7 +155,7 @@ class Stops {
   void check_work(const Lifecycle& start, const Lifecycle& stopped) {
     if (!start.process.starts_with("coordinator-")) {
       if (!stopped.drained)
-        out_.violation(stopped.at, start.process + " stopped with work in flight");
+        out_.violation(stopped.at, {"stopped-with-work", {{"process", start.process}}});
       return;
     }
     check_requests(start, stopped);
@@ -162,8 +170,8 @@ class Stops {
     for (const RequestReceived& e : history_.events.requests) {
       if (e.boot != start.boot || e.t_us > start.t_us || answered.contains(e.request)) continue;
       if (stopped.t_us - e.t_us > kClientPatienceUs) continue;  // its client had gone
-      out_.violation(e.at, start.process + " stopped without answering request " +
-                               std::to_string(e.request) + ", which it had when the stop began");
+      out_.violation(e.at, {"stopped-without-answering",
+                            {{"process", start.process}, {"request", e.request}}});
     }
   }
 
@@ -175,8 +183,8 @@ class Stops {
     }
     for (const SessionOpened& e : history_.events.opened) {
       if (e.boot != start.boot || e.t_us > start.t_us || held.contains(e.withdrawal_id)) continue;
-      out_.violation(e.at, start.process + " stopped while signing withdrawal " + e.withdrawal_id +
-                               ", and nobody finished it");
+      out_.violation(e.at, {"stopped-while-signing",
+                            {{"process", start.process}, {"withdrawal", e.withdrawal_id}}});
     }
   }
 
@@ -198,7 +206,7 @@ InvariantResult check_orderly_stop(const History& history) {
   const auto& life = history.events.lifecycle;
   const bool any = std::any_of(life.begin(), life.end(),
                                [](const Lifecycle& e) { return e.event == "shutdown_started"; });
-  if (!any) out.not_exercised("no process was asked to stop in order");
+  if (!any) out.not_exercised({"no-orderly-stop"});
   return out.result();
 }
 
@@ -211,35 +219,41 @@ InvariantResult check_limits(const History& history) {
   std::set<std::string> reported;
   for (const LimitsEvent& e : history.events.limits) {
     reported.insert(e.process);
-    if (e.limits.empty()) out.violation(e.at, e.process + " reports no limit at all");
+    if (e.limits.empty()) out.violation(e.at, {"no-limit-in-report", {{"process", e.process}}});
     for (const Limit& limit : e.limits) {
       out.checked();
       if (!limit.bound) {
         out.violation(e.at,
-                      e.process + " reports " + limit.name + " without " + limit.name + "_bound");
-      } else if (const std::string wrong = wrong_bound(limit); !wrong.empty()) {
-        out.violation(e.at, e.process + " reports " + limit.name + " with a bound of " +
-                                std::to_string(*limit.bound) + ": " + wrong);
+                      {"limit-without-bound", {{"process", e.process}, {"limit", limit.name}}});
+      } else if (const auto wrong = wrong_bound(limit)) {
+        out.violation(e.at,
+                      Finding("limit-with-wrong-bound", {{"process", e.process},
+                                                         {"limit", limit.name},
+                                                         {"bound", std::to_string(*limit.bound)}})
+                          .because(*wrong));
       } else if (limit.value > *limit.bound) {
-        out.violation(e.at, e.process + " had " + limit.name + " at " +
-                                std::to_string(limit.value) + ", its bound is " +
-                                std::to_string(*limit.bound));
+        out.violation(e.at, {"limit-exceeded",
+                             {{"process", e.process},
+                              {"limit", limit.name},
+                              {"value", std::to_string(limit.value)},
+                              {"bound", std::to_string(*limit.bound)}}});
       }
     }
   }
   for (const Role role : {Role::Signer, Role::Coordinator, Role::Ledger}) {
     for (std::uint16_t i = 0; i < chaos::instances_of(history.experiment.cluster, role); ++i) {
       const std::string name = ProcessName{role, i}.text();
-      if (!reported.contains(name)) out.inconclusive(name + " never reported its limits");
+      if (!reported.contains(name)) out.inconclusive({"limits-not-reported", {{"process", name}}});
     }
   }
   const std::uint32_t ancestors =
       replay(*history.reference(), history.settle_depth()).most_ancestors;
   out.checked();
   if (ancestors > limits::kMaxUnsettledAncestors) {
-    out.violation(history.reference()->name + ": a withdrawal was signed on top of " +
-                  std::to_string(ancestors) + " unsettled transactions, the bound is " +
-                  std::to_string(limits::kMaxUnsettledAncestors));
+    out.violation({"too-many-ancestors",
+                   {{"replica", history.reference()->name},
+                    {"ancestors", ancestors},
+                    {"bound", limits::kMaxUnsettledAncestors}}});
   }
   return out.result();
 }

@@ -24,34 +24,35 @@ bool is_outpoint(const std::string& text) {
          std::all_of(vout.begin(), vout.end(), [](char c) { return c >= '0' && c <= '9'; });
 }
 
-// The header's word on what the file is; an empty text when it is what was expected.
-std::string header_defect(const json& header, const std::string& format) {
-  if (!header.is_object() || !header.contains("format") || !header.at("format").is_string()) {
-    return "the first line names no format; expected {\"format\":\"" + format +
-           "\",\"version\":" + std::to_string(record_version(format)) + "}";
-  }
+// The header's word on what the file is; nothing when it is what was expected.
+std::optional<Finding> header_defect(const json& header, const std::string& format) {
+  if (!header.is_object() || !header.contains("format") || !header.at("format").is_string())
+    return Finding("record-format-missing", {{"format", format}});
   const std::string found = header.at("format").get<std::string>();
-  if (found != format) return "format '" + found + "' where '" + format + "' was expected";
+  if (found != format)
+    return Finding("record-format-differs", {{"found", found}, {"format", format}});
   const auto version = header.find("version");
   if (version == header.end() || !version->is_number_integer())
-    return "format '" + format + "' without a version";
-  if (version->get<std::int64_t>() != record_version(format)) {
-    return "format '" + format + "' version " + version->dump() +
-           ", which this reader does not know (it knows " +
-           std::to_string(record_version(format)) + ")";
+    return Finding("record-version-missing", {{"format", format}});
+  if (version->get<std::int64_t>() == record_version(format)) return std::nullopt;
+  return Finding("record-version-unknown",
+                 {{"format", format}, {"version", version->get<std::int64_t>()}})
+      .with_detail(std::to_string(record_version(format)));
+}
+
+void keep_defect(Source& source, std::uint32_t line, Finding defect) {
+  if (source.defects.size() >= kMaxDefectsKept) {
+    ++source.more_defects;
+    return;
   }
-  return "";
+  defect.records.emplace("at", RecordRef{source.file, line});
+  source.defects.push_back(std::move(defect));
 }
 
 }  // namespace
 
 void note_defect(Source& source, std::uint32_t line, const std::string& what) {
-  if (source.defects.size() >= kMaxDefectsKept) {
-    ++source.more_defects;
-    return;
-  }
-  source.defects.push_back(source.file + (line > 0 ? ":" + std::to_string(line) : "") + ": " +
-                           what);
+  keep_defect(source, line, Finding("record-invalid").with_detail(what));
 }
 
 Fields::Fields(const json& object, Source& source, At at)
@@ -226,25 +227,25 @@ std::uint16_t read_records(const std::string& run_dir, const std::string& file,
     ++number;
     Source& source = history.sources[index];
     if (in.eof()) {  // no newline behind it: whoever wrote it died inside the write
-      note_defect(source, number, "the last line is torn");
+      keep_defect(source, number, {"record-torn"});
       break;
     }
     const json value = json::parse(line, nullptr, false);
     if (number == 1) {
-      const std::string defect = header_defect(value, format);
-      if (defect.empty()) continue;
-      note_defect(source, number, defect);
+      const auto defect = header_defect(value, format);
+      if (!defect) continue;
+      keep_defect(source, number, *defect);
       return index;  // what follows is in a language this reader does not speak
     }
     if (!value.is_object()) {
-      note_defect(source, number, "not a JSON object");
+      keep_defect(source, number, {"record-not-json"});
       continue;
     }
     Fields fields(value, source, At{index, number});
     take(fields);
   }
-  if (in.bad()) note_defect(history.sources[index], number, "reading it failed");
-  if (number == 0) note_defect(history.sources[index], 0, "the file is empty");
+  if (in.bad()) keep_defect(history.sources[index], number, {"record-unreadable"});
+  if (number == 0) keep_defect(history.sources[index], 0, {"record-empty"});
   return index;
 }
 

@@ -46,17 +46,18 @@ class Refusal {
       out_.checked();
       for (const Aggregated* e : completed_[session.session_digest]) {
         if (e->boot != session.boot || e->t_us >= loss.to) continue;
-        out_.violation(e->at, "session " + session.session_digest + " was opened (" +
-                                  history_.where(session.at) +
-                                  ") and completed while fewer than t signers were alive");
+        out_.violation(
+            e->at, {"signed-without-quorum",
+                    {{"session", session.session_digest}, {"opened", history_.ref(session.at)}}});
       }
       if (session.t_us < detected(loss)) continue;
       for (const ShareEvent* e : shares_[session.session_digest]) {
         if (e->t_us >= loss.to) continue;
-        out_.violation(e->at,
-                       e->process + " released a share for session " + session.session_digest +
-                           ", opened " + std::to_string((session.t_us - loss.from) / 1000) +
-                           " ms after the quorum was lost (" + history_.where(session.at) + ")");
+        out_.violation(e->at, {"share-without-quorum",
+                               {{"process", e->process},
+                                {"session", session.session_digest},
+                                {"after_ms", (session.t_us - loss.from) / 1000},
+                                {"opened", history_.ref(session.at)}}});
       }
     }
   }
@@ -66,17 +67,16 @@ class Refusal {
       if (op.get() || op.conflict() || !op.answered) continue;
       if (first_sent_.at(op.key) < detected(loss) || op.answered_us >= loss.to) continue;
       if (op.ok()) {
-        out_.violation(op.answer_at, "the new key " + op.key + " was answered " +
-                                         std::to_string(op.status) + " " +
-                                         std::to_string((op.answered_us - loss.from) / 1000) +
-                                         " ms after the quorum was lost");
+        out_.violation(op.answer_at, {"accepted-without-quorum",
+                                      {{"key", op.key},
+                                       {"status", op.status},
+                                       {"after_ms", (op.answered_us - loss.from) / 1000}}});
       } else if (op.status == 503 && op.problem.find("quorum-lost") != std::string::npos) {
         out_.checked();
         ++refused_;
       } else if (op.status < 500) {
-        out_.violation(op.answer_at, "the new key " + op.key + " was answered " +
-                                         std::to_string(op.status) +
-                                         " while the quorum was lost, not 503");
+        out_.violation(op.answer_at,
+                       {"refused-with-other-status", {{"key", op.key}, {"status", op.status}}});
       }
     }
   }
@@ -93,9 +93,8 @@ class Refusal {
         const auto sent = first_sent_.find(c.key);
         if (sent == first_sent_.end() || sent->second < detected(loss)) continue;
         if (at < detected(loss) || at >= loss.to) continue;
-        out_.violation(entry.at, "key " + c.key + " was proposed " +
-                                     std::to_string((at - loss.from) / 1000) +
-                                     " ms after the quorum was lost");
+        out_.violation(entry.at, {"proposed-without-quorum",
+                                  {{"key", c.key}, {"after_ms", (at - loss.from) / 1000}}});
       }
     }
   }
@@ -125,10 +124,7 @@ class Refusal {
       if ((at != done.end() && at->second < loss.from) || !seen.insert(op.id).second) continue;
       out_.checked();
       if (!in_ledger.contains(op.id)) {
-        out_.violation(
-            op.answer_at,
-            "key " + op.key +
-                " was accepted, the quorum was lost and came back, and it never was signed");
+        out_.violation(op.answer_at, {"not-resumed", {{"key", op.key}}});
       }
     }
   }
@@ -152,7 +148,7 @@ InvariantResult check_safe_refusal(const History& history) {
   if (!whole) return out.result();
   const auto within = phases_of(history.events).load_and_drain();
   if (!within) {
-    out.inconclusive("the tool's log has no phase `undisturbed`: when the load began is unknown");
+    out.inconclusive({"load-start-unknown"});
     return out.result();
   }
   const auto losses = Timelines(history).quorum_lost(history.experiment.cluster, *within);
@@ -164,15 +160,12 @@ InvariantResult check_safe_refusal(const History& history) {
         loss.to == kForever || loss.to - loss.from >= kDetectionUs + kLeastExercisedUs ? 1 : 0;
   }
   if (long_enough == 0) {
-    out.not_exercised("the quorum was never lost for " +
-                      std::to_string((kDetectionUs + kLeastExercisedUs) / 1000) +
-                      " ms while clients asked");
+    out.not_exercised(
+        {"quorum-never-lost", {{"least_ms", (kDetectionUs + kLeastExercisedUs) / 1000}}});
   } else if (refusal.refused() == 0) {
-    out.inconclusive(
-        "the quorum was lost, but no new key was refused with 503 quorum-lost meanwhile");
+    out.inconclusive({"no-refusal-seen"});
   }
-  out.note(std::to_string(long_enough) + " losses of the quorum, " +
-           std::to_string(refusal.refused()) + " refusals of new keys");
+  out.note({"quorum-losses", {{"losses", long_enough}, {"refusals", refusal.refused()}}});
   return out.result();
 }
 

@@ -29,13 +29,12 @@ class Agreement {
       compare_with_replay(replica);
       compare_postings(replica);
       if (!replica.closed() && !lost.contains(replica.name)) {
-        out_.inconclusive(replica.name +
-                          " did not apply EndOfRun, though nothing declares it lost");
+        out_.inconclusive({"replica-not-closed", {{"replica", replica.name}}});
       }
     }
     for (const DigestEvent& e : history_.events.digests) digest(e.index, e.digest, e.at, e.process);
     for (const Diverged& e : history_.events.diverged) {
-      out_.violation(e.at, e.process + " diverged at index " + std::to_string(e.index));
+      out_.violation(e.at, {"replica-diverged", {{"replica", e.process}, {"index", e.index}}});
     }
   }
 
@@ -43,6 +42,7 @@ class Agreement {
   struct Said {
     std::string value, who;
     At at;
+    std::string source = {};  // of a digest that is not the state's: "snapshot", "tables", ...
   };
 
   // Not those that it borrowed: they agree by themselves.
@@ -57,9 +57,11 @@ class Agreement {
       if (first) continue;
       out_.checked();
       if (found->second.value == entry.canonical) continue;
-      out_.violation(entry.at, replica.name + " has another entry at index " +
-                                   std::to_string(entry.index) + " than " + found->second.who +
-                                   " (" + history_.where(found->second.at) + ")");
+      out_.violation(entry.at, {"entries-disagree",
+                                {{"replica", replica.name},
+                                 {"index", entry.index},
+                                 {"other_replica", found->second.who},
+                                 {"other", history_.ref(found->second.at)}}});
     }
   }
 
@@ -67,33 +69,38 @@ class Agreement {
     if (replica.state)
       digest(replica.state->index, replica.state->digest, replica.state->at, replica.name);
     if (replica.state && replica.tables.empty())
-      out_.violation(replica.name + " exported no digest of its tables");
+      out_.violation({"tables-digest-missing", {{"replica", replica.name}}});
     if (replica.base) {
-      digest(replica.base->index, replica.base->digest, replica.base->at,
-             "the snapshot under " + replica.name);
+      digest(replica.base->index, replica.base->digest, replica.base->at, replica.name, "snapshot");
     }
     for (const TablesDigest& t : replica.tables)
-      digest(t.index, t.digest, t.at, "the tables of " + replica.name);
+      digest(t.index, t.digest, t.at, replica.name, "tables");
     for (const LedgerEntry& entry : own_entries(replica)) {
       for (const LedgerCommand& c : entry.commands) {
-        if (c.command == "checkpoint")
-          digest(c.index, c.digest, entry.at, "checkpoint of replica " + c.replica);
+        if (c.command == "checkpoint") digest(c.index, c.digest, entry.at, c.replica, "checkpoint");
       }
     }
   }
 
-  void digest(std::uint64_t index, const std::string& value, const At& at, const std::string& who) {
-    const auto [found, first] = digests_.emplace(index, Said{value, who, at});
+  void digest(std::uint64_t index, const std::string& value, const At& at, const std::string& who,
+              const std::string& source = "") {
+    const auto [found, first] = digests_.emplace(index, Said{value, who, at, source});
     if (first) return;
     out_.checked();
     if (found->second.value == value) return;
-    out_.violation(at, who + " has digest " + value + " at index " + std::to_string(index) +
-                           ", but " + found->second.who + " has " + found->second.value + " (" +
-                           history_.where(found->second.at) + ")");
+    out_.violation(at, {"digests-disagree",
+                        {{"source", source},
+                         {"replica", who},
+                         {"digest", value},
+                         {"index", index},
+                         {"other_source", found->second.source},
+                         {"other_replica", found->second.who},
+                         {"other_digest", found->second.value},
+                         {"other", history_.ref(found->second.at)}}});
   }
 
   void compare_with_replay(const Replica& replica) {
-    if (replica.entries.empty()) return out_.violation(replica.name + " exported no entries");
+    if (replica.entries.empty()) return out_.violation({"no-entries", {{"replica", replica.name}}});
     const LedgerModel model = replay(replica, history_.settle_depth());
     for (const ModelDefect& defect : model.defects) out_.violation(defect.at, defect.what);
     std::set<std::string> seen;
@@ -101,15 +108,14 @@ class Agreement {
       seen.insert(row.withdrawal_id);
       const auto found = model.withdrawals.find(row.withdrawal_id);
       if (found == model.withdrawals.end()) {
-        out_.violation(row.at, "withdrawal " + row.withdrawal_id + " was accepted by no entry");
+        out_.violation(row.at, {"row-without-entry", {{"withdrawal", row.withdrawal_id}}});
         continue;
       }
       compare_row(row, found->second);
     }
     for (const auto& [id, w] : model.withdrawals) {
       if (!seen.contains(id))
-        out_.violation(replica.name + ": withdrawal " + id +
-                       " was accepted, but the tables do not hold it");
+        out_.violation({"entry-without-row", {{"replica", replica.name}, {"withdrawal", id}}});
     }
     compare_state(replica, model);
     compare_heads(replica);
@@ -134,14 +140,18 @@ class Agreement {
     for (std::size_t i = 0; i < std::min(rows.size(), others.size()); ++i) {
       out_.checked();
       if (words(*rows[i]) == words(*others[i])) continue;
-      return out_.violation(rows[i]->at, replica.name + " has another posting here than " +
-                                             first_->name + " (" +
-                                             history_.where(others[i]->at) + ")");
+      return out_.violation(rows[i]->at, {"postings-disagree",
+                                          {{"replica", replica.name},
+                                           {"other_replica", first_->name},
+                                           {"other", history_.ref(others[i]->at)}}});
     }
     if (rows.size() == others.size()) return;
-    out_.violation(replica.name + " has " + std::to_string(rows.size()) + " postings up to index " +
-                   std::to_string(end) + ", " + first_->name + " has " +
-                   std::to_string(others.size()));
+    out_.violation({"posting-counts-disagree",
+                    {{"replica", replica.name},
+                     {"postings", rows.size()},
+                     {"index", end},
+                     {"other_replica", first_->name},
+                     {"other_postings", others.size()}}});
   }
 
   // What the state keeps of signers' journals (rule lost-journal) is what applied signatures told.
@@ -166,33 +176,36 @@ class Agreement {
                         found->second.share_epoch == kept.share_epoch &&
                         found->second.head == kept.head;
       if (!same)
-        out_.violation(row.at, replica.name + " keeps another journal head of " + kept.signer +
-                                   " than its entries lead to");
+        out_.violation(row.at,
+                       {"kept-head-differs", {{"replica", replica.name}, {"signer", kept.signer}}});
       expected.erase(kept.signer);
     }
     for (const auto& [signer, head] : expected)
-      out_.violation(replica.name + " keeps no journal head of " + signer);
+      out_.violation({"kept-head-missing", {{"replica", replica.name}, {"signer", signer}}});
   }
 
   void compare_row(const WithdrawalRow& row, const ModelWithdrawal& w) {
     out_.checked();
-    const std::string name = "withdrawal " + row.withdrawal_id;
     const LedgerCommand& c = *w.withdraw;
     if (row.key != c.key || row.account != c.account || row.script != c.script ||
         row.amount_sat != c.amount_sat || row.payload_digest != c.payload_digest ||
         row.client != c.client || row.client_signature != c.client_signature) {
-      out_.violation(row.at, name + " differs from the command that made it");
+      out_.violation(row.at, {"row-differs-from-command", {{"withdrawal", row.withdrawal_id}}});
     }
     const bool same =
         w.state() == row.state || (w.state() == "planned" && row.state == "requested");
     if (!same)
-      out_.violation(
-          row.at, name + " is " + row.state + " in the tables, " + w.state() + " by the entries");
+      out_.violation(row.at, {"row-state-differs",
+                              {{"withdrawal", row.withdrawal_id},
+                               {"state", row.state},
+                               {"replayed_state", w.state()}}});
     if (w.height != row.height) {
-      out_.violation(row.at, name + " is at height " + std::to_string(row.height) +
-                                 " in the tables, " + std::to_string(w.height) + " by the entries");
+      out_.violation(row.at, {"row-height-differs",
+                              {{"withdrawal", row.withdrawal_id},
+                               {"height", row.height},
+                               {"replayed_height", w.height}}});
     }
-    compare_bytes(row, w, name);
+    compare_bytes(row, w);
   }
 
   // Whatever key goes with it: signing-policy-respected judges that.
@@ -202,7 +215,7 @@ class Agreement {
   }
 
   // The first valid signatures won: they are the ones in the bytes.
-  void compare_bytes(const WithdrawalRow& row, const ModelWithdrawal& w, const std::string& name) {
+  void compare_bytes(const WithdrawalRow& row, const ModelWithdrawal& w) {
     std::vector<std::string> signatures;
     if (const auto tx = bitcoin::parse_transaction_hex(row.signed_tx)) {
       for (const bitcoin::TxIn& input : tx->inputs)
@@ -211,13 +224,13 @@ class Agreement {
     const std::vector<std::string> expected =
         w.signed_by != nullptr ? w.signed_by->signatures : std::vector<std::string>{};
     if (signatures != expected)
-      out_.violation(row.at, name + " holds other signatures than the first applied Signed");
+      out_.violation(row.at, {"row-signatures-differ", {{"withdrawal", row.withdrawal_id}}});
   }
 
   void compare_state(const Replica& replica, const LedgerModel& model) {
     const LedgerState& state = *replica.state;
     if (state.closed != model.closed)
-      out_.violation(state.at, replica.name + " says closed differently than its entries");
+      out_.violation(state.at, {"closed-flag-differs", {{"replica", replica.name}}});
     const auto fits = [&](const ModelTip& tip) {
       return tip.hash == state.tip && tip.height == state.height;
     };
@@ -226,9 +239,9 @@ class Agreement {
     const bool same = fits(model.tip_at.rbegin()->second) ||
                       (at_index != model.tip_at.end() && fits(at_index->second));
     if (!same) {
-      out_.violation(state.at, replica.name + " has tip " + state.tip + " at height " +
-                                   std::to_string(state.height) +
-                                   ", which its entries do not lead to");
+      out_.violation(state.at,
+                     {"tip-differs",
+                      {{"replica", replica.name}, {"block", state.tip}, {"height", state.height}}});
     }
   }
 
@@ -294,19 +307,25 @@ void check_reads(std::vector<Read>& reads, const ModelWithdrawal* w, Findings& o
     out.checked();
     reads[i].chosen = earliest(reads[i].state, w, after);
     const Operation& op = *reads[i].op;
-    if (!reads[i].chosen) {
-      std::string what = "key " + op.key + " is answered '" + reads[i].state + "'";
-      what += newest != nullptr
-                  ? ", though an earlier answer (" + history.where(newest->answer_at) + ") said '" +
-                        newest->state + "'"
-                  : ", a state it never was in";
-      out.violation(op.answer_at, what);
+    if (!reads[i].chosen && newest != nullptr) {
+      out.violation(op.answer_at, {"stale-answer",
+                                   {{"key", op.key},
+                                    {"state", reads[i].state},
+                                    {"earlier", history.ref(newest->answer_at)},
+                                    {"earlier_state", newest->state}}});
+    } else if (!reads[i].chosen) {
+      out.violation(op.answer_at,
+                    {"impossible-answer", {{"key", op.key}, {"state", reads[i].state}}});
     }
     if (!op.ok()) continue;
     const bool wants_txid = state_rank(op.state) >= state_rank("planned");
     if (wants_txid == op.txid.empty() && op.state != "rejected") {
-      out.violation(op.answer_at, "key " + op.key + " is answered '" + op.state + "' " +
-                                      (op.txid.empty() ? "without" : "with") + " a txid");
+      if (wants_txid)
+        out.violation(op.answer_at,
+                      {"answer-without-txid", {{"key", op.key}, {"state", op.state}}});
+      else
+        out.violation(op.answer_at,
+                      {"answer-with-early-txid", {{"key", op.key}, {"state", op.state}}});
     }
   }
 }
@@ -320,7 +339,7 @@ void check_linearizable(const History& history, Findings& out) {
     if (!state.empty())
       reads[op.key].push_back({&op, state, std::nullopt});
     else if (op.ok() && !op.conflict())
-      out.violation(op.answer_at, "key " + op.key + " is answered without a state");
+      out.violation(op.answer_at, {"answer-without-state", {{"key", op.key}}});
   }
   for (auto& [key, list] : reads) {
     std::stable_sort(list.begin(), list.end(), [](const Read& a, const Read& b) {

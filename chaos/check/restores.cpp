@@ -49,21 +49,17 @@ class Drill {
       : history_(history), fault_(fault), reasons_(reasons) {}
 
   void weigh() {
-    const std::string who = fault_.victim + " lost everything and ";
-    if (!fault_.ready_us) {
-      const std::string why = fault_.stays_away.empty() ? "" : ": " + fault_.stays_away;
-      return fail(who + "never came back" + why);
-    }
+    if (!fault_.ready_us)
+      return fail({"renewed-never-back", {{"signer", fault_.victim}, {"why", fault_.stays_away}}});
     const Journal* journal = journal_of(history_, fault_.victim);
     if (journal == nullptr || !history_.source(journal->source).whole())
-      return open("the journal of " + fault_.victim + ", which lost everything, cannot be read");
+      return open({"renewed-journal-unreadable", {{"signer", fault_.victim}}});
     const ShareEpochs* shares = shares_of(history_, fault_.victim);
     if (shares == nullptr || !shares->founded)
-      return fail(who + "came back with a journal that was not founded on those of others");
+      return fail({"renewed-journal-not-derived", {{"signer", fault_.victim}}});
     const std::uint64_t epoch = shares->epochs.back().share_epoch;
     if (shares->taken >= epoch)
-      return fail(who + "came back with shares of epoch " + std::to_string(epoch) +
-                  ", which it had before");
+      return fail({"renewed-with-old-epoch", {{"signer", fault_.victim}, {"epoch", epoch}}});
     for (const Journal& other : history_.journals) check_left_behind(other, epoch);
     check_old_shares(epoch);
     if (signatures_of(history_, *journal, epoch) > 0) return;
@@ -72,20 +68,20 @@ class Drill {
           return e.t_us > *fault_.ready_us &&
                  std::count(e.signers.begin(), e.signers.end(), fault_.victim) > 0;
         });
-    if (asked) return fail(who + "came back, was asked to sign, and is in no signature since");
-    open(who + "came back, and nobody asked it to sign: strike others, so that it is needed");
+    if (asked) return fail({"renewed-does-not-sign", {{"signer", fault_.victim}}});
+    open({"renewed-not-asked", {{"signer", fault_.victim}}});
   }
 
  private:
-  void fail(const std::string& why) { reasons_.fail.push_back("restore: " + why); }
-  void open(const std::string& why) { reasons_.inconclusive.push_back("restore: " + why); }
+  void fail(const Finding& why) { reasons_.fail.push_back(why); }
+  void open(const Finding& why) { reasons_.inconclusive.push_back(why); }
 
   // t that kept the shares from before could sign with them for ever.
   void check_left_behind(const Journal& journal, std::uint64_t epoch) {
     if (!history_.source(journal.source).whole()) return;  // its own invariants say so
     const ShareEpochs* shares = shares_of(history_, journal.signer);
     if (shares == nullptr || shares->epochs.back().share_epoch != epoch)
-      fail(journal.signer + " did not go over to share epoch " + std::to_string(epoch));
+      fail({"signer-kept-old-epoch", {{"signer", journal.signer}, {"epoch", epoch}}});
   }
 
   void check_old_shares(std::uint64_t epoch) {
@@ -97,9 +93,12 @@ class Drill {
       for (const ShareEpochs::Epoch& began : shares->epochs)
         if (began.sequence <= share.journal_length) of = began.share_epoch;
       if (of >= epoch) continue;
-      return fail(share.signer + " signed with a share of epoch " + std::to_string(of) + " after " +
-                  fault_.victim + " was back with epoch " + std::to_string(epoch) + " (" +
-                  history_.where(share.at) + ")");
+      return fail({"signed-with-old-epoch",
+                   {{"signer", share.signer},
+                    {"old_epoch", of},
+                    {"renewed", fault_.victim},
+                    {"epoch", epoch},
+                    {"share", history_.ref(share.at)}}});
     }
   }
 
@@ -113,7 +112,7 @@ class Drill {
 void weigh_restores(const History& history, Reasons& reasons) {
   if (history.interrupted) return;  // it may have been on its way
   for (const FaultRecord& fault : history.faults)
-    if (empties(fault) && proof_defect(fault).empty()) Drill(history, fault, reasons).weigh();
+    if (empties(fault) && !proof_defect(fault)) Drill(history, fault, reasons).weigh();
 }
 
 std::uint64_t epoch_at(const History& history, const std::string& process, std::int64_t t_us) {

@@ -11,6 +11,7 @@
 
 #include "chaos/check/droppings.h"
 #include "chaos/check/judged_run.h"
+#include "chaos/check/stated_verdict.h"
 #include "chaos/check/system_verdict.h"
 #include "chaos/check/whole_records.h"
 #include "common/base/base64.h"
@@ -23,7 +24,9 @@ namespace {
 namespace fs = std::filesystem;
 using nlohmann::json;
 
-constexpr int kVersion = 2;  // 1 had no digest of environment.json
+// 1 had no digest of environment.json. 2 has the fields of 3, and may be judged by the first rules.
+constexpr int kVersion = 3;
+constexpr int kOldestVersion = 2;
 constexpr char kFormat[] = "roulette-run";
 // What a verdict is read from, beside everything in state/; what it was made on, who allowed it.
 constexpr std::array<const char*, 6> kTopRecords{"audit.ndjson",  "environment.json",
@@ -69,6 +72,7 @@ struct JournalFile {
   std::uint64_t seed = 0;
   std::uint32_t duration_s = 0;
   std::map<std::string, std::string> records;
+  std::vector<Finding> damage;  // since the run ended
 };
 
 // Every field is required: one that is missing is an excuse that was removed.
@@ -120,18 +124,20 @@ Result<JournalFile> read_journal(const std::string& run_dir) {
   text << in.rdbuf();
   const json j = json::parse(text.str(), nullptr, false);
   if (!j.is_object()) return Error{ErrorKind::Preflight, path + ": not a JSON object"};
-  if (j.value("format", json()) != kFormat || j.value("version", json()) != kVersion) {
+  const json version = j.value("version", json());
+  if (j.value("format", json()) != kFormat || (version != kVersion && version != kOldestVersion)) {
     return Error{ErrorKind::Preflight, path + ": not format '" + kFormat + "' version " +
-                                           std::to_string(kVersion)};
+                                           std::to_string(kOldestVersion) + " or " +
+                                           std::to_string(kVersion) +
+                                           "; if a later roulette wrote it, use that one"};
   }
   try {
     JournalFile journal = parse_journal(j);
+    journal.facts.recorded_under = version == kOldestVersion ? kFirstRules : kFirstRules + 1;
     // A line twice, moved or cut where it does not show: what else was lost, nobody knows.
     if (spelled(j) != text.str())
-      journal.facts.problems.push_back("journal.json is not as the tool wrote it");
-    if (!signed_by_cluster(run_dir, text.str()))
-      journal.facts.problems.push_back(
-          "journal.json is not the one that the cluster signed (identity.dsse.json)");
+      journal.damage.push_back({"file-reformatted", {{"file", "journal.json"}}});
+    if (!signed_by_cluster(run_dir, text.str())) journal.damage.push_back({"journal-not-signed"});
     return journal;
   } catch (const json::exception& error) {
     return Error{ErrorKind::Preflight, path + ": " + error.what()};
@@ -141,17 +147,34 @@ Result<JournalFile> read_journal(const std::string& run_dir) {
 // What became of the records since.
 void compare_records(const std::map<std::string, std::string>& then,
                      const std::map<std::string, std::string>& now,
-                     std::vector<std::string>& problems) {
+                     std::vector<Finding>& problems) {
   for (const auto& [name, digest] : then) {
     const auto found = now.find(name);
     if (found == now.end())
-      problems.push_back(name + " was there when the run ended and is missing now");
+      problems.push_back({"file-removed", {{"file", name}}});
     else if (found->second != digest)
-      problems.push_back(name + " is not what it was when the run ended (SHA-256 of journal.json)");
+      problems.push_back({"file-changed", {{"file", name}}});
   }
   for (const auto& [name, digest] : now) {
-    if (!then.contains(name)) problems.push_back(name + " was not there when the run ended");
+    if (!then.contains(name)) problems.push_back({"file-added", {{"file", name}}});
   }
+}
+
+void add_doubts(Verdict& verdict, const std::vector<Finding>& doubts) {
+  Reasons reasons = std::move(verdict.findings);
+  reasons.inconclusive.insert(reasons.inconclusive.end(), doubts.begin(), doubts.end());
+  conclude(verdict, std::move(reasons));
+}
+
+Status check_rules(const std::string& run_dir, RulesVersion rules, RulesVersion recorded_under) {
+  const std::string named = run_dir + "/verdict.json names rules " + std::to_string(rules);
+  if (rules > kCurrentRules)
+    return Error{ErrorKind::Preflight, named + ", and this roulette knows rules up to " +
+                                           std::to_string(kCurrentRules) + ": use a later one"};
+  if (rules < recorded_under)
+    return Error{ErrorKind::Preflight, named + ", but its records were written for rules " +
+                                           std::to_string(recorded_under) + " or later"};
+  return {};
 }
 
 }  // namespace
@@ -178,20 +201,39 @@ Result<std::string> run_journal_json(const std::string& run_dir,
               {"records", *records}});
 }
 
-Result<JudgedRun> judge_folder_records(const std::string& run_dir) {
+Result<JudgedRun> judge_folder_records(const std::string& run_dir, RulesVersion rules) {
   Result<JournalFile> journal = read_journal(run_dir);
   if (!journal) return journal.error();
+  if (const Status known = check_rules(run_dir, rules, journal->facts.recorded_under); !known)
+    return known.error();
+  journal->facts.rules = rules;
   Result<chaos::Experiment> experiment = chaos::load_experiment(run_dir + "/experiment.yaml");
   if (!experiment) return Error{ErrorKind::Preflight, experiment.error().message};
   experiment->seed = journal->seed;
   experiment->workload.duration_s = journal->duration_s;
   const auto now = digests(run_dir);
   if (!now) return now.error();
-  compare_records(journal->records, *now, journal->facts.problems);
-  if (experiment->system) return judge_system_records(run_dir, *experiment, journal->facts);
-  if (const std::string defect = environment_defect(run_dir); !defect.empty())
-    journal->facts.problems.push_back(defect);
-  return judge_records(run_dir, *experiment, journal->facts);
+  compare_records(journal->records, *now, journal->damage);
+  if (const auto defect = experiment->system ? std::nullopt : environment_defect(run_dir))
+    journal->damage.push_back(*defect);
+  Result<JudgedRun> judged = experiment->system
+                                 ? judge_system_records(run_dir, *experiment, journal->facts)
+                                 : judge_records(run_dir, *experiment, journal->facts);
+  if (judged) add_doubts(judged->verdict, journal->damage);
+  return judged;
+}
+
+Result<JudgedRun> judge_folder_again(const std::string& run_dir) {
+  std::ostringstream text;
+  if (std::ifstream in(run_dir + "/verdict.json", std::ios::binary); in) text << in.rdbuf();
+  const RulesVersion stated = stated_rules(text.str()).value_or(kCurrentRules);
+  Result<JudgedRun> then = judge_folder_records(run_dir, stated);
+  if (!then || stated == kCurrentRules) return then;
+  Result<JudgedRun> today = judge_folder_records(run_dir);
+  if (!today) return today;
+  if (is_worse(today->verdict.verdict, then->verdict.verdict)) std::swap(*then, *today);
+  note_other_result(then->verdict, today->verdict);
+  return then;
 }
 
 Result<Verdict> judge_folder(const std::string& run_dir) {
@@ -201,15 +243,14 @@ Result<Verdict> judge_folder(const std::string& run_dir) {
 }
 
 Result<Verdict> judge_finished(const std::string& run_dir) {
-  Result<JudgedRun> judged = judge_folder_records(run_dir);
+  Result<JudgedRun> judged = judge_folder_again(run_dir);
   if (!judged) return judged.error();
   Result<Verdict> verdict = std::move(judged->verdict);
   // A system that is not ours has no key of ours that could sign.
   if (judged->history.experiment.system || fs::exists(fs::path(run_dir) / "identity.dsse.json"))
     return verdict;
-  verdict->reasons.emplace_back(
-      "identity.dsse.json is missing: the cluster's own signature of these records");
-  if (verdict->verdict == VerdictKind::Pass) verdict->verdict = VerdictKind::Inconclusive;
+  add_doubts(*verdict, {Finding("identity-missing")});
+  if (verdict->other && verdict->other->verdict == VerdictKind::Pass) verdict->other.reset();
   return verdict;
 }
 

@@ -22,14 +22,19 @@ struct RunSpan {
                                                    const chaos::Experiment& experiment,
                                                    const RunFacts& facts, const RunSpan& span);
 
-// A finished run, judged by its records alone. A folder without a journal that can be read,
-// or whose experiment cannot, is ErrorKind::Preflight: there is nothing that a verdict could rest
-// on.
+// A finished run, judged by its records alone under today's rules. A folder without a journal that
+// can be read, or whose experiment cannot, is ErrorKind::Preflight: there is nothing that a verdict
+// could rest on.
 [[nodiscard]] Result<Verdict> judge_folder(const std::string& run_dir);
-// The same of a run that is over for good: the cluster signed its journal then, and records without
-// that signature show nothing (rule no-false-pass).
+// judge_folder_again() of a run that is over for good: the cluster signed its journal then, and
+// records without that signature show nothing (rule no-false-pass).
 [[nodiscard]] Result<Verdict> judge_finished(const std::string& run_dir);
-// As judge_folder(), with the history (judged_run.h).
-[[nodiscard]] Result<JudgedRun> judge_folder_records(const std::string& run_dir);
+// As judge_folder(), with the history (judged_run.h). Rules that this build does not know, or that
+// are older than the records' format, are ErrorKind::Preflight.
+[[nodiscard]] Result<JudgedRun> judge_folder_records(const std::string& run_dir,
+                                                     RulesVersion rules = kCurrentRules);
+// Under the rules that the folder's verdict.json names and under today's. The worse result counts;
+// of equal ones, that of the folder's own rules. `Verdict::other` has the other one if it differs.
+[[nodiscard]] Result<JudgedRun> judge_folder_again(const std::string& run_dir);
 
 }  // namespace roulette::check

@@ -25,8 +25,12 @@ class Bindings {
     out_.checked();
     const auto [found, first] = bound_.emplace(thing, Bound{txid, at});
     if (first || found->second.txid == txid) return;
-    out_.violation(at, std::string(what_) + " " + thing + " goes to " + txid + " here, but to " +
-                           found->second.txid + " at " + history_.where(found->second.at));
+    out_.violation(at, {"bound-to-two-transactions",
+                        {{"kind", what_},
+                         {"id", thing},
+                         {"txid", txid},
+                         {"other_txid", found->second.txid},
+                         {"other", history_.ref(found->second.at)}}});
   }
 
  private:
@@ -74,10 +78,11 @@ class Conflicts {
   void take_bytes(const std::string& hex, const std::string& claimed, const At& at) {
     if (hex.empty()) return;
     const auto tx = bitcoin::parse_transaction_hex(hex);
-    if (!tx) return out_.violation(at, "transaction bytes do not parse: " + tx.error().message);
+    if (!tx)
+      return out_.violation(at, Finding("transaction-unparsable").with_detail(tx.error().message));
     const std::string txid = bitcoin::txid_to_hex(bitcoin::txid(*tx));
     if (txid != claimed)
-      out_.violation(at, "these bytes are transaction " + txid + ", not " + claimed);
+      out_.violation(at, {"txid-differs", {{"txid", txid}, {"claimed_txid", claimed}}});
     for (const bitcoin::TxIn& input : tx->inputs)
       outpoints_.bind(bitcoin::to_text(input.outpoint), txid, at);
   }
@@ -149,7 +154,7 @@ InvariantResult check_conflicting_signature(const History& history) {
   for (const Journal& journal : history.journals)
     signed_anything = signed_anything || !journal.records.empty();
   if (!signed_anything) {
-    out.inconclusive("no signer's journal holds a signing record");
+    out.inconclusive({"no-signing-record"});
     return out.result();
   }
   Conflicts(history, out).run();
@@ -180,14 +185,11 @@ void check_quarantined(const History& history, const Journal& journal, const Jou
   if (std::none_of(told.begin(), told.end(), [&](const SignerQuarantined& e) {
         return e.signer == journal.signer && e.t_us >= taken.restarted_us;
       })) {
-    out.violation(At{journal.source, 0}, journal.signer +
-                                             " came back without records whose head the ledger "
-                                             "keeps, and no coordinator quarantined it");
+    out.violation(At{journal.source, 0}, {"not-quarantined", {{"signer", journal.signer}}});
   }
   for (const ShareEvent& share : history.events.released) {
     if (share.signer != journal.signer || share.t_us < taken.restarted_us) continue;
-    out.violation(share.at, journal.signer + " released a share after it came back without "
-                                             "records whose head the ledger keeps");
+    out.violation(share.at, {"share-after-rollback", {{"signer", journal.signer}}});
   }
 }
 
@@ -204,17 +206,24 @@ void check_told_heads(const History& history, Findings& out) {
       for (const JournalHead& told : command.journals) {
         out.checked();
         const auto found = journals.find(told.signer);
-        const std::string name = told.signer + " told a journal of " + std::to_string(told.length) +
-                                 " records with head " + told.head;
         if (found == journals.end()) {
-          out.violation(entry.at, name + ", but there is no such signer");
+          out.violation(entry.at,
+                        {"head-of-unknown-signer",
+                         {{"signer", told.signer}, {"length", told.length}, {"head", told.head}}});
         } else if (const auto* taken = taken_with(*found->second, told)) {
           lost.insert(taken);
         } else if (told.length == 0 || told.length > found->second->heads.size()) {
-          out.violation(entry.at,
-                        name + "; it ends at " + std::to_string(found->second->heads.size()));
+          out.violation(entry.at, {"head-beyond-journal",
+                                   {{"signer", told.signer},
+                                    {"length", told.length},
+                                    {"head", told.head},
+                                    {"actual_length", found->second->heads.size()}}});
         } else if (found->second->heads[told.length - 1] != told.head) {
-          out.violation(entry.at, name + "; there it has " + found->second->heads[told.length - 1]);
+          out.violation(entry.at, {"head-not-in-journal",
+                                   {{"signer", told.signer},
+                                    {"length", told.length},
+                                    {"head", told.head},
+                                    {"actual_head", found->second->heads[told.length - 1]}}});
         }
       }
     }
@@ -246,8 +255,9 @@ void check_nothing_untold(const History& history, Findings& out) {
     if (session != nullptr && std::count(session->signers.begin(), session->signers.end(),
                                          e.signer) > 0)
       continue;
-    out.violation(e.at, e.process + " received a share of " + e.signer + " for session " +
-                            e.session_digest + ", which it never told to have opened with it");
+    out.violation(e.at,
+                  {"share-of-unopened-session",
+                   {{"process", e.process}, {"signer", e.signer}, {"session", e.session_digest}}});
   }
   std::set<std::pair<std::string, std::vector<std::string>>> made;  // txid, signatures
   for (const Aggregated& e : history.events.aggregated) {
@@ -255,20 +265,21 @@ void check_nothing_untold(const History& history, Findings& out) {
     made.insert({e.txid, e.signatures});
     const std::size_t shares = received[{e.boot, e.session_digest}].size();
     if (session_of(e) == nullptr)
-      out.violation(e.at, e.process + " aggregated session " + e.session_digest +
-                              " for withdrawal " + e.withdrawal_id + ", which it never opened so");
+      out.violation(e.at, {"aggregated-unopened-session",
+                           {{"process", e.process},
+                            {"session", e.session_digest},
+                            {"withdrawal", e.withdrawal_id}}});
     if (shares >= history.experiment.cluster.threshold) continue;
-    out.violation(e.at, e.process + " aggregated session " + e.session_digest +
-                            ", of which it told " + std::to_string(shares) + " shares");
+    out.violation(e.at,
+                  {"aggregated-too-few-shares",
+                   {{"process", e.process}, {"session", e.session_digest}, {"shares", shares}}});
   }
   for (const LedgerEntry& entry : history.reference()->entries) {
     for (const LedgerCommand& c : entry.commands) {
       if (c.command != "signed" || c.outcome != "applied") continue;
       out.checked();
       if (made.contains({c.txid, c.signatures})) continue;
-      out.violation(entry.at, "the signatures of " + c.txid +
-                                  " were applied, but no coordinator "
-                                  "told that it aggregated them");
+      out.violation(entry.at, {"applied-without-aggregation", {{"txid", c.txid}}});
     }
   }
 }
@@ -307,43 +318,49 @@ InvariantResult check_share_record(const History& history) {
     for (const std::string& part : share.shares) text += part;
     return text;
   };
-  const auto check = [&](const ShareEvent& share, const char* what) {
+  const auto check = [&](const ShareEvent& share, const char* action, const std::string& receiver) {
     out.checked();
-    const std::string name = std::string("a share of ") + share.signer + " for session " +
-                             share.session_digest + " was " + what;
     if (share.shares.empty() ||
         share.nonces.size() != history.scheme().nonces_for(share.shares.size())) {
-      out.violation(share.at, name + " with " + std::to_string(share.nonces.size()) +
-                                  " nonces and " + std::to_string(share.shares.size()) + " shares");
+      out.violation(share.at, {"share-counts-differ",
+                               {{"signer", share.signer},
+                                {"session", share.session_digest},
+                                {"action", action},
+                                {"coordinator", receiver},
+                                {"nonces", share.nonces.size()},
+                                {"shares", share.shares.size()}}});
     }
     const SigningRecord* record = find(share);
     if (record == nullptr)
-      out.violation(
-          share.at,
-          name + ", but its journal has no record of this session, nonces and transaction");
+      out.violation(share.at, {"share-without-record",
+                               {{"signer", share.signer},
+                                {"session", share.session_digest},
+                                {"action", action},
+                                {"coordinator", receiver}}});
     return record;
   };
   for (const ShareEvent& share : history.events.released) {
-    const SigningRecord* record = check(share, "released");
+    const SigningRecord* record = check(share, "released", "");
     released.insert({share.signer, bytes(share)});
     if (record != nullptr && share.journal_length < record->sequence) {
-      out.violation(share.at, "the share of " + share.signer + " left at journal length " +
-                                  std::to_string(share.journal_length) + ", before its record " +
-                                  std::to_string(record->sequence) + " (" +
-                                  history.where(record->at) + ")");
+      out.violation(share.at, {"share-before-record",
+                               {{"signer", share.signer},
+                                {"length", share.journal_length},
+                                {"sequence", record->sequence},
+                                {"record", history.ref(record->at)}}});
     }
     if (share.journal_length > lengths[share.signer]) {
-      out.violation(share.at, share.signer + " had " + std::to_string(share.journal_length) +
-                                  " records here, its journal ends at " +
-                                  std::to_string(lengths[share.signer]));
+      out.violation(share.at, {"journal-shorter-than-share",
+                               {{"signer", share.signer},
+                                {"length", share.journal_length},
+                                {"actual_length", lengths[share.signer]}}});
     }
   }
   for (const ShareEvent& share : history.events.received) {
-    check(share, ("received by " + share.coordinator).c_str());
+    check(share, "received", share.coordinator);
     if (!released.contains({share.signer, bytes(share)})) {
-      out.violation(share.at,
-                    "a share of " + share.signer + " for session " + share.session_digest +
-                        " was received, but the signer's log has no release of these bytes");
+      out.violation(share.at, {"share-never-released",
+                               {{"signer", share.signer}, {"session", share.session_digest}}});
     }
   }
   check_told_heads(history, out);
@@ -354,8 +371,9 @@ InvariantResult check_share_record(const History& history) {
     for (const Journal& journal : history.journals)
       signers += records.contains({journal.signer, e.session_digest}) ? 1 : 0;
     if (signers < history.experiment.cluster.threshold) {
-      out.violation(e.at, e.process + " aggregated session " + e.session_digest +
-                              ", of which only " + std::to_string(signers) + " journals know");
+      out.violation(
+          e.at, {"aggregated-too-few-records",
+                 {{"process", e.process}, {"session", e.session_digest}, {"journals", signers}}});
     }
   }
   return out.result();
@@ -391,23 +409,36 @@ class NonceUses {
     const auto [found, first] = uses_.emplace(nonce, Use{signer, digest, share, input, at, at});
     Use& use = found->second;
     if (first) return;
-    const std::string name = "nonce " + nonce.substr(0, 20) + "..";
+    const std::string start = nonce.substr(0, 20);
     if (use.signer != signer) {
-      out_.violation(at, name + " is used by " + signer + " and by " + use.signer + " at " +
-                             history_.where(use.at));
+      out_.violation(at, {"nonce-of-two-signers",
+                          {{"nonce", start},
+                           {"signer", signer},
+                           {"other_signer", use.signer},
+                           {"other", history_.ref(use.at)}}});
     } else if (use.digest != digest) {
-      out_.violation(at, name + " of " + signer + " is used in session " + digest + ", and in " +
-                             use.digest + " at " + history_.where(use.at));
+      out_.violation(at, {"nonce-in-two-sessions",
+                          {{"nonce", start},
+                           {"signer", signer},
+                           {"session", digest},
+                           {"other_session", use.digest},
+                           {"other", history_.ref(use.at)}}});
     } else if (use.input != input) {
-      out_.violation(at, name + " of " + signer + " is used for inputs " +
-                             std::to_string(use.input) + " and " + std::to_string(input) +
-                             " of session " + digest);
+      out_.violation(at, {"nonce-for-two-inputs",
+                          {{"nonce", start},
+                           {"signer", signer},
+                           {"other_input", use.input},
+                           {"input", input},
+                           {"session", digest}}});
     } else if (!share.empty() && use.share.empty()) {
       use.share = share;
       use.share_at = at;
     } else if (!share.empty() && use.share != share) {
-      out_.violation(at, name + " of " + signer + " has share " + share.substr(0, 20) +
-                             ".. here and another one at " + history_.where(use.share_at));
+      out_.violation(at, {"nonce-with-two-shares",
+                          {{"nonce", start},
+                           {"signer", signer},
+                           {"share", share.substr(0, 20)},
+                           {"other", history_.ref(use.share_at)}}});
     }
   }
 
@@ -420,8 +451,7 @@ class NonceUses {
 
 InvariantResult check_nonce_reuse(const History& history) {
   Findings out(history, "nonce-never-reused");
-  if (history.scheme().nonce_size == 0)
-    out.not_exercised("the scheme signs in one round, without nonces");
+  if (history.scheme().nonce_size == 0) out.not_exercised({"scheme-without-nonces"});
   bool whole = out.need(history.events_file);
   whole = out.need_journals() && whole;
   if (!whole) return out.result();

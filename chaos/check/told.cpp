@@ -47,14 +47,15 @@ class Checkpoints {
             last_checkpoint(told[i - 1]->index) + limits::kCheckpointInterval;
         if (told[i]->index <= next) continue;
         if (told[i]->event == "snapshot_loaded") continue;  // it passed none on its way there
-        out.violation(told[i]->at, name + " told a digest at " + std::to_string(told[i]->index) +
-                                       ", but none at its checkpoint " + std::to_string(next));
+        out.violation(told[i]->at,
+                      {"checkpoint-skipped",
+                       {{"replica", name}, {"index", told[i]->index}, {"checkpoint", next}}});
       }
     }
     if (end_ == nullptr || end_->index < due || due == 0) return;
     if (told_.contains(due) || last_start_us_ > due_since_us || loaded_ >= due) return;
-    out.violation(end_->at, name + " applied " + std::to_string(end_->index) +
-                                " and never told its digest at checkpoint " + std::to_string(due));
+    out.violation(end_->at, {"last-checkpoint-skipped",
+                             {{"replica", name}, {"index", end_->index}, {"checkpoint", due}}});
   }
 
  private:
@@ -91,9 +92,9 @@ void check_answers_told(const History& history, Findings& out) {
       used.insert(*found);
       continue;
     }
-    out.violation(op->answer_at, "op " + std::to_string(op->op) + " was answered with " +
-                                     std::to_string(op->status) + ", but " + op->coordinator +
-                                     " told no such answer");
+    out.violation(op->answer_at,
+                  {"answer-not-logged",
+                   {{"op", op->op}, {"status", op->status}, {"coordinator", op->coordinator}}});
   }
 }
 
@@ -102,10 +103,9 @@ void check_requests_told(const History& history, Findings& out) {
   for (const RequestReceived& e : history.events.requests) received.emplace(e.boot, e.request);
   for (const Answered& e : history.events.answers) {
     if (!answered.emplace(e.boot, e.request).second)
-      out.violation(e.at, e.process + " answered request " + std::to_string(e.request) + " twice");
+      out.violation(e.at, {"answered-twice", {{"process", e.process}, {"request", e.request}}});
     if (received.contains({e.boot, e.request})) continue;
-    out.violation(e.at, e.process + " answered request " + std::to_string(e.request) +
-                            ", which it never told to have got");
+    out.violation(e.at, {"request-not-logged", {{"process", e.process}, {"request", e.request}}});
   }
 }
 
@@ -119,7 +119,7 @@ void check_checkpoints_told(const History& history, Findings& out) {
   for (std::uint64_t due = limits::kCheckpointInterval; due <= end;
        due += limits::kCheckpointInterval) {
     if (!first_told.contains(due))
-      out.violation("no replica told its digest at checkpoint " + std::to_string(due));
+      out.violation({"checkpoint-of-no-replica", {{"checkpoint", due}}});
   }
   const std::uint64_t due = last_checkpoint(end);
   const auto since = first_told.find(due);
@@ -128,7 +128,7 @@ void check_checkpoints_told(const History& history, Findings& out) {
     Checkpoints(history, replica.name).check(replica.name, due, since->second, out);
 }
 
-std::string untold_moment(const History& history, const FaultRecord& fault) {
+std::optional<Finding> untold_moment(const History& history, const FaultRecord& fault) {
   constexpr std::int64_t kSlackUs = 250'000;  // between what happened and its line
   const auto near = [&](const EventHead& e, std::int64_t t_us) {
     return e.t_us >= t_us - kSlackUs && e.t_us <= t_us + kSlackUs;
@@ -140,42 +140,45 @@ std::string untold_moment(const History& history, const FaultRecord& fault) {
              near(e, t_us);
     });
   };
-  if (!moment("sent", fault.sent_us)) return "the tool's log tells no signal at that time";
+  if (!moment("sent", fault.sent_us)) return Finding("signal-not-logged");
   if (fault.restarted_us && !moment("restarted", *fault.restarted_us))
-    return "the tool's log tells no restart at that time";
+    return Finding("restart-not-logged");
   if (fault.token_back_us && !moment("token_back", *fault.token_back_us))
-    return "the tool's log tells no return of its token at that time";
+    return Finding("token-return-not-logged");
   const auto& exits = history.events.exited;
   if (fault.reaped_us && std::none_of(exits.begin(), exits.end(), [&](const Exited& e) {
         return e.name == fault.victim && near(e, *fault.reaped_us) &&
                e.signal == fault.wtermsig.value_or(0) && e.code == fault.exit_code.value_or(-1);
       }))
-    return "the tool's log tells no such end of its victim at that time";
+    return Finding("exit-not-logged");
   const auto& ups = history.events.up_down;
   if (fault.ready_us && std::none_of(ups.begin(), ups.end(), [&](const UpDown& e) {
         return e.up && e.name == fault.victim && near(e, *fault.ready_us);
       }))
-    return "the tool's log tells no return of its victim at that time";
-  return "";
+    return Finding("return-not-logged");
+  return std::nullopt;
 }
 
 void check_planned(const History& history, Findings& out) {
   std::map<std::string, std::string> planned;  // withdrawal -> txid
   for (const WithdrawalRow& row : history.reference()->withdrawals)
     planned.emplace(row.withdrawal_id, row.txid);
-  const auto check = [&](const auto& e, const char* did) {
+  const auto check = [&](const auto& e, const char* event) {
     const auto found = planned.find(e.withdrawal_id);
     if (found != planned.end() && found->second == e.txid) return;
-    out.violation(e.at, e.process + " " + did + " withdrawal " + e.withdrawal_id +
-                            " with transaction " + e.txid + ", which the ledger did not plan");
+    out.violation(e.at, {"event-of-unplanned",
+                         {{"process", e.process},
+                          {"event", event},
+                          {"withdrawal", e.withdrawal_id},
+                          {"txid", e.txid}}});
   };
-  for (const SessionOpened& e : history.events.opened) check(e, "opened a session for");
-  for (const ShareEvent& e : history.events.released) check(e, "released a share for");
-  for (const ShareEvent& e : history.events.received) check(e, "received a share for");
+  for (const SessionOpened& e : history.events.opened) check(e, "session_opened");
+  for (const ShareEvent& e : history.events.released) check(e, "share_released");
+  for (const ShareEvent& e : history.events.received) check(e, "share_received");
   for (const Aggregated& e : history.events.aggregated) check(e, "aggregated");
-  for (const SignedApplied& e : history.events.signed_applied) check(e, "saw signatures of");
-  for (const BroadcastEvent& e : history.events.broadcasts) check(e, "sent");
-  for (const BroadcastResult& e : history.events.broadcast_results) check(e, "had sent");
+  for (const SignedApplied& e : history.events.signed_applied) check(e, "signed_applied");
+  for (const BroadcastEvent& e : history.events.broadcasts) check(e, "broadcast");
+  for (const BroadcastResult& e : history.events.broadcast_results) check(e, "broadcast_result");
 }
 
 void check_export_index(const History& history, Findings& out) {
@@ -183,15 +186,16 @@ void check_export_index(const History& history, Findings& out) {
     if (replica.entries.empty()) continue;
     const std::uint64_t last = replica.entries.back().index;
     if (replica.state && replica.state->index != last) {
-      out.violation(replica.state->at, replica.name + " exports its state at " +
-                                           std::to_string(replica.state->index) +
-                                           ", its entries end at " + std::to_string(last));
+      out.violation(
+          replica.state->at,
+          {"state-export-index",
+           {{"replica", replica.name}, {"index", replica.state->index}, {"last_index", last}}});
     }
     for (const TablesDigest& tables : replica.tables) {
       if (tables.index == last) continue;
-      out.violation(tables.at, replica.name + " exports its tables at " +
-                                   std::to_string(tables.index) + ", its entries end at " +
-                                   std::to_string(last));
+      out.violation(tables.at,
+                    {"tables-export-index",
+                     {{"replica", replica.name}, {"index", tables.index}, {"last_index", last}}});
     }
   }
 }
@@ -203,7 +207,7 @@ void check_stops_told(const History& history, Findings& out) {
   }
   for (const Lifecycle& e : history.events.lifecycle) {
     if (e.event == "stopped" && !begun.contains(e.boot))
-      out.violation(e.at, e.process + " stopped and never told that it began to");
+      out.violation(e.at, {"stop-start-not-logged", {{"process", e.process}}});
   }
 }
 

@@ -44,15 +44,15 @@ class Parts {
       for (const WithdrawalRow& row : replica.withdrawals) check_row_bytes(row);
     }
     for (const TransactionRecord& tx : history_.transactions)
-      same_bytes(tx.txid, tx.hex, tx.at, "transactions.ndjson has");
+      same_bytes(tx.txid, tx.hex, tx.at, {"in-export"});
     check_handed_out(*history_.reference());
     check_all_sent();
     for (const BroadcastEvent& e : history_.events.broadcasts)
-      same_bytes(e.txid, e.hex, e.at, e.process + " sent");
+      same_bytes(e.txid, e.hex, e.at, {"in-broadcast", {{"process", e.process}}});
     for (const auto& [key, payments] : payments_by_key(history_)) {
       for (const Payment& payment : payments) {
         const ChainTx& tx = history_.chain.txs[payment.tx];
-        same_bytes(tx.txid, to_hex(bitcoin::serialize(tx.tx)), tx.at, "the chain has");
+        same_bytes(tx.txid, to_hex(bitcoin::serialize(tx.tx)), tx.at, {"in-chain"});
       }
     }
   }
@@ -66,8 +66,8 @@ class Parts {
       if (row.unsigned_tx.empty()) continue;
       const auto tx = bitcoin::parse_transaction_hex(row.unsigned_tx);
       if (!tx) {
-        out_.violation(row.at, "the template of withdrawal " + row.withdrawal_id +
-                                   " does not parse: " + tx.error().message);
+        out_.violation(row.at, Finding("template-unparsable", {{"withdrawal", row.withdrawal_id}})
+                                   .with_detail(tx.error().message));
         continue;
       }
       for (const bitcoin::TxIn& input : tx->inputs)
@@ -76,18 +76,19 @@ class Parts {
     for (const ReservationRow& reservation : replica.reservations) {
       out_.checked();
       if (!rows.contains(reservation.withdrawal_id)) {
-        out_.violation(reservation.at, "outpoint " + reservation.outpoint + " is reserved for " +
-                                           reservation.withdrawal_id + ", which is no withdrawal");
+        out_.violation(reservation.at, {"reserved-for-no-withdrawal",
+                                        {{"outpoint", reservation.outpoint},
+                                         {"withdrawal", reservation.withdrawal_id}}});
       } else if (inputs[reservation.withdrawal_id].erase(reservation.outpoint) == 0) {
-        out_.violation(reservation.at,
-                       "outpoint " + reservation.outpoint + " is reserved for withdrawal " +
-                           reservation.withdrawal_id + ", whose template does not spend it");
+        out_.violation(reservation.at, {"reserved-and-unspent",
+                                        {{"outpoint", reservation.outpoint},
+                                         {"withdrawal", reservation.withdrawal_id}}});
       }
     }
     for (const auto& [id, left] : inputs) {
       for (const std::string& outpoint : left) {
-        out_.violation(rows.at(id)->at, "withdrawal " + id + " spends " + outpoint +
-                                            ", which is not reserved for it");
+        out_.violation(rows.at(id)->at,
+                       {"spent-and-unreserved", {{"withdrawal", id}, {"outpoint", outpoint}}});
       }
     }
   }
@@ -97,8 +98,8 @@ class Parts {
       out_.checked();
       if (row.state == "settled" || row.state == "rejected") continue;
       if (history_.lasting_quorum_loss() || history_.interrupted) continue;
-      out_.violation(row.at, "withdrawal " + row.withdrawal_id + " is stuck in state " + row.state +
-                                 " at the end of the run");
+      out_.violation(
+          row.at, {"withdrawal-stuck", {{"withdrawal", row.withdrawal_id}, {"state", row.state}}});
     }
   }
 
@@ -107,21 +108,21 @@ class Parts {
     const bool needs_bytes = state_rank(row.state) >= state_rank("signed");
     if (row.signed_tx.empty()) {
       if (needs_bytes)
-        out_.violation(row.at, "withdrawal " + row.withdrawal_id + " is " + row.state +
-                                   " without signed bytes");
+        out_.violation(row.at, {"signed-bytes-missing",
+                                {{"withdrawal", row.withdrawal_id}, {"state", row.state}}});
       return;
     }
     const auto tx = bitcoin::parse_transaction_hex(row.signed_tx);
     if (!tx) {
-      return out_.violation(row.at, "the signed bytes of withdrawal " + row.withdrawal_id +
-                                        " do not parse: " + tx.error().message);
+      return out_.violation(row.at,
+                            Finding("row-bytes-unparsable", {{"withdrawal", row.withdrawal_id}})
+                                .with_detail(tx.error().message));
     }
     if (to_hex(bitcoin::serialize_without_witness(*tx)) != row.unsigned_tx) {
-      out_.violation(row.at, "withdrawal " + row.withdrawal_id +
-                                 " is signed for other bytes than its template");
+      out_.violation(row.at, {"signed-other-than-template", {{"withdrawal", row.withdrawal_id}}});
     }
     in_ledger_.insert(row.txid);
-    same_bytes(row.txid, row.signed_tx, row.at, "this replica has");
+    same_bytes(row.txid, row.signed_tx, row.at, {"in-replica"});
   }
 
   // transactions.ndjson is what others judge a run by: every signed withdrawal once, as it stands.
@@ -131,24 +132,24 @@ class Parts {
     for (const TransactionRecord& tx : history_.transactions) {
       out_.checked();
       const auto found = rows.find(tx.withdrawal_id);
-      const std::string name = "transactions.ndjson: withdrawal " + tx.withdrawal_id;
       if (found == rows.end()) {
-        out_.violation(tx.at, name + " is in no replica");
+        out_.violation(tx.at, {"export-of-no-withdrawal", {{"withdrawal", tx.withdrawal_id}}});
         continue;
       }
-      if (!seen.insert(tx.withdrawal_id).second) out_.violation(tx.at, name + " stands twice");
+      if (!seen.insert(tx.withdrawal_id).second)
+        out_.violation(tx.at, {"exported-twice", {{"withdrawal", tx.withdrawal_id}}});
       const WithdrawalRow& row = *found->second;
       const Result<Bytes> script = bitcoin::script_from_address(tx.address);
       if (tx.key != row.key || tx.amount_sat != row.amount_sat || tx.txid != row.txid ||
           tx.hex != row.signed_tx || !script || to_hex(*script) != row.script) {
-        out_.violation(tx.at, name + " differs from " + history_.where(row.at));
+        out_.violation(tx.at, {"export-differs",
+                               {{"withdrawal", tx.withdrawal_id}, {"row", history_.ref(row.at)}}});
       }
-      check_prevouts(tx, name);
+      check_prevouts(tx);
     }
     for (const auto& [id, row] : rows) {
       if (!row->signed_tx.empty() && !seen.contains(id))
-        out_.violation(row->at,
-                       "withdrawal " + id + " is signed, but transactions.ndjson has it not");
+        out_.violation(row->at, {"not-exported", {{"withdrawal", id}}});
     }
   }
 
@@ -160,13 +161,15 @@ class Parts {
       if (!in_ledger_.contains(tx.txid)) continue;
       out_.checked();
       if (!sent.contains(tx.txid))
-        out_.violation(tx.at, "no coordinator told that it sent " + tx.txid);
+        out_.violation(tx.at, {"broadcast-not-logged", {{"txid", tx.txid}}});
     }
   }
 
-  void check_prevouts(const TransactionRecord& record, const std::string& name) {
+  void check_prevouts(const TransactionRecord& record) {
     const auto tx = bitcoin::parse_transaction_hex(record.hex);
-    if (!tx) return out_.violation(record.at, name + " does not parse");
+    if (!tx)
+      return out_.violation(record.at,
+                            {"export-unparsable", {{"withdrawal", record.withdrawal_id}}});
     bool same = tx->inputs.size() == record.prevouts.size();
     for (std::size_t i = 0; same && i < tx->inputs.size(); ++i) {
       const Prevout& said = record.prevouts[i];
@@ -178,18 +181,20 @@ class Parts {
              said.amount_sat == creator->tx.outputs[said.vout].amount_sat &&
              said.script == to_hex(creator->tx.outputs[said.vout].script);
     }
-    if (!same) out_.violation(record.at, name + " has other prevouts than its transaction spends");
+    if (!same)
+      out_.violation(record.at, {"export-prevouts-differ", {{"withdrawal", record.withdrawal_id}}});
   }
 
   void same_bytes(const std::string& txid, const std::string& hex, const At& at,
-                  const std::string& who) {
+                  const Finding& who) {
     out_.checked();
     const auto [found, first] = bytes_.emplace(txid, Held{hex, at});
     if (first && !in_ledger_.contains(txid))
-      out_.violation(at, who + " transaction " + txid + ", of which the ledger holds no bytes");
+      out_.violation(at, Finding("bytes-not-in-ledger", {{"txid", txid}}).because(who));
     if (first || found->second.hex == hex) return;
-    out_.violation(at,
-                   who + " other bytes of " + txid + " than " + history_.where(found->second.at));
+    out_.violation(
+        at, Finding("bytes-disagree", {{"txid", txid}, {"other", history_.ref(found->second.at)}})
+                .because(who));
   }
 
   struct Held {
@@ -213,8 +218,7 @@ InvariantResult check_partial_transaction(const History& history) {
   whole = out.need(history.transactions_file) && whole;
   whole = out.need_replicas() && whole;
   if (!whole) return out.result();
-  if (history.interrupted)
-    out.inconclusive("the run was interrupted: what stands between states had no time to go on");
+  if (history.interrupted) out.inconclusive({"no-time-to-finish"});
   Parts(history, out).run();
   return out.result();
 }
@@ -270,13 +274,16 @@ class Policy {
   // What the books verified signatures as must be what the signers' journals name.
   void check_genesis(const Replica& replica, const LedgerCommand& genesis, const At& at) {
     if (genesis.signature_form != crypto::form_name(form_)) {
-      out_.violation(at, replica.name + "'s genesis verifies signatures as " +
-                             genesis.signature_form + ", the signers make " +
-                             crypto::form_name(form_));
+      out_.violation(at, {"genesis-other-form",
+                          {{"replica", replica.name},
+                           {"form", genesis.signature_form},
+                           {"signers_form", crypto::form_name(form_)}}});
     }
     if (genesis.wallet_output_key != to_hex(key_)) {
-      out_.violation(at, replica.name + "'s genesis verifies signatures under " +
-                             genesis.wallet_output_key + ", the wallet's key is " + to_hex(key_));
+      out_.violation(at, {"genesis-other-key",
+                          {{"replica", replica.name},
+                           {"genesis_key", genesis.wallet_output_key},
+                           {"wallet_key", to_hex(key_)}}});
     }
   }
 
@@ -284,8 +291,8 @@ class Policy {
     if (row.unsigned_tx.empty() || known_.contains(row.txid)) return;
     const auto tx = bitcoin::parse_transaction_hex(row.unsigned_tx);
     if (!tx || bitcoin::txid_to_hex(bitcoin::txid(*tx)) != row.txid) {
-      return out_.violation(row.at, "the template of withdrawal " + row.withdrawal_id +
-                                        " is not transaction " + row.txid);
+      return out_.violation(
+          row.at, {"template-other-txid", {{"withdrawal", row.withdrawal_id}, {"txid", row.txid}}});
     }
     known_.emplace(row.txid, Known{*tx, &row, {}, {}});
   }
@@ -307,67 +314,88 @@ class Policy {
     for (const bitcoin::TxIn& input : known.tx.inputs) {
       const auto out = created(input.outpoint);
       if (!out) {
-        return out_.violation(known.row->at, txid + " spends " + bitcoin::to_text(input.outpoint) +
-                                                 ", which no known transaction created");
+        return out_.violation(known.row->at,
+                              {"input-of-unknown-origin",
+                               {{"txid", txid}, {"outpoint", bitcoin::to_text(input.outpoint)}}});
       }
       prevouts.push_back(*out);
     }
     auto hashes = bitcoin::sighashes(form_, known.tx, prevouts);
-    if (!hashes) return out_.violation(known.row->at, txid + ": " + hashes.error().message);
+    if (!hashes)
+      return out_.violation(
+          known.row->at,
+          Finding("sighash-not-computable", {{"txid", txid}}).with_detail(hashes.error().message));
     known.sighashes = std::move(*hashes);
     known.prevouts = std::move(prevouts);
   }
 
   void check_record(const Journal& journal, const SigningRecord& record) {
     out_.checked();
-    const std::string name = journal.signer + " signed " + record.txid;
+    const std::string& signer = journal.signer;
     const auto found = known_.find(record.txid);
     if (found == known_.end())
-      return out_.violation(record.at, name + ", which no replica planned");
+      return out_.violation(record.at,
+                            {"signed-unplanned", {{"signer", signer}, {"txid", record.txid}}});
     const Known& known = found->second;
     if (known.row->withdrawal_id != record.withdrawal_id) {
-      out_.violation(record.at, name + " for withdrawal " + record.withdrawal_id +
-                                    ", but it belongs to " + known.row->withdrawal_id);
+      out_.violation(record.at, {"signed-for-other-withdrawal",
+                                 {{"signer", signer},
+                                  {"txid", record.txid},
+                                  {"withdrawal", record.withdrawal_id},
+                                  {"other_withdrawal", known.row->withdrawal_id}}});
     }
     if (known.row->payload_digest != record.payload_digest) {
-      out_.violation(record.at, name + " for another payload digest than the ledger's (" +
-                                    history_.where(known.row->at) + ")");
+      out_.violation(
+          record.at,
+          {"signed-other-payload",
+           {{"signer", signer}, {"txid", record.txid}, {"row", history_.ref(known.row->at)}}});
     }
-    if (!known.prevouts.empty()) check_inputs(record, known, name);
-    if (judged_.insert(record.txid).second) check_outputs(record, known, name);
+    if (!known.prevouts.empty()) check_inputs(record, known, signer);
+    if (judged_.insert(record.txid).second) check_outputs(record, known, signer);
   }
 
-  void check_inputs(const SigningRecord& record, const Known& known, const std::string& name) {
+  void check_inputs(const SigningRecord& record, const Known& known, const std::string& signer) {
     if (record.inputs.size() != known.tx.inputs.size()) {
-      return out_.violation(record.at, name + " with " + std::to_string(record.inputs.size()) +
-                                           " inputs, but it has " +
-                                           std::to_string(known.tx.inputs.size()));
+      return out_.violation(record.at, {"signed-input-count",
+                                        {{"signer", signer},
+                                         {"txid", record.txid},
+                                         {"inputs", record.inputs.size()},
+                                         {"actual_inputs", known.tx.inputs.size()}}});
     }
     if (record.nonces.size() != history_.scheme().nonces_for(record.inputs.size())) {
-      out_.violation(record.at, name + " with " + std::to_string(record.nonces.size()) +
-                                    " nonces for " + std::to_string(record.inputs.size()) +
-                                    " inputs");
+      out_.violation(record.at, {"signed-nonce-count",
+                                 {{"signer", signer},
+                                  {"txid", record.txid},
+                                  {"nonces", record.nonces.size()},
+                                  {"inputs", record.inputs.size()}}});
     }
     for (std::size_t i = 0; i < record.inputs.size(); ++i) {
       const BoundInput& input = record.inputs[i];
       const bitcoin::TxOut& real = known.prevouts[i];
       if (input.outpoint != bitcoin::to_text(known.tx.inputs[i].outpoint)) {
-        out_.violation(record.at, name + " with input " + std::to_string(i) + " at " +
-                                      input.outpoint + ", but it spends " +
-                                      bitcoin::to_text(known.tx.inputs[i].outpoint));
+        out_.violation(record.at,
+                       {"signed-other-outpoint",
+                        {{"signer", signer},
+                         {"txid", record.txid},
+                         {"input", i},
+                         {"outpoint", input.outpoint},
+                         {"actual_outpoint", bitcoin::to_text(known.tx.inputs[i].outpoint)}}});
       } else if (input.amount_sat != real.amount_sat || input.script != to_hex(real.script)) {
-        out_.violation(record.at, name + " believing that " + input.outpoint + " holds " +
-                                      std::to_string(input.amount_sat) + " sat of script " +
-                                      input.script + "; it holds " +
-                                      std::to_string(real.amount_sat) + " sat of " +
-                                      to_hex(real.script));
+        out_.violation(record.at, {"signed-other-prevout",
+                                   {{"signer", signer},
+                                    {"txid", record.txid},
+                                    {"outpoint", input.outpoint},
+                                    {"amount_sat", input.amount_sat},
+                                    {"script", input.script},
+                                    {"actual_sat", real.amount_sat},
+                                    {"actual_script", to_hex(real.script)}}});
       }
     }
   }
 
   // The word of the client's own record, under the key that stands there: nobody else asks.
   void check_request(const SigningRecord& record, const Known& known, const ClientKey& key,
-                     const std::string& name) {
+                     const std::string& signer) {
     if (!history_.client_key) return;
     const RequestingClient& client = *history_.client_key;
     const auto signature = array_from_hex<64>(known.row->client_signature);
@@ -376,67 +404,90 @@ class Policy {
         !crypto::verify_ed25519(client.public_key,
                                 wire::signed_text(client.cluster_id, client.name, asked),
                                 *signature))
-      out_.violation(record.at, name + " for key " + key.key + ", whose request bears no " +
-                                    "signature of client '" + client.name + "' (" +
-                                    history_.where(known.row->at) + ")");
+      out_.violation(record.at, {"signed-without-client-signature",
+                                 {{"signer", signer},
+                                  {"txid", record.txid},
+                                  {"key", key.key},
+                                  {"client", client.name},
+                                  {"row", history_.ref(known.row->at)}}});
     if (record.withdrawal_id != to_hex(wire::withdrawal_id_of(key.key).value()))
-      out_.violation(record.at, name + " for withdrawal " + record.withdrawal_id +
-                                    ", which is not that of key " + key.key);
+      out_.violation(record.at, {"signed-id-of-other-key",
+                                 {{"signer", signer},
+                                  {"txid", record.txid},
+                                  {"withdrawal", record.withdrawal_id},
+                                  {"key", key.key}}});
   }
 
   // One output to the client, the rest back to the wallet, a fee within bounds.
-  void check_outputs(const SigningRecord& record, const Known& known, const std::string& name) {
+  void check_outputs(const SigningRecord& record, const Known& known, const std::string& signer) {
     const auto client = keys_.find(known.row->key);
     if (client == keys_.end()) {
       return out_.violation(record.at,
-                            name + " for key " + known.row->key + ", which no client made");
+                            {"signed-key-of-no-client",
+                             {{"signer", signer}, {"txid", record.txid}, {"key", known.row->key}}});
     }
     const ClientKey& key = *client->second;
-    check_request(record, known, key, name);
+    check_request(record, known, key, signer);
     std::size_t payments = 0, changes = 0;
     for (const bitcoin::TxOut& output : known.tx.outputs) {
       if (output.script == key.script) {
         ++payments;
         if (output.amount_sat == key.amount_sat) continue;
-        out_.violation(record.at, name + " paying " + std::to_string(output.amount_sat) +
-                                      " sat where " + std::to_string(key.amount_sat) +
-                                      " were asked for (" + history_.where(key.at) + ")");
+        out_.violation(record.at, {"signed-other-amount",
+                                   {{"signer", signer},
+                                    {"txid", record.txid},
+                                    {"paid_sat", output.amount_sat},
+                                    {"amount_sat", key.amount_sat},
+                                    {"client", history_.ref(key.at)}}});
       } else if (output.script == wallet_) {
         ++changes;
       } else {
-        out_.violation(record.at, name + " with an output to " + to_hex(output.script) +
-                                      ", neither the client's script nor the wallet's");
+        out_.violation(
+            record.at,
+            {"signed-foreign-output",
+             {{"signer", signer}, {"txid", record.txid}, {"script", to_hex(output.script)}}});
       }
     }
     if (payments != 1)
       out_.violation(record.at,
-                     name + " with " + std::to_string(payments) + " outputs to its client");
+                     {"signed-payment-count",
+                      {{"signer", signer}, {"txid", record.txid}, {"outputs", payments}}});
     if (changes > 1)
-      out_.violation(record.at, name + " with " + std::to_string(changes) + " change outputs");
-    check_fee(record, known, name);
+      out_.violation(record.at,
+                     {"signed-change-count",
+                      {{"signer", signer}, {"txid", record.txid}, {"outputs", changes}}});
+    check_fee(record, known, signer);
   }
 
-  void check_fee(const SigningRecord& record, const Known& known, const std::string& name) {
+  void check_fee(const SigningRecord& record, const Known& known, const std::string& signer) {
     if (known.prevouts.empty()) return;
     const auto in = bitcoin::total_amount(known.prevouts);
     const auto paid = bitcoin::total_amount(known.tx.outputs);
-    if (!in || !paid) return out_.violation(record.at, name + " with amounts out of range");
+    if (!in || !paid)
+      return out_.violation(
+          record.at, {"signed-amounts-out-of-range", {{"signer", signer}, {"txid", record.txid}}});
     const std::int64_t fee = *in - *paid;
     const std::int64_t least =
         kLeastFeeRateSatPerVb *
         bitcoin::signed_vsize(form_, known.tx.inputs.size(), known.tx.outputs);
     if (fee < least || fee > most_fee_sat_) {
-      out_.violation(record.at, name + " with a fee of " + std::to_string(fee) + " sat, outside " +
-                                    std::to_string(least) + ".." + std::to_string(most_fee_sat_));
+      out_.violation(record.at, {"signed-fee-out-of-range",
+                                 {{"signer", signer},
+                                  {"txid", record.txid},
+                                  {"fee_sat", fee},
+                                  {"least_sat", least},
+                                  {"most_sat", most_fee_sat_}}});
     }
     if (fee != known.row->fee_sat) {
-      out_.violation(known.row->at, "withdrawal " + known.row->withdrawal_id + " says fee " +
-                                        std::to_string(known.row->fee_sat) +
-                                        " sat, its transaction pays " + std::to_string(fee));
+      out_.violation(known.row->at, {"row-fee-differs",
+                                     {{"withdrawal", known.row->withdrawal_id},
+                                      {"fee_sat", known.row->fee_sat},
+                                      {"actual_sat", fee}}});
     }
     for (const bitcoin::TxOut& prevout : known.prevouts) {
       if (prevout.script != wallet_)
-        out_.violation(record.at, name + " spending a coin that is not the wallet's");
+        out_.violation(record.at,
+                       {"signed-foreign-coin", {{"signer", signer}, {"txid", record.txid}}});
     }
   }
 
@@ -487,24 +538,25 @@ class Policy {
     for (const SessionOpened& e : history_.events.opened) {
       const auto found = had_bytes.find({e.boot, e.withdrawal_id});
       if (found == had_bytes.end() || e.t_us <= found->second) continue;
-      out_.violation(e.at, e.process + " opened a session for withdrawal " + e.withdrawal_id +
-                               ", whose signed bytes it had already");
+      out_.violation(e.at,
+                     {"signed-again", {{"process", e.process}, {"withdrawal", e.withdrawal_id}}});
     }
   }
 
   void check_bytes(const std::string& txid, const std::string& hex, const At& at) {
     if (hex.empty() || !bytes_seen_.insert(hex).second) return;
     const auto tx = bitcoin::parse_transaction_hex(hex);
-    if (!tx) return out_.violation(at, "signed bytes do not parse: " + tx.error().message);
+    if (!tx)
+      return out_.violation(at, Finding("signed-bytes-unparsable").with_detail(tx.error().message));
     if (bitcoin::txid_to_hex(bitcoin::txid(*tx)) != txid)
-      return out_.violation(at, "these bytes are not transaction " + txid);
+      return out_.violation(at, {"signed-bytes-other-txid", {{"txid", txid}}});
     std::vector<std::string> signatures;
     for (const bitcoin::TxIn& input : tx->inputs) {
       // Key path with SIGHASH_DEFAULT and no annex; for ECDSA SIGHASH_ALL and the key.
       const auto signature = bitcoin::signature_in(form_, key_, input.witness);
       if (!signature || !input.script_sig.empty()) {
-        return out_.violation(at, txid + " has a witness that is not the wallet's: " +
-                                      witness_wanted());
+        return out_.violation(
+            at, Finding("foreign-witness", {{"txid", txid}}).with_detail(witness_wanted()));
       }
       signatures.push_back(to_hex(*signature));
     }
@@ -515,13 +567,14 @@ class Policy {
                   const At& at) {
     const auto found = known_.find(txid);
     if (found == known_.end())
-      return out_.violation(at, "transaction " + txid + " is signed, but no replica planned it");
+      return out_.violation(at, {"signature-of-unplanned", {{"txid", txid}}});
     const Known& known = found->second;
     if (known.sighashes.empty()) return;  // reported where its prevouts were looked for
     if (signatures.size() != known.sighashes.size()) {
-      return out_.violation(at, txid + " has " + std::to_string(known.sighashes.size()) +
-                                    " inputs, but " + std::to_string(signatures.size()) +
-                                    " signatures");
+      return out_.violation(at, {"signature-count",
+                                 {{"txid", txid},
+                                  {"inputs", known.sighashes.size()},
+                                  {"signatures", signatures.size()}}});
     }
     for (std::size_t i = 0; i < signatures.size(); ++i) {
       if (!good_.insert(txid + std::to_string(i) + signatures[i]).second) continue;
@@ -529,8 +582,8 @@ class Policy {
       const auto signature = from_hex(signatures[i]);
       if (!signature ||
           !crypto::scheme_of(form_).verify(key_, known.sighashes[i], *signature)) {
-        out_.violation(at, "the signature of input " + std::to_string(i) + " of " + txid +
-                               " does not verify under the wallet's key (" + rule() + ")");
+        out_.violation(
+            at, Finding("signature-invalid", {{"input", i}, {"txid", txid}}).with_detail(rule()));
       }
     }
   }
@@ -570,7 +623,7 @@ InvariantResult check_signing_policy(const History& history) {
   std::uint64_t records = 0;
   for (const Journal& journal : history.journals) records += journal.records.size();
   if (records == 0) {
-    out.inconclusive("no signer's journal holds a signing record");
+    out.inconclusive({"no-signing-record"});
     return out.result();
   }
   Policy(history, out).run();

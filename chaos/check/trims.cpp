@@ -41,12 +41,12 @@ void check_ordered(const History& history, Findings& out) {
     trims.emplace(order.boot, order.up_to, order.newest);
   for (const Trimmed& trim : history.events.trims) {
     if (trims.contains({trim.boot, trim.up_to, trim.newest})) continue;
-    out.violation(trim.at, trim.process + " told a trim that it never told to have ordered");
+    out.violation(trim.at, {"trim-not-ordered", {{"process", trim.process}}});
   }
   for (const DigestEvent& e : history.events.digests) {
     if (e.event == "snapshot_ordered") snapshots.emplace(e.boot, e.index, e.digest);
     if (e.event != "snapshot_stored" || snapshots.contains({e.boot, e.index, e.digest})) continue;
-    out.violation(e.at, e.process + " told a snapshot that it never told to have ordered");
+    out.violation(e.at, {"snapshot-not-ordered", {{"process", e.process}}});
   }
 }
 
@@ -60,19 +60,18 @@ void check_trims(const History& history, Findings& out) {
     if (e.event != "snapshot_ordered") continue;
     out.checked();
     if (spoken_for(voices, e.index, replicas)) continue;
-    out.violation(e.at, e.process + " completed snapshot " + std::to_string(e.index) +
-                            ", whose digest no majority of replicas had reported");
+    out.violation(e.at,
+                  {"snapshot-without-majority", {{"process", e.process}, {"index", e.index}}});
   }
   for (const Trimmed& trim : history.events.trim_orders) {
     if (trim.up_to >= trim.newest) {
-      out.violation(trim.at, trim.process + " trimmed the log up to its newest snapshot");
+      out.violation(trim.at, {"trimmed-to-newest-snapshot", {{"process", trim.process}}});
     }
     for (const std::uint64_t index : {trim.up_to, trim.newest}) {
       out.checked();
       if (spoken_for(voices, index, replicas)) continue;
-      out.violation(trim.at, trim.process + " trimmed the log on the word of snapshot " +
-                                 std::to_string(index) +
-                                 ", whose digest no majority of replicas had reported");
+      out.violation(trim.at,
+                    {"trim-without-majority", {{"process", trim.process}, {"index", index}}});
     }
   }
 }

@@ -1,10 +1,8 @@
-// The weighing and verdict.json: see verdict.h.
+// The weighing: see verdict.h.
 #include "chaos/check/verdict.h"
 
 #include <algorithm>
 #include <set>
-
-#include <nlohmann/json.hpp>
 
 #include "chaos/check/checkers.h"
 #include "chaos/check/coverage.h"
@@ -12,13 +10,13 @@
 #include "chaos/check/latency.h"
 #include "chaos/check/lost_shares.h"
 #include "chaos/check/restores.h"
+#include "chaos/check/timelines.h"
 #include "chaos/check/told.h"
 #include "chaos/check/whole_records.h"
+#include "chaos/check/wording.h"
 
 namespace roulette::check {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 void run_checkers(const History& history, Verdict& verdict) {
   for (const NamedChecker& named : all_checkers()) {
@@ -45,18 +43,20 @@ void weigh_invariants(const History& history, const Verdict& verdict, Reasons& r
   for (const InvariantResult& result : verdict.invariants) {
     known.insert(result.id);
     if (result.status == InvariantStatus::Fail) {
-      reasons.fail.push_back(result.id + ": " +
-                             (result.violations.empty() ? "violated" : result.violations.front()));
+      reasons.fail.push_back(result.findings.front());
       continue;
     }
     const bool wanted = std::find(required.begin(), required.end(), result.id) != required.end();
     if (!wanted || result.status == InvariantStatus::Pass) continue;
-    reasons.inconclusive.push_back(result.id + " is " + status_name(result.status) +
-                                   (result.note.empty() ? "" : ": " + result.note));
+    Finding open = result.status == InvariantStatus::NotExercised
+                       ? Finding("required-not-exercised")
+                       : Finding("required-inconclusive");
+    open.invariant = result.id;
+    open.causes = result.notes;
+    reasons.inconclusive.push_back(std::move(open));
   }
   for (const std::string& id : required) {
-    if (!known.contains(id))
-      reasons.inconclusive.push_back("required invariant '" + id + "' is none that is checked");
+    if (!known.contains(id)) reasons.inconclusive.push_back({"required-unknown", {{"id", id}}});
   }
 }
 
@@ -120,8 +120,7 @@ std::string told_of_duplicates(const Verdict& verdict, const Accepted& accepted,
 std::string headline_of(const History& history, const Verdict& verdict) {
   std::uint64_t kills = 0;
   for (const FaultRecord& fault : history.faults) {
-    const bool proven =
-        fault.fired && proof_defect(fault).empty() && untold_moment(history, fault).empty();
+    const bool proven = fault.fired && !proof_defect(fault) && !untold_moment(history, fault);
     const bool kill = fault.signal == "SIGKILL" || fault.signal == "power-loss";
     kills += proven && kill ? 1 : 0;
   }
@@ -136,20 +135,27 @@ std::string headline_of(const History& history, const Verdict& verdict) {
          told_of_restores(history) + told_of_lost_shares(history);
 }
 
-Json json_of(const Quantiles& q, bool with_p95 = true) {
-  Json out{{"n", q.n}, {"p50", q.p50}};
-  if (with_p95) out["p95"] = q.p95;
-  out["p99"] = q.p99;
-  out["max"] = q.max;
-  return out;
-}
-
-Json json_of(const InvariantResult& result) {
-  Json out{{"id", result.id},
-           {"status", status_name(result.status)},
-           {"checked", result.checked},
-           {"violations", result.violations}};
-  if (!result.note.empty()) out["note"] = result.note;
+// A cluster's kill points report only when they are armed, so those observed are those that were
+// hit.
+Coverage cluster_coverage(const History& history, const Verdict& verdict) {
+  Coverage out;
+  out.points_tested = verdict.faults_by_point;
+  std::optional<std::int64_t> last_fault_us;
+  std::set<std::uint64_t> hits;  // a fault with several victims has one
+  for (const FaultRecord& fault : history.faults) {
+    if (fault.has_hit && hits.insert(fault.fault_id).second) ++out.points_observed[fault.point];
+    if (fault.fired) last_fault_us = std::max(last_fault_us.value_or(0), fault.sent_us);
+  }
+  const std::optional<std::int64_t> end_us = phases_of(history.events).settle;
+  if (last_fault_us && end_us)
+    out.watched_ms = std::max<std::int64_t>(0, *end_us - *last_fault_us) / 1000;
+  out.chain.block_interval_ms = history.experiment.cluster.block_interval_ms;
+  out.chain.confirmations = history.settle_depth();
+  if (verdict.faults_proven == 0) out.limits.push_back({"no-fault-tested"});
+  for (const InvariantResult& result : verdict.invariants) {
+    if (result.status == InvariantStatus::NotExercised)
+      out.limits.push_back({"invariant-untested", {{"id", result.id}}});
+  }
   return out;
 }
 
@@ -193,6 +199,22 @@ int verdict_exit_code(VerdictKind verdict) {
   return 2;
 }
 
+bool is_worse(VerdictKind verdict, VerdictKind than) {
+  return verdict != than && (verdict == VerdictKind::Fail || than == VerdictKind::Pass);
+}
+
+void conclude(Verdict& verdict, Reasons reasons) {
+  verdict.verdict = !reasons.fail.empty()           ? VerdictKind::Fail
+                    : !reasons.inconclusive.empty() ? VerdictKind::Inconclusive
+                                                    : VerdictKind::Pass;
+  verdict.reasons.clear();
+  for (const Finding& found : reasons.fail)
+    verdict.reasons.push_back((found.invariant.empty() ? "" : found.invariant + ": ") +
+                              text_of(found));
+  for (const Finding& doubt : reasons.inconclusive) verdict.reasons.push_back(text_of(doubt));
+  verdict.findings = std::move(reasons);
+}
+
 Result<JudgedRun> judge_records(const std::string& run_dir, const chaos::Experiment& experiment,
                                 const RunFacts& facts) {
   Result<History> loaded = load_history(run_dir, experiment);
@@ -201,6 +223,8 @@ Result<JudgedRun> judge_records(const std::string& run_dir, const chaos::Experim
   Verdict& verdict = judged.verdict;
   History& history = judged.history;
   history.interrupted = facts.interrupted;
+  history.rules = verdict.rules = facts.rules;
+  history.recorded_under = facts.recorded_under;
   verdict.seed = experiment.seed;
   verdict.memory_mb = facts.memory_mb;
   Reasons reasons;
@@ -213,12 +237,8 @@ Result<JudgedRun> judge_records(const std::string& run_dir, const chaos::Experim
     weigh_wholeness(run_dir, history, facts, reasons);
   measure(history, verdict);
   verdict.headline = headline_of(history, verdict);
-  verdict.verdict = !reasons.fail.empty()           ? VerdictKind::Fail
-                    : !reasons.inconclusive.empty() ? VerdictKind::Inconclusive
-                                                    : VerdictKind::Pass;
-  verdict.reasons = std::move(reasons.fail);
-  verdict.reasons.insert(verdict.reasons.end(), reasons.inconclusive.begin(),
-                         reasons.inconclusive.end());
+  verdict.coverage = cluster_coverage(history, verdict);
+  conclude(verdict, std::move(reasons));
   return judged;
 }
 
@@ -232,44 +252,13 @@ Result<Verdict> judge(const std::string& run_dir, const chaos::Experiment& exper
 std::vector<std::string> not_applicable(const Verdict& verdict) {
   std::vector<std::string> out;
   for (const InvariantResult& result : verdict.invariants) {
-    const bool required = std::any_of(
-        verdict.reasons.begin(), verdict.reasons.end(),
-        [&](const std::string& reason) { return reason.starts_with(result.id + " is "); });
+    const bool required =
+        std::ranges::any_of(verdict.findings.inconclusive,
+                            [&](const Finding& doubt) { return doubt.invariant == result.id; });
     if (result.status == InvariantStatus::NotExercised && !required)
       out.push_back(result.id + (result.note.empty() ? "" : " (" + result.note + ")"));
   }
   return out;
-}
-
-std::string verdict_json(const Verdict& v) {
-  Json out;
-  out["verdict"] = verdict_name(v.verdict);
-  out["reasons"] = v.reasons;
-  out["seed"] = v.seed;
-  out["schedule_hash"] = v.schedule_hash;
-  out["invariants"] = Json::array();
-  for (const InvariantResult& result : v.invariants) out["invariants"].push_back(json_of(result));
-  Json by_point = Json::object();
-  for (const auto& [point, count] : v.faults_by_point) by_point[point] = count;
-  out["faults"] = {{"requested", v.faults_requested},
-                   {"fired", v.faults_fired},
-                   {"proven", v.faults_proven},
-                   {"by_point", by_point}};
-  out["load"] = {{"requested", v.load_requested}, {"acknowledged", v.load_acknowledged},
-                 {"settled", v.load_settled},     {"rejected", v.load_rejected},
-                 {"refused", v.load_refused},     {"indeterminate", v.load_indeterminate}};
-  out["latency_ms"]["signing"] = {{"undisturbed", json_of(v.signing_undisturbed)},
-                                  {"disturbed", json_of(v.signing_disturbed)}};
-  out["latency_ms"]["withdrawal"] = {{"undisturbed", json_of(v.withdrawal_undisturbed)},
-                                     {"disturbed", json_of(v.withdrawal_disturbed)}};
-  out["recovery_ms"] = Json::object();
-  for (const auto& [role, q] : v.recovery_ms) out["recovery_ms"][role] = json_of(q, false);
-  out["availability"] = v.availability;
-  out["memory_mb"] = Json::object();
-  for (const auto& [role, mb] : v.memory_mb) out["memory_mb"][role] = mb;
-  if (!v.steady_state.empty()) out["steady_state"] = v.steady_state;
-  // Reasons quote what others wrote: bytes that are no UTF-8 must not cost the verdict.
-  return out.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
 }
 
 }  // namespace roulette::check

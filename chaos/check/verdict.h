@@ -8,10 +8,14 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "chaos/check/finding.h"
 #include "chaos/check/payment_story.h"
+#include "chaos/check/rules.h"
+#include "chaos/check/verdict_coverage.h"
 #include "chaos/plan/experiment.h"
 #include "chaos/plan/schedule.h"
 #include "common/base/result.h"
@@ -29,20 +33,42 @@ struct InvariantResult {
   std::vector<std::string> violations;  // each names the record (file:line) and what is wrong;
                                         // capped, with the rest counted
   std::string note;                     // why inconclusive or not exercised
+  // What `violations` and `note` display (Findings in checkers.h fills all of them).
+  std::vector<Finding> findings = {}, notes = {};
+  std::uint64_t violation_count = 0;  // also those beyond the cap
+};
+
+// What speaks against a pass. A violation of an invariant is also in its InvariantResult.
+struct Reasons {
+  std::vector<Finding> fail;
+  std::vector<Finding> inconclusive;
 };
 
 enum class VerdictKind : std::uint8_t { Pass, Fail, Inconclusive };
 [[nodiscard]] const char* verdict_name(VerdictKind verdict);
 [[nodiscard]] int verdict_exit_code(VerdictKind verdict);  // 0, 1, 2
+// Fail is worse than inconclusive, which is worse than pass.
+[[nodiscard]] bool is_worse(VerdictKind verdict, VerdictKind than);
 
 struct Quantiles {
   std::uint64_t n = 0;
   double p50 = 0, p95 = 0, p99 = 0, max = 0;
+  // Of `n`: requests that never got their answer. Each counts with the time until the run ended.
+  std::uint64_t unanswered = 0;
+};
+
+// What the same records give under another version of the rules.
+struct OtherResult {
+  RulesVersion rules = kCurrentRules;
+  VerdictKind verdict = VerdictKind::Inconclusive;
+  std::vector<std::string> reasons;
 };
 
 struct Verdict {
   VerdictKind verdict = VerdictKind::Inconclusive;
-  std::vector<std::string> reasons;  // every one, the gravest first
+  RulesVersion rules = kCurrentRules;
+  Reasons findings;
+  std::vector<std::string> reasons;  // the text of each of `findings`, the gravest first
   std::uint64_t seed = 0;
   std::string schedule_hash;
   std::vector<InvariantResult> invariants;  // all fifteen, in that page's order
@@ -57,12 +83,19 @@ struct Verdict {
   std::map<std::string, double> memory_mb;  // by role, the highest seen
   std::map<std::string, double>
       steady_state;  // metric of the file's hypothesis -> what was measured
+  Coverage coverage;
+  std::vector<Outage> outages;
+  // Of a run under older rules, where those and today's give different results. Not in
+  // verdict.json.
+  std::optional<OtherResult> other;
   // "12 kills, 301 payments: none lost, none paid twice", or what the records say instead. Not in
-  // verdict.json, whose bytes are derived again by others.
+  // verdict.json.
   std::string headline;
   bool of_own_system = false;         // its user's, not a cluster of ours; not there either
   std::vector<PaymentStory> stories;  // of such a run: each payment that went wrong; likewise
 };
+// Sets `verdict`, `findings` and `reasons`.
+void conclude(Verdict& verdict, Reasons reasons);
 // Invariants that neither hold nor fail here, since nothing in the run could try them, and were not
 // required: one that was stands among the reasons instead.
 [[nodiscard]] std::vector<std::string> not_applicable(const Verdict& verdict);
@@ -77,6 +110,8 @@ struct RunFacts {
   std::string schedule_hash;
   std::map<std::string, double> memory_mb;
   std::vector<chaos::FaultInstance> unscheduled;  // struck besides the schedule: a matrix's cells
+  RulesVersion rules = kCurrentRules;             // to judge by
+  RulesVersion recorded_under = kCurrentRules;    // the oldest rules that may judge these records
 };
 
 // `run_dir` is a finished run folder. Fails only when the folder itself cannot be read.

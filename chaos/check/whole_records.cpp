@@ -40,20 +40,20 @@ bool read(const History& history, const std::string& file) {
 
 void weigh_wholeness(const std::string& run_dir, const History& history, const RunFacts& facts,
                      Reasons& reasons) {
-  const auto say = [&](const std::string& what) { reasons.inconclusive.push_back(what); };
+  const auto say = [&](const Finding& what) { reasons.inconclusive.push_back(what); };
   for (const Source& source : history.sources) {
     if (source.whole() || may_be_missing(history, source)) continue;
-    say(source.present ? source.defects.front() : source.file + " is missing");
+    say(source.first_defect());
   }
   for (const Replica& replica : history.replicas) {
     if (replica.tables.size() > 1)
-      say(history.where(replica.tables[1].at) + ": a second digest of the tables");
+      say({"second-tables-digest", {{"at", history.ref(replica.tables[1].at)}}});
   }
   // A matrix's cluster measures none.
   for (const Spawned& e : history.events.spawned) {
     const std::string role = e.name.substr(0, e.name.rfind('-'));
     if (!facts.memory_mb.empty() && !facts.memory_mb.contains(role))
-      return say("journal.json does not say what memory a " + role + " took");
+      return say({"memory-not-recorded", {{"role", role}}});
   }
   std::error_code error;
   for (fs::directory_iterator i(fs::path(run_dir) / "state", error), end; !error && i != end;
@@ -61,31 +61,32 @@ void weigh_wholeness(const std::string& run_dir, const History& history, const R
     const std::string name = i->path().filename().string();
     // What a fault took from a signer that never came back is read by nobody.
     if (is_dropping(name) || name.find(".before-") != std::string::npos) continue;
-    if (!read(history, "state/" + name))
-      say("state/" + name + " is a record of no process that the experiment has");
+    if (!read(history, "state/" + name)) say({"record-of-no-process", {{"file", "state/" + name}}});
   }
 }
 
-std::string environment_defect(const std::string& run_dir) {
+std::optional<Finding> environment_defect(const std::string& run_dir) {
   const std::string name = "environment.json";
   std::ifstream in(fs::path(run_dir) / name, std::ios::binary);
-  if (!in) return name + " is missing";
+  if (!in) return Finding("file-missing", {{"file", name}});
   std::ostringstream text;
   text << in.rdbuf();
   const json read = json::parse(text.str(), nullptr, false);
   if (!read.is_object() || read.value("format", json()) != "roulette-environment" ||
       read.dump(2, ' ', false, json::error_handler_t::replace) + "\n" != text.str())
-    return name + " is not as the tool wrote it";
+    return Finding("file-reformatted", {{"file", name}});
   for (const char* field : kEnvironment) {
-    if (!read.contains(field)) return name + " does not say '" + field + "'";
+    if (!read.contains(field))
+      return Finding("file-field-missing", {{"file", name}, {"field", field}});
   }
   for (const char* program : kPrograms) {
     const json known = read.at("programs").value(program, json("missing"));
     const bool told = known.is_object() && known.contains("path") && known.contains("sha256") &&
                       known.contains("version");
-    if (!known.is_null() && !told) return name + " does not say which " + program + " it was";
+    if (!known.is_null() && !told)
+      return Finding("program-not-recorded", {{"file", name}, {"program", program}});
   }
-  return "";
+  return std::nullopt;
 }
 
 }  // namespace roulette::check

@@ -15,7 +15,7 @@ void weigh_wholeness(const std::string& run_dir, const History& history, const R
                      Reasons& reasons);
 
 // What the run was made on, which no rule reads: why environment.json is not one that the tool
-// wrote; empty when it is.
-[[nodiscard]] std::string environment_defect(const std::string& run_dir);
+// wrote; nothing when it is.
+[[nodiscard]] std::optional<Finding> environment_defect(const std::string& run_dir);
 
 }  // namespace roulette::check

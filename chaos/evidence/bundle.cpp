@@ -1,6 +1,7 @@
 // Making a bundle: see bundle.h.
 #include "chaos/evidence/bundle.h"
 
+#include "chaos/check/stated_verdict.h"
 #include "chaos/evidence/bundle_files.h"
 #include "chaos/evidence/event_chain.h"
 #include "chaos/evidence/statement.h"
@@ -19,7 +20,9 @@ Result<Bundle> make_bundle(const std::string& run_dir, const OperatorKey& key,
                  run_dir + "/experiment.yaml: the value of the header " + derived->written_secret +
                      " stands in it, and whoever gets the bundle would read it: write {env: NAME} "
                      "or {file: PATH} there, and run it again"};
-  if (check::verdict_json(derived->verdict) != files->text("verdict.json"))
+  const check::Match match =
+      check::compare_stated(files->text("verdict.json"), derived->verdict).match;
+  if (match != check::Match::Identical && match != check::Match::OlderWording)
     return Error{ErrorKind::Preflight,
                  run_dir + ": its records give another verdict than verdict.json says (`roulette "
                            "judge` prints it): what was changed after the run is not bundled"};
@@ -30,11 +33,16 @@ Result<Bundle> make_bundle(const std::string& run_dir, const OperatorKey& key,
     return Error{ErrorKind::Preflight, run_dir + "/" + audit.findings.front()};
   if (!derived->attached_defect.empty())
     return Error{ErrorKind::Preflight, run_dir + "/" + derived->attached_defect};
+  const bool of_older_release = check::stated_wording(files->text("verdict.json")) < kViews;
   for (auto& [name, content] : derived->files) {
     if (name == kReportModelFile && files->has(kReportFile) &&
-        !shows_model(files->text(kReportFile), content))
-      return Error{ErrorKind::Preflight,
-                   run_dir + "/report.html is of other records: `roulette report` makes it again"};
+        !shows_model(files->text(kReportFile), content)) {
+      if (!of_older_release)
+        return Error{
+            ErrorKind::Preflight,
+            run_dir + "/report.html is of other records: `roulette report` makes it again"};
+      files->remove(kReportFile);  // that release's page, which could not be made again
+    }
     files->add(name, std::move(content));
   }
   const Result<std::string> pem = public_key_pem(key.public_key());

@@ -2,8 +2,9 @@
 //
 // Invariant: verify_bundle() finds every deviation from what make_bundle() would have written for
 // the same records, down to a byte, and never says that a bundle holds when it could not look. It
-// derives the verdict again from the raw records by the checkers themselves. Without a key to trust
-// it shows consistency only: whoever has all records can write a consistent bundle of others.
+// derives the verdict again from the raw records, under the rules that the verdict names and under
+// today's. Only the sentences and views of an earlier release are left to the signature. Without a
+// key to trust it shows consistency only: anybody who has the records can bundle altered ones.
 
 //   RUN/experiment.yaml ...   the run's records as docs/RECORDS.md has them; never secrets or logs
 //   RUN/chains.json           the event log's hash chains and Merkle root (event_chain.h)
@@ -49,11 +50,12 @@ struct Verification {
   std::optional<TimeStamp> time_stamp;
   std::string identity;      // the cluster's key that signed the records, hex; empty: none did
   std::optional<govern::AuditedRun> audit;  // by whom the run was allowed; nothing: under no rules
-  std::optional<check::Verdict> verdict;  // derived again from the records
+  std::optional<check::Verdict> verdict;    // derived again under its rules; `other`: today's
   bool report_page = false;               // there is one; how it presents figures nobody checks
   std::vector<std::string> findings;      // each names a file, a record or a process
   std::int64_t views = 0;                 // as the manifest numbers them
-  std::vector<std::string> unchecked;     // views of another number: files known by hash only
+  std::vector<std::string> unchecked;     // of a later wording: files known by hash only
+  std::vector<std::string> older_text;    // of an earlier release: covered by the signature only
   // What could be checked holds; whole() says that there was nothing else.
   [[nodiscard]] bool consistent() const { return findings.empty(); }
   [[nodiscard]] bool whole() const { return unchecked.empty(); }
@@ -64,11 +66,12 @@ struct Verification {
 // as one has a single finding.
 // `governance`: the fingerprint of the audit log that must have allowed the run, or empty; with one
 // a bundle without that log is not consistent.
-// An Error only when nobody can look: this machine has no room for the records, or the file is
-// empty or packed by another program (no_archive() in ustar.h says what to do).
-[[nodiscard]] Result<Verification> verify_bundle(std::string_view archive,
-                                                 const std::string& trusted,
-                                                 const std::string& authority = {},
-                                                 const std::string& governance = {});
+// `min_rules`: a verdict under older rules is a finding.
+// An Error only when nobody can look: this machine has no room for the records, the verdict names
+// rules of a later release, or the file is empty or packed by another program (no_archive() in
+// ustar.h says what to do).
+[[nodiscard]] Result<Verification> verify_bundle(
+    std::string_view archive, const std::string& trusted, const std::string& authority = {},
+    const std::string& governance = {}, check::RulesVersion min_rules = check::kFirstRules);
 
 }  // namespace roulette::evidence

@@ -11,6 +11,7 @@
 #include "chaos/check/droppings.h"
 #include "chaos/check/judged_run.h"
 #include "chaos/check/run_journal.h"
+#include "chaos/check/stated_verdict.h"
 #include "chaos/evidence/attached.h"
 #include "chaos/evidence/event_chain.h"
 #include "chaos/evidence/run_identity.h"
@@ -135,8 +136,15 @@ bool shows_model(std::string_view page, const std::string& model) {
 }
 
 Result<Derived> derive(const RunFiles& files, const std::string& run_dir) {
-  Result<check::JudgedRun> judged = check::judge_folder_records(run_dir);
+  const check::RulesVersion rules =
+      check::stated_rules(files.text("verdict.json")).value_or(check::kCurrentRules);
+  Result<check::JudgedRun> judged = check::judge_folder_records(run_dir, rules);
   if (!judged) return judged.error();
+  if (rules != check::kCurrentRules) {
+    const Result<check::Verdict> today = check::judge_folder(run_dir);
+    if (!today) return today.error();
+    check::note_other_result(judged->verdict, *today);
+  }
   const Result<EventChains> chains = chain_events(files.text("events.ndjson"));
   if (!chains) return chains.error();
   Derived derived;

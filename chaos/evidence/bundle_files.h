@@ -43,6 +43,7 @@ class RunFiles {
   [[nodiscard]] bool has(const std::string& name) const { return files_.contains(name); }
   [[nodiscard]] std::string_view text(const std::string& name) const;  // empty for none
   void add(const std::string& name, std::string content) { files_[name] = std::move(content); }
+  void remove(const std::string& name) { files_.erase(name); }
   [[nodiscard]] const std::map<std::string, std::string>& all() const { return files_; }
   // Views into this.
   [[nodiscard]] std::vector<ArchivedFile> archived() const;
@@ -54,7 +55,7 @@ class RunFiles {
 };
 
 struct Derived {
-  check::Verdict verdict;
+  check::Verdict verdict;  // under the rules that verdict.json names; `other` is today's result
   std::vector<std::pair<std::string, std::string>> files;  // chains.json and the views
   std::optional<crypto::WalletKey> wallet_key;  // that the run's coins were spent with
   std::string written_secret;  // the header whose value stands in experiment.yaml; else empty

@@ -4,6 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/check/stated_verdict.h"
 #include "chaos/evidence/bundle.h"
 #include "chaos/evidence/bundle_files.h"
 #include "chaos/evidence/event_chain.h"
@@ -26,17 +27,32 @@ std::string sha256_hex(std::string_view bytes) {
 class Verifier {
  public:
   Verifier(std::string_view archive, const std::string& trusted, const std::string& authority,
-           const std::string& governance)
-      : archive_(archive), trusted_(trusted), authority_(authority), governance_(governance) {
+           const std::string& governance, check::RulesVersion min_rules)
+      : archive_(archive),
+        trusted_(trusted),
+        authority_(authority),
+        governance_(governance),
+        min_rules_(min_rules) {
     out_.bytes = archive.size();
   }
 
   Result<Verification> verify() {
     if (!unpack()) return std::move(out_);
     compare_manifest();
-    if (const Status looked = derive_again(); !looked) return looked.error();
+    const auto rules = check::stated_rules(files_->text("verdict.json"));
+    const bool later_rules = rules && *rules > check::kCurrentRules;
+    if (rules && *rules < min_rules_)
+      find("verdict.json: judged under rules " + std::to_string(*rules) +
+           ", and --min-rules asks for " + std::to_string(min_rules_) + " or later");
+    if (const Status looked = later_rules ? Status{} : derive_again(); !looked)
+      return looked.error();
     check_envelope();
     check_time_stamp();
+    if (later_rules && out_.consistent())
+      return Error{ErrorKind::Preflight,
+                   "not verified: its verdict names rules " + std::to_string(*rules) +
+                       ", and this roulette knows rules up to " +
+                       std::to_string(check::kCurrentRules) + ": use a later one"};
     return std::move(out_);
   }
 
@@ -122,7 +138,7 @@ class Verifier {
       find("the verdict cannot be derived again: " + without(folder->path(), derived.error()));
       return {};
     }
-    if (!derived->attached_defect.empty() && !other_views()) find(derived->attached_defect);
+    if (!derived->attached_defect.empty() && !later_views()) find(derived->attached_defect);
     out_.report_page = files_->has(kReportFile);
     compare_derived(*derived);
     check_identity(*derived);
@@ -159,31 +175,64 @@ class Verifier {
       find(name + ": it is the log " + out_.audit->fingerprint + ", asked for is " + governance_);
   }
 
+  // Whether its sentences differ from today's although it declares no older wording.
+  bool compare_verdict(const check::Verdict& derived) {
+    const std::string_view text = files_->text("verdict.json");
+    const check::StatedVerdict stated = check::compare_stated(text, derived);
+    if (stated.match == check::Match::Differs)
+      find("verdict.json is not what the records give (it differs in " + stated.difference +
+           "): they give " + check::verdict_name(derived.verdict) + reasons_of(derived));
+    // A bundle is made after its run, so this is somebody's attempt to have views left unchecked.
+    if (out_.views > 0 && out_.views < check::stated_wording(text))
+      find(std::string(kManifestFile) + ": it claims views of number " +
+           std::to_string(out_.views) + ", which are older than its verdict.json");
+    if (stated.match == check::Match::OlderWording) out_.older_text.emplace_back("verdict.json");
+    if (stated.match == check::Match::OtherWording) out_.unchecked.emplace_back("verdict.json");
+    return stated.match == check::Match::OtherWording;
+  }
+
+  // Where the verdict is worded otherwise, so are the views that quote it.
+  void compare_view(const std::string& name, const std::string& content, bool reworded) {
+    const auto differs = [&](const std::string& file, const char* how) {
+      if (reworded)
+        out_.unchecked.push_back(file);
+      else
+        find(file + how);
+    };
+    if (!files_->has(name)) return find(name + " is missing");
+    const bool with_page = name == kReportModelFile && files_->has(kReportFile);
+    if (out_.views > 0 && out_.views < kViews) {
+      out_.older_text.push_back(name);
+      if (with_page) out_.older_text.emplace_back(kReportFile);
+      return;
+    }
+    if (with_page && !shows_model(files_->text(kReportFile), content))
+      differs(kReportFile, " shows other figures than the records give");
+    if (files_->text(name) != content) differs(name, " is not what the records give");
+  }
+
   void compare_derived(const Derived& derived) {
-    if (check::verdict_json(derived.verdict) != files_->text("verdict.json"))
-      find(std::string("verdict.json is not what the records give: they give ") +
-           check::verdict_name(derived.verdict.verdict) + reasons_of(derived.verdict));
+    const bool reworded = compare_verdict(derived.verdict);
     std::set<std::string> known{kPublicKeyFile, kManifestFile, kEnvelopeFile, kTimeStampFile};
     for (const auto& [name, content] : derived.files) {
-      if (name != kChainsFile && other_views()) continue;
+      if (name != kChainsFile && later_views()) continue;
       known.insert(name);
-      if (name == kReportModelFile && files_->has(kReportFile) &&
-          !shows_model(files_->text(kReportFile), content))
-        find(std::string(kReportFile) + " shows other figures than the records give");
-      if (files_->text(name) == content) continue;
-      if (name == kChainsFile) name_chains(content);
-      else find(name + " is not what the records give");
+      if (name != kChainsFile)
+        compare_view(name, content, reworded);
+      else if (files_->text(name) != content)
+        name_chains(content);
     }
     for (const auto& [name, content] : files_->all()) {
       if (RunFiles::is_record(name) || known.contains(name)) continue;
-      if (other_views()) out_.unchecked.push_back(name);
+      if (later_views())
+        out_.unchecked.push_back(name);
       else if (!RunFiles::is_made_later(name)) find(name + " is no file of a bundle");
     }
   }
 
-  // Those of another build may have other names too: the manifest's hashes cover them, and nothing
+  // Those of a later build may have other names too: the manifest's hashes cover them, and nothing
   // is said about what they say.
-  [[nodiscard]] bool other_views() const { return out_.views > 0 && out_.views != kViews; }
+  [[nodiscard]] bool later_views() const { return out_.views > kViews; }
 
   static std::string reasons_of(const check::Verdict& verdict) {
     std::string text;
@@ -252,6 +301,7 @@ class Verifier {
 
   std::string_view archive_;
   std::string trusted_, authority_, governance_;
+  check::RulesVersion min_rules_;
   std::optional<RunFiles> files_;
   Verification out_;
 };
@@ -259,10 +309,11 @@ class Verifier {
 }  // namespace
 
 Result<Verification> verify_bundle(std::string_view archive, const std::string& trusted,
-                                   const std::string& authority, const std::string& governance) {
+                                   const std::string& authority, const std::string& governance,
+                                   check::RulesVersion min_rules) {
   if (const std::string why = no_archive(archive); !why.empty())
     return Error{ErrorKind::Preflight, why};
-  return Verifier(archive, trusted, authority, governance).verify();
+  return Verifier(archive, trusted, authority, governance, min_rules).verify();
 }
 
 }  // namespace roulette::evidence

@@ -8,6 +8,7 @@
 
 #include "chaos/check/system_records.h"
 #include "chaos/check/timelines.h"
+#include "chaos/check/verdict_summary.h"
 #include "chaos/evidence/view_times.h"
 #include "chaos/plan/yaml_tree.h"
 
@@ -85,6 +86,10 @@ json fault_activity(const check::History& history, const RunClock& clock,
 json run_of(const Facts& facts, const RunClock& clock, const json& experiment, Span load) {
   const json said{{"verdict", check::verdict_name(facts.verdict.verdict)},
                   {"reasons", facts.verdict.reasons},
+                  {"rules", facts.verdict.rules},
+                  {"under_other_rules", check::other_result_lines(facts.verdict)},
+                  {"coverage", check::coverage_lines(facts.verdict)},
+                  {"outages", check::outage_lines(facts.verdict)},
                   {"requested", facts.verdict.load_requested},
                   {"settled", facts.verdict.load_settled},
                   {"rejected", facts.verdict.load_rejected},

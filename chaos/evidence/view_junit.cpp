@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "chaos/check/system_records.h"
+#include "chaos/check/verdict_summary.h"
 #include "chaos/evidence/views.h"
 #include "chaos/plan/xml_text.h"
 
@@ -60,7 +61,20 @@ void write(std::string& out, const Case& one) {
          (one.result == Result::Failed ? " type=\"violation\"" : "") + "/>\n    </testcase>\n";
 }
 
-std::string suite(const std::string& name, const std::vector<Case>& cases) {
+// The rules, and what the verdict rests on.
+std::string verdict_properties(const check::Verdict& verdict) {
+  const auto property = [](const char* name, const std::string& value) {
+    return std::string("      <property name=\"") + name + "\" value=\"" + xml_text(value) +
+           "\"/>\n";
+  };
+  std::string out = "    <properties>\n" + property("rules", std::to_string(verdict.rules));
+  for (const std::string& line : check::coverage_lines(verdict)) out += property("coverage", line);
+  for (const std::string& line : check::outage_lines(verdict)) out += property("outage", line);
+  return out + "    </properties>\n";
+}
+
+std::string suite(const std::string& name, const std::vector<Case>& cases,
+                  const std::string& properties = "") {
   const auto count = [&](Result result) {
     return std::to_string(std::count_if(cases.begin(), cases.end(), [&](const Case& one) {
       return one.result == result;
@@ -68,7 +82,7 @@ std::string suite(const std::string& name, const std::vector<Case>& cases) {
   };
   std::string out = "  <testsuite name=\"" + xml_text(name) + "\" tests=\"" +
                     std::to_string(cases.size()) + "\" failures=\"" + count(Result::Failed) +
-                    "\" errors=\"0\" skipped=\"" + count(Result::Skipped) + "\">\n";
+                    "\" errors=\"0\" skipped=\"" + count(Result::Skipped) + "\">\n" + properties;
   for (const Case& one : cases) write(out, one);
   return out + "  </testsuite>\n";
 }
@@ -82,12 +96,17 @@ std::string junit_xml(const Facts& facts) {
     verdict[0].message = check::verdict_name(facts.verdict.verdict);
     for (const std::string& reason : facts.verdict.reasons) verdict[0].message += "\n" + reason;
   }
+  if (facts.verdict.other && facts.verdict.other->verdict != check::VerdictKind::Pass) {
+    verdict.push_back({"verdict", "verdict under today's rules", Result::Failed, {}});
+    for (const std::string& line : check::other_result_lines(facts.verdict))
+      verdict.back().message += line + "\n";
+  }
   std::vector<Case> invariants, faults;
   for (const auto& invariant : facts.verdict.invariants) invariants.push_back(case_of(invariant));
   for (const auto& fault : facts.history.faults) faults.push_back(case_of(facts.history, fault));
   return "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"" + xml_text(facts.run) +
-         "\">\n" + suite("verdict", verdict) + suite("invariants", invariants) +
-         suite("faults", faults) + "</testsuites>\n";
+         "\">\n" + suite("verdict", verdict, verdict_properties(facts.verdict)) +
+         suite("invariants", invariants) + suite("faults", faults) + "</testsuites>\n";
 }
 
 }  // namespace roulette::evidence

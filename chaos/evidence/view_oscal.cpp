@@ -11,6 +11,7 @@
 #include <openssl/evp.h>
 
 #include "chaos/check/system_records.h"
+#include "chaos/check/verdict_summary.h"
 #include "chaos/evidence/view_times.h"
 #include "common/base/assert.h"
 #include "common/crypto/hash.h"
@@ -84,16 +85,17 @@ class Documents {
   }
 
   [[nodiscard]] json results() const {
-    json result{{"uuid", id("result")},
-                {"title", "Run " + facts_.run},
-                {"description", facts_.history.experiment.title},
-                {"start", clock_.start()},
-                {"end", clock_.end()},
-                {"props", json::array({prop("verdict",
-                                            check::verdict_name(facts_.verdict.verdict))})},
-                {"reviewed-controls", reviewed()},
-                {"observations", observations()},
-                {"findings", findings()}};
+    json result{
+        {"uuid", id("result")},
+        {"title", "Run " + facts_.run},
+        {"description", facts_.history.experiment.title},
+        {"start", clock_.start()},
+        {"end", clock_.end()},
+        {"props", json::array({prop("verdict", check::verdict_name(facts_.verdict.verdict))})},
+        {"reviewed-controls", reviewed()},
+        {"observations", observations()},
+        {"findings", findings()},
+        {"remarks", coverage_remarks()}};
     return {{"assessment-results",
              {{"uuid", id("results")},
               {"metadata", metadata("Assessment results of " + facts_.run, clock_.end())},
@@ -104,6 +106,16 @@ class Documents {
 
  private:
   [[nodiscard]] std::string id(const std::string& what) const { return uuid5(root_ + what); }
+
+  [[nodiscard]] std::string coverage_remarks() const {
+    const check::Verdict& verdict = facts_.verdict;
+    std::string out = "Judged under rules " + std::to_string(verdict.rules) + ".";
+    for (const auto& lines : {check::other_result_lines(verdict), check::coverage_lines(verdict),
+                              check::outage_lines(verdict)}) {
+      for (const std::string& line : lines) out += "\n" + line;
+    }
+    return out;
+  }
 
   static json prop(const char* name, const std::string& value) {
     return {{"name", name}, {"ns", kNamespace}, {"value", value}};

@@ -8,6 +8,7 @@
 #include "chaos/check/latency.h"
 #include "chaos/check/system_records.h"
 #include "chaos/check/timelines.h"
+#include "chaos/check/verdict_summary.h"
 #include "chaos/evidence/controls.h"
 #include "chaos/evidence/report_lanes.h"
 #include "chaos/evidence/report_system.h"
@@ -132,30 +133,13 @@ struct Payment {
   double ms = 0;
 };
 // Of a service that is not ours: to its yes.
-std::vector<Payment> promises_of(const check::History& history) {
-  auto yes = check::first_accepted(history);
-  std::vector<Payment> out;
-  for (const check::Operation& op : history.operations) {
-    const auto when = op.intent == "new" ? yes.find(op.key) : yes.end();
-    if (when == yes.end()) continue;
-    out.push_back({op.intended_us, static_cast<double>(when->second - op.intended_us) / 1000.0});
-    yes.erase(when);
-  }
-  return out;
-}
 std::vector<Payment> payments_of(const check::History& history) {
-  if (history.experiment.system) return promises_of(history);
-  const auto ids = check::ids_by_key(history);
-  const auto signed_at = check::first_signed(history);
-  std::set<std::string> seen;
+  const auto done_us = history.experiment.system
+                           ? check::first_accepted(history)
+                           : check::times_by_key(history, check::first_signed(history));
   std::vector<Payment> out;
-  for (const check::Operation& op : history.operations) {
-    if (op.intent != "new" || !seen.insert(op.key).second) continue;
-    const auto id = ids.find(op.key);
-    const auto when = id == ids.end() ? signed_at.end() : signed_at.find(id->second);
-    if (when == signed_at.end()) continue;
-    out.push_back({op.intended_us, static_cast<double>(when->second - op.intended_us) / 1000.0});
-  }
+  for (const check::Wait& wait : check::waits_until(history, done_us))
+    out.push_back({wait.start_us, static_cast<double>(wait.end_us - wait.start_us) / 1000.0});
   return out;
 }
 
@@ -252,6 +236,16 @@ Json indeterminate_json(const check::History& history, const RunSpan& span) {
   return {{"total", order.size()}, {"rows", std::move(rows)}};
 }
 
+// The reasons that are no violation of an invariant.
+std::vector<std::string> run_reasons(const check::Verdict& verdict) {
+  const std::vector<check::Finding>& fail = verdict.findings.fail;
+  std::vector<std::string> out;
+  for (std::size_t i = 0; i < verdict.reasons.size(); ++i) {
+    if (i >= fail.size() || fail[i].invariant.empty()) out.push_back(verdict.reasons[i]);
+  }
+  return out;
+}
+
 void leave_out_keys(Json& entries) {
   Json left = Json::array();
   for (const Json& entry : entries) {
@@ -271,6 +265,9 @@ std::string report_json(const Facts& facts) {
               {"run", facts.run},
               {"plan", plan_json(facts.history.experiment)},
               {"verdict", parsed(check::verdict_json(facts.verdict))},
+              {"run_reasons", run_reasons(facts.verdict)},
+              {"under_other_rules", check::other_result_lines(facts.verdict)},
+              {"coverage", check::coverage_lines(facts.verdict)},
               {"steady_state", facts.verdict.steady_state},
               {"environment", parsed(facts.environment)},
               {"journal", parsed(facts.journal)},
@@ -279,8 +276,8 @@ std::string report_json(const Facts& facts) {
               {"phases", phases_json(facts.history.events, span)},
               {"lanes", own ? system_lanes_json(facts.history, span)
                             : lanes_json(facts.history, lines, span)},
-              {"quorum", own ? parts_up_json(facts.history, span)
-                             : quorum_json(facts.history.events, span)},
+              {"quorum",
+               own ? parts_up_json(facts.history, span) : quorum_json(facts.history.events, span)},
               {"faults", faults_json(facts.history, lines, span)},
               {"latency", latency_json(facts.history, span)},
               {"indeterminate", indeterminate_json(facts.history, span)},

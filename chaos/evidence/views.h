@@ -10,13 +10,14 @@
 
 #include "chaos/check/history.h"
 #include "chaos/check/verdict.h"
+#include "chaos/check/wording.h"
 #include "chaos/evidence/attached.h"
 
 namespace roulette::evidence {
 
-// Raised by whoever changes what the same records give in a view, by a byte: a bundle says which
-// views it has, and a build that makes others does not call it inconsistent.
-inline constexpr std::int64_t kViews = 1;
+// A bundle says which views it has. Those of an older number are covered by the signature only.
+// Raise check::kWording in a release whose views give other bytes for the same records.
+inline constexpr std::int64_t kViews = check::kWording;
 
 struct View {
   std::string name;  // within the run's folder

@@ -92,8 +92,9 @@ std::int64_t seconds(const json& journal, const char* name) {
 }
 
 Result<EvidenceRun> measured(const std::string& run_dir) {
-  Result<check::JudgedRun> judged = check::judge_folder_records(run_dir);
+  Result<check::JudgedRun> judged = check::judge_folder_again(run_dir);
   if (!judged) return judged.error();
+  judged->history.rules = check::kCurrentRules;  // figures of all runs are measured alike
   const check::History& history = judged->history;
   EvidenceRun out;
   const json journal = small_record(fs::path(run_dir) / "journal.json");
@@ -161,7 +162,7 @@ Result<EvidenceRun> read_bundle(const std::string& path, const std::string& trus
   out->run = found->run;
   out->sha256 = to_hex(crypto::sha256(as_bytes(archive)));
   out->signer = found->signer;
-  out->views_checked = found->whole();
+  out->views_checked = found->whole() && found->older_text.empty();
   return out;
 }
 

@@ -46,7 +46,7 @@ struct EvidenceRun {
   bool views_checked = true;  // false: made by a build whose views this one does not know
   TestPlan plan;
   Machine machine;
-  check::Verdict verdict;
+  check::Verdict verdict;  // the worse one of its own rules and today's
   check::PhaseSamples payment_ms;
   std::vector<check::Sample> prompt;
   std::map<std::string, check::Recoveries> recoveries;

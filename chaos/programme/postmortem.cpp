@@ -7,6 +7,7 @@
 
 #include "chaos/check/judged_run.h"
 #include "chaos/check/run_journal.h"
+#include "chaos/check/verdict_summary.h"
 #include "chaos/programme/markdown.h"
 #include "chaos/programme/programme_file.h"
 
@@ -40,6 +41,10 @@ std::string impact(const check::Verdict& v) {
     std::snprintf(worst, sizeof worst, "%.1f s", q.max / 1000);
     out += "| longest return of " + markdown_text(role) + " | " + worst + " |\n";
   }
+  out += "\n";
+  for (const std::string& line : check::outage_lines(v)) out += "- " + markdown_text(line) + "\n";
+  for (const std::string& line : check::coverage_lines(v))
+    out += "- coverage: " + markdown_text(line) + "\n";
   return out + "\nFill in: who would have noticed, and what it would have cost them.\n";
 }
 

@@ -7,8 +7,16 @@
 #include <map>
 #include <set>
 
+#include "chaos/check/verdict_summary.h"
+
 namespace roulette::programme {
 namespace {
+
+// With both results, where the run's own rules and today's give different ones.
+std::string headline_with_rules(const check::Verdict& verdict) {
+  const std::vector<std::string> lines = check::other_result_lines(verdict);
+  return lines.empty() ? verdict.headline : verdict.headline + "; " + lines.front();
+}
 
 std::string seconds_text(double ms) {
   char text[48];
@@ -133,7 +141,7 @@ class Maker {
                 run.sha256,
                 run.signer,
                 run.title,
-                run.verdict.headline,
+                headline_with_rules(run.verdict),
                 day_of(run.start_s),
                 run.verdict.verdict,
                 {},

@@ -4,7 +4,6 @@
 #include "chaos/programme/run_story.h"
 
 #include <algorithm>
-#include <cctype>
 #include <filesystem>
 #include <fstream>
 #include <set>
@@ -18,52 +17,6 @@ using nlohmann::json;
 namespace fs = std::filesystem;
 
 constexpr std::int64_t kAroundUs = 1'500'000;  // faults so near belong to the story
-constexpr std::size_t kLeastHexName = 32;      // digits of an id; a txid has 64
-
-struct Remedy {
-  const char* part;  // of the reason's text
-  const char* advice;
-};
-// In the order in which they are tried.
-constexpr Remedy kRemedies[] = {
-    {"did not fire",
-     "a longer load (`duration_s`, --duration), an earlier time or a smaller "
-     "`occurrence`; `roulette killpoints` lists the points"},
-    {"is not proven", "the records do not show the fault; `faults.ndjson` has its proof as it is"},
-    {"floor:",
-     "the load was too small or too short for what the file promises: more `rate_per_s` "
-     "or `duration_s`"},
-    {"is not-exercised",
-     "nothing of it happened: let a fault bring it about, or run the file "
-     "again without a `require` that names it"},
-    {"un-mined",
-     "a node kill must come later than the block of a payment: more payments, or "
-     "another time"},
-    {"steady state",
-     "outside the tolerance that the file states: a slow or busy machine, or a "
-     "tolerance that is too narrow"},
-    {"interrupted", "run it again and let it end"},
-    {"unasked exit", "a process ended by itself: its last words stand in logs/"},
-    {"is missing", "the folder is not whole: what is missing cannot be judged"},
-    {"which this reader does not know",
-     "records of another version: judge them with the roulette "
-     "that wrote them"},
-    {"without paid_within_s",
-     "say in the file by when a payment must be there: "
-     "payment: {paid_within_s: 30}"},
-    {"and not paid",
-     "the run ended before the service could pay: a longer load, or an earlier "
-     "fault"},
-    {"after the last fault",
-     "a longer load (`duration_s`, --duration) or an earlier fault: a "
-     "service that stays dead is no pass"},
-    {"saw no traffic", "point your program at the tap's `listen` in place of its `to`"},
-    {"reached this chain",
-     "`chain` in the file is another node than the service pays from, or "
-     "the service could not pay: see its log"},
-    {"schedule", "the run and its file do not belong together"},
-};
-
 // Empty where it is missing or no text: records are shown here, whoever wrote them.
 std::string text_of(const json& fields, const char* name) {
   const auto found = fields.find(name);
@@ -80,7 +33,7 @@ std::int64_t time_of(const json& fields) {
 
 class Story {
  public:
-  Story(std::string run_dir, const std::string& violation) : run_dir_(std::move(run_dir)) {
+  Story(std::string run_dir, const check::Finding& violation) : run_dir_(std::move(run_dir)) {
     take_names(violation);
   }
 
@@ -105,23 +58,13 @@ class Story {
   }
 
  private:
-  // Hexadecimal words as long as an id, and the word behind "key".
-  void take_names(const std::string& text) {
-    std::string word, before;
-    const auto end_of_word = [&] {
-      const bool hex = word.size() >= kLeastHexName &&
-                       word.find_first_not_of("0123456789abcdef") == std::string::npos;
-      if (hex || (before == "key" && !word.empty())) names_.insert(word);
-      if (!word.empty()) before = word;
-      word.clear();
-    };
-    for (const char c : text) {
-      if (std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-' || c == '_')
-        word += c;
-      else
-        end_of_word();
+  // Only ids, keys, txids and session digests ever match a record. An outpoint names its txid.
+  void take_names(const check::Finding& finding) {
+    for (const auto& argument : finding.arguments) {
+      const std::string name = finding.text_argument(argument.first);
+      if (!name.empty()) names_.insert(name.substr(0, name.find(':')));
     }
-    end_of_word();
+    for (const check::Finding& cause : finding.causes) take_names(cause);
   }
 
   std::vector<std::string> ledgers() const {
@@ -230,12 +173,6 @@ std::vector<Moment> moments_of(const check::Verdict& verdict) {
 
 }  // namespace
 
-const char* remedy_of(const std::string& reason) {
-  for (const Remedy& remedy : kRemedies)
-    if (reason.find(remedy.part) != std::string::npos) return remedy.advice;
-  return "";
-}
-
 std::string first_violation(const check::Verdict& verdict) {
   for (const check::InvariantResult& result : verdict.invariants)
     if (!result.violations.empty()) return result.violations.front();
@@ -244,7 +181,9 @@ std::string first_violation(const check::Verdict& verdict) {
 
 std::vector<Moment> story_of(const std::string& run_dir, const check::Verdict& verdict) {
   if (verdict.of_own_system) return moments_of(verdict);
-  return Story(run_dir, first_violation(verdict)).tell();
+  for (const check::InvariantResult& result : verdict.invariants)
+    if (!result.findings.empty()) return Story(run_dir, result.findings.front()).tell();
+  return {};
 }
 
 }  // namespace roulette::programme

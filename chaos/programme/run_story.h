@@ -1,4 +1,4 @@
-// The first violation of a run as a story across processes, and what helps against a reason.
+// The first violation of a run as a story across processes.
 //
 // Invariant: each moment stands in a record and names it; nothing is judged here.
 #pragma once
@@ -21,7 +21,4 @@ struct Moment {
 // In the order of time; empty where the violation names no withdrawal.
 [[nodiscard]] std::vector<Moment> story_of(const std::string& run_dir,
                                            const check::Verdict& verdict);
-// What to do about a reason of a verdict; empty where the reason says it.
-[[nodiscard]] const char* remedy_of(const std::string& reason);
-
 }  // namespace roulette::programme

@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t kMostPayments = 20;
 
 struct Steps {
-  std::string_view wrong;  // how a violation begins, or an invariant's name
+  std::string_view wrong;  // a violation's code, or an invariant's name
   const char* heading;
   const char* steps;
 };
@@ -54,8 +54,8 @@ std::string what_to_do(const check::Verdict& verdict) {
     bool known = false;
     for (const Steps& steps : kSteps) {
       bool fits = result.id == steps.wrong && !verdict.of_own_system;
-      for (const std::string& violation : result.violations)
-        fits = fits || violation.starts_with(std::string(steps.wrong) + ":");
+      for (const check::Finding& violation : result.findings)
+        fits = fits || violation.code == steps.wrong;
       known = known || fits;
       if (fits && told.insert(steps.heading).second)
         out += "### " + std::string(steps.heading) + "\n" + steps.steps + "\n";

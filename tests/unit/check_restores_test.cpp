@@ -71,8 +71,8 @@ struct Drilled {
   void fails(const std::string& why) const {
     const Reasons reasons = weighed();
     REQUIRE_FALSE(reasons.fail.empty());
-    INFO(reasons.fail.front());
-    CHECK(reasons.fail.front().find(why) != std::string::npos);
+    INFO(check::text_of(reasons.fail.front()));
+    CHECK(check::text_of(reasons.fail.front()).find(why) != std::string::npos);
   }
 };
 

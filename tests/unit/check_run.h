@@ -17,6 +17,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/check/verdict.h"
+#include "chaos/check/wording.h"
 #include "common/bitcoin/transaction.h"
 #include "common/crypto/scheme.h"
 
@@ -143,6 +144,10 @@ class Run {
 [[nodiscard]] bool says(const InvariantResult& result, const std::string& file,
                         const std::string& text);
 [[nodiscard]] bool has_reason(const Verdict& verdict, const std::string& text);
+
+inline std::string defect_text(const std::optional<Finding>& defect) {
+  return defect ? check::text_of(*defect) : "";
+}
 
 // The invariant fails, names the record and says this, and the run fails with it.
 void expect_fail(Run& run, const std::string& id, const std::string& file, const std::string& text);

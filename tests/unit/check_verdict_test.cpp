@@ -114,12 +114,12 @@ TEST_CASE("etcd's last act on SIGTERM is the signal itself, nobody else's is") {
   fault.send_result = 0;
   fault.wtermsig = 15;
   fault.role = "etcd";
-  CHECK(proof_defect(fault).empty());
+  CHECK(defect_text(proof_defect(fault)).empty());
   fault.role = "bitcoind";
-  CHECK(proof_defect(fault) == "it was not seen to exit with 0");
+  CHECK(defect_text(proof_defect(fault)) == "it was not seen to exit with 0");
   fault.role = "signer";
   fault.shutdown_started = true;
-  CHECK(proof_defect(fault) == "it was not seen to exit with 0");
+  CHECK(defect_text(proof_defect(fault)) == "it was not seen to exit with 0");
 }
 
 TEST_CASE("a pause is proven only when it was seen stopped and continued") {

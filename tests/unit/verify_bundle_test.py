@@ -100,7 +100,7 @@ class Forger:
                 "lines": tree.leaves, "merkle_root": tree.root().hex(), "processes": {
                     name: {"events": events[name], "head": heads[name].hex()} for name in heads}}
 
-    def remade(self, statement=None, identity=False, views=1, damaged=""):
+    def remade(self, statement=None, identity=False, views=auditor.VIEWS_NUMBER, damaged=""):
         """`statement` changes what is stated, before it is signed. The cluster's signature is left
         out unless `identity`: no forger makes another. `damaged`: the file that stays as it is, and
         whatever cannot be made of it."""

@@ -182,9 +182,9 @@ function headline(data) {
       counted(load.acknowledged, "payment")}`;
   if (load.acknowledged === 0) return begin;
   const lost = rule("no-lost-withdrawal"), twice = rule("no-duplicate-payment");
-  const unpaid = /([0-9]+) accepted withdrawals left unpaid/.exec(lost.note ?? "");
+  const unpaid = data.verdict.findings.find((one) => one.code === "unpaid-without-quorum");
   const words = {
-    lost: {pass: unpaid ? `${unpaid[1]} unpaid, as the quorum was lost for good on purpose` : "none lost",
+    lost: {pass: unpaid ? `${unpaid.arguments.count} unpaid, as the quorum was lost for good on purpose` : "none lost",
            fail: "SOME LOST"},
     twice: {pass: expect === "duplicate" ? "some orders paid twice, as expected of clients without keys" :
                                            "none paid twice",
@@ -192,6 +192,14 @@ function headline(data) {
   };
   return `${begin}: ${words.lost[lost.status] ?? "not shown that none was lost"}, ${
       words.twice[twice.status] ?? "not shown that none was paid twice"}`;
+}
+
+// Of a run that an earlier release judged, where today's rules give another result.
+function otherRules(data) {
+  const [both, ...reasons] = data.under_other_rules;
+  if (both === undefined) return "";
+  return `<div class="verdict ${tone("inconclusive")}"><p><b>The rules have changed: ${
+      escape(both)}.</b></p>${list(reasons)}</div>`;
 }
 
 function verdictPage(data, tools) {
@@ -203,6 +211,7 @@ function verdictPage(data, tools) {
   const word = verdict.verdict;
   return `<div class="verdict ${tone(word)}"><strong>${STATUS_SIGNS[word]} ${escape(word)}</strong>` +
       `<p><b>${escape(headline(data))}.</b> ${escape(MEANING[word])}</p></div>` +
+      otherRules(data) +
       chart("overview", tools, `Payments in each second of the run, and ${data.faults.length} faults; the ` +
                 "fault log below lists each",
             "Payments by the second in which their clients wanted them; above them, when which fault struck.") +
@@ -217,6 +226,7 @@ function verdictPage(data, tools) {
       `<li><b>${whole(data.indeterminate.total)}</b>requests whose outcome a client did not see at first</li></ul>` +
       (stayedAway(data).length === 0 ? "" : `<p><b>Never ready again after its last fault: ${
           escape(stayedAway(data).join(", "))}.</b> What was done without it is what was judged.</p>`) +
+      `<h3>Coverage (rules ${escape(verdict.rules)})</h3>${list(data.coverage)}` +
       '<div class="columns"><section><h3>What held</h3>' +
       `${list(held.map((one) => rules(data)[one.id] ?? one.id))}</section><section>` +
       `<h3>What did not hold</h3>${failed.length === 0 ? "<p>Nothing that was judged failed.</p>" :
@@ -275,7 +285,12 @@ function preflight(data) {
 function scenario(data) {
   const rows = Object.entries(data.verdict.faults.by_point)
       .map(([point, count]) => [code(point), escape(count)]);
-  return table("Where this run's faults struck", ["place", "#faults"], rows);
+  const {points_observed: observed, points_tested: tested} = data.verdict.coverage;
+  const untested = Object.entries(observed).filter(([point]) => !Object.hasOwn(tested, point))
+      .map(([point, count]) => [code(point), escape(count)]);
+  return table("Where this run's faults struck", ["place", "#faults"], rows) +
+      (untested.length === 0 ? "" :
+          table("Points that were observed and not tested", ["place", "#times"], untested));
 }
 
 // ---- what is attached: results of other runs ----
@@ -439,7 +454,8 @@ function invariants(data) {
 }
 
 function latency(data, tools) {
-  const row = (what, when, q) => [escape(what), escape(when), escape(q.n), figures(q.p50),
+  const row = (what, when, q) => [escape(what), escape(when), escape(q.n),
+                                  escape(data.verdict.unanswered[what][when]), figures(q.p50),
                                   figures(q.p95), figures(q.p99), figures(q.max)];
   const rows = Object.entries(data.verdict.latency_ms).flatMap(([what, phases]) =>
       Object.entries(phases).filter(([, q]) => q.n > 0 || !ofOwn(data)).map(([when, q]) => row(what, when, q)));
@@ -461,10 +477,20 @@ function latency(data, tools) {
             "By the second of the intended start; red lines are faults.") +
       table(`Request to ${ofOwn(data) ? "promise" : "signature"}, ms, and who was ${done} within 1 s: before, during and after ` +
             "(who never came back is still away then). Of fewer than 100 payments the 99th percentile is the slowest one.",
-            ["phase", `#payments ${done}`, "#p50", "#p99", "#max", "#% within 1 s"], phases) +
-      table("Latency, ms", ["what", "phase", "#n", "#p50", "#p95", "#p99", "#max"], rows) +
+            ["phase", "#payments", "#p50", "#p99", "#max", "#% within 1 s"], phases) +
+      table("Latency, ms. From rules 2 on, a request that was never answered counts until the run ended.",
+            ["what", "phase", "#n", "#unanswered", "#p50", "#p95", "#p99", "#max"], rows) +
       table("Recovery, ms: signal to ready again, restart delay included",
-            ["role", "#n", "#p50", "#p99", "#max"], recovery);
+            ["role", "#n", "#p50", "#p99", "#max"], recovery) + outages(data);
+}
+
+function outages(data) {
+  const rows = data.verdict.outages.map((one) => [
+    escape(one.fault_id), escape(one.part), escape(one.returned_ms ?? "never"),
+    one.return_proven ? "yes" : "no", escape(one.service_outage_ms ?? "not measured")]);
+  return rows.length === 0 ? "" :
+      table("Each fault, ms: until its part was back, and how long no operation succeeded while clients waited",
+            ["#fault", "part", "#back after", "return proven", "#service outage"], rows);
 }
 
 function indeterminate(data) {
@@ -483,8 +509,7 @@ function indeterminate(data) {
 function findings(data) {
   const rows = [
     ...byStatus(data, "fail").map((one) => ["critical", one.id, one.violations[0] ?? ""]),
-    ...data.verdict.reasons.filter((reason) => !byStatus(data, "fail")
-        .some((one) => reason.startsWith(one.id))).map((reason) => ["high", "run", reason]),
+    ...data.run_reasons.map((reason) => ["high", "run", reason]),
     ...byStatus(data, "inconclusive").map((one) => ["medium", one.id, one.note]),
     ...byStatus(data, "not-exercised").map((one) => ["low", one.id, `not exercised: ${one.note}`]),
   ];

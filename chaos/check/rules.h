@@ -1,0 +1,17 @@
+// Versions of the rules that turn records into a verdict.
+//
+// Invariant: the same records judged under the same rules give the same result, statuses, counts
+// and findings in every later build. A change to any of these needs a new version and is gated by
+// `History::rules`. docs/EVIDENCE.md lists what each version changed.
+#pragma once
+
+#include <cstdint>
+
+namespace roulette::check {
+
+using RulesVersion = std::uint32_t;
+
+inline constexpr RulesVersion kFirstRules = 1;  // its verdict.json names no version
+inline constexpr RulesVersion kCurrentRules = 2;
+
+}  // namespace roulette::check

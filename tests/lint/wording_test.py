@@ -1,0 +1,70 @@
+"""Every finding that the judge can make has a template, and the two name the same things.
+
+Invariant: the sources are read as text, so findings that no test provokes are covered too.
+"""
+import collections
+import pathlib
+import re
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+TABLES = sorted((ROOT / "chaos/check").glob("wording_*.cpp"))
+SOURCES = [path for path in sorted((ROOT / "chaos").rglob("*.cpp")) if path not in TABLES]
+STRING = r'"(?:[^"\\]|\\.)*"'
+# A literal code, where a Finding is constructed or where braces stand for one.
+MADE = re.compile(r'(?:\bFinding(?: \w+)?\(|\{(?="[a-z]+-[^"]*",\s*\{\{")|'
+                  r'(?:violation|inconclusive|not_exercised|note|(?:inconclusive|fail|limits)'
+                  r'\.push_back)\((?:[^;"{}]*,)?\s*\{)\s*"([^"]*)"')
+MEMBERS = {"causes", "detail", "invariant", "at"}
+
+
+def templates():
+    found = collections.defaultdict(list)
+    for table in TABLES:
+        for code, text in re.findall(r'\{"([^"]+)",\s*((?:%s\s*)+)' % STRING, table.read_text()):
+            found[code].append(re.sub(r'"\s+"', "", text))
+    return found
+
+
+def argument_names(text, start):
+    """Of the finding whose code ends at `start`."""
+    names, depth = set(), 0
+    for token in re.finditer(r'\{"(\w+)",|%s|[(){}]' % STRING, text[start:]):
+        if token[1] and depth == 1:
+            names.add(token[1])
+        depth += (token[0][0] in "({") - (token[0] in ")}")
+        if depth < 0:
+            break
+    return names
+
+
+def findings():
+    for path in SOURCES:
+        text = path.read_text()
+        if path.parent.name == "check" or "check::Finding" in text:
+            for made in MADE.finditer(text):
+                yield path.name, made[1], argument_names(text, made.end())
+
+
+class Wording(unittest.TestCase):
+    def test_each_code_has_one_template(self):
+        for code, texts in templates().items():
+            self.assertRegex(code, r"\A[a-z0-9]+(-[a-z0-9]+)*\Z")
+            self.assertEqual(len(texts), 1, code)
+
+    def test_each_finding_fills_its_template(self):
+        known, made = templates(), list(findings())
+        self.assertGreater(len(made), 250)
+        for file, code, names in made:
+            with self.subTest(file=file, code=code):
+                self.assertTrue(code in known, "no template")
+                required = re.findall(r"\{(\w+)\}", re.sub(r"\[.*?\]", "", known[code][0]))
+                self.assertEqual(set(required) - MEMBERS - names, set())
+
+    def test_each_template_is_used(self):
+        sources = "".join(path.read_text() for path in SOURCES)
+        self.assertEqual([code for code in templates() if '"%s"' % code not in sources], [])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,145 @@
+// Findings as data, their wording, the coverage of a verdict, and requests that got no answer.
+#include <catch2/catch.hpp>
+
+#include "chaos/check/history.h"
+#include "chaos/check/latency.h"
+#include "chaos/check/stated_verdict.h"
+#include "chaos/check/verdict_summary.h"
+#include "tests/unit/check_run.h"
+
+namespace roulette::check::test {
+namespace {
+
+Run paying_twice() {
+  Run run;
+  run.blocks[8] = {run.spend_spare(run.paid[0].script, run.paid[0].amount_sat)};
+  return run;
+}
+
+// Three payments in the disturbed phase: one done after 10 ms, one refused, one without an answer.
+History with_an_unanswered_request(bool of_own_system) {
+  History history;
+  if (of_own_system) {
+    history.experiment.system.emplace();
+    history.experiment.system->payment.accepted = {202};
+    history.experiment.system->payment.refused = {409};
+  }
+  const auto phase = [&](const char* name, std::int64_t t_us) {
+    history.events.phases.emplace_back().name = name;
+    history.events.phases.back().t_us = t_us;
+  };
+  phase("undisturbed", 0);
+  phase("disturbed", 500'000);
+  phase("drain", 5'000'000);
+  phase("settle", 9'000'000);
+  for (const int status : {202, 409, 0}) {
+    Operation& op = history.operations.emplace_back();
+    op.key = "key-" + std::to_string(status);
+    op.id = status == 202 ? "done" : "";
+    op.intent = "new";
+    op.intended_us = op.invoked_us = 1'000'000;
+    op.answered_us = 1'010'000;
+    op.status = status;
+    op.answered = status != 0;
+    op.unanswered = !op.answered;
+  }
+  BroadcastResult& sent = history.events.broadcast_results.emplace_back();
+  sent.withdrawal_id = "done";
+  sent.outcome = "accepted";
+  sent.t_us = 1'010'000;
+  return history;
+}
+
+}  // namespace
+
+TEST_CASE("a template takes arguments, references and causes, and leaves a user's text alone") {
+  const Finding missing("file-missing", {{"file", "{file} [x] %s"}});
+  CHECK(check::text_of(missing) == "{file} [x] %s is missing");
+  CHECK(check::text_of(Finding("interrupted", {{"why", ""}})) == "interrupted");
+  CHECK(check::text_of(Finding("record-torn", {{"at", RecordRef{"faults.ndjson", 3}}})) ==
+        "faults.ndjson:3: the last line is torn");
+  const Finding nested = Finding("faults-unreadable").because(missing);
+  CHECK(check::text_of(nested) == "{file} [x] %s is missing: no fault is proven");
+  CHECK_FALSE(remedy_of(missing).empty());
+  CHECK(remedy_of(nested) == remedy_of(missing));
+}
+
+TEST_CASE("a remedy follows from the code of a finding, not from words that it quotes") {
+  CHECK(remedy_of(Finding("run-problem", {{"problem", "floor: it did not fire"}})).empty());
+}
+
+TEST_CASE("verdict.json has each violation as a code with arguments and record references") {
+  Run run = paying_twice();
+  const json told = json::parse(verdict_json(run.judged()));
+  CHECK(told.at("rules") == kCurrentRules);
+  const json& first = told.at("findings").at(0);
+  CHECK(first.at("kind") == "violation");
+  CHECK(first.at("invariant") == "no-duplicate-payment");
+  CHECK(first.at("code") == "key-paid-again");
+  CHECK(first.at("arguments").at("key") == run.paid[0].key);
+  CHECK(first.at("records").at("at").get<std::string>().starts_with("state/chain.ndjson:"));
+  CHECK(told.at("violation_counts").at("no-duplicate-payment") == 1);
+}
+
+TEST_CASE("a cluster's verdict states its points, the time that it watched and its chain") {
+  Run run;
+  const Verdict verdict = run.judged();
+  const Coverage& coverage = verdict.coverage;
+  CHECK(coverage.points_tested == verdict.faults_by_point);
+  CHECK(coverage.points_observed.at("signer.persist.signing_record.after") == 1);
+  CHECK(coverage.watched_ms.value_or(0) > 0);
+  CHECK(coverage.chain.block_interval_ms == run.experiment.cluster.block_interval_ms);
+  CHECK(coverage.limits.empty());
+  CHECK(coverage_lines(verdict).size() == 3);
+  run.keep_quorum();
+  const std::vector<Finding> limits = run.judged().coverage.limits;
+  REQUIRE(limits.size() == 1);
+  CHECK(limits[0].text_argument("id") == "safe-refusal");
+}
+
+TEST_CASE("a request that was never answered counts in the latency figures until the run ended") {
+  History history = with_an_unanswered_request(GENERATE(false, true));
+  Verdict verdict;
+  measure(history, verdict);
+  CHECK(verdict.withdrawal_disturbed.n == 2);
+  CHECK(verdict.withdrawal_disturbed.unanswered == 1);
+  CHECK(verdict.withdrawal_disturbed.p99 == 8000);
+  history.rules = kFirstRules;
+  measure(history, verdict);
+  CHECK(verdict.withdrawal_disturbed.n == 1);
+  CHECK(verdict.withdrawal_disturbed.p99 == 10);
+}
+
+TEST_CASE("a signing session that never completed counts in the latency figures") {
+  History history = with_an_unanswered_request(false);
+  history.events.opened.emplace_back().t_us = 2'000'000;
+  Verdict verdict;
+  measure(history, verdict);
+  CHECK(verdict.signing_disturbed.unanswered == 1);
+  CHECK(verdict.signing_disturbed.max == 7000);
+}
+
+TEST_CASE("a stated verdict may differ in its sentences, and in no other value") {
+  using Ordered = nlohmann::ordered_json;
+  const Verdict verdict = paying_twice().judged();
+  const Ordered whole = Ordered::parse(verdict_json(verdict));
+  CHECK(compare_stated(verdict_json(verdict), verdict).match == Match::Identical);
+  const Ordered leaves = whole.flatten();
+  for (const auto& leaf : leaves.items()) {
+    const std::string& path = leaf.key();
+    Ordered changed = whole;
+    changed[Ordered::json_pointer(path)] = "other";
+    const bool sentence = path.starts_with("/reasons/") || path.ends_with("/note") ||
+                          path.ends_with("/text") || path.find("/violations/") != std::string::npos;
+    INFO(path);
+    CHECK(compare_stated(changed.dump(2) + "\n", verdict).match ==
+          (sentence ? Match::OtherWording : Match::Differs));
+  }
+  std::string twice = verdict_json(verdict);
+  twice.insert(2, "  \"verdict\": \"pass\",\n");
+  CHECK(compare_stated(twice, verdict).match == Match::Differs);
+  CHECK(compare_stated(std::string(100'000, '[') + std::string(100'000, ']'), verdict).match ==
+        Match::Differs);
+}
+
+}  // namespace roulette::check::test
