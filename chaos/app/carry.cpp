@@ -8,6 +8,7 @@
 
 #include "chaos/app/shrunk.h"
 #include "chaos/check/record_reader.h"
+#include "chaos/check/wording.h"
 #include "chaos/plan/experiment.h"
 #include "common/base/whole_number.h"
 #include "common/runtime/kill_point_table.h"
@@ -282,7 +283,7 @@ Result<CarriedSchedule> schedule_of_run(const std::string& run_dir) {
   check::load::client(run_dir, history);
   for (const check::Source& source : history.sources) {
     if (source.whole()) continue;
-    return Error{ErrorKind::Usage, source.present ? source.defects.front()
+    return Error{ErrorKind::Usage, source.present ? check::text_of(source.defects.front())
                                                   : run_dir + "/" + source.file + " is missing"};
   }
   std::int64_t began_us = fired.empty() ? 0 : fired.front().sent_us;

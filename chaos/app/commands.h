@@ -249,6 +249,7 @@ struct VerifyOptions {
   std::optional<std::string> trust;  // a fingerprint or a key's file; none: nobody in particular
   std::optional<std::string> authority;  // of time stamps: a certificate's file
   std::optional<std::string> governance;  // fingerprint of the audit log that allowed the run
+  std::uint32_t min_rules = 1;  // the oldest version of the verdict rules that is accepted
   bool json = false;
 };
 // 1 when anything in the bundle is not as it must be; its verdict is printed, and does not count.

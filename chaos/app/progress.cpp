@@ -9,6 +9,7 @@
 
 #include "chaos/app/payment_story.h"
 #include "chaos/app/shell_word.h"
+#include "chaos/check/verdict_summary.h"
 
 namespace roulette::chaos {
 namespace {
@@ -37,6 +38,8 @@ void print_latency(const char* what, const check::Quantiles& quiet,
                what, milliseconds_text(quiet.p50).c_str(), milliseconds_text(quiet.p99).c_str(),
                static_cast<unsigned long long>(quiet.n), milliseconds_text(killed.p50).c_str(),
                milliseconds_text(killed.p99).c_str(), static_cast<unsigned long long>(killed.n));
+  if (const std::string line = check::unanswered_line(quiet, killed); !line.empty())
+    std::fprintf(stderr, "    %s\n", line.c_str());
 }
 
 }  // namespace
@@ -134,10 +137,17 @@ void print_verdict(const check::Verdict& v, const std::string& run_dir,
                  milliseconds_text(q.p50).c_str(), milliseconds_text(q.max).c_str(),
                  static_cast<unsigned long long>(q.n));
   }
+  for (const std::string& line : check::outage_lines(v))
+    std::fprintf(stderr, "  %s\n", line.c_str());
+  std::fprintf(stderr, "coverage (rules %u)\n", v.rules);
+  for (const std::string& line : check::coverage_lines(v))
+    std::fprintf(stderr, "  %s\n", line.c_str());
   std::fprintf(stderr, "\n%s\n%s", v.headline.c_str(), check::verdict_name(v.verdict));
   for (const std::string& reason : v.reasons) std::fprintf(stderr, "\n  %s", reason.c_str());
   for (const std::string& id : check::not_applicable(v))
     std::fprintf(stderr, "\n  did not apply: %s", id.c_str());
+  for (const std::string& line : check::other_result_lines(v))
+    std::fprintf(stderr, "\n%s", line.c_str());
   print_stories(v);
   std::fprintf(stderr,
                "\nrecords: %s (verdict.json, events.ndjson, faults.ndjson, state/%s)\n",

@@ -8,6 +8,7 @@
 
 #include "chaos/check/coverage.h"
 #include "chaos/check/record_reader.h"
+#include "chaos/check/wording.h"
 #include "chaos/system/records.h"
 
 namespace roulette::check {
@@ -220,7 +221,7 @@ Payments system_payments(const std::string& run_dir, History& history) {
                    [](const auto& a, const auto& b) { return a.at_us < b.at_us; });
   for (const Source& source : history.sources) {
     if (!source.present) out.defects.push_back(source.file + " is missing");
-    out.defects.insert(out.defects.end(), source.defects.begin(), source.defects.end());
+    for (const Finding& defect : source.defects) out.defects.push_back(text_of(defect));
   }
   return out;
 }
@@ -273,7 +274,9 @@ std::string strike_defect(const History& history, const FaultRecord& fault) {
 }
 
 std::string fault_defect(const History& history, const FaultRecord& fault) {
-  return history.experiment.system ? strike_defect(history, fault) : proof_defect(fault);
+  if (history.experiment.system) return strike_defect(history, fault);
+  const auto defect = proof_defect(fault);
+  return defect ? text_of(*defect) : "";
 }
 
 system::Terms system_terms(const chaos::SystemPlan& plan) {

@@ -13,7 +13,6 @@
 namespace roulette::check {
 namespace {
 
-using system::Finding;
 using system::Outcome;
 using system::Wrong;
 
@@ -58,7 +57,7 @@ Words words_of(Wrong rule) {
 
 class Teller {
  public:
-  Teller(const History& history, const system::Payments& payments, const Finding& finding)
+  Teller(const History& history, const system::Payments& payments, const system::Finding& finding)
       : history_(history), payments_(payments), finding_(finding) {}
 
   PaymentStory tell() {
@@ -217,7 +216,7 @@ class Teller {
 
   const History& history_;
   const system::Payments& payments_;
-  const Finding& finding_;
+  const system::Finding& finding_;
   std::vector<StoryStep> steps_;
   std::optional<std::int64_t> from_us_;
   std::int64_t to_us_ = 0;
@@ -228,7 +227,7 @@ class Teller {
 std::vector<PaymentStory> stories_of(const History& history, const system::Payments& payments,
                                      const system::Judgement& judged) {
   std::vector<PaymentStory> out;
-  for (const Finding& finding : judged.findings) {
+  for (const system::Finding& finding : judged.findings) {
     if (out.size() == kMaxStories) break;
     out.push_back(Teller(history, payments, finding).tell());
   }

@@ -17,6 +17,7 @@
 #include "chaos/check/system_records.h"
 #include "chaos/check/system_story.h"
 #include "chaos/check/whole_records.h"
+#include "chaos/check/wording.h"
 
 namespace roulette::check {
 namespace {
@@ -41,31 +42,27 @@ const std::vector<Broken>& all_invariants() {
   return kAll;
 }
 
-InvariantResult result_of(const Broken& broken, const Judgement& judged, std::size_t faults) {
-  InvariantResult out;
-  out.id = broken.invariant;
+Finding system_doubt(const std::string& text) {
+  return Finding("system-doubt").with_detail(text);
+}
+
+InvariantResult result_of(const History& history, const Broken& broken, const Judgement& judged,
+                          std::size_t faults) {
+  Findings out(history, broken.invariant);
   const bool of_parts = broken.wrongs.front() == Wrong::NotBackInTime;
-  out.checked = of_parts ? faults : judged.orders;
-  std::uint64_t found = 0;
+  const std::uint64_t checked = of_parts ? faults : judged.orders;
+  out.checked(checked);
   for (const system::Finding& finding : judged.findings) {
     if (std::find(broken.wrongs.begin(), broken.wrongs.end(), finding.rule) == broken.wrongs.end())
       continue;
-    if (++found <= kMaxViolationsKept)
-      out.violations.push_back(std::string(system::wrong_name(finding.rule)) + ": " + finding.text);
+    const Argument subject =
+        of_parts ? Argument("part", finding.part) : Argument("order", finding.order);
+    out.violation(Finding(system::wrong_name(finding.rule), {subject}).with_detail(finding.text));
   }
-  if (found > kMaxViolationsKept)
-    out.violations.push_back("and " + std::to_string(found - kMaxViolationsKept) + " more");
-  if (found > 0) {
-    out.status = InvariantStatus::Fail;
-  } else if (!judged.doubts.empty()) {
-    out.note = judged.doubts.front();
-  } else if (out.checked == 0) {
-    out.status = InvariantStatus::NotExercised;
-    out.note = "nobody was struck";
-  } else {
-    out.status = InvariantStatus::Pass;
-  }
-  return out;
+  if (!out.failed() && !judged.doubts.empty())
+    out.inconclusive(system_doubt(judged.doubts.front()));
+  if (checked == 0) out.not_exercised({"no-fault-injected"});
+  return out.result();
 }
 
 void count(const History& history, const Judgement& judged, Verdict& verdict) {
@@ -102,7 +99,7 @@ void weigh_run(const History& history, const RunFacts& facts, Verdict& verdict,
     doubts.emplace_back("no record says which schedule was followed");
   Reasons reasons;
   weigh_schedule(history, facts, verdict, reasons);
-  doubts.insert(doubts.end(), reasons.inconclusive.begin(), reasons.inconclusive.end());
+  for (const Finding& doubt : reasons.inconclusive) doubts.push_back(text_of(doubt));
   const chaos::Floor& floor = history.experiment.floor;
   const auto least = [&](std::uint64_t have, std::uint64_t want, const char* what) {
     if (have < want)
@@ -208,6 +205,8 @@ Result<JudgedRun> judge_system_records(const std::string& run_dir,
   JudgedRun out;
   History& history = out.history;
   history.experiment = experiment;
+  history.rules = facts.rules;
+  history.recorded_under = facts.recorded_under;
   load::client(run_dir, history);
   load::faults(run_dir, history);
   load::events(run_dir, history);
@@ -216,14 +215,14 @@ Result<JudgedRun> judge_system_records(const std::string& run_dir,
 
   Verdict& verdict = out.verdict;
   verdict.of_own_system = true;
+  verdict.rules = facts.rules;
   verdict.seed = experiment.seed;
   verdict.memory_mb = facts.memory_mb;
   for (const Broken& broken : all_invariants())
-    verdict.invariants.push_back(result_of(broken, judged, payments.faults.size()));
-  for (const InvariantResult& result : verdict.invariants) {
-    for (const std::string& violation : result.violations)
-      verdict.reasons.push_back(result.id + ": " + violation);
-  }
+    verdict.invariants.push_back(result_of(history, broken, judged, payments.faults.size()));
+  Reasons reasons;
+  for (const InvariantResult& result : verdict.invariants)
+    reasons.fail.insert(reasons.fail.end(), result.findings.begin(), result.findings.end());
   count(history, judged, verdict);
   std::vector<std::string> doubts = judged.doubts;
   if (const std::string defect = terms_defect(run_dir, *experiment.system); !defect.empty())
@@ -231,15 +230,9 @@ Result<JudgedRun> judge_system_records(const std::string& run_dir,
   weigh_run(history, facts, verdict, doubts);
   if (std::string why = never_accepted(history); !why.empty())
     doubts.insert(doubts.begin(), std::move(why));
-  if (doubts.empty()) {
-    Reasons reasons;
-    weigh_wholeness(run_dir, history, facts, reasons);
-    doubts = std::move(reasons.inconclusive);
-  }
-  verdict.verdict = !judged.findings.empty() ? VerdictKind::Fail
-                    : !doubts.empty()        ? VerdictKind::Inconclusive
-                                             : VerdictKind::Pass;
-  verdict.reasons.insert(verdict.reasons.end(), doubts.begin(), doubts.end());
+  for (const std::string& doubt : doubts) reasons.inconclusive.push_back(system_doubt(doubt));
+  if (doubts.empty()) weigh_wholeness(run_dir, history, facts, reasons);
+  conclude(verdict, std::move(reasons));
   measure(history, verdict);
   verdict.headline = headline_of(history, judged);
   verdict.stories = stories_of(history, payments, judged);

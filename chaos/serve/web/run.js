@@ -33,6 +33,24 @@ const METRICS = {
   open: ["payments without an answer", String]
 };
 
+// Nothing for a verdict of the first releases, which has no coverage.
+function coverageOf({coverage, rules}) {
+  if (!coverage) return [];
+  const {chain, watched_after_last_fault_ms: watched} = coverage;
+  const lines = [
+    `${Object.keys(coverage.points_tested).length} points tested, ${
+        Object.keys(coverage.points_observed).length} observed`,
+    ...(watched === null ? [] : [`watched for ${watched} ms after the last fault`]),
+    ...(chain.block_interval_ms === null ? [] : [`a block every ${chain.block_interval_ms} ms`]),
+    `blocks held ${chain.holds} times, for ${chain.held_ms} ms in total`,
+    ...coverage.limits.map((limit) => `limit: ${limit.text}`),
+  ];
+  return [
+    element("h2", {}, `Coverage (rules ${rules})`),
+    element("ul", {}, lines.map((line) => element("li", {}, line)))
+  ];
+}
+
 class RunView {
   constructor(main, id) {
     this.id = id;
@@ -342,7 +360,8 @@ class RunView {
           table(
               "Invariants that did not hold, or were not shown", ["invariant", "status", "why"],
               failed.map((one) => [one.id, one.status, one.note ?? one.violations[0] ?? ""]))
-        ]));
+        ]),
+        ...coverageOf(verdict));
     if (maySee())
       for (const what of ["report", "bundle"]) parts.downloads.append(this.download(what));
   }
