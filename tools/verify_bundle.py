@@ -2900,6 +2900,7 @@ BROKEN = {"paid-twice": "no-duplicate-payment", "lost": "no-lost-withdrawal",
           "not-back-in-time": "parts-return"}
 SYSTEM_RECORDS = {"state/blocks.ndjson", "state/statuses.ndjson", "state/taps.ndjson"}
 SYSTEM_SAYS = {"chain", "format", "parts", "taps", "terms", "version"}
+DEFAULT_HOLD_BLOCKS_S = 10
 
 
 class System(Run):
@@ -2921,6 +2922,7 @@ class System(Run):
         self.paid = self.paid_after = self.refused = self.unresolved = 0
         self.last_fault, self.last_return = -1, 0
         self.status_speaks, self.ever_failed = False, set()
+        self.holds, self.open = [], []  # (from, until, blocks that came meanwhile); orders
         self.load(("history", self.load_history), ("faults", self.load_faults),
                   ("events", self.load_events), ("blocks", self.load_blocks),
                   ("statuses", self.load_statuses), ("taps", self.load_taps))
@@ -2958,6 +2960,8 @@ class System(Run):
             self.doubts.append("status said neither paid nor failed of any payment")
         if self.faults and self.paid_after == 0:
             self.doubts.append("nothing was paid after the last fault")
+        if self.rules > FIRST_RULES:
+            self.weigh_coverage()
         return self
 
     def ended(self, name, format_):
@@ -2984,6 +2988,12 @@ class System(Run):
                         self.arrived.setdefault(script, []).append((amount, self.height))
             elif record["record"] == "unmined":
                 self.doubts.append("transaction %s still waited for a block" % record["txid"])
+            elif record["record"] == "hold" and self.recorded_under > FIRST_RULES:
+                start, until = integer(record, "from_us"), integer(record, "until_us")
+                if not (self.holds[-1][1] if self.holds else 0) <= start <= until:
+                    raise Unreadable(where + ": holds are not in the order of time")
+                self.holds.append((start, until, integer(record, "until_height") -
+                                   integer(record, "from_height")))
             elif record["record"] == "tip" and \
                     (last, self.height) == (record["hash"], record["height"]):
                 self.end, tips = at, tips + 1
@@ -3056,6 +3066,11 @@ class System(Run):
                          other["proof"]["sent_us"] <= sent for other in self.faults)
             if not fault.get("hit") or held < struck:
                 return "no tap recorded the message that it was struck at"
+            relation = fault.get("sender_relation")
+            if self.recorded_under > FIRST_RULES and not loses and not (
+                    relation in ("other-program", "other-instance-intended") or
+                    relation == "victim" and fault.get("sender") == fault["victim"]):
+                return "it may have missed the instance that sent the message"
         return "" if fault["proven"] is True else "the tool itself does not call it proven"
 
     def weigh_fault(self, fault):
@@ -3076,14 +3091,59 @@ class System(Run):
         elif back is None:
             self.doubts.append(fault["victim"] + " has not come back")
 
+    # ---- what a pass has to have covered, from rules 2 on ----
+    def held(self, start, until):
+        return sum(max(0, min(until, to) - max(start, since)) for since, to, _ in self.holds)
+
+    def weigh_coverage(self):
+        self.doubts += ["order %s was still open by its status" % key for key in self.open[:1]]
+        if any(grew for _, _, grew in self.holds):
+            self.doubts.append("the chain grew during a hold")
+        fired = [fault for fault in self.faults if fault["fired"] is True]
+        recovered = [fault for fault in fired if fault["ready_us"] is not None]
+        hold = self.terms.get("hold_blocks_s", DEFAULT_HOLD_BLOCKS_S) * 1000000
+        for fault in recovered if hold and self.recorded_under > FIRST_RULES else []:
+            if not any(start <= fault["proof"]["sent_us"] + NEAR_US and
+                       until >= fault["ready_us"] + hold - NEAR_US
+                       for start, until, _ in self.holds):
+                self.doubts.append("blocks were not held around fault %d" % fault["fault_id"])
+        if recovered and self.terms["paid_within_us"]:
+            last = max(fault["ready_us"] for fault in recovered)
+            if self.end - last - self.held(last, self.end) + NEAR_US < self.terms["paid_within_us"]:
+                self.doubts.append("the run watched for less than paid_within_s")
+        for fault in fired:
+            self.weigh_return(fault)
+
+    def weigh_return(self, fault):
+        """An open port may be a proxy's: without a better probe, an accepted order has to show that
+        the part was back in time."""
+        within = self.terms["returns_within_us"].get(fault["victim"])
+        if within is None or fault["signal"] == "SIGSTOP" or \
+                fault["victim"] in self.terms.get("proven_ready", []):
+            return
+        sent, gone = fault["proof"]["sent_us"], fault["proof"].get("reaped_us")
+        if not any(self.outcome(one) == "accepted" and one.ended - sent <= within and
+                   one.invoked >= (sent if gone is None else gone)
+                   for one in self.operations.values()):
+            self.doubts.append("no order was accepted within the objective of " + fault["victim"])
+
     # ---- payments ----
+    def outcome(self, one):
+        """Of a request for a payment. No body is recorded, only what the client made of it."""
+        if one.intent in GETS or one.status is None:
+            return "unknown"
+        if one.told:
+            return one.told
+        return next((word for word in ("accepted", "refused") if one.status in self.terms[word]),
+                    "unknown")
+
     def answers(self, key):
         """(sent, accepted at or None, refused) of each request that may have left."""
         for one in self.operations.values():
             if one.key != key or one.intent in GETS or one.not_sent:
                 continue
-            yield (one.invoked, one.ended if one.status in self.terms["accepted"] else None,
-                   one.status in self.terms["refused"])
+            outcome = self.outcome(one)
+            yield (one.invoked, one.ended if outcome == "accepted" else None, outcome == "refused")
 
     def weigh(self, key, arrivals):
         answers = list(self.answers(key.key))
@@ -3100,12 +3160,16 @@ class System(Run):
             pass
         elif told == "failed" or refused and not since:
             self.refused += 1
-        elif since and self.terms["paid_within_us"] and \
-                self.end >= max(min(since), self.last_return) + self.terms["paid_within_us"]:
+            self.open += [key.key] * (told == "open")
+        elif since and self.is_overdue(max(min(since), self.last_return)):
             self.found.add(("lost", key.key))
         else:
             self.unresolved += 1
             self.doubts.append("order %s is not paid, and may still be" % key.key)
+
+    def is_overdue(self, since):
+        within = self.terms["paid_within_us"]
+        return bool(within) and self.end - since - self.held(since, self.end) >= within
 
     def weigh_paid(self, key, arrivals, answers, refused, told):
         total = sum(amount for amount, _ in arrivals)
@@ -3123,6 +3187,8 @@ class System(Run):
             self.doubts.append("order %s was paid, and heard nothing but a refusal" % key.key)
         if not answers:
             self.doubts.append("order %s was paid, and no request is recorded" % key.key)
+        if self.terms["status"] and told not in ("paid", "failed"):
+            self.open.append(key.key)
         if self.height - max(height for _, height in arrivals) + 1 < self.terms["confirmations"]:
             self.doubts.append("order %s has too few confirmations" % key.key)
             return
@@ -3159,8 +3225,7 @@ def check_system_weights(system, report, verdict):
             report.find("verdict.json: pass, but the run did not end as it should (journal.json)")
     if not system.whole:
         return None
-    accepted = {one.key for one in system.operations.values()
-                if one.intent not in GETS and one.status in system.terms["accepted"]}
+    accepted = {one.key for one in system.operations.values() if system.outcome(one) == "accepted"}
     load, faults = verdict["load"], verdict["faults"]
     told = [load[name] for name in ("requested", "acknowledged", "settled", "rejected",
                                     "indeterminate")]

@@ -30,6 +30,7 @@ add_library(roulette_chaos_check STATIC
   check/run_journal.cpp
   check/signatures.cpp
   check/stated_verdict.cpp
+  check/system_coverage.cpp
   check/system_records.cpp
   check/system_story.cpp
   check/system_verdict.cpp

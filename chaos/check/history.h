@@ -67,7 +67,8 @@ struct Operation {  // one request: invoke, then answer or no_answer
   std::int64_t answered_us = 0;  // of the answer or the no_answer
   int status = 0;
   std::string id, state, txid, problem;
-  std::string told;  // how the client understood the answer; empty where the record does not say
+  std::string error;  // why no answer came
+  std::string told;   // how the client understood the answer; empty where the record does not say
   [[nodiscard]] bool get() const { return intent == "poll" || intent == "resolve"; }
   [[nodiscard]] bool conflict() const { return intent == "conflict"; }
   [[nodiscard]] bool ok() const { return answered && status >= 200 && status < 300; }

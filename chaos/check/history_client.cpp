@@ -139,6 +139,7 @@ class ClientReader {
       return fields.fail("op " + std::to_string(number) + " was answered before");
     if (!answered) {
       op.unanswered = true;
+      op.error = fields.text_or_empty("error");
       // Records without the field mark it by a fixed prefix of `error` (docs/RECORDS.md).
       op.not_sent = fields.has("not_sent")
                         ? fields.boolean("not_sent")

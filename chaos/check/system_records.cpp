@@ -209,7 +209,7 @@ void take_operations(const History& history, Payments& out) {
     if (op.address != order.address || op.amount_sat != order.amount_sat)
       out.defects.push_back(Finding("request-differs", {{"at", history.ref(op.at)}}));
     out.attempts.push_back({op.key, outcome_of(op, history.experiment.system->payment),
-                            op.invoked_us, op.answered_us, op.problem});
+                            op.invoked_us, op.answered_us, op.answered ? op.problem : op.error});
   }
 }
 

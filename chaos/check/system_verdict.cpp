@@ -130,7 +130,7 @@ std::optional<Finding> never_accepted(const History& history) {
     if (op.get()) continue;
     auto& [count, error] = answers[op.status];
     ++count;
-    if (!op.problem.empty()) error = op.problem;
+    if (const std::string& said = op.answered ? op.problem : op.error; !said.empty()) error = said;
   }
   if (answers.empty()) return std::nullopt;
   Finding out("nothing-accepted");
