@@ -10,6 +10,7 @@
 #include "chaos/plan/cluster_shape.h"
 #include "chaos/plan/run_rules.h"
 #include "chaos/plan/schema.h"
+#include "chaos/plan/sender_rules.h"
 #include "chaos/plan/system_sense.h"
 #include "chaos/plan/variables.h"
 #include "chaos/plan/yaml_tree.h"
@@ -105,6 +106,7 @@ Role role_of(const std::string& name) {
 
 Target read_target(const json& object) {
   Target target;
+  if (object == "sender") target.part = kSender;
   read(object, "part", target.part);
   read(object, "tap", target.tap);
   if (!object.contains("role")) return target;
@@ -222,9 +224,15 @@ void watch_for_power_loss(const FaultRule& rule, ClusterPlan& plan) {
 void look_at_once(const json& fault, const SystemPlan& system, FaultRule& rule) {
   if (fault.contains("recover") && fault.at("recover").contains("after_ms")) return;
   for (const PartPlan& part : system.parts) {
-    const bool ours = !part.command.empty() || !part.start.empty();
-    if (part.name == rule.target.part && !ours) rule.recover.after_ms = 0;
+    if (part.name == rule.target.part && is_restarted_by_others(part)) rule.recover.after_ms = 0;
   }
+}
+
+// `{part: sender}` means `sender`, unless a part has that name.
+void resolve_sender(const SystemPlan& system, Target& target) {
+  if (target.part == "sender" &&
+      std::ranges::count(system.parts, target.part, &PartPlan::name) == 0)
+    target.part = kSender;
 }
 
 void read_extension(const json& object, Experiment& out) {
@@ -255,6 +263,7 @@ void read_extension(const json& object, Experiment& out) {
   if (const auto found = object.find("faults"); found != object.end()) {
     for (const json& fault : *found) {
       out.faults.push_back(read_fault(fault));
+      if (out.system) resolve_sender(*out.system, out.faults.back().target);
       if (out.system && !lives_on(out.faults.back().signal))
         look_at_once(fault, *out.system, out.faults.back());
       out.cluster.faulty_tokens |= of_token(out.faults.back().signal);

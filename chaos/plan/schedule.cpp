@@ -6,6 +6,7 @@
 
 #include "chaos/plan/cluster_shape.h"
 #include "chaos/plan/prng.h"
+#include "chaos/plan/sender_rules.h"
 #include "common/base/assert.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/kill_point_table.h"
@@ -47,6 +48,7 @@ Cast cast_of(const SystemPlan& system, const std::vector<FaultRule>& faults) {
   Cast cast;
   for (const PartPlan& part : system.parts) cast.groups[part.name] = {{part.name, part.name}};
   for (const TapPlan& tap : system.taps) cast.groups[tap.name] = {{tap.name, tap.name}};
+  cast.groups[kSender] = {{kSender, kSender}};  // which part that is, only the run can see
   for (const FaultRule& rule : faults) {
     if (const auto* trigger = std::get_if<PointTrigger>(&rule.trigger))
       cast.points.push_back({trigger->point, parse_tap_point(trigger->point)->tap});

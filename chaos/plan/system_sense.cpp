@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "chaos/plan/sender_rules.h"
+
 namespace roulette::chaos {
 namespace {
 
@@ -47,7 +49,7 @@ Found target_defect(const FaultRule& rule, const Experiment& e, const std::strin
   if (target.part.empty() == target.tap.empty())
     return PlanDefect{at + "/target",
                       "a fault strikes one part, or one tap: write {part: NAME} or "
-                      "{tap: NAME}"};
+                      "{tap: NAME}, or `sender` for the part that sent the message"};
   if (loses && target.tap.empty())
     return PlanDefect{at + "/do", "taps lose messages: write `target: {tap: NAME}`"};
   if (!loses && target.part.empty())
@@ -84,10 +86,13 @@ Found loss_defect(const FaultRule& rule, const std::string& at) {
 }
 
 // An objective that the run's own waiting would miss.
-Found objective_defect(const FaultRule& rule, const Experiment& e, const std::string& at) {
+Found objective_defect(const FaultRule& rule, const SenderRule& sender, const Experiment& e,
+                       const std::string& at) {
   for (const PartPlan& part : e.system->parts) {
-    if (part.name != rule.target.part || !part.returns_within_ms || rule.signal == Signal::Pause ||
-        rule.recover.after_ms < *part.returns_within_ms)
+    const bool waits_for_sender =
+        rule.target.part == kSender && (sender.has_delay || !is_restarted_by_others(part));
+    if ((part.name != rule.target.part && !waits_for_sender) || !part.returns_within_ms ||
+        rule.signal == Signal::Pause || rule.recover.after_ms < *part.returns_within_ms)
       continue;
     return PlanDefect{at + "/target/part",
                       "the run itself waits " + std::to_string(rule.recover.after_ms) +
@@ -98,17 +103,33 @@ Found objective_defect(const FaultRule& rule, const Experiment& e, const std::st
   return std::nullopt;
 }
 
-Found fault_defect(const FaultRule& rule, const Experiment& e, const std::string& at) {
+Found sender_defect(const FaultRule& rule, const SenderRule& sender, const std::string& at) {
+  const bool at_message = std::holds_alternative<PointTrigger>(rule.trigger);
+  const bool targets_sender = rule.target.part == kSender;
+  if (targets_sender && !at_message)
+    return PlanDefect{at + "/target",
+                      "only a message has a sender: trigger this fault by a `point`, or write "
+                      "`target: {part: NAME}`"};
+  if (sender.other_instance && (!at_message || targets_sender || rule.target.part.empty()))
+    return PlanDefect{at + "/other_instance",
+                      "other_instance applies only to a fault with `target: {part: NAME}` and a "
+                      "`point`: leave it out"};
+  return std::nullopt;
+}
+
+Found fault_defect(const FaultRule& rule, const SenderRule& sender, const Experiment& e,
+                   const std::string& at) {
   if (Found defect = target_defect(rule, e, at)) return defect;
+  if (Found defect = sender_defect(rule, sender, at)) return defect;
   if (loses_message(rule.signal)) return loss_defect(rule, at);
-  if (!has(e.system->parts, rule.target.part))
+  if (rule.target.part != kSender && !has(e.system->parts, rule.target.part))
     return PlanDefect{at + "/target/part", "there is no part '" + rule.target.part +
                                                "'; there are: " + listed(e.system->parts)};
   if (const auto* timed = std::get_if<AtTrigger>(&rule.trigger);
       timed != nullptr && timed->at_ms >= e.workload.duration_s * 1000)
     return PlanDefect{at + "/trigger/at_ms",
                       "after the load's end (duration_s): it could not fire"};
-  if (Found defect = objective_defect(rule, e, at)) return defect;
+  if (Found defect = objective_defect(rule, sender, e, at)) return defect;
   const auto* trigger = std::get_if<PointTrigger>(&rule.trigger);
   if (trigger == nullptr) return std::nullopt;
   const auto point = parse_tap_point(trigger->point);
@@ -128,9 +149,11 @@ std::optional<PlanDefect> system_defect(const Experiment& experiment) {
   if (Found defect = defect_of(*experiment.system))
     return PlanDefect{"/system" + defect->pointer, defect->what};
   if (Found defect = workload_defect(experiment)) return defect;
+  const std::vector<SenderRule> senders = sender_rules(experiment);
   for (std::size_t i = 0; i < experiment.faults.size(); ++i) {
     const std::string at = "/faults/" + std::to_string(i);
-    if (Found defect = fault_defect(experiment.faults[i], experiment, at)) return defect;
+    if (Found defect = fault_defect(experiment.faults[i], senders[i], experiment, at))
+      return defect;
   }
   return std::nullopt;
 }

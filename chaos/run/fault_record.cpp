@@ -3,6 +3,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/plan/sender_rules.h"
+
 namespace roulette::chaos {
 namespace {
 
@@ -39,12 +41,28 @@ json proof(const Strike& strike) {
   return out;
 }
 
+const char* relation_name(SenderRelation relation) {
+  switch (relation) {
+    case SenderRelation::Victim:
+      return "victim";
+    case SenderRelation::OtherProgram:
+      return "other-program";
+    case SenderRelation::OtherInstance:
+      return "other-instance";
+    case SenderRelation::OtherInstanceIntended:
+      return "other-instance-intended";
+    case SenderRelation::Unknown:
+      break;
+  }
+  return "unknown";
+}
+
 json line_of(const StruckFault& fault, const Victim& victim, const char* trigger) {
   const FaultInstance& plan = fault.plan;
   json line{
       {"fault_id", plan.id},
       {"rule", plan.rule},
-      {"role", victim.group},
+      {"role", fault.targets_sender ? kSender : victim.group},
       {"trigger", trigger},
       {"point", plan.point},
       {"occurrence", plan.occurrence},
@@ -65,16 +83,26 @@ json line_of(const StruckFault& fault, const Victim& victim, const char* trigger
     line["hit"] = {{"t_us", fault.hit->at.us},
                    {"sequence", fault.hit->sequence},
                    {"occurrence", fault.hit->occurrence}};
+  if (fault.sender) {
+    line["sender"] = fault.sender->part;
+    line["sender_relation"] = relation_name(fault.sender->relation);
+  }
   return line;
 }
 
 }  // namespace
+
+bool misses_sender(const Sender& sender) {
+  return sender.relation == SenderRelation::OtherInstance ||
+         sender.relation == SenderRelation::Unknown;
+}
 
 bool proven(const StruckFault& fault, const Strike& strike, const Victims& victims) {
   const Signal signal = fault.plan.signal;
   const RecoverHow recover = fault.plan.recover.how;
   if (strike.send_result != 0) return false;
   if (!fault.timed() && !fault.hit) return false;
+  if (fault.sender && misses_sender(*fault.sender)) return false;
   if (takes_records(recover) && !strike.records_taken) return false;
   if (signal == Signal::Pause)
     return strike.paused && (strike.went_on || recover == RecoverHow::None);

@@ -11,6 +11,7 @@
 
 #include "chaos/plan/schedule.h"
 #include "chaos/subject/points.h"
+#include "chaos/subject/senders.h"
 #include "chaos/subject/victims.h"
 
 namespace roulette::chaos {
@@ -35,11 +36,15 @@ struct Strike {
 struct StruckFault {
   FaultInstance plan;
   std::optional<Hit> hit;
+  std::optional<Sender> sender;  // of the message, where the hit is one
+  bool targets_sender = false;   // then plan.victims is the sender, once that is known
   std::vector<Strike> strikes;
   std::string why_not = "its time did not come before the load ended";
   [[nodiscard]] bool timed() const { return !plan.trigger_process.has_value(); }
 };
 
+// The victim is, or may be, an instance that had nothing to do with the message.
+[[nodiscard]] bool misses_sender(const Sender& sender);
 // The proof of its kind is there (rule fault-proof).
 [[nodiscard]] bool proven(const StruckFault& fault, const Strike& strike, const Victims& victims);
 // Its lines, one a victim. `trigger`: the kind of the rule's trigger, as the file names it.

@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "chaos/plan/sender_rules.h"
 #include "chaos/run/fault_record.h"
 #include "common/base/limits.h"
 
@@ -16,6 +17,9 @@ namespace {
 
 constexpr std::uint32_t kMaxDeferrals = 2000;  // passes let through because the budget was used up
 constexpr Duration kDeferral = milliseconds(100);  // timed faults try again then
+// Messages of an unknown sender that a fault lets pass. Then it is injected: it proves nothing, but
+// it may still bring out a double payment.
+constexpr std::uint32_t kMaxUnknownSenders = 30;
 constexpr Duration kTermGrace = limits::kDrain + seconds(2);
 constexpr Duration kHangSlack = milliseconds(kTokenHangSlackMs);
 
@@ -23,13 +27,25 @@ enum class Phase : std::uint8_t { Waiting, Armed, Striking, Over };
 
 struct Instance : StruckFault {
   Phase phase = Phase::Waiting;
-  std::uint32_t deferrals = 0;
+  std::uint32_t deferrals = 0, unknown_senders = 0;
+  SenderRule sender_rule;
   std::unique_ptr<runtime::Timer> timer;
   std::vector<std::unique_ptr<runtime::Timer>> strike_timers;
 };
 
 bool strikes(const FaultInstance& plan, const Victim& victim) {
   return std::count(plan.victims.begin(), plan.victims.end(), victim) > 0;
+}
+
+std::string why_sender_is_missed(const Sender& sender, const std::string& victim) {
+  if (sender.relation == SenderRelation::OtherInstance)
+    return "the last message at its point came from " + sender.described + " and involved " +
+           "another instance of the program of " + victim +
+           ": write `target: sender`, or `other_instance: true` if that is intended";
+  return "the last message at its point came from " + sender.described +
+         ", and it is not known whether " + victim +
+         " had a share in it: name every process of your service under `parts` and give each "
+         "instance a tap of its own, or write `other_instance: true`";
 }
 
 // Nobody who is struck so runs another instruction of its own.
@@ -49,6 +65,7 @@ struct FaultEngine::State {
   std::vector<std::function<void()>> when_told = {};
   std::vector<FaultInstance> unscheduled = {};
   bool ended = false;
+  const Senders* senders = dynamic_cast<const Senders*>(&points);  // none: points are no messages
 
   // ---- arming ----
 
@@ -117,13 +134,57 @@ struct FaultEngine::State {
 
   void on_hit(const Victim& by, const Hit& hit) {
     Instance* instance = by_id(hit.arm_id);
-    const bool armed = instance != nullptr && instance->phase == Phase::Armed;
-    if (armed && !ended && within_budget(*instance, by)) return strike_at(*instance, by, hit);
-    if (armed) {
-      instance->why_not = "the blast radius was used up whenever the point was passed";
-      if (!ended && ++instance->deferrals < kMaxDeferrals) arm(*instance, 1);
+    if (instance != nullptr && instance->phase == Phase::Armed && !ended) {
+      if (takes_hit(*instance, by)) return strike_at(*instance, by, hit);
+      if (++instance->deferrals < kMaxDeferrals) arm(*instance, 1);
     }
     points.release(by, hit);
+  }
+
+  // If not, `why_not` has the reason, and the fault waits for the next pass.
+  bool takes_hit(Instance& instance, const Victim& by) {
+    if (instance.targets_sender && !aim_at_sender(instance)) return false;
+    if (!within_budget(instance, by)) {
+      instance.why_not = "the blast radius was used up whenever the point was passed";
+      if (instance.targets_sender) instance.plan.victims = {{kSender, kSender}};
+      return false;
+    }
+    if (senders == nullptr) return true;
+    const std::string& victim = instance.plan.victims.front().name;
+    Sender sender = senders->sender(victim);
+    if (misses_sender(sender) && instance.sender_rule.other_instance)
+      sender.relation = SenderRelation::OtherInstanceIntended;
+    if (misses_sender(sender)) {
+      instance.why_not = why_sender_is_missed(sender, victim);
+      if (sender.relation == SenderRelation::OtherInstance ||
+          ++instance.unknown_senders <= kMaxUnknownSenders)
+        return false;
+    }
+    instance.sender = std::move(sender);
+    if (instance.targets_sender) use_default_delay(instance);
+    return true;
+  }
+
+  bool aim_at_sender(Instance& instance) const {
+    const Sender sender = senders == nullptr ? Sender{} : senders->sender(kSender);
+    if (sender.part.empty()) {
+      instance.why_not = "the last message at its point came from " + sender.described +
+                         ": `target: sender` needs a sender that can be traced to one part";
+      return false;
+    }
+    instance.plan.victims = {{sender.part, sender.part}};
+    return true;
+  }
+
+  // As if the file had named the part.
+  void use_default_delay(Instance& instance) const {
+    FaultInstance& plan = instance.plan;
+    if (!experiment.system || instance.sender_rule.has_delay || plan.signal == Signal::Pause)
+      return;
+    for (const PartPlan& part : experiment.system->parts) {
+      if (part.name == plan.victims.front().name && is_restarted_by_others(part))
+        plan.recover.after_ms = 0;
+    }
   }
 
   void strike_at(Instance& instance, const Victim& by, const Hit& hit) {
@@ -131,6 +192,8 @@ struct FaultEngine::State {
     note(instance, by, "hit");
     if (loses_message(instance.plan.signal)) return lose(instance, by, hit);
     strike_all(instance);
+    if (instance.sender && misses_sender(*instance.sender) && instance.why_not.empty())
+      instance.why_not = why_sender_is_missed(*instance.sender, instance.plan.victims.front().name);
     if (strikes(instance.plan, by) && ends_at_once(instance.plan.signal)) return;  // never released
     // A victim elsewhere is dead, or stopped, before who passed the point moves on: its blow came
     // first, and SIGKILL and SIGSTOP take effect before the victim runs another instruction of its
@@ -176,7 +239,7 @@ struct FaultEngine::State {
       if (strike.send_result != 0) {
         instance.why_not =
             strike.send_result == -EAGAIN
-                ? "it was due before a first payment had passed every tap and stood in a block"
+                ? "it was due before a first payment was in a block"
                 : "the signal could not be sent: " + std::to_string(strike.send_result);
         strike.over = true;
       }
@@ -427,7 +490,13 @@ struct FaultEngine::State {
 FaultEngine::FaultEngine(runtime::EventLoop& loop, runtime::EventLog& log, Victims& victims,
                          Points& points, const Experiment& experiment, const Schedule& schedule)
     : state_(new State{loop, log, victims, points, experiment}) {
-  for (const FaultInstance& plan : schedule.instances) state_->instances.emplace_back().plan = plan;
+  const std::vector<SenderRule> rules = sender_rules(experiment);
+  for (const FaultInstance& plan : schedule.instances) {
+    Instance& instance = state_->instances.emplace_back();
+    instance.plan = plan;
+    instance.targets_sender = strikes(plan, {kSender, kSender});
+    if (plan.rule < rules.size()) instance.sender_rule = rules[plan.rule];
+  }
 }
 
 FaultEngine::~FaultEngine() = default;
@@ -493,8 +562,12 @@ bool FaultEngine::proven(std::uint32_t fault_id) const {
 void FaultEngine::end() {
   state_->ended = true;
   for (Instance& instance : state_->instances) {
-    if (instance.phase == Phase::Armed)
-      state_->points.disarm(*instance.plan.trigger_process, instance.plan.id);
+    if (instance.phase == Phase::Armed) {
+      const Victim& by = *instance.plan.trigger_process;
+      state_->points.disarm(by, instance.plan.id);
+      const std::string unseen = state_->senders ? state_->senders->blind_spots(by.name) : "";
+      if (!unseen.empty()) instance.why_not += "; " + unseen;
+    }
     if (instance.phase == Phase::Waiting || instance.phase == Phase::Armed) {
       instance.timer.reset();
       instance.phase = Phase::Over;

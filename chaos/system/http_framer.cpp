@@ -1,17 +1,25 @@
-// HTTP/1.1 framing (RFC 9112, 6 and 7), read along: see http_framer.h.
+// HTTP/1.x framing (RFC 9112), read along: see http_framer.h.
 #include "chaos/system/http_framer.h"
 
 #include <algorithm>
+#include <array>
+#include <cctype>
 #include <charconv>
 #include <utility>
+
+#include <zlib.h>
 
 #include "common/runtime/http_message.h"
 
 namespace roulette::system {
 namespace {
 
-constexpr std::size_t kMaxLine = 4096;  // of a chunk's size or a trailer
-constexpr std::string_view kHeadEnd = "\r\n\r\n";
+using namespace std::string_view_literals;
+
+constexpr std::size_t kMaxCodings = 4;
+constexpr std::size_t kMaxVerbBytes = 64;
+constexpr int kGzipOrZlib = MAX_WBITS + 32, kRawDeflate = -MAX_WBITS;  // of inflateInit2()
+constexpr const char* kMalformed = "a malformed HTTP message";
 
 template <class Number>
 bool read_number(std::string_view text, Number& out, int base) {
@@ -20,61 +28,143 @@ bool read_number(std::string_view text, Number& out, int base) {
   return !text.empty() && read.ec == std::errc() && read.ptr == end;
 }
 
+// The members of a field's list, in small letters (RFC 9110, 5.6.1).
+std::vector<std::string> members_of(std::string_view list) {
+  std::vector<std::string> members;
+  for (std::size_t from = 0; from < list.size();) {
+    const std::size_t end = std::min(list.find(',', from), list.size());
+    std::string member(runtime::trimmed(list.substr(from, end - from)));
+    for (char& c : member) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    if (!member.empty() && member != "identity") members.push_back(std::move(member));
+    from = end + 1;
+  }
+  return members;
+}
+
+std::string other_protocol(std::string_view first) {
+  const std::string_view code = first.substr(std::min<std::size_t>(4, first.size()));
+  if (first.starts_with("\x16\x03")) return "TLS";
+  if (first.starts_with("PRI * HTTP/2")) return "HTTP/2";
+  if (first.starts_with("CONNECT ")) return "a CONNECT tunnel";
+  if (first.starts_with('*')) return "the Redis protocol";
+  // A start-up message of version 3, or a request for TLS or GSSAPI.
+  if (first.starts_with("\0\0"sv) &&
+      (code.starts_with("\0\x03\0"sv) || code.starts_with("\x04\xd2")))
+    return "the PostgreSQL protocol";
+  return "a protocol other than HTTP/1.x";
+}
+
+std::string body_too_large() {
+  return "a body of more than " + std::to_string(kMaxKeptBody >> 20) + " MiB";
+}
+
+// Stops behind kMaxKeptBody.
+bool inflate_all(std::string& packed, int format, std::string& out) {
+  z_stream stream{};
+  if (inflateInit2(&stream, format) != Z_OK) return false;
+  stream.next_in = reinterpret_cast<Bytef*>(packed.data());
+  stream.avail_in = static_cast<uInt>(packed.size());
+  std::array<char, 16 * 1024> buffer{};
+  int result = Z_OK;
+  out.clear();
+  while (result == Z_OK && out.size() <= kMaxKeptBody) {
+    stream.next_out = reinterpret_cast<Bytef*>(buffer.data());
+    stream.avail_out = static_cast<uInt>(buffer.size());
+    result = ::inflate(&stream, Z_NO_FLUSH);
+    out.append(buffer.data(), buffer.size() - stream.avail_out);
+    if (result == Z_STREAM_END && stream.avail_in > 0) result = ::inflateReset(&stream);  // members
+  }
+  ::inflateEnd(&stream);
+  return result == Z_STREAM_END || out.size() > kMaxKeptBody;
+}
+
+// Why it cannot be undone; empty if it was.
+std::string undo_coding(const std::string& coding, std::string& body) {
+  if (coding != "gzip" && coding != "x-gzip" && coding != "deflate")
+    return "a body compressed with something other than gzip or deflate";
+  std::string plain;
+  // Some servers send `deflate` without its zlib wrapper (RFC 9110, 8.4.1.2).
+  if (!inflate_all(body, kGzipOrZlib, plain) && !inflate_all(body, kRawDeflate, plain))
+    return "a compressed body that is damaged";
+  if (plain.size() > kMaxKeptBody) return body_too_large();
+  body = std::move(plain);
+  return "";
+}
+
 }  // namespace
 
 std::size_t HttpFramer::feed(std::string_view data) {
   std::size_t taken = 0;
   while (taken < data.size() && state_ != State::Complete && state_ != State::Lost) {
-    const std::string_view rest = data.substr(taken);
-    switch (state_) {
-      case State::Head:
-        taken += feed_head(rest);
-        break;
-      case State::ChunkSize:
-      case State::ChunkEnd:
-      case State::Trailer:
-        taken += feed_line(rest);
-        break;
-      default:
-        taken += feed_body(rest);
-    }
+    const bool body =
+        state_ == State::Sized || state_ == State::ChunkData || state_ == State::UntilEnd;
+    taken += body ? feed_body(data.substr(taken)) : feed_line(data.substr(taken));
   }
   seen_.bytes += taken;
   return taken;
 }
 
-std::size_t HttpFramer::feed_head(std::string_view data) {
-  // The end may lie across two pieces.
-  const std::size_t before = line_.size();
-  const std::size_t from = before < kHeadEnd.size() ? 0 : before - kHeadEnd.size() + 1;
-  line_.append(data.substr(0, kMaxHead + kHeadEnd.size() - std::min(before, kMaxHead)));
-  const std::size_t end = line_.find(kHeadEnd, from);
-  if (end == std::string::npos) {
-    if (line_.size() > kMaxHead) state_ = State::Lost;
-    return line_.size() - before;
-  }
-  line_.resize(end + 2);  // with the last line's own end
-  read_head();
-  line_.clear();
-  return end + kHeadEnd.size() - before;
+void HttpFramer::lose(std::string why) {
+  state_ = State::Lost;
+  why_lost_ = std::move(why);
 }
 
-void HttpFramer::read_head() {
-  sized_ = chunked_ = coded_ = false;
-  left_ = 0;
-  const std::string_view head = line_;
-  std::size_t at = head.find("\r\n");
-  bool good = read_start(head.substr(0, at));
-  for (at += 2; good && at < head.size();) {
-    const std::size_t end = head.find("\r\n", at);
-    good = read_field(head.substr(at, end - at));
-    at = end + 2;
+// A line may end in LF alone (2.2).
+std::size_t HttpFramer::feed_line(std::string_view data) {
+  const std::size_t end = data.find('\n');
+  const std::size_t taken = end == std::string_view::npos ? data.size() : end + 1;
+  line_.append(data.substr(0, std::min(end, kMaxHead + 1)));
+  if (!in_body()) head_bytes_ += taken;
+  if (state_ == State::Start && !may_be_http()) {
+    lose(other_protocol(line_));
+  } else if (line_.size() > kMaxHead || head_bytes_ > kMaxHead) {
+    lose("HTTP headers of more than " + std::to_string(kMaxHead >> 10) + " KiB");
+  } else if (end != std::string_view::npos) {
+    if (line_.ends_with('\r')) line_.pop_back();
+    on_line(std::exchange(line_, {}));
   }
-  // Both at once is how requests are smuggled (RFC 9112, 6.3): nobody can say where it ends.
-  if (!good || (sized_ && chunked_))
-    state_ = State::Lost;
-  else
-    choose_body();
+  return taken;
+}
+
+// Of a first line, which need not be complete.
+bool HttpFramer::may_be_http() const {
+  const std::string_view line = line_;
+  if (line == "\r") return true;
+  if (kind_ == Kind::Response) return "HTTP/1."sv.starts_with(line.substr(0, 7));
+  const std::string_view verb = line.substr(0, line.find(' '));
+  return verb.size() <= kMaxVerbBytes && std::ranges::all_of(verb, [](unsigned char c) {
+           return std::isalnum(c) != 0 || c == '-' || c == '_';
+         });
+}
+
+void HttpFramer::on_line(std::string_view line) {
+  switch (state_) {
+    case State::Start:
+      if (line.empty()) return;  // some clients send one behind a body (2.2)
+      if (!read_start(line)) return lose(other_protocol(line));
+      state_ = State::Fields;
+      return;
+    case State::Fields:
+      if (line.starts_with(' ') || line.starts_with('\t')) {  // a folded line (5.2)
+        field_.append(line);
+        return;
+      }
+      if (!field_.empty() && !read_field(field_)) return lose(kMalformed);
+      field_ = line;
+      if (line.empty()) choose_body();
+      return;
+    case State::ChunkEnd:
+      state_ = State::ChunkSize;
+      if (!line.empty()) lose(kMalformed);
+      return;
+    case State::Trailer:
+      if (line.empty()) state_ = State::Complete;
+      return;
+    default:
+      if (!read_number(runtime::trimmed(line.substr(0, line.find(';'))), left_, 16))
+        return lose(kMalformed);
+      state_ = left_ == 0 ? State::Trailer : State::ChunkData;
+  }
 }
 
 bool HttpFramer::read_start(std::string_view line) {
@@ -92,67 +182,44 @@ bool HttpFramer::read_start(std::string_view line) {
 bool HttpFramer::read_field(std::string_view line) {
   const std::size_t colon = line.find(':');
   if (colon == 0 || colon == std::string_view::npos) return false;
-  const std::string_view name = line.substr(0, colon);
+  const std::string_view name = runtime::trimmed(line.substr(0, colon));
   const std::string_view value = runtime::trimmed(line.substr(colon + 1));
   if (runtime::same_word(name, "content-length")) {
-    if (sized_) return false;
-    sized_ = true;
-    return read_number(value, left_, 10);
+    for (const std::string& member : members_of(value)) {  // it may be repeated (6.3)
+      std::uint64_t length = 0;
+      if (!read_number(member, length, 10) || (sized_ && length != left_)) return false;
+      sized_ = true;
+      left_ = length;
+    }
+    return sized_;
   }
-  if (runtime::same_word(name, "transfer-encoding")) {
-    chunked_ = true;
-    return runtime::same_word(value, "chunked");
-  }
-  if (runtime::same_word(name, "content-encoding") && !runtime::same_word(value, "identity"))
-    coded_ = true;
   if (runtime::same_word(name, "expect")) seen_.waits = true;
-  return true;
+  const bool transfer = runtime::same_word(name, "transfer-encoding");
+  if (!transfer && !runtime::same_word(name, "content-encoding")) return true;
+  std::vector<std::string>& codings = transfer ? transfer_codings_ : content_codings_;
+  for (std::string& member : members_of(value)) codings.push_back(std::move(member));
+  return codings.size() <= kMaxCodings;
 }
 
+// 6.3
 void HttpFramer::choose_body() {
   const int status = seen_.status;
-  if (kind_ == Kind::Response && status == 101) {
-    state_ = State::Lost;  // another protocol follows
-  } else if (kind_ == Kind::Response && (head_ || status < 200 || status == 204 || status == 304)) {
+  const bool response = kind_ == Kind::Response, coded = !transfer_codings_.empty();
+  if (response && status == 101) {
+    lose("an upgrade to another protocol, such as WebSocket");
+  } else if (response && (head_ || status < 200 || status == 204 || status == 304)) {
     state_ = State::Complete;
-  } else if (chunked_) {
+  } else if (coded && sized_) {
+    lose("an HTTP message with both Content-Length and Transfer-Encoding");
+  } else if (coded && transfer_codings_.back() == "chunked") {
+    transfer_codings_.pop_back();
     state_ = State::ChunkSize;
+  } else if (coded && !response) {
+    lose(kMalformed);
   } else if (sized_) {
     state_ = left_ == 0 ? State::Complete : State::Sized;
   } else {
-    state_ = kind_ == Kind::Response ? State::UntilEnd : State::Complete;
-  }
-}
-
-std::size_t HttpFramer::feed_line(std::string_view data) {
-  const std::size_t end = data.find('\n');
-  const std::size_t taken = end == std::string_view::npos ? data.size() : end + 1;
-  line_.append(data.substr(0, taken));
-  if (line_.size() > kMaxLine) {
-    state_ = State::Lost;
-  } else if (end != std::string_view::npos) {
-    if (line_.ends_with("\r\n")) {
-      line_.resize(line_.size() - 2);
-      on_line();
-    } else {
-      state_ = State::Lost;
-    }
-    line_.clear();
-  }
-  return taken;
-}
-
-void HttpFramer::on_line() {
-  if (state_ == State::ChunkEnd) {
-    state_ = line_.empty() ? State::ChunkSize : State::Lost;
-  } else if (state_ == State::Trailer) {
-    if (line_.empty()) state_ = State::Complete;
-  } else {
-    const std::string_view size = std::string_view(line_).substr(0, line_.find(';'));
-    if (!read_number(runtime::trimmed(size), left_, 16))
-      state_ = State::Lost;
-    else
-      state_ = left_ == 0 ? State::Trailer : State::ChunkData;
+    state_ = response ? State::UntilEnd : State::Complete;
   }
 }
 
@@ -169,13 +236,13 @@ std::size_t HttpFramer::feed_body(std::string_view data) {
 }
 
 void HttpFramer::keep(std::string_view data) {
-  if (!seen_.whole) return;
-  if (!coded_ && seen_.body.size() + data.size() <= kMaxKeptBody) {
+  if (!seen_.unread.empty()) return;
+  if (seen_.body.size() + data.size() <= kMaxKeptBody) {
     seen_.body.append(data);
     return;
   }
-  seen_.whole = false;
-  seen_.body = std::string();
+  seen_.unread = body_too_large();
+  std::string().swap(seen_.body);
 }
 
 void HttpFramer::end() {
@@ -183,9 +250,15 @@ void HttpFramer::end() {
 }
 
 HttpSeen HttpFramer::take() {
-  state_ = State::Head;
-  head_ = false;
-  return std::exchange(seen_, HttpSeen{});
+  HttpSeen seen = std::move(seen_);
+  std::vector<std::string> codings = std::move(content_codings_);
+  codings.insert(codings.end(), transfer_codings_.begin(), transfer_codings_.end());
+  for (; complete() && !codings.empty() && !seen.body.empty(); codings.pop_back()) {
+    seen.unread = undo_coding(codings.back(), seen.body);
+    if (!seen.unread.empty()) seen.body.clear();
+  }
+  *this = HttpFramer(kind_);
+  return seen;
 }
 
 }  // namespace roulette::system

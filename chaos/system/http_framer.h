@@ -1,27 +1,27 @@
-// Where the messages of one direction of an HTTP/1.1 connection begin and end, read along as the
+// Where the messages of one direction of an HTTP/1.x connection begin and end, read along as the
 // bytes pass.
 //
-// Invariant: it changes nothing and keeps no more than kMaxKeptBody of a body; bytes that are not
-// the HTTP/1.1 it knows make it lost() for good, and never end a message. Who sends what, and when,
-// is not its business.
+// Invariant: it changes nothing and keeps no more than kMaxKeptBody of a body. Bytes that it cannot
+// frame make it lost() for good, with a reason; another protocol does so within its first line.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace roulette::system {
 
 inline constexpr std::size_t kMaxHead = 64 * 1024;
-inline constexpr std::size_t kMaxKeptBody = 2 * 1024 * 1024;  // the largest standard transaction
-                                                              // in hex is 800,000 bytes
+// A full block in hex, as `getblock` returns it, has 8,000,000 bytes.
+inline constexpr std::size_t kMaxKeptBody = 16 * 1024 * 1024;
 
 struct HttpSeen {
   std::string verb;         // of a request
   int status = 0;           // of a response
-  std::string body;         // decoded; empty where it was too large or compressed
-  bool whole = true;        // the body is all there
+  std::string body;         // decoded and decompressed
+  std::string unread;       // why the body is not there, if it is not
   bool waits = false;       // a request whose sender wants to hear "100 Continue" before its body
   std::uint64_t bytes = 0;  // of the message as it was sent
 };
@@ -38,16 +38,22 @@ class HttpFramer {
   // The stream ends here: completes a body that lasts until then.
   void end();
 
-  [[nodiscard]] bool between() const { return state_ == State::Head && line_.empty(); }
+  [[nodiscard]] bool between() const { return state_ == State::Start && line_.empty(); }
+  // It is not yet known that this is HTTP.
+  [[nodiscard]] bool in_first_line() const { return state_ == State::Start; }
   [[nodiscard]] bool complete() const { return state_ == State::Complete; }
   [[nodiscard]] bool lost() const { return state_ == State::Lost; }
+  [[nodiscard]] const std::string& why_lost() const { return why_lost_; }
+  // The head has ended and the body has not.
+  [[nodiscard]] bool in_body() const { return state_ > State::Fields && state_ < State::Complete; }
   [[nodiscard]] const HttpSeen& seen() const { return seen_; }
   // The complete message; the next byte begins another one.
   [[nodiscard]] HttpSeen take();
 
  private:
   enum class State : std::uint8_t {
-    Head,
+    Start,
+    Fields,
     Sized,
     ChunkSize,
     ChunkData,
@@ -57,22 +63,26 @@ class HttpFramer {
     Complete,
     Lost
   };
-  std::size_t feed_head(std::string_view data);
   std::size_t feed_line(std::string_view data);
   std::size_t feed_body(std::string_view data);
-  void read_head();
+  [[nodiscard]] bool may_be_http() const;
+  void on_line(std::string_view line);
   bool read_start(std::string_view line);
   bool read_field(std::string_view line);
   void choose_body();
-  void on_line();
   void keep(std::string_view data);
+  void lose(std::string why);
 
   Kind kind_;
-  State state_ = State::Head;
+  State state_ = State::Start;
   bool head_ = false;
-  std::string line_;  // the head, or a line between chunks
+  std::string line_;   // under way
+  std::string field_;  // the last one, which the next line may continue
+  std::size_t head_bytes_ = 0;
   std::uint64_t left_ = 0;
-  bool sized_ = false, chunked_ = false, coded_ = false;
+  bool sized_ = false;
+  std::vector<std::string> content_codings_, transfer_codings_;  // in the order of their use
+  std::string why_lost_;
   HttpSeen seen_;
 };
 

@@ -16,6 +16,8 @@
 
 #include "chaos/system/left_parts.h"
 #include "chaos/system/start_apart.h"
+#include "chaos/system/tap.h"
+#include "chaos/system/tap_address.h"
 
 namespace roulette::system {
 namespace {
@@ -55,17 +57,40 @@ Result<json> ask(const std::string& control, const json& question) {
 Result<StandingTap> status_of(const std::string& control) {
   const Result<json> told = ask(control, {{"do", "status"}});
   if (!told) return told.error();
-  return StandingTap{told->value("listen", ""), told->value("to", ""),
-                     told->value("pid", std::int64_t{0}), told->value("links", std::int64_t{0}),
-                     told->value("held", false)};
+  return StandingTap{
+      told->value("listen", ""),           told->value("to", ""),
+      told->value("pid", std::int64_t{0}), told->value("links", std::int64_t{0}),
+      told->value("held", false),          told->value("protocol", 1) < kTapProtocol};
+}
+
+Status check_standing(const StandingTap& tap, const std::string& to) {
+  if (same_place(tap.to, to)) return {};
+  return Error{ErrorKind::Refused, "the tap at " + tap.listen + " leads to " + tap.to +
+                                       "; end it first: roulette tap stop " + tap.listen};
+}
+
+// A socket that is bound and does not listen takes no connection away from anybody.
+Status check_free(const SocketAddress& address) {
+  const int probe = ::socket(address.storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const int on = 1;
+  const bool bound = probe >= 0 &&
+                     ::setsockopt(probe, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0 &&
+                     ::bind(probe, address.get(), address.size()) == 0;
+  const int error = errno;
+  if (probe >= 0) ::close(probe);
+  if (bound) return {};
+  return missing("cannot listen on " + address.text() + " (" + std::strerror(error) +
+                 "): choose another address for `listen`");
 }
 
 }  // namespace
 
 Result<std::string> tap_control(const std::string& listen) {
+  const Result<std::vector<SocketAddress>> addresses = loopback_addresses(listen);
+  if (!addresses) return addresses.error();
   const Result<std::string> folder = private_folder(kFolder);
   if (!folder) return folder.error();
-  return *folder + "/" + listen;
+  return *folder + "/" + addresses->front().text();
 }
 
 Result<int> connect_tap(const std::string& control) {
@@ -95,12 +120,12 @@ std::vector<StandingTap> standing_taps() {
 
 Result<bool> ensure_tap(const std::string& program, const std::string& listen,
                         const std::string& to, const std::string& log) {
+  if (const Status usable = Tap::check(listen, to); !usable) return usable.error();
   const Result<std::string> control = tap_control(listen);
   if (!control) return control.error();
   if (const Result<StandingTap> standing = status_of(*control)) {
-    if (standing->to == to) return false;
-    return Error{ErrorKind::Refused, "the tap at " + listen + " leads to " + standing->to +
-                                         "; end it first: roulette tap stop " + listen};
+    if (const Status fits = check_standing(*standing, to); !fits) return fits.error();
+    return false;
   }
   const Result<pid_t> pid = start_apart({program, "tap", "serve", listen, to}, log);
   if (!pid) return pid.error();
@@ -109,6 +134,22 @@ Result<bool> ensure_tap(const std::string& program, const std::string& listen,
     ::poll(nullptr, 0, kPauseMs);
   }
   return missing("the tap at " + listen + " did not start; its last words are in " + log);
+}
+
+Result<std::string> describe_tap(const std::string& listen, const std::string& to) {
+  if (const Status usable = Tap::check(listen, to); !usable) return usable.error();
+  const Result<std::string> control = tap_control(listen);
+  if (!control) return control.error();
+  const std::string line = listen + " to " + to;
+  const Result<StandingTap> standing = status_of(*control);
+  if (!standing) {
+    const Status free = check_free(loopback_addresses(listen).value().front());
+    if (!free) return free.error();
+    return line;
+  }
+  if (const Status fits = check_standing(*standing, to); !fits) return fits.error();
+  if (standing->held) return missing("another run holds the tap at " + listen);
+  return standing->outdated ? line + "; it " + kOutdatedTap : line;
 }
 
 Status stop_tap(const std::string& listen) {

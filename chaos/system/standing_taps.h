@@ -13,6 +13,11 @@
 
 namespace roulette::system {
 
+// Said of a tap that was left running during an upgrade.
+inline constexpr const char* kOutdatedTap =
+    "was started by an older version, which does not report senders or unreadable traffic and "
+    "reads fewer kinds of message: end it with `roulette tap stop` and start it again";
+
 // The control socket of the tap that listens there. Makes the folder.
 [[nodiscard]] Result<std::string> tap_control(const std::string& listen);
 
@@ -23,6 +28,7 @@ struct StandingTap {
   std::string listen, to;
   std::int64_t pid = 0, links = 0;
   bool held = false;  // by a run
+  bool outdated = false;
 };
 [[nodiscard]] std::vector<StandingTap> standing_taps();
 
@@ -30,6 +36,9 @@ struct StandingTap {
 // `program`, whose words go to `log` (true). Refused where one stands there that leads elsewhere.
 [[nodiscard]] Result<bool> ensure_tap(const std::string& program, const std::string& listen,
                                       const std::string& to, const std::string& log);
+
+// What ensure_tap() would find, as a line for people, or why it would fail. Changes nothing.
+[[nodiscard]] Result<std::string> describe_tap(const std::string& listen, const std::string& to);
 
 // Ends it and waits until it is gone.
 [[nodiscard]] Status stop_tap(const std::string& listen);

@@ -5,16 +5,16 @@
 #include <cerrno>
 #include <cstring>
 #include <ctime>
-#include <filesystem>
 #include <list>
-#include <optional>
+#include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
-#include <arpa/inet.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -23,6 +23,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/system/held_process.h"
+#include "chaos/system/tap_address.h"
 #include "chaos/system/tap_link.h"
 
 namespace roulette::system {
@@ -33,7 +34,8 @@ using nlohmann::json;
 constexpr std::size_t kMaxOrderBytes = 4096;          // a line of the holder's
 constexpr std::size_t kMaxUntold = 4 * 1024 * 1024;   // for a holder that does not read
 constexpr std::int64_t kHalfOpenUs = 60 * 1'000'000;  // one side is done, the other says nothing
-constexpr int kBacklog = 128;
+constexpr std::int64_t kHalfOpenAskingUs = 900 * 1'000'000;  // and has a request to answer
+constexpr rlim_t kSpareFiles = 128;  // for the control channel and paused processes
 
 std::int64_t now_us() {
   timespec now{};
@@ -45,37 +47,50 @@ Error failed(const std::string& what) {
   return {ErrorKind::Preflight, what + ": " + std::strerror(errno)};
 }
 
-Result<sockaddr_in> loopback_address(const std::string& text) {
-  const Result<runtime::HttpUrl> url = runtime::parse_http_url("http://" + text);
-  sockaddr_in out{};
-  out.sin_family = AF_INET;
-  if (!url || ::inet_pton(AF_INET, url->host.c_str(), &out.sin_addr) != 1 ||
-      (ntohl(out.sin_addr.s_addr) >> 24) != IN_LOOPBACKNET) {
-    return Error{ErrorKind::Usage,
-                 "'" + text + "': a tap stands on this machine only: write 127.0.0.1:PORT"};
-  }
-  out.sin_port = htons(url->port);
-  return out;
-}
-
-int tcp_socket() {
-  const int made = ::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+int tcp_socket(const SocketAddress& address) {
+  const int made =
+      ::socket(address.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   const int on = 1;
-  ::setsockopt(made, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+  if (made >= 0) ::setsockopt(made, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
   return made;
 }
 
-Result<int> listen_tcp(const sockaddr_in& at, const std::string& text) {
-  const int made = tcp_socket();
-  if (made < 0) return failed("a socket");
+// -errno where it fails.
+int listen_tcp(const SocketAddress& at) {
+  const int made = tcp_socket(at);
+  if (made < 0) return -errno;
   const int on = 1;
   ::setsockopt(made, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  if (::bind(made, reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0 &&
-      ::listen(made, kBacklog) == 0)
-    return made;
-  const Error error = failed(text);
+  if (::bind(made, at.get(), at.size()) == 0 && ::listen(made, SOMAXCONN) == 0) return made;
+  const int error = errno;
   ::close(made);
-  return error;
+  return -error;
+}
+
+// A socket that is connecting to the first address that does not refuse; on loopback a refusal is
+// there at once. The last one is returned in any case, for its link to pass the refusal on.
+int connect_first(const std::vector<SocketAddress>& addresses) {
+  for (const SocketAddress& address : addresses) {
+    const int made = tcp_socket(address);
+    if (made < 0) continue;
+    if (::connect(made, address.get(), address.size()) == 0 || errno == EINPROGRESS) {
+      pollfd refused{made, 0, 0};
+      if (&address == &addresses.back() || ::poll(&refused, 1, 0) == 0) return made;
+    }
+    ::close(made);
+  }
+  return -1;
+}
+
+// Raises the limit of open files as far as that is allowed and needed: two for a connection.
+std::size_t room_for_links() {
+  rlimit files{};
+  ::getrlimit(RLIMIT_NOFILE, &files);
+  const rlimit wanted{std::min<rlim_t>(files.rlim_max, 2 * kMaxTapLinks + kSpareFiles),
+                      files.rlim_max};
+  if (wanted.rlim_cur > files.rlim_cur && ::setrlimit(RLIMIT_NOFILE, &wanted) == 0) files = wanted;
+  const rlim_t spare = std::min(kSpareFiles, files.rlim_cur / 2);
+  return std::min<std::size_t>(kMaxTapLinks, (files.rlim_cur - spare) / 2);
 }
 
 Result<int> listen_control(const std::string& path) {
@@ -118,10 +133,13 @@ struct Speaker {
 
 struct Tap::State final : TapGate {
   TapPlace place;
-  sockaddr_in to{};
-  int listener = -1, control = -1;
+  std::vector<SocketAddress> to;
+  std::vector<int> listeners;
+  int control = -1;
+  std::size_t most_links = room_for_links();
+  std::set<std::string> warned, reported;  // limits: to its user, and to the present holder
   std::list<TapLink> links;
-  std::list<std::pair<TapLink*, std::int64_t>> half_over;
+  std::map<const TapLink*, std::int64_t> half_over;  // since when
   std::list<Speaker> speakers;
   Speaker* holder = nullptr;
   std::int64_t lease_until = 0;
@@ -133,7 +151,7 @@ struct Tap::State final : TapGate {
     let_go_on();
     links.clear();
     for (const Speaker& speaker : speakers) ::close(speaker.socket);
-    if (listener >= 0) ::close(listener);
+    for (const int listener : listeners) ::close(listener);
     if (control < 0) return;
     ::close(control);
     ::unlink(place.control.c_str());
@@ -170,6 +188,17 @@ struct Tap::State final : TapGate {
     return true;
   }
   void passed(const TapMessage& message) override { tell("message", message, nullptr); }
+  void unread(const std::string& what) override {
+    report("unread", what, "passed unread, so no fault can wait for it: " + what);
+  }
+
+  void report(const char* kind, const std::string& what, const std::string& warning) {
+    if (warned.insert(what).second && place.warn) place.warn(warning);
+    if (holder != nullptr && reported.insert(what).second)
+      say(*holder, {{"told", kind}, {"what", what}});
+  }
+  // The tap has changed what its clients see, and no fault asked for that.
+  void interfered(const std::string& what) { report("interfered", what, what); }
 
   void tell(const char* what, const TapMessage& message, const Point* of) {
     if (holder == nullptr) return;
@@ -181,7 +210,12 @@ struct Tap::State final : TapGate {
               {"bytes", message.bytes},
               {"txid", message.txid},
               {"fate", message.fate}};
-    if (of != nullptr) line["point"] = of->id;
+    if (of != nullptr) {
+      const int client = of->holds->client(), server = of->holds->server();
+      line["point"] = of->id;
+      line["route"] = {remote_address(client), local_address(client), local_address(server),
+                       remote_address(server)};
+    }
     say(*holder, line);
   }
 
@@ -228,6 +262,7 @@ struct Tap::State final : TapGate {
   void end_lease() {
     if (holder != nullptr) say(*holder, {{"told", "lapsed"}});
     holder = nullptr;
+    reported.clear();
     let_go_on();
     // Without points nothing that is released can be held again.
     std::vector<Point> left = std::exchange(points, {});
@@ -241,6 +276,7 @@ struct Tap::State final : TapGate {
     const std::string what = order.value("do", "");
     if (what == "status") {
       say(speaker, {{"told", "status"},
+                    {"protocol", kTapProtocol},
                     {"listen", place.listen},
                     {"to", place.to},
                     {"pid", ::getpid()},
@@ -278,13 +314,8 @@ struct Tap::State final : TapGate {
     }
     if (what != "release" && what != "lose") return "no order of a tap";
     if (found == points.end()) return "";
-    bool of_the_dead = false;
-    if (order.value("after_kill", false) && found->holds != nullptr) {
-      const bool client_gone = found->holds->client_hung_up();
-      of_the_dead = client_gone && !found->answer;
-      if (!client_gone && !found->holds->server_hung_up())
-        tell("outlived", found->message, &*found);
-    }
+    const bool of_the_dead = order.value("after_kill", false) && found->holds != nullptr &&
+                             !found->answer && found->holds->client_hung_up();
     settle(*found, what == "lose" || of_the_dead);
     return "";
   }
@@ -332,19 +363,15 @@ struct Tap::State final : TapGate {
   }
 
   // ---- connections
-  void accept_link() {
+  void accept_link(int listener) {
     const int client = ::accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (client < 0) return;
     const int on = 1;
     ::setsockopt(client, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    const int server = tcp_socket();
-    if (server >= 0 && (::connect(server, reinterpret_cast<const sockaddr*>(&to), sizeof to) == 0 ||
-                        errno == EINPROGRESS)) {
+    if (const int server = connect_first(to); server >= 0)
       links.emplace_back(client, server, *this);
-      return;
-    }
-    if (server >= 0) ::close(server);
-    ::close(client);
+    else
+      ::close(client);
   }
 
   void accept_speaker() {
@@ -355,17 +382,16 @@ struct Tap::State final : TapGate {
   // Gone: what is over, and what has been half over without a word for long.
   void sweep(std::int64_t now) {
     for (auto link = links.begin(); link != links.end();) {
-      const auto half = std::find_if(half_over.begin(), half_over.end(),
-                                     [&](const auto& known) { return known.first == &*link; });
-      if (half == half_over.end() && link->half_over()) half_over.emplace_back(&*link, now);
-      const bool late = half != half_over.end() && now - half->second > kHalfOpenUs;
+      const std::int64_t since =
+          link->half_over() ? half_over.try_emplace(&*link, now).first->second : now;
+      const bool late = now - since > (link->awaits_answer() ? kHalfOpenAskingUs : kHalfOpenUs);
       const bool held = std::any_of(points.begin(), points.end(),
                                     [&](const Point& point) { return point.holds == &*link; });
       if (held || !(link->over() || late)) {
         ++link;
         continue;
       }
-      std::erase_if(half_over, [&](const auto& known) { return known.first == &*link; });
+      half_over.erase(&*link);
       link = links.erase(link);
     }
   }
@@ -379,7 +405,12 @@ struct Tap::State final : TapGate {
       of_link.push_back(link);
     };
     watch(control, POLLIN, nullptr);
-    if (links.size() < kMaxTapLinks) watch(listener, POLLIN, nullptr);
+    if (links.size() < most_links) {
+      for (const int listener : listeners) watch(listener, POLLIN, nullptr);
+    } else {
+      interfered("the limit of " + std::to_string(most_links) +
+                 " open connections was reached, and further ones had to wait");
+    }
     if (stop_fd >= 0) watch(stop_fd, POLLIN, nullptr);
     for (const Speaker& speaker : speakers)
       watch(speaker.socket, static_cast<short>(speaker.out.empty() ? POLLIN : POLLIN | POLLOUT),
@@ -396,8 +427,8 @@ struct Tap::State final : TapGate {
       if (socket.revents == 0) continue;
       if (of_link[i] != nullptr)
         of_link[i]->ready(socket.fd, socket.revents);
-      else if (socket.fd == listener)
-        accept_link();
+      else if (std::ranges::count(listeners, socket.fd) > 0)
+        accept_link(socket.fd);
       else if (socket.fd == control)
         accept_speaker();
       else if (socket.fd == stop_fd)
@@ -426,17 +457,29 @@ struct Tap::State final : TapGate {
 Tap::Tap(std::unique_ptr<State> state) : state_(std::move(state)) {}
 Tap::~Tap() = default;
 
+Status Tap::check(const std::string& listen, const std::string& to) {
+  for (const std::string* place : {&listen, &to}) {
+    if (const auto addresses = loopback_addresses(*place); !addresses) return addresses.error();
+  }
+  if (!same_place(listen, to)) return {};
+  return Error{ErrorKind::Usage,
+               "a tap at " + listen + " would connect to itself: let it listen on another port"};
+}
+
 Result<std::unique_ptr<Tap>> Tap::open(const TapPlace& place) {
-  const Result<sockaddr_in> listen = loopback_address(place.listen);
-  if (!listen) return listen.error();
-  const Result<sockaddr_in> to = loopback_address(place.to);
-  if (!to) return to.error();
+  if (const Status usable = check(place.listen, place.to); !usable) return usable.error();
   auto state = std::make_unique<State>();
   state->place = place;
-  state->to = *to;
-  const Result<int> listener = listen_tcp(*listen, place.listen);
-  if (!listener) return listener.error();
-  state->listener = *listener;
+  state->to = loopback_addresses(place.to).value();
+  const std::vector<SocketAddress> addresses = loopback_addresses(place.listen).value();
+  for (const SocketAddress& address : addresses) {
+    const int listener = listen_tcp(address);
+    const bool no_ipv6 = listener == -EAFNOSUPPORT || listener == -EADDRNOTAVAIL;
+    if (listener >= 0)
+      state->listeners.push_back(listener);
+    else if (!no_ipv6 || state->listeners.empty())  // `localhost` does without it
+      return Error{ErrorKind::Preflight, address.text() + ": " + std::strerror(-listener)};
+  }
   const Result<int> control = listen_control(place.control);
   if (!control) return control.error();
   state->control = *control;

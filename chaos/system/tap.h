@@ -5,32 +5,38 @@
 // passes, and whoever was paused under it goes on: the end of a run, or its death, cuts nobody off
 // and leaves nobody standing still. One holder at a time: whoever comes while its lease is lapsed
 // takes the tap over. It listens and connects on loopback only, and tells its holder of each
-// message time, method, status, size and txid, never a header or a body.
+// message time, method, status, size and txid, never a header or a body. What it cannot read passes
+// and is reported.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 
 #include "common/base/result.h"
 #include "common/base/time.h"
-#include "common/runtime/http_url.h"
 
 namespace roulette::system {
 
 inline constexpr Duration kTapLease = seconds(2);
-inline constexpr std::size_t kMaxTapLinks = 256;
-inline constexpr std::size_t kMaxTapMemory = 64 * 1024 * 1024;
+inline constexpr std::size_t kMaxTapLinks = 4096;  // fewer if the limit of open files is low
+inline constexpr std::size_t kMaxTapMemory = 256 * 1024 * 1024;
+// Of the control channel. Version 1 did not report senders, unread traffic or its own version.
+inline constexpr int kTapProtocol = 2;
 inline constexpr std::size_t kMaxTapPoints = 64;
 
 struct TapPlace {
-  std::string listen, to;  // "127.0.0.1:18500"
-  std::string control;     // path of its socket, mode 0600
+  std::string listen, to;                                  // "127.0.0.1:18500"
+  std::string control;                                     // path of its socket, mode 0600
+  std::function<void(const std::string&)> warn = nullptr;  // each limit, when it is first met
 };
 
 class Tap {
  public:
   // Usage for addresses that are not on loopback; Preflight where one is taken.
   [[nodiscard]] static Result<std::unique_ptr<Tap>> open(const TapPlace& place);
+  // The same usage errors, without opening anything.
+  [[nodiscard]] static Status check(const std::string& listen, const std::string& to);
   ~Tap();
   Tap(const Tap&) = delete;
   Tap& operator=(const Tap&) = delete;

@@ -4,6 +4,7 @@
 #include <array>
 #include <cerrno>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include <sys/socket.h>
@@ -42,7 +43,9 @@ struct TapHolder::State : std::enable_shared_from_this<TapHolder::State> {
   std::string in;
   std::optional<runtime::ReadWatch> watch;
   std::optional<runtime::Timer> renewal;
-  bool lost = false;
+  TapRoute route;
+  std::set<std::string> unread;
+  bool lost = false, saw_message = false, outdated = false;
 
   State(runtime::EventLoop& l, std::string n, Hooks h, int s)
       : loop(l), name(std::move(n)), hooks(std::move(h)), socket(s) {}
@@ -90,14 +93,23 @@ struct TapHolder::State : std::enable_shared_from_this<TapHolder::State> {
     try {
       const json told = json::parse(line);
       const std::string what = told.at("told").get<std::string>();
+      if (what == "message" || what == "hit") saw_message = true;
+      if (what == "hit") {
+        const auto ends = told.value("route", std::array<std::string, 4>{});
+        route = {ends[0], ends[1], ends[2], ends[3]};
+      }
       if (what == "message")
         hooks.on_message(message_of(told, name));
       else if (what == "hit")
         hooks.on_hit(told.at("point").get<std::int64_t>(), message_of(told, name));
       else if (what == "lost")
         hooks.on_loss(told.at("point").get<std::int64_t>(), message_of(told, name));
-      else if (what == "outlived" && hooks.on_outlived)
-        hooks.on_outlived(told.at("point").get<std::int64_t>());
+      else if (what == "unread")
+        unread.insert(told.at("what").get<std::string>());
+      else if (what == "interfered" && hooks.on_interference)
+        hooks.on_interference("tap " + name + ": " + told.at("what").get<std::string>());
+      else if (what == "status" && told.value("protocol", 1) < kTapProtocol)
+        outdated = true;
       else if (what == "guarded")
         hooks.on_guarded(told.at("pid").get<pid_t>());
       else if (what == "lapsed")
@@ -128,7 +140,23 @@ Result<std::unique_ptr<TapHolder>> TapHolder::hold(runtime::EventLoop& loop,
   state->renewal.emplace(loop, [raw] { raw->renew(); });
   state->watch.emplace(loop, *socket, [raw] { raw->on_readable(); });
   state->renew();
+  state->order({{"do", "status"}});
   return std::unique_ptr<TapHolder>(new TapHolder(std::move(state)));
+}
+
+const TapRoute& TapHolder::route() const {
+  return state_->route;
+}
+
+std::string TapHolder::blind_spots() const {
+  const std::string tap = "tap " + state_->name;
+  if (state_->outdated) return tap + " " + kOutdatedTap;
+  if (state_->unread.empty())
+    return state_->saw_message ? "" : tap + " saw no traffic: is your program pointed at it?";
+  std::string kinds;
+  for (const std::string& what : state_->unread) kinds += (kinds.empty() ? "" : "; ") + what;
+  return tap + " passed traffic that it cannot read (" + kinds +
+         "): a fault can wait only for a readable HTTP/1.x message, or for a time (`at_ms`)";
 }
 
 void TapHolder::arm(std::int64_t point, const std::string& method, bool answer,

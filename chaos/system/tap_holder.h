@@ -12,6 +12,7 @@
 
 #include "chaos/system/held_process.h"
 #include "chaos/system/records.h"
+#include "chaos/system/sender.h"
 #include "chaos/system/tap.h"
 #include "common/runtime/event_loop.h"
 
@@ -25,8 +26,8 @@ class TapHolder {
     std::function<void(std::int64_t point, const TapMessage&)> on_loss;  // as lose() ordered
     std::function<void(const std::string& why)> on_lost;
     std::function<void(pid_t)> on_guarded = nullptr;  // may be paused from now on
-    // Released after a kill, and whoever sent it lives, and so does who gets it.
-    std::function<void(std::int64_t point)> on_outlived = nullptr;
+    // The tap has met a limit that its clients can notice.
+    std::function<void(const std::string& what)> on_interference = nullptr;
   };
   // Preflight where no tap answers there, or another run holds it.
   [[nodiscard]] static Result<std::unique_ptr<TapHolder>> hold(runtime::EventLoop& loop,
@@ -38,6 +39,11 @@ class TapHolder {
   TapHolder& operator=(const TapHolder&) = delete;
 
   void renew();  // the lease, for whoever keeps the loop from running
+
+  // Of the message that was held last.
+  [[nodiscard]] const TapRoute& route() const;
+  // Why points may have been missed: no traffic, or traffic that it could not read. Empty if none.
+  [[nodiscard]] std::string blind_spots() const;
 
   // Holds the `occurrence`-th message from now on that calls `method`: a request, or an answer that
   // says done. Once.

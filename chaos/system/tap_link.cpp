@@ -20,12 +20,6 @@ void reset(int socket) {
   ::setsockopt(socket, SOL_SOCKET, SO_LINGER, &now, sizeof now);
 }
 
-// Also where something that it sent before was not read yet.
-bool has_hung_up(int socket) {
-  pollfd closed{socket, POLLRDHUP, 0};
-  return ::poll(&closed, 1, 0) == 1;
-}
-
 }  // namespace
 
 TapLink::TapLink(int client, int server, TapGate& gate)
@@ -88,25 +82,29 @@ void TapLink::read(Pipe& pipe, int from) {
 }
 
 void TapLink::take(Pipe& pipe, std::string_view data) {
-  if (!blind_ && !gate_.has_room()) go_blind();
+  if (blind_.empty() && !gate_.has_room()) go_blind("more data at once than a tap keeps in memory");
   while (!data.empty()) {
     if (pipe.held) {
       pipe.behind.append(data);
       return;
     }
-    if (blind_) {
+    if (!blind_.empty()) {
+      gate_.unread(blind_);  // a connection may be older than the run that holds the tap
       pipe.out.append(data);
       return;
     }
     if (pipe.framer.between()) begin(pipe);
-    const std::size_t taken = pipe.framer.feed(data);
-    (pipe.withholds ? pipe.withheld : pipe.out).append(data.substr(0, taken));
+    // Line by line until the body begins, so that a head can go on alone.
+    const std::size_t line_end = pipe.framer.in_body() ? data.npos : data.find('\n');
+    const std::size_t taken =
+        pipe.framer.feed(line_end == data.npos ? data : data.substr(0, line_end + 1));
+    if (pipe.withholds)
+      withhold(pipe, data.substr(0, taken));
+    else
+      pipe.out.append(data.substr(0, taken));
     data.remove_prefix(taken);
-    // Who waits for "100 Continue" sends no body before the server has seen the head.
-    if (pipe.withholds && (pipe.withheld.size() > kMaxWithheld || pipe.framer.seen().waits))
-      let_go(pipe);
     if (pipe.framer.lost())
-      go_blind();
+      go_blind(pipe.framer.why_lost());
     else if (pipe.framer.complete())
       &pipe == &up_ ? on_request(pipe) : on_answer(pipe);
   }
@@ -114,35 +112,62 @@ void TapLink::take(Pipe& pipe, std::string_view data) {
 
 void TapLink::begin(Pipe& pipe) {
   const bool answer = &pipe == &down_;
+  let_go(pipe);  // an empty line
   pipe.withholds = gate_.waits_for(answer);
+  pipe.head_sent = false;
   if (answer) pipe.framer.answers_head(!asked_.empty() && asked_.front().head);
+}
+
+void TapLink::withhold(Pipe& pipe, std::string_view data) {
+  pipe.withheld.append(data);
+  if (pipe.withheld.size() > kMaxWithheld) {
+    gate_.unread("a message of more than " + std::to_string(kMaxWithheld >> 20) + " MiB");
+    return let_go(pipe);
+  }
+  // Both may wait for the other side: a client of another protocol, and one that expects
+  // "100 Continue" before it sends its body.
+  const bool expects = pipe.framer.seen().waits && pipe.framer.in_body() && !pipe.head_sent;
+  if (!expects && !(&pipe == &up_ && pipe.framer.in_first_line())) return;
+  pipe.head_sent = expects;
+  pipe.out += std::exchange(pipe.withheld, {});
 }
 
 void TapLink::on_request(Pipe& pipe) {
   const HttpSeen seen = pipe.framer.take();
-  Asked asked{calls_of(seen), seen.verb == "HEAD"};
+  Asked asked{request_of(seen), seen.verb == "HEAD"};
+  if (!asked.request.unread.empty()) gate_.unread(asked.request.unread);
   TapMessage message;
-  message.method = methods_text(asked.calls);
+  message.method = asked.request.methods_text();
   message.bytes = static_cast<std::int64_t>(seen.bytes);
-  std::vector<std::string> methods;
-  for (const RpcCall& call : asked.calls) methods.push_back(call.method);
-  asked_calls_ += asked.calls.size();
-  asked_.push_back(std::move(asked));
+  const std::vector<std::string> methods = asked.request.methods();
+  if (std::exchange(answered_early_, false)) {
+    let_go(pipe);  // it was refused already, so it is no point
+  } else {
+    asked_calls_ += asked.request.calls.size();
+    asked_.push_back(std::move(asked));
+  }
   judge(pipe, std::move(message), methods);
-  if (asked_.size() > kMaxPipelined) go_blind();
+  if (asked_.size() > kMaxPipelined)
+    go_blind("more than " + std::to_string(kMaxPipelined) + " pipelined requests");
 }
 
 void TapLink::on_answer(Pipe& pipe) {
   const HttpSeen seen = pipe.framer.take();
   if (seen.status < 200) return let_go(pipe);  // the answer itself follows
-  if (asked_.empty()) return go_blind();
-  const std::vector<RpcCall> calls = std::move(asked_.front().calls);
+  if (asked_.empty()) {
+    // A server may refuse a request before its end, and close an idle connection with a 408.
+    if (seen.status < 300) return go_blind("an answer before the end of its request");
+    answered_early_ = !up_.framer.in_first_line();
+    return let_go(pipe);
+  }
+  const RpcRequest request = std::move(asked_.front().request);
   asked_.pop_front();
-  asked_calls_ -= calls.size();
-  RpcAnswer answer = answer_of(calls, seen);
+  asked_calls_ -= request.calls.size();
+  RpcAnswer answer = answer_of(request, seen);
+  if (!answer.unread.empty()) gate_.unread(answer.unread);
   TapMessage message;
   message.answer = true;
-  message.method = methods_text(calls);
+  message.method = request.methods_text();
   message.status = seen.status;
   message.bytes = static_cast<std::int64_t>(seen.bytes);
   message.txid = std::move(answer.txid);
@@ -160,13 +185,13 @@ void TapLink::judge(Pipe& pipe, TapMessage message, const std::vector<std::strin
 }
 
 void TapLink::let_go(Pipe& pipe) {
-  pipe.out += pipe.withheld;
-  pipe.withheld = std::string();
+  pipe.out += std::exchange(pipe.withheld, {});
   pipe.withholds = false;
 }
 
-void TapLink::go_blind() {
-  blind_ = true;
+void TapLink::go_blind(std::string why) {
+  blind_ = std::move(why);
+  gate_.unread(blind_);
   for (Pipe* pipe : {&up_, &down_}) {
     if (!pipe->held) let_go(*pipe);
     static_cast<void>(pipe->framer.take());  // nobody reads on
@@ -179,7 +204,7 @@ void TapLink::on_end(Pipe& pipe) {
   pipe.ended = true;
   if (pipe.held) return;
   pipe.framer.end();
-  if (!blind_ && &pipe == &down_ && pipe.framer.complete()) on_answer(pipe);
+  if (blind_.empty() && &pipe == &down_ && pipe.framer.complete()) on_answer(pipe);
   if (!pipe.held) let_go(pipe);
 }
 
@@ -193,11 +218,10 @@ void TapLink::release(bool answer) {
   write(pipe, answer ? client_ : server_);
 }
 
+// Also where something that it sent before was not read yet.
 bool TapLink::client_hung_up() const {
-  return has_hung_up(client_);
-}
-bool TapLink::server_hung_up() const {
-  return has_hung_up(server_);
+  pollfd closed{client_, POLLRDHUP, 0};
+  return ::poll(&closed, 1, 0) == 1;
 }
 
 void TapLink::lose() {

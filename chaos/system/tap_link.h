@@ -2,8 +2,8 @@
 // held back where somebody waits for them.
 //
 // Invariant: what goes out is what came in, in order; only lose() takes anything away, and then the
-// connection ends on both sides. A message of which a byte has passed is never held. Once the bytes
-// are not HTTP that it can read, they pass as they come for the connection's whole life.
+// connection ends on both sides. No byte of a held message's body has passed. Once the bytes are
+// not HTTP that it can read, that is reported, and they pass as they come from then on.
 #pragma once
 
 #include <cstdint>
@@ -37,6 +37,8 @@ class TapGate {
   [[nodiscard]] virtual bool holds(TapLink& link, const TapMessage& message,
                                    const std::vector<std::string>& done) = 0;
   virtual void passed(const TapMessage& message) = 0;
+  // Traffic passed that no point can wait for. `what` is one of a few fixed texts.
+  virtual void unread(const std::string& what) = 0;
 };
 
 class TapLink {
@@ -57,7 +59,7 @@ class TapLink {
   void lose();                // what is held is gone, and so is the connection
   // Who asked says no more: it is dead, or waits for its answer all the same (RFC 9112, 9.6).
   [[nodiscard]] bool client_hung_up() const;
-  [[nodiscard]] bool server_hung_up() const;
+  [[nodiscard]] bool awaits_answer() const { return !asked_.empty(); }
   [[nodiscard]] bool over() const;
   [[nodiscard]] bool half_over() const { return over(up_) || over(down_); }
   [[nodiscard]] std::size_t memory() const;
@@ -70,12 +72,13 @@ class TapLink {
     std::string behind;    // what came after the one that is held
     std::string out;
     bool withholds = false, held = false;
-    bool ended = false;  // its source says no more
-    bool shut = false;   // and its destination knows
-    bool dead = false;   // its destination takes no more
+    bool head_sent = false;  // ahead of a body that is withheld
+    bool ended = false;      // its source says no more
+    bool shut = false;       // and its destination knows
+    bool dead = false;       // its destination takes no more
   };
   struct Asked {
-    std::vector<RpcCall> calls;
+    RpcRequest request;
     bool head = false;
   };
   static bool over(const Pipe& pipe) { return pipe.shut || (pipe.dead && pipe.ended); }
@@ -85,12 +88,13 @@ class TapLink {
   void read(Pipe& pipe, int from);
   void take(Pipe& pipe, std::string_view data);
   void begin(Pipe& pipe);
+  void withhold(Pipe& pipe, std::string_view data);
   void on_request(Pipe& pipe);
   void on_answer(Pipe& pipe);
   void judge(Pipe& pipe, TapMessage message, const std::vector<std::string>& done);
   void let_go(Pipe& pipe);
   void on_end(Pipe& pipe);
-  void go_blind();
+  void go_blind(std::string why);
   void write(Pipe& pipe, int to);
 
   int client_, server_;
@@ -98,7 +102,9 @@ class TapLink {
   Pipe up_{HttpFramer::Kind::Request}, down_{HttpFramer::Kind::Response};
   std::deque<Asked> asked_;
   std::size_t asked_calls_ = 0;  // of all of them
-  bool connecting_ = true, blind_ = false, lost_ = false;
+  std::string blind_;            // why it has stopped reading along, if it has
+  bool answered_early_ = false;  // the request under way has its answer already
+  bool connecting_ = true, lost_ = false;
 };
 
 }  // namespace roulette::system

@@ -358,7 +358,8 @@ TEST_CASE("whoever is paused goes on when nobody holds the tap any more") {
 
 TEST_CASE("a tap stands on loopback only") {
   CHECK(Tap::open({"0.0.0.0:1", "127.0.0.1:2", "x"}).error().message ==
-        "'0.0.0.0:1': a tap stands on this machine only: write 127.0.0.1:PORT");
+        "'0.0.0.0:1' is not a loopback address, as a tap needs: write 127.0.0.1:PORT, [::1]:PORT "
+        "or localhost:PORT");
   CHECK_FALSE(Tap::open({"127.0.0.1:1", "10.0.0.1:2", "x"}).ok());
 }
 
@@ -380,6 +381,7 @@ struct DrawnGate final : TapGate {
     return held.at(message.answer ? 1 : 0) = true;
   }
   void passed(const TapMessage&) override { ++told; }
+  void unread(const std::string&) override {}
   void let_go(TapLink& link) {
     for (const bool answer : {false, true}) {
       if (held.at(answer ? 1 : 0) && draw.below(20) == 0) {

@@ -1,0 +1,55 @@
+// The processes of this machine and the TCP connections between them, read from /proc.
+//
+// Invariant: it only reads. The sockets of a process that this user may not inspect have no owner
+// here. Everything is read once, when it is first needed, so an object is for one moment.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <sys/types.h>
+
+namespace roulette::system {
+
+class ProcessSockets {
+ public:
+  // Besides this process's network namespace, those of `others` are read.
+  explicit ProcessSockets(const std::vector<pid_t>& others);
+
+  [[nodiscard]] std::vector<pid_t> processes() const;
+  // The process, its parent, and so on.
+  [[nodiscard]] std::vector<pid_t> ancestry(pid_t pid) const;
+  [[nodiscard]] bool descends_from(pid_t pid, pid_t root) const;  // or is it
+
+  // The process with this end of a connection, in this network namespace; 0: none was found.
+  // Addresses are written as by SocketAddress::text().
+  [[nodiscard]] pid_t owner(const std::string& local, const std::string& remote);
+  // A process that listens on the port of this address; 0: none was found.
+  [[nodiscard]] pid_t listener(const std::string& address);
+  // The processes whose connections this one has accepted; 0 stands for any that was not found.
+  [[nodiscard]] std::set<pid_t> clients_of(pid_t pid);
+  // The processes that have accepted connections of this one.
+  [[nodiscard]] std::set<pid_t> servers_of(pid_t pid);
+
+ private:
+  struct Socket {
+    std::size_t network = 0;  // which namespace; 0: ours
+    std::string local, remote;
+    unsigned state = 0;
+  };
+  void read_table(const std::string& path, std::size_t network);
+  const std::set<std::uint64_t>& sockets_of(pid_t pid);
+  pid_t owner_of(std::uint64_t inode);
+  std::optional<std::uint64_t> other_end(const Socket& socket) const;
+  std::set<pid_t> peers_of(pid_t pid, bool accepted);
+
+  std::map<pid_t, pid_t> parents_;
+  std::map<std::uint64_t, Socket> sockets_;  // by inode
+  std::map<pid_t, std::set<std::uint64_t>> open_;
+};
+
+}  // namespace roulette::system

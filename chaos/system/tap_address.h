@@ -1,0 +1,36 @@
+// Where a tap listens and where it leads: 127.0.0.1:PORT, [::1]:PORT or localhost:PORT.
+//
+// Invariant: every address that is returned is a loopback address. No name service is asked.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <sys/socket.h>
+
+#include "common/base/result.h"
+
+namespace roulette::system {
+
+struct SocketAddress {
+  sockaddr_storage storage{};
+  [[nodiscard]] const sockaddr* get() const { return reinterpret_cast<const sockaddr*>(&storage); }
+  [[nodiscard]] socklen_t size() const;
+  // One spelling for each address: "127.0.0.1:80", also if it is mapped to IPv6; "[::1]:80".
+  [[nodiscard]] std::string text() const;
+};
+
+// `address` has 4 or 16 bytes, in network order.
+[[nodiscard]] SocketAddress socket_address(int family, const void* address, std::uint16_t port);
+// The text of a socket's two ends; empty if it has none.
+[[nodiscard]] std::string local_address(int socket);
+[[nodiscard]] std::string remote_address(int socket);
+
+// For `localhost` there are two, IPv4 first. Usage error for anything that is not loopback.
+[[nodiscard]] Result<std::vector<SocketAddress>> loopback_addresses(std::string_view text);
+// Whether the texts are equal or share a loopback address.
+[[nodiscard]] bool same_place(std::string_view a, std::string_view b);
+
+}  // namespace roulette::system

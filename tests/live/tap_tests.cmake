@@ -1,0 +1,19 @@
+# Replicas, senders and taps; tool_test() is of cli_tests.cmake.
+tool_test(NAME "careless replicas do not pass by a kill of the idle one" TIMEOUT 200
+  WAITS COMMAND replicas_test.py Replicas.test_idle_replica)
+tool_test(NAME "a named replica is killed at a message of its own, and pays twice" TIMEOUT 200
+  WAITS COMMAND replicas_test.py Replicas.test_named_replica)
+tool_test(NAME "the sender of a message is found behind a proxy and killed" TIMEOUT 200
+  WAITS COMMAND replicas_test.py Replicas.test_sender_behind_proxy)
+tool_test(NAME "careful replicas pass, also beside a tap without traffic" TIMEOUT 200
+  WAITS COMMAND replicas_test.py Replicas.test_careful)
+tool_test(NAME "a kill of another instance counts where the file intends it" TIMEOUT 200
+  WAITS COMMAND replicas_test.py Replicas.test_intended)
+tool_test(NAME "a tap that carries Redis blocks no other fault, and says what it carries"
+  TIMEOUT 200 WAITS COMMAND replicas_test.py Replicas.test_redis)
+tool_test(NAME "a tap on localhost serves IPv4 and IPv6" TIMEOUT 30
+  COMMAND tap_test.py Taps.test_localhost)
+tool_test(NAME "a tap takes hundreds of connections, and reports its limit" TIMEOUT 30
+  COMMAND tap_test.py Taps.test_many_connections Taps.test_limit)
+tool_test(NAME "a dry run finds a tap that cannot start, and one of an older version" TIMEOUT 30
+  COMMAND tap_test.py Taps.test_dry_run Taps.test_older_tap)
