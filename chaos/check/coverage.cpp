@@ -14,6 +14,7 @@
 #include "chaos/check/token_faults.h"
 #include "chaos/check/told.h"
 #include "chaos/plan/schedule.h"
+#include "chaos/plan/sender_rules.h"
 
 namespace roulette::check {
 namespace {
@@ -136,7 +137,8 @@ void compare_schedule(const History& history, const RunFacts& facts, Verdict& ve
   }
   std::set<std::pair<std::uint64_t, std::string>> recorded;
   for (const FaultRecord& fault : history.faults) {
-    const auto found = drawn.find({fault.fault_id, fault.victim});
+    const bool to_sender = fault.role == chaos::kSender;  // the run chose the victim
+    const auto found = drawn.find({fault.fault_id, to_sender ? fault.role : fault.victim});
     std::string defect;
     if (found == drawn.end())
       defect = "no seed drew it";

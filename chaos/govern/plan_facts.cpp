@@ -7,6 +7,7 @@
 #include <unistd.h>
 #include <nlohmann/json.hpp>
 
+#include "chaos/plan/sender_rules.h"
 #include "common/crypto/hash.h"
 
 namespace roulette::govern {
@@ -27,11 +28,22 @@ std::string found_by(const chaos::PartPlan& part) {
   return "started by the run: " + part.command.front();
 }
 
+// For `target: sender` that can be any part.
+std::vector<chaos::Victim> possible_victims(const chaos::Experiment& experiment,
+                                            const chaos::FaultInstance& fault) {
+  if (!experiment.system || fault.victims.front().name != chaos::kSender) return fault.victims;
+  std::vector<chaos::Victim> all;
+  for (const chaos::PartPlan& part : experiment.system->parts)
+    all.emplace_back(part.name, part.name);
+  return all;
+}
+
 // Only whom the schedule strikes.
 json targets(const chaos::Experiment& experiment, const chaos::Schedule& schedule) {
   std::set<std::string> struck;
   for (const chaos::FaultInstance& one : schedule.instances)
-    for (const chaos::Victim& victim : one.victims) struck.insert(victim.name);
+    for (const chaos::Victim& victim : possible_victims(experiment, one))
+      struck.insert(victim.name);
   json out = json::array();
   for (const std::string& name : struck) {
     std::string text = name;
@@ -49,7 +61,7 @@ json targets(const chaos::Experiment& experiment, const chaos::Schedule& schedul
 json blast_radius(const chaos::Experiment& experiment, const chaos::Schedule& schedule) {
   json out = json::object();
   for (const chaos::FaultInstance& one : schedule.instances)
-    for (const chaos::Victim& victim : one.victims)
+    for (const chaos::Victim& victim : possible_victims(experiment, one))
       out[victim.group] = chaos::most_down(experiment, victim.group);
   return out;
 }

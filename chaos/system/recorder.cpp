@@ -102,6 +102,7 @@ void Recorder::message(const TapMessage& message) {
   json fields{{"tap", message.tap},   {"method", message.method}, {"answer", message.answer},
               {"fate", message.fate}, {"status", message.status}, {"bytes", message.bytes}};
   if (!message.txid.empty()) fields["txid"] = message.txid;
+  if (message.fate == "held") fields["sender"] = message.sender;
   state_->taps.write("message", message.at_us, std::move(fields));
 }
 

@@ -28,7 +28,8 @@ struct TapMessage {
   std::string fate;         // "passed", "held", "lost"
   std::int64_t status = 0;  // of an answer over HTTP
   std::int64_t bytes = 0, at_us = 0;
-  std::string txid;  // where the answer names one
+  std::string txid;         // where the answer names one
+  std::string sender = {};  // of a held message: the part that sent it, if that is known
 };
 
 }  // namespace roulette::system

@@ -11,6 +11,10 @@ add_library(roulette_chaos_system STATIC
   system/recorder.cpp system/regtest_chain.cpp system/rpc_message.cpp system/standing_taps.cpp
   system/start_apart.cpp system/system_subject.cpp system/tap.cpp system/tap_holder.cpp
   system/tap_link.cpp system/unit_keeper.cpp system/which_node.cpp)
+target_sources(roulette_chaos_system PRIVATE
+  system/process_sockets.cpp system/program_identity.cpp system/sender.cpp system/tap_address.cpp)
+find_package(ZLIB REQUIRED)
+target_link_libraries(roulette_chaos_system PRIVATE ZLIB::ZLIB)
 target_link_libraries(roulette_chaos_system
   PUBLIC roulette_who_was_paid roulette_chaos_subject roulette_chaos_plan roulette_runtime
   PRIVATE roulette_program_answer roulette_bitcoin nlohmann_json::nlohmann_json Threads::Threads)

@@ -20,6 +20,7 @@
 #include "chaos/system/recorder.h"
 #include "chaos/system/regtest_chain.h"
 #include "chaos/system/standing_taps.h"
+#include "chaos/system/tap_address.h"
 #include "chaos/system/tap_holder.h"
 #include "chaos/system/which_node.h"
 #include "common/base/assert.h"
@@ -52,7 +53,7 @@ Victim victim_of(const std::string& name) {
 // Whether what listens there is started and ended by the run.
 bool is_ours(const chaos::SystemPlan& plan, const std::string& place) {
   return std::any_of(plan.parts.begin(), plan.parts.end(), [&](const chaos::PartPlan& part) {
-    return !part.command.empty() && part.ready == place;
+    return !part.command.empty() && same_place(part.ready, place);
   });
 }
 
@@ -66,7 +67,10 @@ std::string described(const ProcessFacts& facts, const std::string& terms) {
          facts.executable + (terms.empty() ? "" : "; " + terms);
 }
 
-class SystemSubject final : public chaos::Subject, public chaos::Victims, public chaos::Points {
+class SystemSubject final : public chaos::Subject,
+                            public chaos::Victims,
+                            public chaos::Points,
+                            public chaos::Senders {
  public:
   SystemSubject(runtime::EventLoop& loop, chaos::SystemPlan plan, SystemPlace place)
       : loop_(loop),
@@ -120,6 +124,14 @@ class SystemSubject final : public chaos::Subject, public chaos::Victims, public
     return {};
   }
 
+  // ---- Senders
+  chaos::Sender sender(const std::string& victim) const override {
+    return trace_->relative_to(victim);
+  }
+  std::string blind_spots(const std::string& tap) const override {
+    return taps_.at(tap)->blind_spots();
+  }
+
  private:
   struct Member {
     Member(runtime::EventLoop& loop, const chaos::PartPlan& plan, const std::string& log)
@@ -146,8 +158,7 @@ class SystemSubject final : public chaos::Subject, public chaos::Victims, public
   void look_for_payment();
   void send(std::int64_t number);
   bool kills_server_of(const std::string& tap) const;
-  void on_outlived();
-  void on_hit(std::int64_t number, const TapMessage& message);
+  void on_hit(std::int64_t number, TapMessage message);
   int pause(const std::string& name);
   void on_guarded(pid_t pid);
   void on_paused(const std::string& name, const Status& paused);
@@ -169,8 +180,8 @@ class SystemSubject final : public chaos::Subject, public chaos::Victims, public
   std::unique_ptr<RegtestChain> chain_;
   std::unique_ptr<HttpPayer> payer_;
   std::map<std::string, std::unique_ptr<TapHolder>> taps_;
-  std::set<std::string> heard_;  // taps that saw a message
-  std::set<std::string> begun_;  // places of taps that no earlier run left
+  std::unique_ptr<SenderTrace> trace_;  // of the message that was held last
+  std::set<std::string> begun_;         // places of taps that no earlier run left
   std::map<std::int64_t, Waiting> waiting_;
   std::int64_t armed_ = 0;
   struct Released {
@@ -203,10 +214,7 @@ Status SystemSubject::start_taps(const Say& say) {
     if (*started) begun_.insert(tap.listen);
     Result<std::unique_ptr<TapHolder>> held = TapHolder::hold(
         loop_, tap.name, *control,
-        {[this](const TapMessage& message) {
-           heard_.insert(message.tap);
-           recorder_->message(message);
-         },
+        {[this](const TapMessage& message) { recorder_->message(message); },
          [this](std::int64_t number, const TapMessage& message) { on_hit(number, message); },
          [this](std::int64_t, const TapMessage& message) {
            recorder_->message(message);
@@ -214,7 +222,7 @@ Status SystemSubject::start_taps(const Say& say) {
            ends_->ended(victim_of(message.tap), {Instant{message.at_us}, {}, {}, {}});
          },
          [this](const std::string& why) { trouble(why); }, [this](pid_t pid) { on_guarded(pid); },
-         [this](std::int64_t) { on_outlived(); }});
+         [this](const std::string& what) { trouble(what); }});
     if (!held) return held.error();
     taps_[tap.name] = std::move(held).value();
     say("tap " + tap.name + ": " + tap.listen + " to " + tap.to +
@@ -497,7 +505,7 @@ void SystemSubject::look_for_payment() {
   const bool paid = std::any_of(accepted.begin(), accepted.end(), [this](const Order& order) {
     return chain_->arrived(order.address) > 0;
   });
-  if (!paid || heard_.size() < taps_.size()) return gate_.arm(loop_.now() + kLook);
+  if (!paid) return gate_.arm(loop_.now() + kLook);
   open_ = true;
   for (const auto& [number, waiting] : waiting_) send(number);
 }
@@ -524,7 +532,14 @@ void SystemSubject::disarm(const Victim& by, std::uint32_t arm_id) {
   });
 }
 
-void SystemSubject::on_hit(std::int64_t number, const TapMessage& message) {
+void SystemSubject::on_hit(std::int64_t number, TapMessage message) {
+  std::vector<RunningPart> running;
+  for (const auto& [name, member] : members_) {
+    if (const Result<ProcessFacts> found = member.part.find())
+      running.push_back({name, found->pid, is_place_of(plan_.chain, member.part.plan().ready)});
+  }
+  trace_ = std::make_unique<SenderTrace>(taps_.at(message.tap)->route(), std::move(running));
+  message.sender = trace_->part();
   recorder_->message(message);
   const auto found = waiting_.find(number);
   if (found == waiting_.end()) return taps_.at(message.tap)->release(number);
@@ -541,21 +556,10 @@ bool SystemSubject::kills_server_of(const std::string& tap) const {
   const bool to_node = is_place_of(plan_.chain, plan->to);
   return std::any_of(members_.begin(), members_.end(), [&](const auto& one) {
     const Member& member = one.second;
-    const bool serves = member.part.plan().ready == plan->to || (to_node && member.is_node);
+    const bool serves =
+        same_place(member.part.plan().ready, plan->to) || (to_node && member.is_node);
     return serves && member.dying && member.killed && member.paused == 0;
   });
-}
-
-// Somebody's database may well be killed at a message of their service. With one part alone it is
-// more likely that another process pays than the one that was named.
-void SystemSubject::on_outlived() {
-  const auto services = std::count_if(members_.begin(), members_.end(), [this](const auto& one) {
-    return !is_node(one.second.part);
-  });
-  if (services == 1)
-    trouble(
-        "whoever sent the message at which a part was killed lives on: if that is another "
-        "process of your service, name it under `parts`, too, and strike it");
 }
 
 void SystemSubject::release(const Victim& by, const chaos::Hit& hit) {
@@ -615,9 +619,9 @@ Status SystemSubject::end_parts() {
 }
 
 Status SystemSubject::finish(const std::function<Status()>& last_questions, const Say& say) {
-  if (!open_) {
-    trouble(heard_.size() < taps_.size() ? "a tap saw no traffic: is your program pointed at it?"
-                                         : "no payment reached this chain");
+  if (!open_) trouble("no payment reached this chain");
+  for (const auto& [name, tap] : taps_) {
+    if (const std::string unseen = tap->blind_spots(); !unseen.empty()) say(unseen);
   }
   start_struck();
   if (const Status asked = last_questions(); !asked) trouble(asked.error().message);
@@ -685,8 +689,10 @@ Status describe_system(const chaos::SystemPlan& plan, const chaos::Subject::Say&
     tell("part " + wanted.name, found ? described(*found, part.terms()) : found.error().message,
          found.ok());
   }
-  for (const chaos::TapPlan& tap : plan.taps)
-    tell("tap " + tap.name, tap.listen + " to " + tap.to, true);
+  for (const chaos::TapPlan& tap : plan.taps) {
+    const Result<std::string> found = describe_tap(tap.listen, tap.to);
+    tell("tap " + tap.name, found ? *found : found.error().message, found.ok());
+  }
   const auto payer = HttpPayer::create(loop, plan.payment);
   if (payer) {
     tell("payments", "asked for at " + plan.payment.request.url, true);

@@ -2,7 +2,7 @@
 // its taps are the points, its own API is asked for payments, and the chain says who was paid.
 //
 // Invariants: nobody is struck, and no message held, before a first payment stood on the judged
-// chain and its tap saw traffic: the file's chain may not be the one that the service uses. A
+// chain: the file's chain may not be the one that the service uses. A
 // message that was held for somebody's death goes on when the kernel has told that death. The end
 // of a run leaves nothing dead that it killed, and ends only what it started.
 #pragma once
