@@ -38,14 +38,13 @@ bool strikes(const FaultInstance& plan, const Victim& victim) {
 }
 
 std::string why_sender_is_missed(const Sender& sender, const std::string& victim) {
+  const std::string message = "the last message at its point, from " + sender.described + ", ";
   if (sender.relation == SenderRelation::OtherInstance)
-    return "the last message at its point came from " + sender.described + " and involved " +
-           "another instance of the program of " + victim +
-           ": write `target: sender`, or `other_instance: true` if that is intended";
-  return "the last message at its point came from " + sender.described +
-         ", and it is not known whether " + victim +
-         " had a share in it: name every process of your service under `parts` and give each "
-         "instance a tap of its own, or write `other_instance: true`";
+    return message + "belonged to another instance of the program that " + victim +
+           " runs: write `target: sender`, or `other_instance: true` if that is intended";
+  return message + "may have had nothing to do with " + victim +
+         ": list every process of your service under `parts` and give each instance a tap of its "
+         "own, or write `other_instance: true`";
 }
 
 // Nobody who is struck so runs another instruction of its own.

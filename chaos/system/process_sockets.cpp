@@ -83,6 +83,12 @@ ProcessSockets::ProcessSockets(const std::vector<pid_t>& others) {
     if (const auto pid = read_whole_number<pid_t>(i->path().filename().string(), 1))
       parents_[*pid] = parent_of(*pid);
   }
+  // Newest first: a forking server hands a connection to its child.
+  search_order_ = processes();
+  std::reverse(search_order_.begin(), search_order_.end());
+  std::stable_partition(search_order_.begin(), search_order_.end(), [&](pid_t pid) {
+    return std::ranges::any_of(others, [&](pid_t root) { return descends_from(pid, root); });
+  });
 }
 
 void ProcessSockets::read_table(const std::string& path, std::size_t network) {
@@ -133,10 +139,9 @@ const std::set<std::uint64_t>& ProcessSockets::sockets_of(pid_t pid) {
   return known->second;
 }
 
-// Newest first: a forking server hands a connection to its child.
 pid_t ProcessSockets::owner_of(std::uint64_t inode) {
-  for (auto process = parents_.rbegin(); process != parents_.rend(); ++process) {
-    if (sockets_of(process->first).contains(inode)) return process->first;
+  for (const pid_t pid : search_order_) {
+    if (sockets_of(pid).contains(inode)) return pid;
   }
   return 0;
 }

@@ -17,7 +17,8 @@ namespace roulette::system {
 
 class ProcessSockets {
  public:
-  // Besides this process's network namespace, those of `others` are read.
+  // Besides this process's network namespace, those of `others` are read. They and their
+  // descendants are the first to be searched for a socket.
   explicit ProcessSockets(const std::vector<pid_t>& others);
 
   [[nodiscard]] std::vector<pid_t> processes() const;
@@ -48,6 +49,7 @@ class ProcessSockets {
   std::set<pid_t> peers_of(pid_t pid, bool accepted);
 
   std::map<pid_t, pid_t> parents_;
+  std::vector<pid_t> search_order_;
   std::map<std::uint64_t, Socket> sockets_;  // by inode
   std::map<pid_t, std::set<std::uint64_t>> open_;
 };

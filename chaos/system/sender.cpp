@@ -123,6 +123,21 @@ bool SenderTrace::has_replica(const RunningPart& victim) {
   });
 }
 
+// Its clients, theirs and so on, as far as the victim or a replica of it.
+std::set<pid_t> SenderTrace::callers_of(pid_t origin, const RunningPart& victim) {
+  std::set<pid_t> callers;
+  for (std::vector<pid_t> open{origin}; !open.empty();) {
+    const pid_t called = open.back();
+    open.pop_back();
+    for (const pid_t client : machine_.clients_of(called)) {
+      if (callers.insert(client).second && client != 0 && client != ::getpid() &&
+          !machine_.descends_from(client, victim.pid) && !is_other_instance(client, victim))
+        open.push_back(client);
+    }
+  }
+  return callers;
+}
+
 // A tap in front of the service: what matters is which instance has the request.
 SenderRelation SenderTrace::relation_to_server(const RunningPart& victim) {
   const pid_t serving = server();
@@ -135,7 +150,7 @@ SenderRelation SenderTrace::relation_to_server(const RunningPart& victim) {
 // The origin runs another program than the victim, but it may be a proxy that is not known by name.
 SenderRelation SenderTrace::relation_to_program(pid_t origin, const RunningPart& victim) {
   const auto in_victim = [&](pid_t pid) { return machine_.descends_from(pid, victim.pid); };
-  const std::set<pid_t> clients = machine_.clients_of(origin);
+  const std::set<pid_t> clients = callers_of(origin, victim);
   if (std::ranges::any_of(clients, [&](pid_t pid) { return is_other_instance(pid, victim); }))
     return SenderRelation::Unknown;
   if (std::ranges::any_of(clients, in_victim))

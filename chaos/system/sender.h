@@ -47,6 +47,7 @@ class SenderTrace {
   const ProgramIdentity& program(pid_t pid);
   pid_t server();
   bool is_other_instance(pid_t pid, const RunningPart& victim);
+  std::set<pid_t> callers_of(pid_t origin, const RunningPart& victim);
   bool has_replica_part(const RunningPart& victim);
   bool has_replica(const RunningPart& victim);
   chaos::SenderRelation relation(const RunningPart& victim);

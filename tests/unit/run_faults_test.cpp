@@ -8,7 +8,9 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/plan/sender_rules.h"
 #include "chaos/run/faults.h"
+#include "chaos/subject/senders.h"
 
 using namespace roulette;
 using namespace roulette::chaos;
@@ -22,7 +24,7 @@ const Victim kTap{"node-rpc", "node-rpc"};
 
 // Two parts of somebody's system and a tap that its messages pass. What becomes of them is told in
 // the loop's next turn.
-class System final : public Victims, public Points {
+class System final : public Victims, public Points, public Senders {
  public:
   explicit System(runtime::EventLoop& loop) : loop_(loop) {}
   FaultEngine* engine = nullptr;
@@ -76,6 +78,9 @@ class System final : public Victims, public Points {
     return {};
   }
   bool loses = true;
+  Sender sent_by{"payout", SenderRelation::Victim};
+  Sender sender(const std::string&) const override { return sent_by; }
+  std::string blind_spots(const std::string&) const override { return ""; }
   void message(std::uint64_t sequence) {
     engine->hit(kTap, {armed->id, armed->point, 1, sequence, loop_.now()});
   }
@@ -134,6 +139,52 @@ TEST_CASE("a part is killed while a message of its own is held, which goes on on
   CHECK(record["hit"]["sequence"] == 5);
   CHECK(record["proven"] == true);
   CHECK(run.engine.proven(1));
+}
+
+TEST_CASE("a fault lets the messages of other instances pass, and waits for one of its victim") {
+  Faults run({kill_at_message(1)});
+  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kPatience));
+  run.system.sent_by = {"payout-2", SenderRelation::OtherInstance};
+  for (std::uint64_t i = 1; i <= 100; ++i) run.system.message(i);
+  CHECK(run.engine.fired() == 0);
+  CHECK(run.system.done.back() == "release 100");
+  run.system.sent_by = {"payout", SenderRelation::Victim};
+  run.system.message(101);
+  REQUIRE(run.settled());
+  CHECK(run.record()["sender_relation"] == "victim");
+  CHECK(run.engine.proven(1));
+}
+
+TEST_CASE("a fault whose senders stay unknown is injected in the end, and proves nothing") {
+  Faults run({kill_at_message(1)});
+  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kPatience));
+  run.system.sent_by = {"", SenderRelation::Unknown};
+  for (std::uint64_t i = 1; i <= 31; ++i) run.system.message(i);
+  REQUIRE(run.settled());
+  const json record = run.record();
+  CHECK(record["hit"]["sequence"] == 31);
+  CHECK(record["sender"] == "");
+  CHECK(record["sender_relation"] == "unknown");
+  CHECK((record["fired"] == true && record["proven"] == false));
+}
+
+TEST_CASE("a fault for the sender waits for a part that is known and within the blast radius") {
+  FaultInstance fault = kill_at_message(1);
+  fault.victims = {{kSender, kSender}};
+  Faults run({fault});
+  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kPatience));
+  run.system.sent_by.part = "";
+  run.system.message(1);
+  run.system.sent_by.part = "payout";
+  run.system.down = {kBooks};
+  run.system.message(2);
+  CHECK(run.record()["victim"] == kSender);
+  run.system.down.clear();
+  run.system.message(3);
+  REQUIRE(run.settled());
+  CHECK(run.record()["hit"]["sequence"] == 3);
+  CHECK(run.record()["victim"] == "payout");
+  CHECK(run.record()["role"] == kSender);
 }
 
 TEST_CASE("shares are gone from all who are struck at once before the first is back") {
