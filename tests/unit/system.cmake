@@ -15,3 +15,8 @@ roulette_test(NAME test_system TIER unit
   LINK roulette_test_system_run roulette_test_chain roulette_chaos_system roulette_chaos_check
        roulette_chaos_plan roulette_runtime)
 target_link_libraries(test_system PRIVATE nlohmann_json::nlohmann_json)
+find_package(ZLIB REQUIRED)
+roulette_test(NAME test_taps TIER unit
+  SOURCES system_program_test.cpp system_rpc_test.cpp system_sender_test.cpp
+  LINK roulette_chaos_system roulette_chaos_govern roulette_chaos_plan ZLIB::ZLIB
+       nlohmann_json::nlohmann_json)
