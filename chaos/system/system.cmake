@@ -5,6 +5,11 @@ target_link_libraries(roulette_who_was_paid PUBLIC roulette_base PRIVATE roulett
 add_library(roulette_program_answer STATIC system/program_answer.cpp)
 target_link_libraries(roulette_program_answer PUBLIC roulette_base)
 
+# HTTP to programs that are not ours. For the tool only: no daemon links libcurl.
+find_package(CURL 7.87 REQUIRED)
+add_library(roulette_curl_client STATIC system/curl_client.cpp)
+target_link_libraries(roulette_curl_client PUBLIC roulette_runtime PRIVATE CURL::libcurl)
+
 add_library(roulette_chaos_system STATIC
   system/container_keeper.cpp system/held_process.cpp system/http_framer.cpp system/http_payer.cpp
   system/left_parts.cpp system/node_rpc.cpp system/part.cpp system/payment_request.cpp
@@ -13,4 +18,5 @@ add_library(roulette_chaos_system STATIC
   system/tap_link.cpp system/unit_keeper.cpp system/which_node.cpp)
 target_link_libraries(roulette_chaos_system
   PUBLIC roulette_who_was_paid roulette_chaos_subject roulette_chaos_plan roulette_runtime
+    roulette_curl_client
   PRIVATE roulette_program_answer roulette_bitcoin nlohmann_json::nlohmann_json Threads::Threads)

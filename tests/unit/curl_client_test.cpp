@@ -1,0 +1,140 @@
+// The libcurl client: one request for each call, and the response that belongs to it.
+#include "chaos/system/curl_client.h"
+
+#include <cstdlib>
+
+#include <catch2/catch.hpp>
+
+#include "common/runtime/event_loop.h"
+#include "tests/unit/scripted_server.h"
+
+using namespace roulette;
+using namespace roulette::system;
+using runtime::test::ScriptedServer;
+using Reply = ScriptedServer::Reply;
+
+namespace {
+
+Reply numbered(std::size_t number) {
+  return {ScriptedServer::response(200, std::to_string(number))};
+}
+
+std::string body_or_error(const Result<runtime::HttpResponse>& response) {
+  return response ? response->body : response.error().message;
+}
+
+}  // namespace
+
+TEST_CASE("libcurl: 1xx responses are skipped, and each call gets its own final response") {
+  const ScriptedServer server([](std::size_t number) {
+    return Reply{
+        "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 102 Processing\r\n\r\n"
+        "HTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\n" +
+        numbered(number).bytes};
+  });
+  runtime::EventLoop loop;
+  CurlClient client(loop);
+  for (const char* expected : {"0", "1", "2"}) {
+    const auto response = client.call_and_wait({.method = "POST", .url = server.url()});
+    REQUIRE(body_or_error(response) == expected);
+    CHECK(response->status == 200);
+    CHECK(response->headers == runtime::HttpFields{{"content-length", "1"}});
+  }
+}
+
+TEST_CASE("libcurl: a request is not sent again when its reused connection closes") {
+  const std::string method = GENERATE("POST", "GET");
+  const ScriptedServer server([](std::size_t number) {
+    return number == 1 ? Reply{"", true} : numbered(number);
+  });
+  runtime::EventLoop loop;
+  CurlClient client(loop);
+  const CurlRequest request{.method = method, .url = server.url()};
+  REQUIRE(client.call_and_wait(request).ok());
+  CHECK(body_or_error(client.call_and_wait(request)) == "the connection closed without a response");
+  CHECK(body_or_error(client.call_and_wait(request)) == "2");
+}
+
+TEST_CASE("libcurl: a response that nobody asked for is not given to the next call") {
+  const ScriptedServer server(numbered);
+  runtime::EventLoop loop;
+  CurlClient client(loop);
+  REQUIRE(client.call_and_wait({.url = server.url()}).ok());
+  server.send(ScriptedServer::response(408, "idle"));
+  CHECK(body_or_error(client.call_and_wait({.url = server.url()})) == "1");
+}
+
+TEST_CASE("libcurl: an incomplete response is an error whose outcome is unknown") {
+  const std::string bytes = GENERATE("", "HTTP/1.1 103 Early Hints\r\n\r\n", "HTTP/1.1 200 OK\r\n",
+                                     "HTTP/1.1 101 Switching Protocols\r\n\r\n", "not HTTP\r\n",
+                                     "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\nA: b\r\n",
+                                     "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{");
+  CAPTURE(bytes);
+  const ScriptedServer server([&](std::size_t) { return Reply{bytes, true}; });
+  const auto response = curl_fetch({.url = server.url()});
+  REQUIRE_FALSE(response.ok());
+  CHECK_FALSE(CurlClient::not_sent(response.error()));
+}
+
+TEST_CASE("libcurl: the request goes as written, without proxy, redirect or Expect") {
+  const ScriptedServer proxy(numbered);
+  const ScriptedServer server([&](std::size_t) {
+    return Reply{"HTTP/1.1 307 X\r\nLocation: " + proxy.url() + "\r\nContent-Length: 0\r\n\r\n"};
+  });
+  ::setenv("http_proxy", proxy.url().c_str(), 1);
+  ::unsetenv("no_proxy");
+  ::unsetenv("NO_PROXY");
+  const std::string body(2'000'000, 'x');  // libcurl sends Expect from 1 MB on
+  const auto response = curl_fetch({.method = "PUT",
+                                    .url = server.url() + "/a/../b?c=%2F",
+                                    .headers = {{"X-Empty", ""}},
+                                    .body = body});
+  ::unsetenv("http_proxy");
+  REQUIRE(response.ok());
+  CHECK(response->status == 307);
+  CHECK(proxy.requests().empty());
+  const std::string request = server.requests().at(0);
+  CHECK(request.substr(0, request.size() - body.size()) ==
+        "PUT /a/../b?c=%2F HTTP/1.1\r\nHost: " + server.url().substr(7) +
+            "\r\nAccept: */*\r\nAccept-Encoding: identity\r\nContent-Type: application/json\r\n"
+            "X-Empty:\r\nContent-Length: 2000000\r\n\r\n");
+}
+
+TEST_CASE("libcurl: only a request that certainly did not leave is reported as not sent") {
+  const auto not_sent = [](const CurlRequest& request) {
+    const auto response = curl_fetch(request);
+    return !response && CurlClient::not_sent(response.error());
+  };
+  const ScriptedServer silent([](std::size_t) { return Reply{}; });
+  const std::string closed = ScriptedServer(numbered).url();
+  CHECK(not_sent({.url = closed}));
+  CHECK(not_sent({.url = "file:///dev/null"}));
+  CHECK(not_sent({.url = silent.url(), .headers = {{"A", "b\r\nC: d"}}}));
+  CHECK(silent.requests().empty());
+  CHECK(body_or_error(curl_fetch({.url = silent.url(), .timeout = seconds(1)})) ==
+        "no response within 1000 ms");
+}
+
+TEST_CASE("libcurl: a response beyond the limit is an error that names the limit") {
+  const ScriptedServer server(
+      [](std::size_t) { return Reply{ScriptedServer::response(200, "12345")}; });
+  CHECK(body_or_error(curl_fetch({.url = server.url(), .max_response_bytes = 5})) == "12345");
+  CHECK(body_or_error(curl_fetch({.url = server.url(), .max_response_bytes = 4})) ==
+        "the response exceeds 4 bytes");
+}
+
+TEST_CASE("libcurl: a callback may destroy the client, which ends its other calls silently") {
+  const ScriptedServer server(numbered);
+  runtime::EventLoop loop;
+  auto client = std::make_unique<CurlClient>(loop);
+  int callbacks = 0;
+  for (int i = 0; i < 3; ++i) {
+    client->call({.url = server.url(), .own_connection = true}, [&](const auto&) {
+      ++callbacks;
+      client.reset();
+    });
+  }
+  CHECK(callbacks == 0);
+  REQUIRE(loop.run_until([&] { return callbacks > 0; }, seconds(30)));
+  CHECK_FALSE(loop.run_until([&] { return callbacks > 1; }, milliseconds(100)));
+}
