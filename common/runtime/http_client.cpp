@@ -65,6 +65,12 @@ std::string lower(beast::string_view text) {
   return out;
 }
 
+// RFC 9110, 15.2: any number of them can come before the final response. The deadline bounds them.
+template <class Parser>
+bool is_interim(const Parser& parser) {
+  return parser.get().result_int() / 100 == 1;
+}
+
 template <class Message>
 HttpResponse header_of(const Message& message) {
   HttpResponse response;
@@ -122,6 +128,7 @@ struct HttpClient::State : std::enable_shared_from_this<HttpClient::State> {
   void dial(CallPtr call);
   void send(const ConnectionPtr& c);
   void on_written(const ConnectionPtr& c, const error_code& error, std::size_t bytes);
+  void read_response(const ConnectionPtr& c);
   void on_response(const ConnectionPtr& c, const error_code& error);
   void release(const ConnectionPtr& c);
   void drop(const ConnectionPtr& c);
@@ -167,10 +174,6 @@ void HttpClient::State::dial(CallPtr call) {
 
 void HttpClient::State::send(const ConnectionPtr& c) {
   c->request = to_request(c->call->request, options);
-  c->parser.emplace();
-  c->parser->body_limit(options.response_bytes);
-  c->parser->header_limit(kResponseHeaderBytes);
-  if (c->request.method() == http::verb::head) c->parser->skip(true);
   c->call->sent = true;
   http::async_write(c->link, c->request,
                     [self = shared_from_this(), c](const error_code& error, std::size_t bytes) {
@@ -184,6 +187,14 @@ void HttpClient::State::on_written(const ConnectionPtr& c, const error_code& err
     if (bytes == 0) c->call->sent = false;
     return fail(c, "write: " + c->link.why(error));
   }
+  read_response(c);
+}
+
+void HttpClient::State::read_response(const ConnectionPtr& c) {
+  c->parser.emplace();
+  c->parser->body_limit(options.response_bytes);
+  c->parser->header_limit(kResponseHeaderBytes);
+  if (c->request.method() == http::verb::head) c->parser->skip(true);
   http::async_read(c->link, c->buffer, *c->parser,
                    [self = shared_from_this(), c](const error_code& failed, std::size_t) {
                      if (c->open) self->on_response(c, failed);
@@ -192,6 +203,7 @@ void HttpClient::State::on_written(const ConnectionPtr& c, const error_code& err
 
 void HttpClient::State::on_response(const ConnectionPtr& c, const error_code& error) {
   if (error) return fail(c, "read: " + c->link.why(error));
+  if (is_interim(*c->parser)) return read_response(c);
   HttpResponse response = header_of(c->parser->get());
   response.body = std::move(c->parser->get().body());
   const CallPtr call = std::move(c->call);
@@ -304,7 +316,7 @@ struct HttpStream::State : std::enable_shared_from_this<HttpStream::State> {
   Timer timer;
   Request request;
   beast::flat_buffer buffer;
-  http::response_parser<http::buffer_body> parser;
+  std::optional<http::response_parser<http::buffer_body>> parser;
   std::array<char, kStreamReadBytes> chunk;
   std::string refusal;
   int status = 0;
@@ -344,9 +356,10 @@ void HttpStream::State::send() {
 }
 
 void HttpStream::State::read_header() {
-  parser.body_limit(boost::none);  // endless on purpose; LineSplitter bounds what is kept
-  parser.header_limit(kResponseHeaderBytes);
-  http::async_read_header(link, buffer, parser,
+  parser.emplace();
+  parser->body_limit(boost::none);  // endless on purpose; LineSplitter bounds what is kept
+  parser->header_limit(kResponseHeaderBytes);
+  http::async_read_header(link, buffer, *parser,
                           [self = shared_from_this()](const error_code& error, std::size_t) {
                             if (!self->open) return;
                             if (error) {
@@ -358,18 +371,19 @@ void HttpStream::State::read_header() {
 }
 
 void HttpStream::State::on_header() {
+  if (is_interim(*parser)) return read_header();
   timer.cancel();
-  status = static_cast<int>(parser.get().result_int());
+  status = static_cast<int>(parser->get().result_int());
   if (status / 100 == 2 && callbacks.on_open) callbacks.on_open();
   if (!open) return;
-  if (parser.is_done()) return finish();
+  if (parser->is_done()) return finish();
   read_some();
 }
 
 void HttpStream::State::read_some() {
-  parser.get().body().data = chunk.data();
-  parser.get().body().size = chunk.size();
-  http::async_read_some(link, buffer, parser,
+  parser->get().body().data = chunk.data();
+  parser->get().body().size = chunk.size();
+  http::async_read_some(link, buffer, *parser,
                         [self = shared_from_this()](const error_code& error, std::size_t) {
                           if (self->open) self->on_data(error);
                         });
@@ -380,14 +394,14 @@ void HttpStream::State::on_data(const error_code& error) {
   if (error && error != http::error::need_buffer) {
     return end(network_error("read: " + link.why(error)));
   }
-  const std::string_view data(chunk.data(), chunk.size() - parser.get().body().size);
+  const std::string_view data(chunk.data(), chunk.size() - parser->get().body().size);
   if (status / 100 == 2) {
     if (!data.empty()) callbacks.on_data(data);
   } else {
     refusal.append(data.substr(0, kRefusalBodyBytes - refusal.size()));
   }
   if (!open) return;
-  if (parser.is_done() || refusal.size() == kRefusalBodyBytes) return finish();
+  if (parser->is_done() || refusal.size() == kRefusalBodyBytes) return finish();
   read_some();
 }
 

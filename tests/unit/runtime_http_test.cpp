@@ -640,6 +640,31 @@ TEST_CASE("a connection that the server closed while idle is not reused") {
   ::close(closed[1]);
 }
 
+TEST_CASE("1xx responses are skipped: calls and streams get the final response") {
+  const std::string interim = "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 103 Hints\r\nLink: x\r\n\r\n";
+  RawServer server(
+      [&](int fd) {
+        (void)receive_until(fd, "\r\n\r\n");
+        send_text(fd, interim + "HTTP/1.1 201 Created\r\nConnection: close\r\n\r\nok");
+      },
+      2);
+  EventLoop loop;
+  HttpClient client(loop, {.port = server.port()});
+  std::optional<Result<HttpResponse>> answer;
+  client.call({}, [&](Result<HttpResponse> r) { answer = std::move(r); });
+  REQUIRE(loop.run_until([&] { return answer.has_value(); }, kPatience));
+  std::string data;
+  std::optional<Status> end;
+  const auto stream = client.stream(
+      {}, {{}, [&](std::string_view more) { data += more; }, [&](Status s) { end = s; }});
+  REQUIRE(loop.run_until([&] { return end.has_value(); }, kPatience));
+  REQUIRE(answer->ok());
+  CHECK((*answer)->status == 201);
+  CHECK((*answer)->body == "ok");
+  CHECK(end->ok());
+  CHECK(data == "ok");
+}
+
 TEST_CASE("answers that are cut short, too big or no HTTP are errors with unknown outcome") {
   const std::string texts[] = {
       "HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nabc", "",
