@@ -2,20 +2,16 @@
 #include "chaos/plan/system_plan.h"
 
 #include <algorithm>
-#include <array>
-#include <cctype>
 
 #include <nlohmann/json.hpp>
+
+#include "chaos/plan/web_address.h"
 
 namespace roulette::chaos {
 namespace {
 
 using nlohmann::json;
 using Found = std::optional<PlanDefect>;
-
-constexpr std::array<std::string_view, 6> kPlaceholders = {
-    "{id}",         "{address}",           "{amount_btc}",
-    "{amount_sat}", "{amount_btc|number}", "{amount_sat|number}"};
 
 template <class T>
 void read(const json& object, const char* key, T& out) {
@@ -27,27 +23,6 @@ void read(const json& object, const char* key, std::optional<T>& out) {
   if (const auto found = object.find(key); found != object.end()) out = found->get<T>();
 }
 
-RequestTemplate read_request(const json& object) {
-  RequestTemplate out;
-  read(object, "method", out.method);
-  read(object, "url", out.url);
-  const json headers = object.value("headers", json::object());
-  for (const auto& [name, value] : headers.items()) {
-    HeaderValue header;
-    if (value.is_string())
-      header.value = value.get<std::string>();
-    else if (value.contains("env"))
-      header = {HeaderValue::From::Environment, value.at("env").get<std::string>()};
-    else if (value.contains("basic"))
-      header = {HeaderValue::From::UserAndPassword, value.at("basic").get<std::string>()};
-    else
-      header = {HeaderValue::From::File, value.at("file").get<std::string>()};
-    out.headers.emplace_back(name, header);
-  }
-  if (object.contains("body")) out.body = object.at("body").dump();
-  return out;
-}
-
 std::map<std::string, std::string> read_states(const json& object, const char* key) {
   std::map<std::string, std::string> out;
   const json states = object.value(key, json::object());
@@ -55,15 +30,31 @@ std::map<std::string, std::string> read_states(const json& object, const char* k
   return out;
 }
 
-std::string server_part(const std::string& url) {
-  return url.substr(0, url.find('/', url.find("//") + 2));
+bool same_server(const std::string& url, const std::string& other) {
+  const Result<WebAddress> first = parse_web_address(url), second = parse_web_address(other);
+  return first && second && first->same_server(*second);
+}
+
+void read_answer_rules(const json& object, bool accepts, PaymentPlan& out) {
+  for (const json& entry : object.value(accepts ? "accepted" : "refused", json::array())) {
+    AnswerRule rule;
+    rule.accepts = accepts;
+    const json status = entry.is_object() ? entry.value("status", json(0)) : entry;
+    rule.status = status >= 100 && status <= 599 ? status.get<int>() : 0;
+    if (entry.is_object()) {
+      rule.body = read_states(entry, "body");
+      read(entry, "has", rule.has);
+    }
+    (accepts ? out.accepted : out.refused).insert(rule.status);
+    out.answer_rules.push_back(std::move(rule));
+  }
 }
 
 PaymentPlan read_payment(const json& object) {
   PaymentPlan out;
   out.request = read_request(object.at("request"));
-  read(object, "accepted", out.accepted);
-  read(object, "refused", out.refused);
+  read_answer_rules(object, true, out);
+  read_answer_rules(object, false, out);
   read(object, "paid_within_s", out.paid_within_s);
   read(object, "fee_from_amount_sat", out.fee_from_amount_sat);
   if (const auto found = object.find("status"); found != object.end()) {
@@ -71,9 +62,10 @@ PaymentPlan read_payment(const json& object) {
     out.status->request = read_request(*found);
     out.status->request.method = "GET";
     // Who asks for payments there is who may ask for their state.
-    if (!found->contains("headers") &&
-        server_part(out.status->request.url) == server_part(out.request.url))
-      out.status->request.headers = out.request.headers;
+    if (same_server(out.status->request.url, out.request.url)) {
+      if (!found->contains("headers")) out.status->request.headers = out.request.headers;
+      if (!found->contains("tls")) out.status->request.tls = out.request.tls;
+    }
     out.status->paid = read_states(*found, "paid");
     out.status->failed = read_states(*found, "failed");
   }
@@ -97,72 +89,40 @@ PartPlan read_part(const std::string& name, const json& object) {
 
 // ---- what is wrong ----
 
-bool is_word(std::string_view text) {
-  return !text.empty() && std::all_of(text.begin(), text.end(), [](unsigned char c) {
-    return std::isalnum(c) != 0 || c == '_' || c == '|';
-  });
-}
-
-// "{adress}" would be sent as it stands, and every payment fail for a reason hard to see.
-Found placeholder_defect(const std::string& text, const std::string& at) {
-  for (std::size_t from = 0; (from = text.find('{', from)) != std::string::npos; ++from) {
-    const std::size_t end = text.find('}', from);
-    if (end == std::string::npos ||
-        !is_word(std::string_view(text).substr(from + 1, end - from - 1)))
-      continue;
-    const std::string found = text.substr(from, end - from + 1);
-    if (std::find(kPlaceholders.begin(), kPlaceholders.end(), found) == kPlaceholders.end())
-      return PlanDefect{at, found +
-                                " means nothing here; there are {id}, {address}, {amount_btc} "
-                                "and {amount_sat}, and {amount_sat|number} for a JSON number"};
+Found pointer_defect(const std::string& pointer, const std::string& at) {
+  try {
+    (void)json::json_pointer(pointer);
+  } catch (const json::exception&) {
+    return PlanDefect{at, "'" + pointer +
+                              "' is no JSON pointer: write /state for the field "
+                              "'state' of the answer"};
   }
   return std::nullopt;
-}
-
-Found text_defect(const json& value, const std::string& at) {
-  if (value.is_string()) {
-    const std::string text = value.get<std::string>();
-    const bool alone = text.starts_with('{') && text.find('}') == text.size() - 1;
-    if (text.find("|number}") != std::string::npos && !alone)
-      return PlanDefect{at, "'" + text + "': a number stands alone, without text around it"};
-    return placeholder_defect(text, at);
-  }
-  if (!value.is_structured()) return std::nullopt;
-  for (const auto& [key, inner] : value.items()) {
-    // YAML takes {address} without quotes for a map.
-    const std::string meant = "{" + key + "}";
-    if (inner.is_null() &&
-        std::find(kPlaceholders.begin(), kPlaceholders.end(), meant) != kPlaceholders.end())
-      return PlanDefect{at, "write \"" + meant + "\" in quotes"};
-    if (Found defect = text_defect(inner, at + "/" + key)) return defect;
-  }
-  return std::nullopt;
-}
-
-Found request_defect(const RequestTemplate& request, const std::string& at) {
-  if (request.url.starts_with("https://"))
-    return PlanDefect{at + "/url",
-                      "services behind TLS are not spoken to: give the address "
-                      "where it answers plain HTTP"};
-  if (Found defect = placeholder_defect(request.url, at + "/url")) return defect;
-  for (const auto& [name, value] : request.headers) {
-    if (value.from != HeaderValue::From::Text) continue;
-    if (Found defect = placeholder_defect(value.value, at + "/headers/" + name)) return defect;
-  }
-  return request.body.empty() ? std::nullopt : text_defect(json::parse(request.body), at + "/body");
 }
 
 Found states_defect(const std::map<std::string, std::string>& states, const std::string& at) {
   for (const auto& [pointer, value] : states) {
-    try {
-      (void)json::json_pointer(pointer);
-    } catch (const json::exception&) {
-      return PlanDefect{at, "'" + pointer +
-                                "' is no JSON pointer: write /state for the field "
-                                "'state' of the answer"};
-    }
+    if (Found defect = pointer_defect(pointer, at)) return defect;
   }
   return std::nullopt;
+}
+
+Found answer_rule_defect(const AnswerRule& rule, const std::vector<AnswerRule>& all) {
+  const std::string at = rule.accepts ? "/payment/accepted" : "/payment/refused";
+  if (rule.status == 0)
+    return PlanDefect{at,
+                      "each entry needs an HTTP status from 100 to 599: write 200, or "
+                      "{status: 200, body: {/ok: true}}"};
+  for (const AnswerRule& other : all) {
+    if (other.accepts && !rule.accepts && other.status == rule.status && other.body == rule.body &&
+        other.has == rule.has)
+      return PlanDefect{at,
+                        "HTTP " + std::to_string(rule.status) + " is both accepted and refused"};
+  }
+  for (const std::string& pointer : rule.has) {
+    if (Found defect = pointer_defect(pointer, at)) return defect;
+  }
+  return states_defect(rule.body, at);
 }
 
 Found payment_defect(const PaymentPlan& plan) {
@@ -171,10 +131,8 @@ Found payment_defect(const PaymentPlan& plan) {
   if (request.body.find("{address}") == std::string::npos &&
       request.url.find("{address}") == std::string::npos)
     return PlanDefect{"/payment/request", "it names no {address}: nobody could be paid"};
-  for (const int status : plan.accepted) {
-    if (plan.refused.contains(status))
-      return PlanDefect{"/payment/refused",
-                        "HTTP " + std::to_string(status) + " is both accepted and refused"};
+  for (const AnswerRule& rule : plan.answer_rules) {
+    if (Found defect = answer_rule_defect(rule, plan.answer_rules)) return defect;
   }
   if (!plan.status) return std::nullopt;
   if (Found defect = request_defect(plan.status->request, "/payment/status")) return defect;
@@ -202,13 +160,6 @@ Found part_defect(const PartPlan& part, const std::string& at) {
 
 }  // namespace
 
-bool RequestTemplate::names_payment() const {
-  const auto has = [](const std::string& text) { return text.find("{id}") != std::string::npos; };
-  return has(url) || has(body) || std::any_of(headers.begin(), headers.end(), [&](const auto& h) {
-           return h.second.from == HeaderValue::From::Text && has(h.second.value);
-         });
-}
-
 std::optional<TapPoint> parse_tap_point(std::string_view text) {
   constexpr std::string_view kRequest = ".request.before", kAnswer = ".answer.before";
   TapPoint out;
@@ -227,6 +178,7 @@ SystemPlan read_system(const json& object) {
   const json& chain = object.at("chain");
   read(chain, "rpc", out.chain.rpc);
   read(chain, "cookie", out.chain.cookie);
+  out.chain.tls = read_tls(chain);
   read(chain, "mine_every_ms", out.chain.mine_every_ms);
   read(chain, "confirmations", out.chain.confirmations);
   for (const auto& [name, part] : object.at("parts").items())
@@ -235,6 +187,7 @@ SystemPlan read_system(const json& object) {
   for (const auto& [name, tap] : taps.items())
     out.taps.push_back({name, tap.at("listen"), tap.at("to")});
   out.payment = read_payment(object.at("payment"));
+  out.payment.node_cookie = out.chain.cookie;
   return out;
 }
 
@@ -270,6 +223,9 @@ std::optional<PlanDefect> defect_of(const SystemPlan& plan) {
                         "it would talk to itself: listen on another port, and "
                         "point your program at that one"};
   }
+  const std::string node = address_defect(plan.chain.rpc, plan.chain.tls,
+                                          "put user:password in the file that `cookie` names");
+  if (!node.empty()) return PlanDefect{"/chain/rpc", node};
   return payment_defect(plan.payment);
 }
 

@@ -17,25 +17,17 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+#include "chaos/plan/request_template.h"
+
 namespace roulette::chaos {
 
-// A secret is named, never written down.
-struct HeaderValue {
-  enum class From : std::uint8_t { Text, Environment, File, UserAndPassword };
-  From from = From::Text;
-  std::string value;  // the text, the variable's name, the path of a file
-};
-
-// `{id}`, `{address}`, `{amount_btc}` and `{amount_sat}` stand for the payment's own, in the URL,
-// in headers and in texts of the body; a text of the body that is `{amount_sat|number}` or
-// `{amount_btc|number}` becomes a number.
-struct RequestTemplate {
-  std::string method = "POST";
-  std::string url;  // "http://127.0.0.1:8080/payouts/{id}"
-  std::vector<std::pair<std::string, HeaderValue>> headers;
-  std::string body;  // JSON in one line; empty: none
-  // Whether the service can know a repeated request as the same one.
-  [[nodiscard]] bool names_payment() const;
+// One entry of `accepted` or `refused`.
+struct AnswerRule {
+  bool accepts = false;
+  int status = 0;                           // HTTP
+  std::map<std::string, std::string> body;  // JSON pointer -> the JSON value there; all must be so
+  std::vector<std::string> has;             // JSON pointers to values that are there and not null
+  [[nodiscard]] bool tests_body() const { return !body.empty() || !has.empty(); }
 };
 
 struct StatusTemplate {
@@ -46,7 +38,9 @@ struct StatusTemplate {
 
 struct PaymentPlan {
   RequestTemplate request;
-  std::set<int> accepted, refused;  // HTTP statuses; any other says neither
+  std::vector<AnswerRule> answer_rules;  // a response that fits none says neither
+  std::set<int> accepted, refused;       // their HTTP statuses; with tests of the body they overlap
+  std::string node_cookie;               // of ChainPlan: the service's errors can quote it
   std::optional<StatusTemplate> status;
   std::optional<std::uint32_t> paid_within_s;
   std::int64_t fee_from_amount_sat = 0;  // most that the service may keep back
@@ -73,6 +67,7 @@ struct TapPlan {
 struct ChainPlan {
   std::string rpc;     // "http://127.0.0.1:18443"
   std::string cookie;  // path of a file that holds "user:password"; read for every call
+  TlsFiles tls;
   std::uint32_t mine_every_ms = 500;
   std::uint32_t confirmations = 1;
 };

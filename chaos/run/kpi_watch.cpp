@@ -1,6 +1,7 @@
 // See kpi_watch.h.
 #include "chaos/run/kpi_watch.h"
 
+#include <algorithm>
 #include <charconv>
 #include <chrono>
 #include <cmath>
@@ -10,11 +11,10 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/plan/secret_text.h"
+#include "chaos/system/payment_answer.h"
+#include "chaos/system/payment_request.h"
 #include "chaos/system/program_answer.h"
-#include "common/base/bytes.h"
-#include "common/runtime/event_loop.h"
-#include "common/runtime/http_client.h"
-#include "common/runtime/http_url.h"
 
 namespace roulette::chaos {
 namespace {
@@ -33,53 +33,50 @@ Result<double> number_of(std::string_view text) {
   const char* end = text.data() + text.size();
   const auto read = std::from_chars(text.data(), end, value);
   if (read.ec != std::errc() || read.ptr != end || !std::isfinite(value))
-    return no_value("'" + std::string(text.substr(0, 100)) + "' is no number");
+    return no_value("'" + quoted_line(std::string(text)) + "' is not a number");
   return value;
 }
 
-std::string escaped(const std::string& query) {
-  std::string out;
-  for (const char c : query) {
-    const bool plain = (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z');
-    const auto byte = static_cast<std::uint8_t>(c);
-    out += plain ? std::string(1, c) : "%" + to_hex(ByteSpan(&byte, 1));
-  }
-  return out;
+// `or vector(0)` in the query is no remedy for NaN, nor for series that have labels.
+Result<double> value_without_data(const std::string& what, std::optional<double> no_data) {
+  if (no_data) return *no_data;
+  return no_value("the query gives " + what +
+                  "; if that is normal without traffic, add `no_data: NUMBER` to the rule");
 }
 
-// One request, waited for.
-Result<runtime::HttpResponse> get(const std::string& url, const std::string& more) {
-  const std::size_t host = url.find("//") + 2, path = url.find('/', host);
-  const auto place = runtime::parse_http_url(url.substr(0, path));
-  if (!place) return place.error();
-  const auto address = runtime::resolve_ipv4(place->host);
-  if (!address) return address.error();
-  runtime::EventLoop loop;
-  std::optional<Result<runtime::HttpResponse>> answer;  // outlives the client
-  runtime::HttpClient client(loop, {.address = *address, .port = place->port, .host = place->host});
-  std::string target = path == std::string::npos ? "" : url.substr(path);
-  if (!more.empty() && target.ends_with('/')) target.pop_back();
-  target += more;
-  client.call({.target = target.empty() ? "/" : target, .deadline = kAnswerLimit},
-              [&](Result<runtime::HttpResponse> got) { answer.emplace(std::move(got)); });
-  if (!loop.run_until([&] { return answer.has_value(); }, kAnswerLimit + seconds(1)))
-    return no_value("no answer");
-  return std::move(*answer);
+// The path and the query of the address stay: a proxy may need them.
+std::string query_url(const std::string& address, const std::string& query) {
+  const std::size_t mark = std::min(address.find('?'), address.size());
+  std::string url = address.substr(0, mark);
+  if (url.ends_with('/')) url.pop_back();
+  if (!url.ends_with("/api/v1/query")) url += "/api/v1/query";
+  url += "?query=" + system::percent_encoded(query);
+  return mark == address.size() ? url : url + "&" + address.substr(mark + 1);
+}
+
+Result<double> ask_address(const KpiRule& kpi) {
+  const bool query = !kpi.prometheus.empty();
+  RequestTemplate request = kpi.request;
+  request.method = "GET";
+  request.url = query ? query_url(kpi.prometheus, kpi.query) : kpi.http;
+  Result<system::FilledRequest> filled = system::render(request, {});
+  if (!filled) return filled.error();
+  filled->request.timeout = kAnswerLimit;
+  const auto response = system::curl_fetch(filled->request);
+  if (!response) return response.error();
+  const bool success = response->status / 100 == 2;
+  if (success && !query) return 0;
+  if (success && json::parse(response->body, nullptr, false).contains("data"))
+    return prometheus_value(response->body, kpi.no_data);
+  return no_value("answered " + std::to_string(response->status) + ": " +
+                  system::error_text(*response, filled->secrets));
 }
 
 Result<double> ask(const KpiRule& kpi) {
-  if (!kpi.command.empty()) {
-    const auto said = system::program_answer(kpi.command, kAnswerLimit);
-    if (!said) return said.error();
-    return kpi.bound == Bound::None ? Result<double>(0) : printed_value(*said);
-  }
-  const bool query = !kpi.prometheus.empty();
-  const auto answer =
-      query ? get(kpi.prometheus, "/api/v1/query?query=" + escaped(kpi.query)) : get(kpi.http, "");
-  if (!answer) return answer.error();
-  if (answer->status < 200 || answer->status > 299)
-    return no_value("answered " + std::to_string(answer->status));
-  return query ? prometheus_value(answer->body) : Result<double>(0);
+  if (kpi.command.empty()) return ask_address(kpi);
+  const auto said = system::program_answer(kpi.command, kAnswerLimit);
+  if (!said) return no_value(quoted_line(said.error().message));
+  return kpi.bound == Bound::None ? Result<double>(0) : printed_value(*said);
 }
 
 // What is wrong with a figure; empty: nothing.
@@ -161,18 +158,22 @@ std::optional<std::string> KpiWatch::broken(Instant now) {
   return why;
 }
 
-Result<double> prometheus_value(const std::string& body) {
+Result<double> prometheus_value(const std::string& body, std::optional<double> no_data) {
   const json read = json::parse(body, nullptr, false);
   try {
     const json& data = read.at("data");
     const json& result = data.at("result");
-    if (data.at("resultType") == "scalar") return number_of(result.at(1).get<std::string>());
-    if (data.at("resultType") != "vector" || result.size() != 1)
+    const bool scalar = data.at("resultType") == "scalar";
+    if (!scalar && data.at("resultType") != "vector")
+      return no_value("the query gives a range or a text, not one number: try last_over_time(...)");
+    if (result.empty()) return value_without_data("no series", no_data);
+    if (!scalar && result.size() > 1)
       return no_value("the query gives " + std::to_string(result.size()) +
-                      " series, and one number is wanted: sum(...) or `or vector(0)` may help");
-    return number_of(result.at(0).at("value").at(1).get<std::string>());
+                      " series, not one number: combine them with sum(...) or max(...)");
+    const auto text = (scalar ? result : result.at(0).at("value")).at(1).get<std::string>();
+    return text == "NaN" ? value_without_data("NaN", no_data) : number_of(text);
   } catch (const json::exception&) {
-    return no_value("no answer of Prometheus to a query");
+    return no_value("the response is not that of Prometheus to a query with one number");
   }
 }
 

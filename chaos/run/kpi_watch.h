@@ -42,8 +42,9 @@ class KpiWatch {
   std::vector<std::optional<Instant>> since_;  // it is beyond its bound
 };
 
-// Of an answer of Prometheus' /api/v1/query: the one number in it.
-[[nodiscard]] Result<double> prometheus_value(const std::string& body);
+// Of an answer of Prometheus' /api/v1/query: the one number in it, or `no_data` for NaN or none.
+[[nodiscard]] Result<double> prometheus_value(const std::string& body,
+                                              std::optional<double> no_data = {});
 // The last word of what a program said.
 [[nodiscard]] Result<double> printed_value(const std::string& said);
 

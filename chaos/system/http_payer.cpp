@@ -1,38 +1,47 @@
 // Asking somebody else's payout service: see http_payer.h.
 #include "chaos/system/http_payer.h"
 
+#include <map>
 #include <set>
 #include <utility>
 
+#include <netdb.h>
+
+#include "chaos/plan/web_address.h"
+#include "chaos/system/curl_client.h"
+#include "chaos/system/payment_answer.h"
 #include "chaos/system/payment_request.h"
 
 namespace roulette::system {
 namespace {
 
 using chaos::PaymentAnswer;
-using runtime::HttpClient;
 using runtime::HttpResponse;
 
-// A request that waits here for a connection would say nothing about the service.
-constexpr std::size_t kConnections = 1024;
 constexpr std::size_t kStatesAtOnce = 8;
 constexpr Duration kAnswerLimit = seconds(10);
+constexpr int kHighestStatus = 599;  // RFC 9110, 15; the records hold no other
 
-Result<std::unique_ptr<HttpClient>> client_of(runtime::EventLoop& loop,
-                                              const chaos::RequestTemplate& request) {
-  const Result<runtime::HttpUrl> url = server_of(request);
-  if (!url) return url.error();
-  const Result<std::string> address = runtime::resolve_ipv4(url->host);
+Status check_host(const std::string& host) {
+  if (host.ends_with(".localhost")) return {};  // libcurl knows these itself (RFC 6761, 6.3)
+  addrinfo* found = nullptr;
+  const int failed = ::getaddrinfo(host.c_str(), nullptr, nullptr, &found);
+  if (failed != 0)
+    return Error{ErrorKind::Preflight, host + ": the name has no address (" +
+                                           ::gai_strerror(failed) + "): correct the URL"};
+  ::freeaddrinfo(found);
+  return {};
+}
+
+// With an example payment: what a secret is read from has to be there before anything begins.
+Status check_sendable(const chaos::RequestTemplate& request, const std::string& name) {
+  if (const auto defect = chaos::sending_defect(request, name))
+    return Error{ErrorKind::Usage, defect->pointer + ": " + defect->what};
+  const Result<chaos::WebAddress> address = chaos::parse_web_address(request.url);
   if (!address) return address.error();
-  HttpClient::Options options;
-  options.address = *address;
-  options.port = url->port;
-  options.host = url->host;
-  options.connections = kConnections;
-  // With an example payment: what a secret is read from has to be there before anything begins.
-  const Result<runtime::HttpCall> call = render(request, {"id", "address", 1});
-  if (!call) return call.error();
-  return std::make_unique<HttpClient>(loop, options);
+  if (const Status known = check_host(address->host); !known) return known;
+  const Result<FilledRequest> filled = render(request, {"id", "address", 1});
+  return filled ? Status{} : filled.error();
 }
 
 chaos::Told told_by(Outcome outcome) {
@@ -45,57 +54,82 @@ chaos::Told told_by(Outcome outcome) {
 struct HttpPayer::State : std::enable_shared_from_this<HttpPayer::State> {
   runtime::EventLoop& loop;
   chaos::PaymentPlan plan;
-  std::unique_ptr<HttpClient> payments, states;
+  CurlClient payments, states;  // their callbacks end with them
   std::vector<std::string> doors = {kDoor}, accounts = {kDoor};
   std::vector<Order> asked, accepted;
-  std::set<std::string> listed, taken;  // the ids of these
-  std::set<std::string> sent;           // ids whose request may have left
+  std::map<std::string, std::size_t> listed;  // id -> its place in `asked`
+  std::set<std::string> taken;                // the ids of `accepted`
+  std::set<std::string> sent;                 // ids whose request may have left
 
-  State(runtime::EventLoop& l, const chaos::PaymentPlan& p) : loop(l), plan(p) {}
+  State(runtime::EventLoop& l, const chaos::PaymentPlan& p)
+      : loop(l), plan(p), payments(l), states(l) {}
 
   void refuse_to_ask(const std::string& why, Done done) {
-    loop.post([why, done = std::move(done)] {
-      done(Error{ErrorKind::Network, "not sent: " + why});
+    loop.post([weak = weak_from_this(), why, done = std::move(done)] {
+      if (!weak.expired()) done(Error{ErrorKind::Network, "not sent: " + why});
     });
+  }
+
+  // `secrets`: those that were sent. The service also knows the others of the file.
+  std::string problem_of(const HttpResponse& response, std::vector<std::string> secrets) const {
+    chaos::RequestTemplate node;
+    node.headers = {{"Authorization", {chaos::HeaderValue::From::Cookie, plan.node_cookie}}};
+    for (const auto& other : {plan.request, node, plan.status ? plan.status->request : node}) {
+      if (const Result<FilledRequest> filled = render(other, {}))
+        secrets.insert(secrets.end(), filled->secrets.begin(), filled->secrets.end());
+    }
+    return error_text(response, secrets);
+  }
+
+  // `read` fills in what the response means, and returns false if it is an error.
+  void send(CurlClient& client, const chaos::RequestTemplate& request, const Order& order,
+            std::function<bool(const HttpResponse&, PaymentAnswer&)> read, Done done) {
+    Result<FilledRequest> filled = render(request, order);
+    if (!filled) return refuse_to_ask(filled.error().message, std::move(done));
+    filled->request.timeout = kAnswerLimit;
+    // A request that cannot be repeated must not meet a connection that the server is closing.
+    filled->request.own_connection = !request.names_payment();
+    client.call(std::move(filled->request),
+                [this, read = std::move(read), secrets = std::move(filled->secrets),
+                 done = std::move(done)](const Result<HttpResponse>& response) {
+                  if (!response) return done(response.error());
+                  if (response->status > kHighestStatus)
+                    return done(Error{ErrorKind::Network, std::to_string(response->status) +
+                                                              " is not a valid HTTP status"});
+                  PaymentAnswer answer;
+                  answer.status = response->status;
+                  if (!read(*response, answer)) answer.problem = problem_of(*response, secrets);
+                  done(answer);
+                });
   }
 
   void pay(const Order& order, Done done) {
     if (!sent.insert(order.id).second && !plan.request.names_payment())
       return refuse_to_ask("the request names no {id}, so it is never repeated", std::move(done));
-    if (listed.insert(order.id).second) asked.push_back(order);
-    Result<runtime::HttpCall> call = render(plan.request, order);
-    if (!call) return refuse_to_ask(call.error().message, std::move(done));
-    call->deadline = kAnswerLimit;
-    payments->call(std::move(call).value(),
-                   [weak = weak_from_this(), order, done](const Result<HttpResponse>& answer) {
-                     const auto self = weak.lock();
-                     if (!self) return;
-                     // Whoever asks again then asks for the first time.
-                     if (!answer && HttpClient::not_sent(answer.error()))
-                       self->sent.erase(order.id);
-                     if (!answer) return done(answer.error());
-                     const Outcome outcome = read_answer(self->plan, answer->status);
-                     if (outcome == Outcome::Accepted && self->taken.insert(order.id).second)
-                       self->accepted.push_back(order);
-                     PaymentAnswer told;  // without the body: it would stand in the records
-                     told.told = told_by(outcome);
-                     told.status = answer->status;
-                     done(told);
-                   });
+    if (listed.emplace(order.id, asked.size()).second) asked.push_back(order);
+    const auto read = [this, order](const HttpResponse& response, PaymentAnswer& answer) {
+      const Outcome outcome = read_answer(plan, response);
+      if (outcome == Outcome::Accepted && taken.insert(order.id).second) accepted.push_back(order);
+      answer.told = told_by(outcome);
+      return outcome == Outcome::Accepted;
+    };
+    send(payments, plan.request, order, read,
+         [this, id = order.id, done = std::move(done)](const Result<PaymentAnswer>& answer) {
+           // The next request is then the first.
+           if (!answer && CurlClient::not_sent(answer.error())) sent.erase(id);
+           done(answer);
+         });
   }
 
-  void ask_state(const Order& order,
-                 const std::function<void(std::optional<Told>, int status)>& told) {
-    Result<runtime::HttpCall> call = render(plan.status->request, order);
-    if (!call) return loop.post([told] { told(std::nullopt, 0); });
-    call->deadline = kAnswerLimit;
-    states->call(std::move(call).value(),
-                 [weak = weak_from_this(), told](const Result<HttpResponse>& answer) {
-                   const auto self = weak.lock();
-                   if (!self) return;
-                   told(answer ? read_status(*self->plan.status, *answer) : std::nullopt,
-                        answer ? answer->status : 0);
-                 });
+  void ask_state(const Order& order, Done done) {
+    const auto read = [this](const HttpResponse& response, PaymentAnswer& answer) {
+      const std::optional<Told> told = read_status(*plan.status, response);
+      if (told) answer.state = told_name(*told);
+      if (told == Told::Paid) answer.told = chaos::Told::Accepted;
+      if (told == Told::Failed) answer.told = chaos::Told::Refused;
+      return told.has_value();
+    };
+    send(states, plan.status->request, order, read, std::move(done));
   }
 
   struct Round {
@@ -109,9 +143,12 @@ struct HttpPayer::State : std::enable_shared_from_this<HttpPayer::State> {
     while (round->open < kStatesAtOnce && round->next < round->orders.size()) {
       ++round->open;
       const Order order = round->orders[round->next++];
-      ask_state(order, [this, round, order](std::optional<Told> told, int) {
+      ask_state(order, [this, round, order](const Result<PaymentAnswer>& answer) {
         --round->open;
-        if (told) round->told({order.id, *told, loop.now().us});
+        for (const Told told : kTolds) {
+          if (answer && answer->state == told_name(told))
+            round->told({order.id, told, loop.now().us});
+        }
         go_on(round);
       });
     }
@@ -124,16 +161,10 @@ HttpPayer::~HttpPayer() = default;
 
 Result<std::unique_ptr<HttpPayer>> HttpPayer::create(runtime::EventLoop& loop,
                                                      const chaos::PaymentPlan& plan) {
-  auto state = std::make_shared<State>(loop, plan);
-  Result<std::unique_ptr<HttpClient>> client = client_of(loop, plan.request);
-  if (!client) return client.error();
-  state->payments = std::move(client).value();
-  if (plan.status) {
-    client = client_of(loop, plan.status->request);
-    if (!client) return client.error();
-    state->states = std::move(client).value();
-  }
-  return std::unique_ptr<HttpPayer>(new HttpPayer(std::move(state)));
+  Status sendable = check_sendable(plan.request, "request");
+  if (sendable && plan.status) sendable = check_sendable(plan.status->request, "status");
+  if (!sendable) return sendable.error();
+  return std::unique_ptr<HttpPayer>(new HttpPayer(std::make_shared<State>(loop, plan)));
 }
 
 const std::vector<std::string>& HttpPayer::doors() const {
@@ -154,22 +185,18 @@ void HttpPayer::pay(std::size_t, const chaos::Order& order, Done done) {
 }
 
 void HttpPayer::state(std::size_t, const std::string& key, const std::string&, Done done) {
-  if (!state_->states)
+  if (!state_->plan.status)
     return state_->refuse_to_ask("the file has no `status` to ask", std::move(done));
-  state_->ask_state({key, "", 0}, [done = std::move(done)](std::optional<Told> told, int status) {
-    if (status == 0) return done(Error{ErrorKind::Network, "the service did not tell the state"});
-    PaymentAnswer answer;
-    answer.status = status;
-    if (told) answer.state = told_name(*told);
-    if (told == Told::Paid) answer.told = chaos::Told::Accepted;
-    if (told == Told::Failed) answer.told = chaos::Told::Refused;
-    done(answer);
-  });
+  // The status request can name the address and the amount, too.
+  const auto found = state_->listed.find(key);
+  if (found == state_->listed.end())
+    return state_->refuse_to_ask("no payment with this id was requested", std::move(done));
+  state_->ask_state(state_->asked[found->second], std::move(done));
 }
 
 void HttpPayer::ask_states(std::vector<Order> orders, std::function<void(const StatusAnswer&)> told,
                            std::function<void()> done) {
-  if (!state_->states) return state_->loop.post(std::move(done));
+  if (!state_->plan.status) return state_->loop.post(std::move(done));
   const auto round = std::make_shared<State::Round>();
   round->orders = std::move(orders);
   round->told = std::move(told);

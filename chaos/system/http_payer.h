@@ -1,7 +1,8 @@
 // Somebody else's payout service as the clients of a run see it: one door, asked over HTTP.
 //
 // Invariant: one call sends at most one request; a payment that the request does not name by its id
-// is asked for once, for the service could not know it again and would rightly pay twice.
+// is asked for once, for the service could not know it again and would rightly pay twice. Every
+// answer but an acceptance or a state has the service's error text, without secrets, as `problem`.
 #pragma once
 
 #include <functional>

@@ -1,14 +1,12 @@
 // JSON-RPC to a node: see node_rpc.h.
 #include "chaos/system/node_rpc.h"
 
-#include <fstream>
-#include <memory>
-#include <optional>
 #include <utility>
 
 #include <nlohmann/json.hpp>
 
-#include "common/base/base64.h"
+#include "chaos/system/payment_answer.h"
+#include "chaos/system/payment_request.h"
 
 namespace roulette::system {
 namespace {
@@ -16,50 +14,55 @@ namespace {
 using nlohmann::json;
 
 constexpr Duration kCallLimit = seconds(30);
+constexpr std::size_t kMaxNodeResponseBytes = 64 * 1024 * 1024;  // a block is 8 MB in hex
 
-runtime::HttpClient::Options options(const std::string& address, std::uint16_t port) {
-  runtime::HttpClient::Options out;
-  out.address = address;
-  out.port = port;
-  out.connections = 1;
+chaos::ChainPlan plain_node(const std::string& address, std::uint16_t port, std::string cookie) {
+  chaos::ChainPlan out;
+  out.rpc = "http://" + address + ":" + std::to_string(port);
+  out.cookie = std::move(cookie);
   return out;
 }
 
-Result<json> result_of(const Result<runtime::HttpResponse>& answer, const std::string& method) {
-  if (!answer) return answer.error().with_context(method);
-  const json body = json::parse(answer->body, nullptr, false);
-  if (!body.is_object()) {
-    return Error{ErrorKind::Network, method + ": HTTP " + std::to_string(answer->status) +
-                                         (answer->status == 401 ? ": the password is wrong" : "")};
-  }
-  const json error = body.value("error", json());
-  if (!error.is_object()) return body.value("result", json());
-  return Error{ErrorKind::Refused, method + ": " + error.value("message", "error") + " (" +
-                                       std::to_string(error.value("code", 0)) + ")"};
+// Version 1.0 reports an error under HTTP 500 or 404, version 2.0 under HTTP 200.
+Result<json> result_of(const runtime::HttpResponse& response,
+                       const std::vector<std::string>& secrets) {
+  json body = json::parse(response.body, nullptr, false);
+  const bool failed = body.contains("error") && !body.at("error").is_null();
+  if (!failed && response.status == 200 && body.contains("result"))
+    return std::move(body.at("result"));
+  // A proxy's own error is not the node's refusal.
+  if (failed && (body.contains("id") || body.at("error").contains("code")))
+    return Error{ErrorKind::Refused, error_text(response, secrets)};
+  const std::string why = response.status == 401 ? "the password is wrong"
+                          : response.status == 403 && response.body.empty()
+                              ? "the node's rpcallowip or rpcwhitelist does not allow this call"
+                              : "no JSON-RPC result: " + error_text(response, secrets);
+  return Error{ErrorKind::Network, "HTTP " + std::to_string(response.status) + ": " + why};
 }
 
 }  // namespace
 
+NodeRpc::NodeRpc(runtime::EventLoop& loop, const chaos::ChainPlan& chain) : http_(loop) {
+  request_.url = chain.rpc;
+  request_.headers = {{"Authorization", {chaos::HeaderValue::From::Cookie, chain.cookie}}};
+  request_.tls = chain.tls;
+}
+
 NodeRpc::NodeRpc(runtime::EventLoop& loop, const std::string& address, std::uint16_t port,
                  std::string cookie)
-    : loop_(loop), http_(loop, options(address, port)), cookie_(std::move(cookie)) {}
+    : NodeRpc(loop, plain_node(address, port, std::move(cookie))) {}
 
 Result<json> NodeRpc::ask(const std::string& method, const json& params) {
-  std::ifstream file(cookie_);
-  std::string secret;
-  if (!std::getline(file, secret))
-    return Error{ErrorKind::Preflight, cookie_ + " cannot be read: it holds the node's password"};
-  runtime::HttpCall call;
-  call.method = "POST";
-  call.headers = {{"authorization", "Basic " + encode_base64(as_bytes(secret))}};
+  Result<FilledRequest> filled = render(request_, {});
+  if (!filled) return filled.error();
+  CurlRequest& call = filled->request;
   call.body = json{{"jsonrpc", "1.0"}, {"id", 1}, {"method", method}, {"params", params}}.dump();
-  call.deadline = kCallLimit;
-  const auto answer = std::make_shared<std::optional<Result<runtime::HttpResponse>>>();
-  http_.call(std::move(call),
-             [answer](Result<runtime::HttpResponse> got) { *answer = std::move(got); });
-  if (!loop_.run_until([&] { return answer->has_value(); }, kCallLimit * 2))
-    return Error{ErrorKind::Network, method + ": the node did not answer in time"};
-  return result_of(**answer, method);
+  call.timeout = kCallLimit;
+  call.max_response_bytes = kMaxNodeResponseBytes;
+  const Result<runtime::HttpResponse> response = http_.call_and_wait(std::move(call));
+  Result<json> result = response ? result_of(*response, filled->secrets) : response.error();
+  if (!result) return result.error().with_context(method);
+  return result;
 }
 
 }  // namespace roulette::system

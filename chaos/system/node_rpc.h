@@ -1,31 +1,32 @@
 // JSON-RPC to somebody else's Bitcoin node, one question at a time.
 //
 // Invariant: it keeps no password: the file that holds it is read for every call, for bitcoind
-// writes a new cookie at each start.
+// writes a new cookie at each start. No error quotes it.
 #pragma once
 
 #include <string>
 
 #include <nlohmann/json_fwd.hpp>
 
+#include "chaos/plan/system_plan.h"
+#include "chaos/system/curl_client.h"
 #include "common/base/result.h"
 #include "common/runtime/event_loop.h"
-#include "common/runtime/http_client.h"
 
 namespace roulette::system {
 
 class NodeRpc {
  public:
-  // `cookie`: path of a file with "user:password".
+  NodeRpc(runtime::EventLoop& loop, const chaos::ChainPlan& chain);
+  // Plain HTTP. `cookie`: path of a file with "user:password".
   NodeRpc(runtime::EventLoop& loop, const std::string& address, std::uint16_t port,
           std::string cookie);
   // Runs the loop until the answer is there. Refused: the node's own error, with its code.
   [[nodiscard]] Result<nlohmann::json> ask(const std::string& method, const nlohmann::json& params);
 
  private:
-  runtime::EventLoop& loop_;
-  runtime::HttpClient http_;
-  std::string cookie_;
+  CurlClient http_;
+  chaos::RequestTemplate request_;
 };
 
 }  // namespace roulette::system

@@ -1,30 +1,30 @@
-// One payment asked for at somebody else's service: the request made of the file's template, and
-// what its answer means.
+// A request made of the experiment file's template: placeholders filled in, secrets read, and each
+// value encoded for the place where it goes.
 //
-// Invariant: a secret is read when its request is made, and nothing here keeps it. Who asks again,
-// and when, is decided elsewhere (chaos/run/load.h).
+// Invariant: a secret is read when its request is made, and no error quotes it. Who asks again, and
+// when, is decided elsewhere (chaos/run/load.h).
 #pragma once
 
-#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
 
-#include "chaos/plan/system_plan.h"
+#include "chaos/plan/request_template.h"
+#include "chaos/system/curl_client.h"
 #include "chaos/system/who_was_paid.h"
-#include "common/runtime/http_client.h"
-#include "common/runtime/http_url.h"
 
 namespace roulette::system {
 
-// Where the request goes: the URL up to its path.
-[[nodiscard]] Result<runtime::HttpUrl> server_of(const chaos::RequestTemplate& request);
+struct FilledRequest {
+  CurlRequest request;
+  std::vector<std::string> secrets;  // in each form in which a server might quote them
+};
 
-// Preflight where a secret cannot be read, without its value.
-[[nodiscard]] Result<runtime::HttpCall> render(const chaos::RequestTemplate& request,
-                                               const Order& order);
+// Preflight where a secret or a file of `tls` cannot be read.
+[[nodiscard]] Result<FilledRequest> render(const chaos::RequestTemplate& request,
+                                           const Order& order);
 
-// Of an HTTP status; 0: there was no answer.
-[[nodiscard]] Outcome read_answer(const chaos::PaymentPlan& plan, int status);
-// Nothing where the answer says nothing: an HTTP error, no JSON.
-[[nodiscard]] std::optional<Told> read_status(const chaos::StatusTemplate& status,
-                                              const runtime::HttpResponse& answer);
+// Everything but the unreserved characters of RFC 3986, 2.3.
+[[nodiscard]] std::string percent_encoded(std::string_view text);
 
 }  // namespace roulette::system

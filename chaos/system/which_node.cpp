@@ -4,16 +4,16 @@
 #include <filesystem>
 #include <fstream>
 
-#include "common/runtime/http_url.h"
+#include "chaos/plan/web_address.h"
 
 namespace roulette::system {
 
 bool is_place_of(const chaos::ChainPlan& chain, const std::string& place) {
   const auto numeric = [](const std::string& host) {
-    return host == "localhost" ? "127.0.0.1" : host;
+    return host == "localhost" || host == "::1" || host == "0.0.0.0" ? "127.0.0.1" : host;
   };
-  const Result<runtime::HttpUrl> node = runtime::parse_http_url(chain.rpc);
-  const Result<runtime::HttpUrl> other = runtime::parse_http_url("http://" + place);
+  const Result<chaos::WebAddress> node = chaos::parse_web_address(chain.rpc);
+  const Result<chaos::WebAddress> other = chaos::parse_web_address("http://" + place);
   return node && other && node->port == other->port && numeric(node->host) == numeric(other->host);
 }
 

@@ -9,6 +9,7 @@
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_server.h"
 #include "tests/unit/runtime_fixture.h"
+#include "tests/unit/scripted_server.h"
 #include "tests/unit/system_run.h"
 
 using namespace roulette;
@@ -62,7 +63,11 @@ TEST_CASE("a stop rule names one figure and which way is worse") {
   check_refused("stop: [{metric: p99_ms, for_ms: 0}]", "its one bound");
   check_refused("stop: [{command: [a], above: 1, below: 1, for_ms: 0}]", "one bound");
   check_refused("stop: [{prometheus: 'http://127.0.0.1:9090', above: 1, for_ms: 0}]", "query");
-  check_refused("stop: [{http: 'https://127.0.0.1/', for_ms: 0}]", "http://");
+  CHECK(with("stop: [{http: 'https://localhost/', tls: {ca: ca.pem}, for_ms: 0}]").ok());
+  check_refused("stop: [{http: 'localhost:80', for_ms: 0}]", "http://");
+  check_refused("stop: [{http: 'http://u:p@localhost/', for_ms: 0}]", "{basic: FILE}");
+  check_refused("stop: [{http: 'http://localhost/', no_data: 0, for_ms: 0}]", "`prometheus`");
+  check_refused("stop: [{command: [a], tls: {ca: ca.pem}, for_ms: 0}]", "`tls` belong");
   check_refused("stop: [{http: 'http://127.0.0.1/', above: 1, for_ms: 0}]", "no bound");
 }
 
@@ -78,6 +83,33 @@ TEST_CASE("Prometheus' answer is one number, or none") {
   CHECK_FALSE(vector(R"({"metric":{},"value":[1,"NaN"]})").ok());
   CHECK(prometheus_value(R"({"data":{"resultType":"scalar","result":[1,"7"]}})").value() == 7);
   CHECK_FALSE(prometheus_value("<html>").ok());
+}
+
+TEST_CASE("Prometheus' reason is shown, and no_data stands for NaN and for no series only") {
+  using runtime::test::ScriptedServer;
+  const auto ask = [](int status, const std::string& body, const std::string& more) {
+    const ScriptedServer server([&](std::size_t) {
+      return ScriptedServer::Reply{ScriptedServer::response(status, body), true};
+    });
+    const auto experiment = with("stop: [{prometheus: '" + server.url() +
+                                 "/prom/?tenant=a', query: 'a{id}/b', above: 1, for_ms: 0, "
+                                 "headers: {X-Scope: ours}" +
+                                 more + "}]");
+    REQUIRE(experiment.ok());
+    const KpiReading reading = read(run_rules(*experiment)->kpis.at(0));
+    const std::string request = server.requests().at(0);
+    CHECK(request.starts_with("GET /prom/api/v1/query?query=a%7Bid%7D%2Fb&tenant=a HTTP/1.1"));
+    CHECK(request.find("X-Scope: ours") != std::string::npos);
+    return reading;
+  };
+  const std::string error = R"({"status":"error","errorType":"bad_data","error":"no function"})";
+  CHECK(ask(400, error, ", no_data: 0").why == "answered 400: no function");
+  CHECK(ask(200, error, ", no_data: 0").why == "answered 200: no function");
+  for (const std::string series : {"", R"({"metric":{},"value":[1,"NaN"]})"}) {
+    const std::string body = R"({"data":{"resultType":"vector","result":[)" + series + "]}}";
+    CHECK(ask(200, body, "").why.find("add `no_data: NUMBER`") != std::string::npos);
+    CHECK(ask(200, body, ", no_data: 0.5").value == 0.5);
+  }
 }
 
 TEST_CASE("a program's figure is its last word, and who fails has none") {
@@ -106,7 +138,7 @@ TEST_CASE("an address is well while it answers 2xx") {
   CHECK(watch.all_there().ok());
   status = 503;
   CHECK(loop.run_until([&] { return !watch.latest(0).value.has_value(); }, kPatience));
-  CHECK(watch.latest(0).why == "answered 503");
+  CHECK(watch.latest(0).why == "answered 503: {}");
   // And that stops a run, once it has lasted.
   const auto at = [](std::int64_t ms) { return Instant{} + milliseconds(ms); };
   CHECK_FALSE(watch.broken(at(0)));

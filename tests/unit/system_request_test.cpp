@@ -1,5 +1,5 @@
-// Payment requests from a template: what is sent, where secrets come from, what answers mean, and
-// which templates are refused.
+// Payment requests from a template: what is sent, where secrets come from, and which templates are
+// refused.
 #include <cstdlib>
 #include <fstream>
 #include <functional>
@@ -50,17 +50,18 @@ std::string defect(const std::function<void(json&)>& change) {
 TEST_CASE("a payment request is the file's template with this payment in it") {
   const chaos::SystemPlan plan = chaos::read_system(file());
   CHECK_FALSE(chaos::defect_of(plan).has_value());
-  const auto call = render(plan.payment.request, kOrder);
-  REQUIRE(call.ok());
+  const auto filled = render(plan.payment.request, kOrder);
+  REQUIRE(filled.ok());
+  const CurlRequest* const call = &filled->request;
   CHECK(call->method == "POST");
-  CHECK(call->target == "/payouts/0f1e?to=bcrt1qaddress");
+  CHECK(call->url == "http://127.0.0.1:8080/payouts/0f1e?to=bcrt1qaddress");
   CHECK(call->headers == runtime::HttpFields{{"Idempotency-Key", "key-0f1e"}});
   CHECK(call->body ==
         R"({"btc":"1.23456789","exact":1.23456789,"n":123456789,"to":"bcrt1qaddress"})");
-  CHECK(server_of(plan.payment.request)->port == 8080);
   CHECK(plan.payment.request.names_payment());
-  CHECK(render(plan.payment.status->request, kOrder)->target == "/payouts/0f1e");
-  CHECK(render(plan.payment.status->request, kOrder)->method == "GET");
+  CHECK(render(plan.payment.status->request, kOrder)->request.url ==
+        "http://127.0.0.1:8080/payouts/0f1e");
+  CHECK(render(plan.payment.status->request, kOrder)->request.method == "GET");
 }
 
 TEST_CASE("secrets are read from the environment and from files when a request is made") {
@@ -77,10 +78,11 @@ TEST_CASE("secrets are read from the environment and from files when a request i
   std::ofstream(path) << "two\n";
   const auto call = render(request, kOrder);
   REQUIRE(call.ok());
-  CHECK(call->headers == runtime::HttpFields{{"Authorization", "Bearer one"}, {"X-Token", "two"}});
+  CHECK(call->request.headers ==
+        runtime::HttpFields{{"Authorization", "Bearer one"}, {"X-Token", "two"}});
   request.headers[1].second.from = HeaderValue::From::UserAndPassword;
   std::ofstream(path) << "Aladdin:open sesame\n";  // RFC 7617
-  CHECK(render(request, kOrder)->headers[1].second == "Basic QWxhZGRpbjpvcGVuIHNlc2FtZQ==");
+  CHECK(render(request, kOrder)->request.headers[1].second == "Basic QWxhZGRpbjpvcGVuIHNlc2FtZQ==");
   std::ofstream(path) << "two\nInjected: header\n";
   const auto refused = render(request, kOrder);
   REQUIRE_FALSE(refused.ok());
@@ -88,32 +90,10 @@ TEST_CASE("secrets are read from the environment and from files when a request i
   CHECK(refused.error().message.find("Injected") == std::string::npos);
 }
 
-TEST_CASE("an answer that is neither accepted nor refused says nothing") {
-  const chaos::PaymentPlan plan = chaos::read_system(file()).payment;
-  CHECK(read_answer(plan, 202) == Outcome::Accepted);
-  CHECK(read_answer(plan, 409) == Outcome::Refused);
-  for (const int status : {0, 201, 301, 400, 401, 500, 503})
-    CHECK(read_answer(plan, status) == Outcome::Unanswered);
-}
-
-TEST_CASE("a service's own state is read by its JSON pointers, all of which must hold") {
-  const chaos::StatusTemplate status = *chaos::read_system(file()).payment.status;
-  const auto told = [&](int code, const std::string& body) {
-    return read_status(status, {.status = code, .body = body});
-  };
-  CHECK(told(200, R"({"state":"done","depth":1})") == Told::Paid);
-  CHECK(told(200, R"({"state":"done","depth":0})") == Told::Open);
-  CHECK(told(200, R"({"state":"done"})") == Told::Open);
-  CHECK(told(200, R"({"state":"failed"})") == Told::Failed);
-  CHECK_FALSE(told(404, R"({"state":"failed"})").has_value());
-  CHECK_FALSE(told(200, "done").has_value());
-}
-
 TEST_CASE("a system that cannot work as it is written is refused with what to write instead") {
   const auto request = [](json& f) -> json& { return f["payment"]["request"]; };
-  CHECK(defect([&](json& f) {
-          request(f)["url"] = "https://127.0.0.1:1/";
-        }).starts_with("/payment/request/url: services behind TLS are not spoken to"));
+  CHECK(defect([&](json& f) { request(f)["url"] = "ftp://127.0.0.1:1/"; }) ==
+        "/payment/request/url: a URL begins with http:// or https://");
   CHECK(defect([&](json& f) {
           request(f)["body"]["to"] = "{adress}";
         }).starts_with("/payment/request/body/to: {adress} means nothing here; there are {id}"));

@@ -1,0 +1,181 @@
+// What a service's response means, and its error text without secrets.
+#include "chaos/system/payment_answer.h"
+
+#include <catch2/catch.hpp>
+#include <nlohmann/json.hpp>
+
+#include "chaos/plan/secret_text.h"
+#include "common/base/utf8.h"
+
+using namespace roulette;
+using namespace roulette::system;
+using nlohmann::json;
+
+namespace {
+
+// `more`: keys of `payment` that differ from the simplest one.
+chaos::SystemPlan plan_with(const std::string& more) {
+  json file = json::parse(R"({"chain": {"rpc": "http://node", "cookie": "c"}, "parts": {},
+    "payment": {"request": {"url": "http://pay/{id}/{address}"}, "accepted": [200, 202]}})");
+  file["payment"].merge_patch(json::parse("{" + more + "}"));
+  return chaos::read_system(file);
+}
+
+Outcome outcome(const std::string& more, int status, const std::string& body) {
+  const chaos::SystemPlan plan = plan_with(more);
+  REQUIRE_FALSE(chaos::defect_of(plan).has_value());
+  return read_answer(plan.payment, {.status = status, .body = body});
+}
+
+std::string text_of(const std::string& body, const std::vector<std::string>& secrets = {}) {
+  return error_text({.status = 500, .body = body}, secrets);
+}
+
+}  // namespace
+
+TEST_CASE("an answer that is neither accepted nor refused says nothing") {
+  const std::string refused = R"("refused": [409])";
+  CHECK(outcome(refused, 202, "") == Outcome::Accepted);
+  CHECK(outcome(refused, 409, "") == Outcome::Refused);
+  for (const int status : {201, 301, 400, 401, 500, 503})
+    CHECK(outcome(refused, status, "") == Outcome::Unanswered);
+}
+
+TEST_CASE("an error under an accepted HTTP status is neither a promise nor a refusal") {
+  for (const char* body :
+       {R"({"jsonrpc":"2.0","error":{"code":-6,"message":"Insufficient funds"},"id":1})",
+        R"({"jsonrpc":"2.0","error":{"code":0,"message":""},"id":1})",
+        R"({"result":null,"error":"no funds","id":1})",
+        R"([{"result":true,"error":null,"id":1},{"result":null,"error":{"code":-6},"id":2}])",
+        R"({"error":"no funds"})",
+        R"({"Error":true})",
+        R"({"error":["EFunding:Invalid"]})",
+        R"({"success":false})",
+        R"({"success":0})",
+        R"({"ok":false})",
+        R"({"errorCode":17})",
+        R"({"data":{"pay":null},"errors":[{"message":"no funds"}]})",
+        R"({"status":"error"})",
+        R"({"status":"FAILED"})",
+        R"({"state":"rejected"})",
+        R"({"code":500,"msg":"x"})",
+        R"({"code":-2010})",
+        "\xef\xbb\xbf{\"ok\":false}",
+        R"({"error":"cut o)",
+        "Error: no funds"}) {
+    CAPTURE(body);
+    CHECK(outcome("", 200, body) == Outcome::Unanswered);
+  }
+}
+
+TEST_CASE("a success that has fields for errors is accepted") {
+  for (const char* body :
+       {"", "OK", "\"ab12\"", "[]", "7", R"({"result":"ab12","error":null,"id":1})",
+        R"({"jsonrpc":"2.0","result":"ab12","id":1})", R"({"error":[],"result":{"refid":"a"}})",
+        R"({"error":"","errors":{},"errorCode":0,"success":true})", R"({"error":false})",
+        R"({"error":{"code":0,"message":"OK"}})", R"({"code":200,"status":"pending"})",
+        R"({"status":1,"paid":false})", R"({"id":"a","history":[{"error":"timeout"}]})"}) {
+    CAPTURE(body);
+    CHECK(outcome("", 200, body) == Outcome::Accepted);
+  }
+  CHECK(outcome(R"("accepted": [409])", 409, R"({"error":"exists"})") == Outcome::Accepted);
+  CHECK(outcome(R"("status": {"url": "http://pay/{id}", "paid": {"/state": "done"},
+                              "failed": {"/state": "failed"}})",
+                200, R"({"state":"failed"})") == Outcome::Accepted);
+}
+
+TEST_CASE("a JSON-RPC call is accepted only with a result") {
+  const std::string call = R"("request": {"body": {"jsonrpc": "2.0", "id": "{id}"}})";
+  CHECK(outcome(call, 200, R"({"result":null})") == Outcome::Accepted);
+  CHECK(outcome(call, 200, "<html>Sign in</html>") == Outcome::Unanswered);
+  CHECK(outcome(R"("accepted": [500])", 500, R"({"result":null,"error":{"code":-6},"id":1})") ==
+        Outcome::Unanswered);
+}
+
+TEST_CASE("accepted and refused can test the body") {
+  const std::string rules = R"(
+    "accepted": [{"status": 200, "has": ["/result"]}, {"status": 200, "body": {"/error/code": 9}}],
+    "refused": [400, {"status": 200, "body": {"/error/code": -6}}])";
+  CHECK(outcome(rules, 200, R"({"result":"ab"})") == Outcome::Accepted);
+  CHECK(outcome(rules, 200, R"({"error":{"code":9}})") == Outcome::Accepted);
+  CHECK(outcome(rules, 200, R"({"result":null,"error":{"code":-6}})") == Outcome::Refused);
+  CHECK(outcome(rules, 400, "") == Outcome::Refused);
+  for (const char* body : {R"({"error":{"code":-4}})", R"({"error":{"code":"-6"}})", "{}", "",
+                           R"({"result":"ab","error":{"code":-6}})"})
+    CHECK(outcome(rules, 200, body) == Outcome::Unanswered);
+  CHECK(outcome(rules, 201, R"({"result":"ab"})") == Outcome::Unanswered);
+  const json terms = json::parse(chaos::terms_json(plan_with(rules)));
+  CHECK(terms.at("accepted").dump() + terms.at("refused").dump() == "[200][200,400]");
+}
+
+TEST_CASE("a test of the body that cannot work is refused") {
+  const auto defect = [](const std::string& more) {
+    return chaos::defect_of(plan_with(more)).value_or(chaos::PlanDefect{}).what;
+  };
+  CHECK(defect(R"("accepted": [{"body": {"/ok": true}}])").starts_with("each entry needs an HTTP"));
+  CHECK(defect(R"("accepted": [4294967496])").starts_with("each entry needs an HTTP"));
+  CHECK(defect(R"("refused": [{"status": 200, "has": ["error"]}])").starts_with("'error' is no"));
+  CHECK(defect(R"("refused": [{"status": 200}])") == "HTTP 200 is both accepted and refused");
+}
+
+TEST_CASE("a service's own state is read by its JSON pointers, all of which must hold") {
+  const chaos::PaymentPlan plan = plan_with(R"("status": {"url": "http://pay/{id}",
+    "paid": {"/state": "done", "/depth": 1}, "failed": {"/state": "failed"}})")
+                                      .payment;
+  const auto told = [&](int code, const std::string& body) {
+    return read_status(plan.status.value_or(chaos::StatusTemplate{}),
+                       {.status = code, .body = body});
+  };
+  CHECK(told(200, R"({"state":"done","depth":1})") == Told::Paid);
+  CHECK(told(200, R"({"state":"done","depth":0})") == Told::Open);
+  CHECK(told(200, R"({"state":"done"})") == Told::Open);
+  CHECK(told(200, R"({"state":"retrying","error":"timeout"})") == Told::Open);
+  CHECK(told(200, R"({"state":"failed","error":"no funds"})") == Told::Failed);
+  CHECK_FALSE(told(200, R"({"error":"the database is down"})").has_value());
+  CHECK_FALSE(told(404, R"({"state":"failed"})").has_value());
+  CHECK_FALSE(told(200, "done").has_value());
+}
+
+TEST_CASE("the error text is the service's own message") {
+  CHECK(text_of(R"({"error":{"code":-6,"message":"Insufficient funds"},"id":1})") ==
+        "Insufficient funds (-6)");
+  CHECK(text_of(R"({"errors":[{"message":"a"},{"message":"b"}]})") == "a: b");
+  CHECK(text_of(R"({"ok":false})") == R"({"ok":false})");
+  CHECK(text_of("<html><h1>502 Bad\r\nGateway</h1></html>") == "502 Bad Gateway");
+  CHECK(text_of("") == "the response has no text");
+  CHECK(error_text({.status = 308, .headers = {{"location", "/b/?sig=1"}}}, {}) ==
+        "a redirect, which is not followed, to /b/");
+}
+
+TEST_CASE("the error text is one short line of UTF-8, whatever the service sends") {
+  CHECK(text_of("a\x1b[2J\n\xc2\x9b\xe2\x80\xae z\xff") == "a [2J z?");
+  std::string umlauts;
+  for (int i = 0; i < 500; ++i) umlauts += "\xc3\xa4";
+  const std::string nested = std::string(100'000, '[') + std::string(100'000, ']');
+  for (const std::string& body : {umlauts, "x" + umlauts, nested}) {
+    const std::string text = text_of(body);
+    CHECK(text.size() <= chaos::kMaxQuotedBytes);
+    CHECK(text.ends_with("..."));
+    CHECK(first_not_utf8(text) == text.size());
+  }
+  CHECK(outcome("", 200, nested) == Outcome::Accepted);
+}
+
+TEST_CASE("the error text has no secret") {
+  for (const char* body :
+       {R"({"password":"Sesame 99","a":1})", R"({"config":{"rpc_password": "Sesame\"99"}})",
+        R"({"error":"cannot reach http://u:Sesame99@node:18443/"})", "GET /a?api_key=Sesame99&b=1",
+        R"({"error":"bad request {\"accessToken\":\"Sesame99\"}"})", "{'secret': 'Sesame99'}",
+        R"({"input":"{\"token\":\"Sesame99\"}"})", "Authorization: Token Sesame99",
+        "got Bearer Sesame99Sesame99", "wallet --password Sesame99", "PGPASSWORD=Sesame99 psql",
+        "key tprvSesame99Sesame99 is bad"}) {
+    CAPTURE(body, text_of(body));
+    CHECK(text_of(body).find("Sesame") == std::string::npos);
+    CHECK(text_of(body).find("99") == std::string::npos);
+  }
+  CHECK(text_of(std::string(194, 'x') + "Sesame99Sesame99", {"Sesame99Sesame99"}) ==
+        std::string(194, 'x') + "***");
+  CHECK(text_of(R"({"error":"\u0053esame99 is wrong"})", {"Sesame99"}) == "*** is wrong");
+  CHECK(text_of("p is the wrong password", {"p"}) == "*** is the wrong password");
+  CHECK(text_of("Bearer token is missing") == "Bearer token is missing");
+}
