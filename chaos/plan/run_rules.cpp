@@ -3,6 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/plan/secret_text.h"
 #include "chaos/plan/yaml_tree.h"
 
 namespace roulette::chaos {
@@ -21,6 +22,8 @@ KpiRule read_kpi(const json& object) {
   const bool above = object.contains("above"), below = object.contains("below");
   rule.bound = above ? (below ? Bound::Both : Bound::Above) : below ? Bound::Below : Bound::None;
   rule.limit = above ? object.at("above").get<double>() : object.value("below", 0.0);
+  rule.request = read_request(object);
+  if (object.contains("no_data")) rule.no_data = object.at("no_data").get<double>();
   return rule;
 }
 
@@ -58,10 +61,11 @@ std::string stop_defect(const json& object) {
     return "`http` has no bound: every answer but 2xx, and none, is worse";
   if (rule.bound == Bound::Both || (rule.bound == Bound::None && !rule.prometheus.empty()))
     return "it needs one bound: `above: NUMBER` or `below: NUMBER`";
-  for (const std::string* url : {&rule.prometheus, &rule.http})
-    if (!url->empty() && !url->starts_with("http://"))
-      return "addresses begin with http://; ask others by a `command`, such as curl";
-  return "";
+  if (rule.no_data && rule.prometheus.empty()) return "`no_data` belongs to a `prometheus` rule";
+  const std::string url = rule.prometheus + rule.http;
+  if (!url.empty()) return address_defect(url, rule.request.tls);
+  const bool for_address = object.contains("headers") || object.contains("tls");
+  return for_address ? "`headers` and `tls` belong to a `prometheus` or `http` rule" : "";
 }
 
 std::string check_defect(const PreflightCheck& check) {
@@ -75,8 +79,8 @@ std::string check_defect(const PreflightCheck& check) {
 }  // namespace
 
 std::string KpiRule::figure() const {
-  if (!prometheus.empty()) return query + " at " + prometheus;
-  return http.empty() ? command.front() : http;
+  if (!prometheus.empty()) return query + " at " + without_secrets(prometheus);
+  return http.empty() ? command.front() : without_secrets(http);
 }
 
 std::optional<PlanDefect> run_rules_defect(const json& extension) {

@@ -6,7 +6,7 @@ add_library(roulette_chaos_run STATIC
   run/run_folder.cpp run/session.cpp run/session_watch.cpp run/stop_rules.cpp run/subjects.cpp)
 target_link_libraries(roulette_chaos_run
   PUBLIC roulette_chaos_subject roulette_program_answer roulette_chaos_live roulette_chaos_check
-    roulette_chaos_signed roulette_chaos_govern roulette_chaos_plan
+    roulette_chaos_signed roulette_chaos_govern roulette_chaos_plan roulette_requests
   PRIVATE roulette_crypto roulette_bitcoin roulette_wire nlohmann_json::nlohmann_json)
 
 # The cells of a live matrix.

@@ -14,11 +14,11 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/plan/secret_text.h"
 #include "chaos/system/node_rpc.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/chain_facts.h"
 #include "common/runtime/event_loop.h"
-#include "common/runtime/http_url.h"
 
 namespace roulette::system {
 namespace {
@@ -249,27 +249,21 @@ RegtestChain::~RegtestChain() = default;
 
 Result<std::unique_ptr<RegtestChain>> RegtestChain::open(const chaos::ChainPlan& plan,
                                                          Duration limit) {
-  const Result<runtime::HttpUrl> url = runtime::parse_http_url(plan.rpc);
-  if (!url) return url.error().with_context("chain/rpc");
-  const Result<std::string> address = runtime::resolve_ipv4(url->host);
-  if (!address) return address.error();
   auto state = std::make_unique<State>();
   state->plan = plan;
-  state->node.emplace(state->loop, *address, url->port, plan.cookie);
+  state->node.emplace(state->loop, plan);
   const Instant deadline = state->loop.now() + limit;
   Result<json> info = state->ask("getblockchaininfo");
   while (!info && state->loop.now() < deadline) {
     state->pause(kLook);
     info = state->ask("getblockchaininfo");
   }
-  if (!info) {
-    return Error{ErrorKind::Preflight,
-                 "the node at " + plan.rpc + " does not answer: " + info.error().message};
-  }
+  const std::string node = "the node at " + chaos::without_secrets(plan.rpc);
+  if (!info) return Error{ErrorKind::Preflight, node + " does not answer: " + info.error().message};
   const std::string network = info->value("chain", "none");
   if (network != "regtest") {
-    return Error{ErrorKind::Refused, "the node at " + plan.rpc + " is on the network '" + network +
-                                         "': only a regtest node is ever used"};
+    return Error{ErrorKind::Refused,
+                 node + " is on the network '" + network + "': only a regtest node is ever used"};
   }
   const auto hash = bitcoin::txid_from_hex(info->value("bestblockhash", ""));
   if (!hash) return Error{ErrorKind::Network, "getblockchaininfo names no bestblockhash"};

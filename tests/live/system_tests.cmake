@@ -39,6 +39,18 @@ tool_test(NAME "what cannot be imported is refused by its line" TIMEOUT 60
 tool_test(NAME "discover finds node, payer and database and touches none" TIMEOUT 30
   COMMAND begin_test.py Begin.test_discover)
 
+# Errors under HTTP 200, 1xx responses, TLS.
+tool_test(NAME "a JSON-RPC 2.0 error of a node's wallet is not a promise to pay" TIMEOUT 200
+  WAITS COMMAND payment_client_test.py Wallet.test_without_funds)
+tool_test(NAME "a node's wallet that is asked in JSON-RPC 2.0 and pays passes" TIMEOUT 200
+  WAITS COMMAND payment_client_test.py Wallet.test_with_funds)
+tool_test(NAME "an error under HTTP 200 does not hide that a service pays the retry again"
+  TIMEOUT 200 WAITS COMMAND payment_client_test.py Envelope.test_careless)
+tool_test(NAME "a careful service passes with TLS, 1xx responses and refusals under HTTP 200"
+  TIMEOUT 200 WAITS COMMAND payment_client_test.py Envelope.test_careful_with_tls_and_1xx)
+tool_test(NAME "the node's password goes to a verified server only, and a dry run prints no secret"
+  TIMEOUT 60 COMMAND payment_client_test.py DryRun)
+
 # What these two runs left.
 tool_test(NAME "a payment that was made twice is told as a story, with what to change" TIMEOUT 60
   NEEDS careless_run COMMAND system_evidence_test.py Evidence.test_story)

@@ -5,8 +5,9 @@ target_link_libraries(roulette_test_chain PUBLIC roulette_who_was_paid roulette_
 roulette_test(NAME test_who_was_paid TIER unit
   SOURCES system_paid_test.cpp system_paid_property_test.cpp
   LINK roulette_test_chain)
-roulette_test(NAME test_curl_client TIER unit SOURCES curl_client_test.cpp
-  LINK roulette_curl_client Threads::Threads)
+roulette_test(NAME test_payment_client TIER unit
+  SOURCES curl_client_test.cpp payment_answer_test.cpp payment_client_test.cpp
+  LINK roulette_chaos_system nlohmann_json::nlohmann_json Threads::Threads)
 # And a whole run, made by hand, for those who judge and show one.
 add_library(roulette_test_system_run STATIC system_run.cpp)
 target_link_libraries(roulette_test_system_run PUBLIC roulette_test_chain roulette_chaos_check
