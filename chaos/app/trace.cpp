@@ -12,6 +12,7 @@
 #include <set>
 #include <vector>
 
+#include <arpa/inet.h>
 #include <nlohmann/json.hpp>
 
 #include "chaos/app/commands.h"
@@ -305,7 +306,9 @@ Result<Collector> parse_url(const std::string& url) {
   if (colon == std::string::npos || slash == std::string::npos || slash < colon) return wrong;
   const auto port = read_whole_number<std::uint16_t>(url.substr(colon + 1, slash - colon - 1), 1);
   if (!port) return wrong;
-  return Collector{url.substr(scheme.size(), colon - scheme.size()), url.substr(slash), *port};
+  const std::string host = url.substr(scheme.size(), colon - scheme.size());
+  if (in_addr numeric{}; ::inet_pton(AF_INET, host.c_str(), &numeric) != 1) return wrong;
+  return Collector{host, url.substr(slash), *port};
 }
 
 Status post(runtime::EventLoop& loop, runtime::HttpClient& http, const Collector& collector,
