@@ -13,6 +13,7 @@
 #include "chaos/evidence/operator_key.h"
 #include "chaos/live/own_files.h"
 #include "chaos/live/remote_etcd.h"
+#include "chaos/plan/request_checks.h"
 #include "chaos/plan/variables.h"
 
 namespace roulette::chaos {
@@ -73,6 +74,9 @@ Result<Experiment> experiment_of(const std::string& path, const RunOptions& opti
   if (!experiment) return experiment;
   if (names_members(options.binaries)) experiment = on_remote_etcd(*experiment);
   if (!experiment) return experiment;
+  if (const Status sendable = check_requests(*experiment); !sendable) return sendable.error();
+  if (const std::string secret = secret_in_file(*experiment); !secret.empty())
+    std::cerr << "warning: " << path << ", " << secret << ". The run cannot be bundled\n";
   if (options.seed) experiment->seed = *options.seed;
   if (options.duration_s) experiment->workload.duration_s = *options.duration_s;
   if (experiment->workload.duration_s <= experiment->workload.undisturbed_s) {

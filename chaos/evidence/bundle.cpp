@@ -16,9 +16,8 @@ Result<Bundle> make_bundle(const std::string& run_dir, const OperatorKey& key,
   if (!derived) return derived.error();
   if (!derived->written_secret.empty())
     return Error{ErrorKind::Preflight,
-                 run_dir + "/experiment.yaml: the value of the header " + derived->written_secret +
-                     " stands in it, and whoever gets the bundle would read it: write {env: NAME} "
-                     "or {file: PATH} there, and run it again"};
+                 run_dir + "/experiment.yaml, " + derived->written_secret +
+                     ". Every reader of the bundle would see it, so change that and run it again"};
   if (check::verdict_json(derived->verdict) != files->text("verdict.json"))
     return Error{ErrorKind::Preflight,
                  run_dir + ": its records give another verdict than verdict.json says (`roulette "

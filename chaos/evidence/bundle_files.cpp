@@ -15,6 +15,7 @@
 #include "chaos/evidence/event_chain.h"
 #include "chaos/evidence/run_identity.h"
 #include "chaos/evidence/views.h"
+#include "chaos/plan/request_checks.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/durable_file.h"
 
@@ -31,32 +32,6 @@ constexpr std::array<std::string_view, 7> kTopFiles{
     "history.ndjson",   "journal.json",   "verdict.json"};
 constexpr std::string_view kStateFolder = "state/";
 constexpr std::size_t kLongestView = std::string_view("oscal/assessment-results.json").size();
-
-// experiment.yaml goes into the bundle as it is, with what its headers say.
-bool is_secret(const std::string& header, const chaos::HeaderValue& value) {
-  if (value.from != chaos::HeaderValue::From::Text || value.value.find('{') != std::string::npos)
-    return false;
-  std::string name = header;
-  std::transform(name.begin(), name.end(), name.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  constexpr std::string_view kNames[] = {"auth", "cookie", "key", "token", "secret", "passw"};
-  return std::any_of(std::begin(kNames), std::end(kNames), [&](std::string_view part) {
-    return name.find(part) != std::string::npos;
-  });
-}
-
-std::string written_secret(const chaos::Experiment& experiment) {
-  if (!experiment.system) return "";
-  const chaos::PaymentPlan& payment = experiment.system->payment;
-  auto headers = payment.request.headers;
-  if (payment.status)
-    headers.insert(headers.end(), payment.status->request.headers.begin(),
-                   payment.status->request.headers.end());
-  const auto found = std::find_if(headers.begin(), headers.end(), [](const auto& header) {
-    return is_secret(header.first, header.second);
-  });
-  return found == headers.end() ? "" : found->first;
-}
 
 // As it was given; "." and ".." are names of others.
 std::string name_of(const fs::path& folder) {
@@ -153,7 +128,7 @@ Result<Derived> derive(const RunFiles& files, const std::string& run_dir) {
     derived.files.emplace_back(std::move(view.name), std::move(view.content));
   derived.of_own_system = judged->history.experiment.system.has_value();
   derived.wallet_key = judged->history.wallet_key();
-  derived.written_secret = written_secret(judged->history.experiment);
+  derived.written_secret = chaos::secret_in_file(judged->history.experiment);
   derived.verdict = std::move(judged->verdict);
   return derived;
 }

@@ -57,7 +57,7 @@ struct Derived {
   check::Verdict verdict;
   std::vector<std::pair<std::string, std::string>> files;  // chains.json and the views
   std::optional<crypto::WalletKey> wallet_key;  // that the run's coins were spent with
-  std::string written_secret;  // the header whose value stands in experiment.yaml; else empty
+  std::string written_secret;  // where experiment.yaml has a password or token; else empty
   bool of_own_system = false;  // somebody's own payout service: it has no cluster and no such key
   std::string attached_defect;  // why what is attached cannot be shown; the report is without it
 };

@@ -14,6 +14,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/plan/secret_text.h"
 #include "chaos/system/http_payer.h"
 #include "chaos/system/left_parts.h"
 #include "chaos/system/part.h"
@@ -259,7 +260,8 @@ Status SystemSubject::start(const Say& say) {
   Result<std::unique_ptr<RegtestChain>> chain = RegtestChain::open(plan_.chain, kStartLimit);
   if (!chain) return chain.error();
   chain_ = std::move(chain).value();
-  say("chain: regtest at " + plan_.chain.rpc + ", block " + std::to_string(chain_->start().height));
+  say("chain: regtest at " + chaos::without_secrets(plan_.chain.rpc) + ", block " +
+      std::to_string(chain_->start().height));
   // Only now: a request may need the node's cookie, which it writes after it has opened its port.
   Result<std::unique_ptr<HttpPayer>> payer = HttpPayer::create(loop_, plan_.payment);
   if (!payer) return payer.error();
@@ -330,7 +332,7 @@ void SystemSubject::ask_unpaid(const std::vector<Order>& unpaid) {
 std::string SystemSubject::environment_json() const {
   json out{{"format", "roulette-environment"},
            {"version", 1},
-           {"chain", plan_.chain.rpc},
+           {"chain", chaos::without_secrets(plan_.chain.rpc)},
            {"parts", json::object()},
            {"taps", json::object()}};
   utsname kernel{};
@@ -689,7 +691,7 @@ Status describe_system(const chaos::SystemPlan& plan, const chaos::Subject::Say&
     tell("tap " + tap.name, tap.listen + " to " + tap.to, true);
   const auto payer = HttpPayer::create(loop, plan.payment);
   if (payer) {
-    tell("payments", "asked for at " + plan.payment.request.url, true);
+    tell("payments", "asked for at " + chaos::without_secrets(plan.payment.request.url), true);
   } else if (payer.error().kind != ErrorKind::Preflight || !starts_anything(plan)) {
     tell("payments", payer.error().message, false);
   } else {  // a secret may be written by a part at its start
@@ -699,11 +701,12 @@ Status describe_system(const chaos::SystemPlan& plan, const chaos::Subject::Say&
     return !part.command.empty() && is_place_of(plan.chain, part.ready);
   };
   if (std::ranges::any_of(plan.parts, starts_node)) {
-    tell("chain", plan.chain.rpc + ", of a part that would be started", true);
+    tell("chain", chaos::without_secrets(plan.chain.rpc) + ", of a part that would be started",
+         true);
   } else {
     const auto chain = RegtestChain::open(plan.chain, {});
     tell("chain",
-         chain ? "regtest at " + plan.chain.rpc + ", block " +
+         chain ? "regtest at " + chaos::without_secrets(plan.chain.rpc) + ", block " +
                      std::to_string((*chain)->start().height)
                : chain.error().message,
          chain.ok());
