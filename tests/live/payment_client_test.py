@@ -154,8 +154,8 @@ class DryRun(Case):
             (self.folder / "cookie").write_text("u:p")
             self.system["chain"] = {"rpc": f"https://127.0.0.1:{server.server_port}",
                                     "cookie": "cookie", **({"tls": tls} if tls else {})}
-            self.system["payment"] = {"request": {"url": "http://localhost/{id}/{address}"},
-                                      "accepted": [200]}
+            self.system["payment"] = {
+                "request": {"url": f"http://{self.service}/{{id}}/{{address}}"}, "accepted": [200]}
             self.write()
             done = self.tool("run", "e.yaml", "--dry-run")
             server.shutdown()
@@ -177,7 +177,7 @@ class DryRun(Case):
 
     def test_secret_in_the_file(self):
         self.system["payment"] = {
-            "request": {"url": "http://localhost/{id}/{address}?api_key=" + TOKEN},
+            "request": {"url": f"http://{self.service}/{{id}}/{{address}}?api_key={TOKEN}"},
             "accepted": [200]}
         self.write()
         done = self.tool("run", "e.yaml", "--dry-run")
