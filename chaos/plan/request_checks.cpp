@@ -45,11 +45,12 @@ Found payment_sending_defect(const PaymentPlan& plan) {
   return condition_defect(plan.status->failed, at + "status/failed");
 }
 
-Found stop_sending_defect(const json& rule, const std::string& at) {
-  RequestTemplate request = read_request(rule);
-  request.url = rule.value("http", rule.value("prometheus", ""));
-  if (has_payment_placeholder(request.url + rule.value("headers", json()).dump()))
-    return PlanDefect{at, "a stop rule belongs to no payment: only {env:NAME} and {file:PATH} fit"};
+// Of the node or of a stop rule. `object` has the request's `headers`, if there are any.
+Found other_sending_defect(const std::string& url, const json& object, const std::string& at) {
+  RequestTemplate request = read_request(object);
+  request.url = url;
+  if (has_payment_placeholder(url + object.value("headers", json()).dump()))
+    return PlanDefect{at, "this request is for no payment: only {env:NAME} and {file:PATH} fit"};
   return sending_defect(request, at);
 }
 
@@ -110,9 +111,14 @@ Status check_requests(const Experiment& experiment) {
   const Result<LineMap> lines = parse_yaml(experiment.text, experiment.path, document);
   if (!lines) return lines.error();
   Found defect = experiment.system ? payment_sending_defect(experiment.system->payment) : Found{};
+  if (experiment.system && !defect)
+    defect =
+        other_sending_defect(experiment.system->chain.rpc, json::object(), "/system/chain/rpc");
   const json stop = document.at(json::json_pointer(kOurExtension)).value("stop", json::array());
-  for (std::size_t i = 0; i < stop.size() && !defect; ++i)
-    defect = stop_sending_defect(stop[i], "/stop/" + std::to_string(i));
+  for (std::size_t i = 0; i < stop.size() && !defect; ++i) {
+    const std::string url = stop[i].value("http", stop[i].value("prometheus", ""));
+    defect = other_sending_defect(url, stop[i], "/stop/" + std::to_string(i));
+  }
   if (!defect) return {};
   return error_at(experiment.path, line_at(*lines, kOurExtension + defect->pointer), defect->what);
 }

@@ -1,6 +1,7 @@
 // JSON-RPC to a node: see node_rpc.h.
 #include "chaos/system/node_rpc.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <nlohmann/json.hpp>
@@ -23,6 +24,15 @@ chaos::ChainPlan plain_node(const std::string& address, std::uint16_t port, std:
   return out;
 }
 
+// bitcoin-cli also sends a space at the end of the line as part of the password.
+std::string wrong_password(const std::vector<std::string>& secrets) {
+  const bool space = std::ranges::any_of(secrets, [](const std::string& secret) {
+    return secret.ends_with(' ') || secret.starts_with(' ');
+  });
+  return space ? "the password is wrong: the cookie's line begins or ends with a space"
+               : "the password is wrong";
+}
+
 // Version 1.0 reports an error under HTTP 500 or 404, version 2.0 under HTTP 200.
 Result<json> result_of(const runtime::HttpResponse& response,
                        const std::vector<std::string>& secrets) {
@@ -33,7 +43,7 @@ Result<json> result_of(const runtime::HttpResponse& response,
   // A proxy's own error is not the node's refusal.
   if (failed && (body.contains("id") || body.at("error").contains("code")))
     return Error{ErrorKind::Refused, error_text(response, secrets)};
-  const std::string why = response.status == 401 ? "the password is wrong"
+  const std::string why = response.status == 401 ? wrong_password(secrets)
                           : response.status == 403 && response.body.empty()
                               ? "the node's rpcallowip or rpcwhitelist does not allow this call"
                               : "no JSON-RPC result: " + error_text(response, secrets);

@@ -6,6 +6,7 @@
 #include <catch2/catch.hpp>
 
 #include "common/runtime/event_loop.h"
+#include "common/runtime/http_server.h"
 #include "tests/unit/scripted_server.h"
 
 using namespace roulette;
@@ -121,6 +122,31 @@ TEST_CASE("libcurl: a response beyond the limit is an error that names the limit
   CHECK(body_or_error(curl_fetch({.url = server.url(), .max_response_bytes = 5})) == "12345");
   CHECK(body_or_error(curl_fetch({.url = server.url(), .max_response_bytes = 4})) ==
         "the response exceeds 4 bytes");
+}
+
+TEST_CASE("libcurl: hundreds of calls at a time each get their own response") {
+  constexpr int kCalls = 300;
+  runtime::EventLoop loop;
+  runtime::HttpServer server(
+      loop, runtime::HttpServer::Options{.handler = [](const runtime::HttpRequest& request,
+                                                       const runtime::HttpResponder& respond) {
+        respond({.body = request.body});
+      }});
+  const std::string url =
+      "http://127.0.0.1:" + std::to_string(server.listen("127.0.0.1", 0).value());
+  CurlClient client(loop);
+  int ended = 0;
+  for (int round = 1; round <= 2; ++round) {  // the second one reuses the connections
+    for (int i = 0; i < kCalls; ++i) {
+      const std::string body = std::to_string(round * kCalls + i);
+      client.call({.method = "POST", .url = url, .body = body, .timeout = seconds(60)},
+                  [&ended, body](const auto& response) {
+                    CHECK(body_or_error(response) == body);
+                    ++ended;
+                  });
+    }
+    REQUIRE(loop.run_until([&] { return ended == round * kCalls; }, seconds(90)));
+  }
 }
 
 TEST_CASE("libcurl: a callback may destroy the client, which ends its other calls silently") {

@@ -143,6 +143,8 @@ TEST_CASE("a request that would not be sent as meant cannot start, but its old r
   for (const char* more : {"      status: {url: 'http://a/{id}', paid: {/id: '{id}'}}",
                            "  stop: [{http: 'http://a/{id}', for_ms: 0}]"})
     CHECK_FALSE(chaos::check_requests(experiment_with(kPlainRequest, more).value()).ok());
+  const auto node = experiment_with(kPlainRequest, "", "rpc: 'http://n/wallet/{name}', cookie: c");
+  CHECK_FALSE(chaos::check_requests(node.value()).ok());
 }
 
 TEST_CASE("a secret that is written in the file is found, and a reference to one is not") {
@@ -240,4 +242,6 @@ TEST_CASE("no error of the node or of a proxy before it is taken for a result") 
   CHECK(error(200, R"({"ok":false})") == R"(m: HTTP 200: no JSON-RPC result: {"ok":false})");
   CHECK(error(502, R"({"message":"down"})") == "m: HTTP 502: no JSON-RPC result: down");
   CHECK(error(401, "") == "m: HTTP 401: the password is wrong");
+  std::ofstream(folder / "cookie") << "u:Sesame \n";
+  CHECK(error(401, "").ends_with("begins or ends with a space"));
 }
