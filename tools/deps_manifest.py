@@ -7,6 +7,7 @@ fetches nothing: tools/setup does.
 
   deps_manifest.py write DIR PACKAGES ARCHITECTURE   run the programs, write DIR/manifest.json
   deps_manifest.py check DIR                         exit 1 when DIR must be fetched again
+  deps_manifest.py link DIR                          add DIR/bin to a folder that has none
   deps_manifest.py show DIR                          one line a program
 """
 import hashlib
@@ -77,6 +78,41 @@ def version_line(root, name, program):
     return done.stdout.splitlines()[0].strip()
 
 
+def write_launchers(root, programs):
+    """bin/NAME starts each program. bitcoind and bitcoin-cli need a newer libc than the machine's,
+    so they run only through the loader that was unpacked with them."""
+    os.makedirs(os.path.join(root, "bin"), exist_ok=True)
+    for name, program in programs.items():
+        words = " ".join(f'"{word}"' for word in command("$here/..", program))
+        path = os.path.join(root, "bin", name)
+        with open(path, "w", encoding="utf-8") as file:
+            file.write(f'#!/bin/sh\nhere=$(dirname "$(readlink -f "$0")")\nexec {words} "$@"\n')
+        os.chmod(path, 0o755)
+
+
+def save(root, manifest):
+    path = os.path.join(root, "manifest.json")
+    with open(path + ".new", "w", encoding="utf-8") as file:
+        json.dump(manifest, file, indent=1)
+        file.write("\n")
+    os.replace(path + ".new", path)
+
+
+def link(root):
+    """For a folder that an earlier release made, and that `check` has accepted."""
+    manifest = load(root)
+    if all(f"bin/{name}" in manifest["files"] for name in manifest["programs"]):
+        return 0
+    try:
+        write_launchers(root, manifest["programs"])
+        save(root, dict(manifest, files=listed(root)))
+    except OSError as error:
+        print(f"setup: {root}/bin cannot be written ({error.strerror}): run setup as its owner",
+              file=sys.stderr)
+        return 2
+    return 0
+
+
 def write(root, packages_file, architecture):
     loader = first_of(root, "bitcoin/", r"/ld-linux[^/]*\.so[^/]*$")
     programs = {name: {"path": path} for name, path in DIRECT.items()}
@@ -85,6 +121,7 @@ def write(root, packages_file, architecture):
     for name, program in programs.items():
         program["version"] = version_line(root, name, program)
         program["sha256"] = sha256(os.path.join(root, program["path"]))
+    write_launchers(root, programs)
     library = first_of(root, "usr/lib/", r"/libsecp256k1\.so$")
     with open(packages_file, encoding="utf-8") as file:
         packages = [dict(zip(("name", "version", "sha256"), line.split())) for line in file]
@@ -97,9 +134,7 @@ def write(root, packages_file, architecture):
         "packages": packages,
         "files": listed(root),
     }
-    with open(os.path.join(root, "manifest.json"), "w", encoding="utf-8") as file:
-        json.dump(manifest, file, indent=1)
-        file.write("\n")
+    save(root, manifest)
 
 
 def load(root):
@@ -136,7 +171,7 @@ def show(root):
 
 
 def main(arguments):
-    actions = {("write", 4): write, ("check", 2): check, ("show", 2): show}
+    actions = {("write", 4): write, ("check", 2): check, ("link", 2): link, ("show", 2): show}
     action = actions.get((arguments[0] if arguments else "", len(arguments)))
     if action is None:
         print(__doc__, file=sys.stderr)
