@@ -17,7 +17,9 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/app/commands.h"
+#include "chaos/app/shell_word.h"
 #include "chaos/live/node.h"
+#include "chaos/live/own_files.h"
 #include "common/runtime/ports.h"
 
 namespace roulette::chaos {
@@ -112,8 +114,22 @@ Status fund_first(const std::vector<std::string>& bitcoind, const fs::path& fold
     ::_exit(1);
   }
   const Status funded = fund_at(port->front(), folder / "regtest/.cookie", child);
-  if (!funded) ::kill(child, SIGTERM);
+  // Not if it was reaped: its pid may be another process's.
+  if (!funded && ::waitpid(child, nullptr, WNOHANG) == 0) ::kill(child, SIGTERM);
   return funded;
+}
+
+// How to talk to this node, where there is a bitcoin-cli.
+std::string cli_line(const fs::path& folder, std::uint16_t port) {
+  std::optional<fs::path> cli = find_on_path("bitcoin-cli");
+  for (const fs::path& deps : deps_folders()) {
+    const fs::path launcher = deps / "bin/bitcoin-cli";
+    if (!cli && ::access(launcher.c_str(), X_OK) == 0) cli = launcher;
+  }
+  if (!cli) return "";
+  return "try: " + shell_word(cli->string()) + " -regtest " +
+         shell_word("-datadir=" + folder.string()) + " -rpcport=" + std::to_string(port) +
+         " getbalance\n";
 }
 
 }  // namespace
@@ -133,7 +149,8 @@ int node_command(const NodeOptions& options) {
       return report_error({ErrorKind::Preflight, funded.string() + " cannot be written"});
   }
   std::cout << "regtest node at http://127.0.0.1:" << options.port << ", its wallet has coins\n"
-            << "cookie: " << (folder / "regtest/.cookie").string() << std::endl;
+            << "cookie: " << (folder / "regtest/.cookie").string() << "\n"
+            << cli_line(folder, options.port) << std::flush;
   return report_error(become(words_of(*found, folder, options.port)));
 }
 

@@ -5,10 +5,10 @@
 #include <iostream>
 
 #include "chaos/app/baseline.h"
+#include "chaos/app/dry_run.h"
 #include "chaos/app/one_run.h"
 #include "chaos/evidence/operator_key.h"
 #include "chaos/plan/schedule.h"
-#include "chaos/system/system_subject.h"
 
 namespace roulette::chaos {
 namespace {
@@ -41,13 +41,6 @@ Result<std::vector<std::string>> experiment_files(const std::vector<std::string>
   if (left_out > 0)
     std::fprintf(stderr, "%zu files named compare-* are left to `roulette compare`\n", left_out);
   return files;
-}
-
-// What a system of somebody's own looks like now; nothing of it is touched.
-Status print_system(const Experiment& experiment) {
-  if (!experiment.system) return {};
-  return system::describe_system(*experiment.system,
-                                 [](const std::string& line) { std::cout << line << "\n"; });
 }
 
 void print_schedule(const Experiment& experiment) {
@@ -142,16 +135,16 @@ int run_command(const RunOptions& options) {
     else code = gravest(code, report_error(experiment.error()));
   }
   if (code != kExitPass) return code;
+  const Result<Baselines> baselines = baselines_for(experiments, options);
+  if (!baselines) return report_error(baselines.error());
   if (options.dry_run) {
     for (const Experiment& experiment : experiments) {
       print_schedule(experiment);
-      if (const Status found = print_system(experiment); !found)
+      if (const Status found = dry_run(experiment, options); !found)
         code = gravest(code, report_error(found.error()));
     }
     return code;
   }
-  const Result<Baselines> baselines = baselines_for(experiments, options);
-  if (!baselines) return report_error(baselines.error());
   return run_suite(experiments, *baselines, options);
 }
 

@@ -80,21 +80,6 @@ PaymentPlan read_payment(const json& object) {
   return out;
 }
 
-PartPlan read_part(const std::string& name, const json& object) {
-  PartPlan out;
-  out.name = name;
-  read(object, "pid_file", out.pid_file);
-  read(object, "executable", out.executable);
-  read(object, "start", out.start);
-  read(object, "systemd", out.unit);
-  read(object, "container", out.container);
-  read(object, "engine", out.engine);
-  read(object, "command", out.command);
-  if (object.contains("ready")) read(object.at("ready"), "tcp", out.ready);
-  read(object, "returns_within_ms", out.returns_within_ms);
-  return out;
-}
-
 // ---- what is wrong ----
 
 bool is_word(std::string_view text) {
@@ -186,20 +171,6 @@ Found payment_defect(const PaymentPlan& plan) {
   return states_defect(plan.status->failed, "/payment/status/failed");
 }
 
-Found part_defect(const PartPlan& part, const std::string& at) {
-  const int kinds = int{!part.command.empty()} + int{!part.pid_file.empty()} +
-                    int{!part.unit.empty()} + int{!part.container.empty()};
-  if (kinds != 1)
-    return PlanDefect{at, "a part has exactly one of pid_file, systemd, container and command"};
-  if (part.pid_file.empty() && !(part.executable.empty() && part.start.empty()))
-    return PlanDefect{at, "executable and start belong to a pid_file; others say both"};
-  if (!part.pid_file.empty() && part.executable.empty())
-    return PlanDefect{at,
-                      "a pid_file needs the executable that its process runs: a number that "
-                      "was given out again would be somebody else's"};
-  return std::nullopt;
-}
-
 }  // namespace
 
 bool RequestTemplate::names_payment() const {
@@ -252,6 +223,7 @@ std::string terms_json(const SystemPlan& plan) {
   for (const PartPlan& part : plan.parts) {
     if (part.returns_within_ms)
       out["returns_within_us"][part.name] = std::int64_t{*part.returns_within_ms} * 1000;
+    if (part.proves_readiness()) out["proven_ready"].push_back(part.name);
   }
   return out.dump();
 }

@@ -17,6 +17,8 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+#include "chaos/plan/part_plan.h"
+
 namespace roulette::chaos {
 
 // A secret is named, never written down.
@@ -50,20 +52,6 @@ struct PaymentPlan {
   std::optional<StatusTemplate> status;
   std::optional<std::uint32_t> paid_within_s;
   std::int64_t fee_from_amount_sat = 0;  // most that the service may keep back
-};
-
-struct PartPlan {
-  std::string name;
-  // Either a process that others keep, and how it is started where nobody else brings it back;
-  std::string pid_file, executable;
-  std::vector<std::string> start;
-  // or what systemd or a container's engine keeps: "payout.service"; a container's name, and the
-  // engine's socket;
-  std::string unit, container, engine = "/var/run/docker.sock";
-  // or one that the run starts itself.
-  std::vector<std::string> command;
-  std::string ready;  // "127.0.0.1:8080": takes connections when the part serves; may be empty
-  std::optional<std::uint32_t> returns_within_ms;
 };
 
 struct TapPlan {

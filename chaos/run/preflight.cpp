@@ -1,13 +1,15 @@
 // See preflight.h.
 #include "chaos/run/preflight.h"
 
+#include <algorithm>
 #include <filesystem>
 
 #include <sys/timex.h>
 
 #include "chaos/live/environment.h"
+#include "chaos/live/supervisor.h"
 #include "chaos/system/program_answer.h"
-#include "chaos/system/system_subject.h"
+#include "chaos/system/system_check.h"
 
 namespace roulette::chaos {
 namespace {
@@ -19,7 +21,7 @@ Error missing(const std::string& what) {
 // Of a cluster of its own the run makes every victim.
 Status targets(const Experiment& experiment) {
   if (!experiment.system) return {};
-  return system::describe_system(*experiment.system, [](const std::string&) {});
+  return system::describe_system(with_part_signals(experiment), [](const std::string&) {});
 }
 
 Status disk(std::uint64_t least_mb, const std::string& runs_dir) {
@@ -63,6 +65,19 @@ Status preflight(const Experiment& experiment, const std::vector<PreflightCheck>
     if (!found) wrong += (wrong.empty() ? "" : "; ") + check.name + ": " + found.error().message;
   }
   return wrong.empty() ? Status{} : missing("before the run: " + wrong);
+}
+
+Status check_cluster_needs(const Experiment& experiment, const Binaries& binaries) {
+  const bool drill =
+      std::any_of(experiment.faults.begin(), experiment.faults.end(),
+                  [](const FaultRule& rule) { return rule.recover.how == RecoverHow::Renewed; });
+  if (drill && !binaries.guest_signer.empty())
+    return Error{ErrorKind::Usage, experiment.path +
+                                       ": no signer comes back `renewed` where one "
+                                       "is somebody else's program (--signer), "
+                                       "which makes no new share"};
+  if (Status token = can_run(experiment.cluster, binaries); !token) return token;
+  return experiment.cluster.lose_power.empty() ? Status{} : Supervisor::check_power_loss();
 }
 
 }  // namespace roulette::chaos

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/live/cluster.h"
 #include "chaos/plan/run_rules.h"
 
 namespace roulette::chaos {
@@ -18,5 +19,9 @@ namespace roulette::chaos {
                                const std::vector<PreflightCheck>& checks,
                                const std::string& runs_dir,
                                const std::function<void(const std::string& line)>& say);
+
+// What the built-in cluster of this experiment needs beyond its programs: a token, a kernel that
+// can simulate a power loss, a signer that can renew its share. Creates nothing.
+[[nodiscard]] Status check_cluster_needs(const Experiment& experiment, const Binaries& binaries);
 
 }  // namespace roulette::chaos

@@ -5,9 +5,11 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <chrono>
 #include <cstring>
 #include <fstream>
 
+#include <poll.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -16,11 +18,14 @@
 
 #include "chaos/system/http_framer.h"
 #include "chaos/system/keeper.h"
+#include "chaos/system/quoted_output.h"
 
 namespace roulette::system {
 namespace {
 
 using nlohmann::json;
+
+constexpr int kMaxLateReads = 256;  // of what had arrived when the time was up
 
 Error missing(const std::string& what) {
   return {ErrorKind::Preflight, what};
@@ -57,7 +62,14 @@ class Connection {
   std::optional<HttpSeen> answer() {
     HttpFramer framer(HttpFramer::Kind::Response);
     std::array<char, 16 * 1024> buffer{};
+    int late_reads = 0;
+    const auto until =
+        std::chrono::steady_clock::now() + std::chrono::microseconds(kKeeperPatience.us);
     while (!framer.complete() && !framer.lost()) {
+      pollfd waiting{socket_, POLLIN, 0};
+      const bool late = std::chrono::steady_clock::now() >= until;
+      if (late && (::poll(&waiting, 1, 0) != 1 || ++late_reads > kMaxLateReads))
+        return std::nullopt;
       const ssize_t got = ::recv(socket_, buffer.data(), buffer.size(), 0);
       if (got < 0) return std::nullopt;
       if (got == 0) framer.end();
@@ -86,6 +98,40 @@ bool mounts_of(const HeldProcess& process, const std::string& id) {
   return false;
 }
 
+// Orchestrators replace a container that has died by a new one, and remove the old one.
+constexpr std::array<std::pair<const char*, const char*>, 4> kReplacedBy = {{
+    {"com.docker.swarm.task.id", "Docker Swarm"},
+    {"io.kubernetes.pod.name", "Kubernetes"},
+    {"com.hashicorp.nomad.alloc_id", "Nomad"},
+    {"com.amazonaws.ecs.task-arn", "ECS"},
+}};
+
+// `told`: the response to GET /containers/NAME/json.
+Hazards hazards_of_container(const json& told, const std::string& name) {
+  const auto destroyed = [&](const std::string& why, const std::string& remedy) {
+    return Hazards{{Hazard::Kind::Destroys,
+                    "container " + name + " " + why +
+                        ", so a kill would remove it with its files and anonymous volumes. " +
+                        remedy}};
+  };
+  if (told.at("HostConfig").value("AutoRemove", false))
+    return destroyed("was started with --rm", "Create it again without --rm");
+  const json::json_pointer at("/Config/Labels");
+  if (!told.contains(at) || !told.at(at).is_object()) return {};
+  const json& labels = told.at(at);
+  for (const auto& [label, orchestrator] : kReplacedBy) {
+    if (labels.contains(label))
+      return destroyed(std::string("belongs to ") + orchestrator, "Test a standalone container");
+  }
+  // Old versions of Compose carry out `run --rm` themselves, without AutoRemove.
+  if (labels.value("com.docker.compose.oneoff", "") == "True")
+    return destroyed("was started by `compose run`, possibly with --rm", "Use `compose up -d`");
+  if (!labels.contains("PODMAN_SYSTEMD_UNIT")) return {};
+  // podman-compose names a unit that need not exist.
+  const Result<Kept> unit = unit_keeper(labels.value("PODMAN_SYSTEMD_UNIT", ""))->look();
+  return unit && unit->coming ? unit->hazards : Hazards{};
+}
+
 class ContainerKeeper final : public Keeper {
  public:
   ContainerKeeper(std::string name, std::string engine)
@@ -101,7 +147,9 @@ class ContainerKeeper final : public Keeper {
       const std::string restart = policy.value("Name", "");
       const std::string status = state.value("Status", "");
       kept.start = state.at("StartedAt").get<std::string>();
-      kept.ours_to_start = restart.empty() || restart == "no";
+      kept.hazards = hazards_of_container(*told, name_);
+      // What is removed cannot be started; it is back when another container has its name.
+      kept.ours_to_start = (restart.empty() || restart == "no") && kept.hazards.empty();
       kept.terms = "container " + name_ + ", restart policy " + (restart.empty() ? "no" : restart);
       kept.coming = state.value("Restarting", false) || status == "running" || status == "created";
       if (!kept.coming)
@@ -129,7 +177,7 @@ class ContainerKeeper final : public Keeper {
     // 304: it runs already.
     if (!answer || answer->status < 300 || answer->status == 304) return {};
     return missing("container " + name_ + " was not started: HTTP " +
-                   std::to_string(answer->status) + " " + answer->body);
+                   std::to_string(answer->status) + " " + quoted_output(answer->body, 1, {}));
   }
 
   std::string start_by_hand() const override {
@@ -144,7 +192,9 @@ class ContainerKeeper final : public Keeper {
     const bool asked = engine.send("GET /containers/" + name_ +
                                    "/json HTTP/1.1\r\nHost: engine\r\nConnection: close\r\n\r\n");
     const auto answer = asked ? engine.answer() : std::nullopt;
-    if (!answer) return missing("the container engine at " + engine_ + " does not answer");
+    if (!answer)
+      return missing("the container engine at " + engine_ + " does not answer within " +
+                     std::to_string(kKeeperPatience.us / 1000) + " ms");
     if (answer->status == 404) return missing("there is no container " + name_);
     json body = json::parse(answer->body, nullptr, false);
     if (answer->status == 200 && body.is_object()) return body;
@@ -156,6 +206,7 @@ class ContainerKeeper final : public Keeper {
     if (pid < 0 || pid > INT32_MAX) return missing("container " + name_ + " has no process number");
     Result<HeldProcess> held = HeldProcess::hold(static_cast<pid_t>(pid));
     if (!held && held.error().kind == ErrorKind::Refused) return held.error();
+    if (!held && HeldProcess::hold_unread(static_cast<pid_t>(pid))) return held.error();
     if (!held) return kept;  // ended since
     const bool in_group = held->facts().cgroup.find(id) != std::string::npos;
     if (id.empty() || (!in_group && !mounts_of(*held, id)))

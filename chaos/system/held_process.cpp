@@ -9,6 +9,7 @@
 #include <ctime>
 #include <filesystem>
 #include <fstream>
+#include <set>
 #include <sstream>
 #include <utility>
 
@@ -27,7 +28,7 @@ namespace fs = std::filesystem;
 constexpr std::uint64_t kKernelThread = 0x00200000;  // PF_KTHREAD of the kernel's sched.h
 constexpr int kMaxAncestors = 1024;
 constexpr std::size_t kMaxTree = 4096;
-constexpr std::size_t kMaxPidFileBytes = 64;
+constexpr std::size_t kPidFileHeadBytes = 4096;
 constexpr double kClockSlackS = 0.1;  // a file's time is that of the kernel's last tick
 
 Error refused(const std::string& what) {
@@ -86,29 +87,44 @@ double seconds_of(clockid_t clock) {
   return static_cast<double>(now.tv_sec) + static_cast<double>(now.tv_nsec) / 1e9;
 }
 
-// Sent to each when it is found.
-Result<std::vector<HeldProcess>> signal_tree(HeldProcess root, int signal) {
-  std::vector<HeldProcess> tree;
-  if (const Status sent = root.signal(signal); !sent) return sent.error();
-  tree.push_back(std::move(root));
-  const auto in_tree = [&](pid_t pid) {
-    return std::any_of(tree.begin(), tree.end(),
-                       [&](const HeldProcess& held) { return held.facts().pid == pid; });
-  };
+std::string_view trimmed(std::string_view text) {
+  constexpr std::string_view kBlank(" \t\r\n\0", 5);
+  text.remove_prefix(std::min(text.find_first_not_of(kBlank), text.size()));
+  return text.substr(0, text.find_last_not_of(kBlank) + 1);
+}
+
+// Adds the descendants of tree[0], and signals each when it is found.
+Status signal_descendants(std::vector<HeldProcess>& tree, int signal) {
+  std::set<pid_t> in_tree{tree.front().facts().pid};
+  Status first;
   // A stop takes a moment to arrive, so the last look is a second one that finds nobody new.
-  for (int quiet = 0; quiet < 2 && tree.size() < kMaxTree; ++quiet) {
-    std::error_code error;
-    for (fs::directory_iterator i("/proc", error), end; !error && i != end; i.increment(error)) {
-      const Result<pid_t> pid = parse_pid(i->path().filename().string());
-      Stat stat;
-      if (!pid || !read_stat(*pid, stat) || !in_tree(stat.parent) || in_tree(*pid)) continue;
-      Result<HeldProcess> child = HeldProcess::hold(*pid);
-      if (!child || !in_tree(child->facts().parent) || !child->signal(signal)) continue;
+  for (int quiet = 0; quiet < 2; ++quiet) {
+    for (const ProcessFacts& one : list_processes()) {
+      if (!in_tree.contains(one.parent) || in_tree.contains(one.pid)) continue;
+      if (tree.size() >= kMaxTree)
+        return refused("it has more than " + std::to_string(kMaxTree) + " processes");
+      Result<HeldProcess> child = HeldProcess::hold_unread(one.pid);
+      if (child && !in_tree.contains(child->facts().parent)) continue;
+      const Status sent = child ? child->signal(signal) : child.error();
+      if (!sent && first && sent.error().kind == ErrorKind::Refused) first = sent;
+      if (!sent) continue;
+      in_tree.insert(one.pid);
       tree.push_back(std::move(child).value());
       quiet = -1;
     }
   }
-  return tree;
+  return first;
+}
+
+Result<std::string> head_of_pid_file(const std::string& path) {
+  struct stat file {};
+  if (::stat(path.c_str(), &file) != 0) return missing(std::strerror(errno));
+  if (!S_ISREG(file.st_mode)) return missing("it is not a regular file");  // a FIFO would block
+  std::ifstream in(path, std::ios::binary);
+  if (!in) return missing(std::strerror(errno));
+  std::array<char, kPidFileHeadBytes> text{};
+  in.read(text.data(), text.size());
+  return std::string(text.data(), static_cast<std::size_t>(in.gcount()));
 }
 
 }  // namespace
@@ -124,10 +140,12 @@ HeldProcess::~HeldProcess() {
   if (pidfd_ >= 0) ::close(pidfd_);
 }
 
-Result<HeldProcess> HeldProcess::hold(pid_t pid) {
+Result<HeldProcess> HeldProcess::hold_unread(pid_t pid) {
   const std::string name = "process " + std::to_string(pid);
   if (pid <= 1) return refused(name + " is never struck");
   const int pidfd = static_cast<int>(::syscall(SYS_pidfd_open, pid, 0));
+  if (pidfd < 0 && (errno == EMFILE || errno == ENFILE))
+    return refused(name + ": too many open files; raise the limit (ulimit -n)");
   if (pidfd < 0) return missing(name + ": " + std::strerror(errno));
   HeldProcess held(pidfd, {});
   Stat stat;
@@ -135,19 +153,26 @@ Result<HeldProcess> HeldProcess::hold(pid_t pid) {
     return missing(name + " has ended");
   if ((stat.flags & kKernelThread) != 0) return refused(name + " is the kernel's");
   if (is_ancestor(pid)) return refused(name + " is this program, or started it");
-  std::error_code error;
-  const fs::path executable = fs::read_symlink(proc(pid, "exe"), error);
-  if (error) {
-    return missing(name + ": what it runs cannot be read (" + error.message() +
-                   "): run this as its user, or as root");
-  }
   struct stat owner {};
   if (::stat(proc(pid, "").c_str(), &owner) != 0) return missing(name + " has ended");
-  held.facts_ = {pid,          stat.parent,         stat.start_ticks,
-                 owner.st_uid, executable.string(), read_line(proc(pid, "cgroup"))};
+  const std::string cgroup = read_line(proc(pid, "cgroup"));
+  held.facts_ = {pid, stat.parent, stat.start_ticks, owner.st_uid, {}, cgroup};
   // Alive still: what was read is this process's, and nobody's who got its number later.
   if (held.gone()) return missing(name + " has ended");
   return held;
+}
+
+Result<HeldProcess> HeldProcess::hold(pid_t pid) {
+  Result<HeldProcess> held = hold_unread(pid);
+  if (!held) return held;
+  const std::string name = "process " + std::to_string(pid);
+  std::error_code error;
+  held->facts_.executable = fs::read_symlink(proc(pid, "exe"), error).string();
+  if (held->gone() || error == std::errc::no_such_file_or_directory)
+    return missing(name + " has ended");
+  if (!error) return held;
+  return missing(name + ": what it runs cannot be read (" + error.message() +
+                 "): run this as its user, or as root");
 }
 
 bool HeldProcess::gone() const {
@@ -184,20 +209,44 @@ Result<pid_t> parse_pid(std::string_view text) {
                               : "it holds something else than one process's number");
 }
 
+std::vector<ProcessFacts> list_processes() {
+  std::vector<ProcessFacts> out;
+  std::error_code error;
+  for (fs::directory_iterator i("/proc", error), end; !error && i != end; i.increment(error)) {
+    const Result<pid_t> pid = parse_pid(i->path().filename().string());
+    Stat stat;
+    if (pid && read_stat(*pid, stat) && stat.state != 'Z')
+      out.push_back({*pid, stat.parent, stat.start_ticks, 0, {}, {}});
+  }
+  return out;
+}
+
+Result<pid_t> pid_in_file(std::string_view text) {
+  if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
+  text = trimmed(text);
+  const std::size_t end = std::min(text.find('\n'), text.size());
+  const std::string_view first = trimmed(text.substr(0, end)), rest = trimmed(text.substr(end));
+  if (first == "1")
+    return missing("it holds pid 1, as a container's main process writes it: use `container:`");
+  if (parse_pid(trimmed(rest.substr(0, rest.find('\n')))))
+    return missing("it holds several pids: name the pid file of their parent process");
+  return parse_pid(first);
+}
+
 Result<HeldProcess> find_by_pid_file(const std::string& path, const std::string& executable) {
-  std::ifstream in(path, std::ios::binary);
-  if (!in) return missing(path + ": " + std::strerror(errno));
-  std::array<char, kMaxPidFileBytes> text{};
-  in.read(text.data(), text.size());
-  const Result<pid_t> pid = parse_pid({text.data(), static_cast<std::size_t>(in.gcount())});
+  const Result<std::string> text = head_of_pid_file(path);
+  const Result<pid_t> pid = text ? pid_in_file(*text) : text.error();
   if (!pid) return pid.error().with_context(path);
   Result<HeldProcess> held = HeldProcess::hold(*pid);
+  if (!held && ::kill(*pid, 0) != 0 && errno == ESRCH)
+    return missing(path + ": stale pid file: process " + std::to_string(*pid) + " does not exist");
   if (!held) return held.error().with_context(path);
   const ProcessFacts& facts = held->facts();
   std::error_code error;
   const fs::path wanted = fs::canonical(executable, error);
   if (error) return missing(executable + ": " + error.message());
-  if (facts.executable != wanted) {
+  // proc(5): a program that was upgraded while it runs.
+  if (facts.executable != wanted && facts.executable != wanted.string() + " (deleted)") {
     return refused(path + ": process " + std::to_string(facts.pid) + " runs " + facts.executable +
                    ", not " + wanted.string());
   }
@@ -209,14 +258,20 @@ Result<HeldProcess> find_by_pid_file(const std::string& path, const std::string&
       seconds_of(CLOCK_REALTIME) - seconds_of(CLOCK_BOOTTIME) +
       static_cast<double>(facts.start_ticks) / static_cast<double>(::sysconf(_SC_CLK_TCK));
   if (began > written + kClockSlackS) {
-    return refused(path + " is older than process " + std::to_string(facts.pid) +
-                   ": whoever wrote it is gone, and its number is another one's");
+    return refused(path + ": stale pid file: pid " + std::to_string(facts.pid) +
+                   " now belongs to another process, which began after the file was written");
   }
   return held;
 }
 
 Result<std::vector<HeldProcess>> stop_tree(HeldProcess root) {
-  return signal_tree(std::move(root), SIGSTOP);
+  if (const Status sent = root.signal(SIGSTOP); !sent) return sent.error();
+  std::vector<HeldProcess> tree;
+  tree.push_back(std::move(root));
+  const Status stopped = signal_descendants(tree, SIGSTOP);
+  if (stopped) return tree;
+  for (const HeldProcess& held : tree) static_cast<void>(held.signal(SIGCONT));
+  return stopped.error();
 }
 
 bool stands_still(const std::vector<HeldProcess>& tree) {
@@ -249,7 +304,10 @@ Result<std::vector<HeldProcess>> strike_tree(HeldProcess root, int signal) {
 }
 
 void continue_tree(HeldProcess root) {
-  static_cast<void>(signal_tree(std::move(root), SIGCONT));
+  if (!root.signal(SIGCONT)) return;
+  std::vector<HeldProcess> tree;
+  tree.push_back(std::move(root));
+  static_cast<void>(signal_descendants(tree, SIGCONT));
 }
 
 }  // namespace roulette::system

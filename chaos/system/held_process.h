@@ -30,6 +30,8 @@ class HeldProcess {
  public:
   // Refused, with the reason, for whom this tool may not strike; Preflight where there is none.
   [[nodiscard]] static Result<HeldProcess> hold(pid_t pid);
+  // The same without `executable`, which a process may hide (prctl(2), PR_SET_DUMPABLE).
+  [[nodiscard]] static Result<HeldProcess> hold_unread(pid_t pid);
   HeldProcess(HeldProcess&& other) noexcept;
   HeldProcess& operator=(HeldProcess&& other) noexcept;
   ~HeldProcess();
@@ -50,8 +52,14 @@ class HeldProcess {
 // This process: for others to know whether it still lives.
 [[nodiscard]] Result<ProcessFacts> own_facts();
 
-// The number alone, with or without one line end: a file that is being written is empty or cut.
+// Pid, parent and start time of every living process, as /proc lists them now.
+[[nodiscard]] std::vector<ProcessFacts> list_processes();
+
+// The number alone, with or without one line end.
 [[nodiscard]] Result<pid_t> parse_pid(std::string_view text);
+// The number on the first line of a pid file. It may be padded with spaces (Postfix) and followed
+// by other lines (PostgreSQL, sendmail), but not by another pid.
+[[nodiscard]] Result<pid_t> pid_in_file(std::string_view text);
 
 // The process that a pid file names. Refused where it runs another executable than `executable`, or
 // began after the file was written: then the file is a dead one's, and the number somebody else's.
@@ -59,7 +67,7 @@ class HeldProcess {
                                                    const std::string& executable);
 
 // A process with all that it started, and what those started, the root first. Stopped: nobody in
-// the tree can start another one.
+// the tree can start another one. If one of them cannot be stopped, all go on and it is an error.
 [[nodiscard]] Result<std::vector<HeldProcess>> stop_tree(HeldProcess root);
 // Whether nobody of a tree that was told to stop runs any more. Who has just started a program by
 // vfork(2) cannot stop before its child goes on, and runs nothing of its own until then.

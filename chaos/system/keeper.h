@@ -12,6 +12,7 @@
 
 #include "chaos/plan/system_plan.h"
 #include "chaos/system/held_process.h"
+#include "chaos/system/kill_hazard.h"
 #include "common/base/result.h"
 #include "common/base/time.h"
 
@@ -27,6 +28,7 @@ struct Kept {
   bool ours_to_start = false;          // after its end nobody else does
   std::string terms;                   // how it is kept: "payout.service, Restart=always, ..."
   std::string why_down;                // of one that does not run: why, and what to write instead
+  Hazards hazards;                     // of a kill, as its keeper is configured
 };
 
 class Keeper {

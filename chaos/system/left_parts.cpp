@@ -14,6 +14,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/system/keeper.h"
+#include "chaos/system/quoted_output.h"
 
 namespace roulette::system {
 namespace {
@@ -27,13 +28,6 @@ Result<fs::path> note_of(const chaos::PartPlan& part) {
   const Result<std::string> folder = private_folder(kFolder);
   if (!folder) return folder.error();
   return fs::path(*folder) / (std::to_string(::getpid()) + "-" + part.name);
-}
-
-std::string command_of(const chaos::PartPlan& part) {
-  if (const auto keeper = keeper_of(part)) return keeper->start_by_hand();
-  std::string out;
-  for (const std::string& word : part.start) out += (out.empty() ? "" : " ") + word;
-  return out.empty() ? "as you do" : out;
 }
 
 // Its number may be another one's by now.
@@ -64,8 +58,14 @@ std::string told(const json& note) {
   const std::string part = "part " + note.at("part").get<std::string>();
   const std::optional<HeldProcess> alive = living(note);
   if (alive && alive->stopped()) return part + " stands still; let it go on: kill -CONT " + pid;
-  if (note.at("started").get<bool>())
-    return alive ? part + " was started by a run and still runs; end it: kill " + pid : "";
+  if (note.at("started").get<bool>()) {
+    std::string pids = alive ? " " + pid : "";
+    for (const HeldProcess& root : roots_of(Lineage{note.value("lineage", std::uint64_t{0})})) {
+      const std::string other = std::to_string(root.facts().pid);
+      if (other != pid && !is_engine_helper(root.facts().pid)) pids += " " + other;
+    }
+    return pids.empty() ? "" : part + " was started by a run and still runs; end it: kill" + pids;
+  }
   if (alive || is_back(note)) return "";
   return part +
          " was struck by a run and is not back; start it: " + note.at("start").get<std::string>();
@@ -86,7 +86,8 @@ Result<std::string> private_folder(const std::string& name) {
   return Error{ErrorKind::Preflight, folder + " is not a folder that you alone can use: remove it"};
 }
 
-Status note_part(const chaos::PartPlan& part, const ProcessFacts& process) {
+Status note_part(const chaos::PartPlan& part, const ProcessFacts& process, const std::string& start,
+                 Lineage lineage) {
   const Result<fs::path> path = note_of(part);
   if (!path) return path.error();
   const Result<ProcessFacts> self = own_facts();
@@ -101,7 +102,10 @@ Status note_part(const chaos::PartPlan& part, const ProcessFacts& process) {
                   {"systemd", part.unit},
                   {"container", part.container},
                   {"engine", part.engine},
-                  {"start", command_of(part)}};
+                  {"lineage", static_cast<std::uint64_t>(lineage)},
+                  {"start", !start.empty()       ? start
+                            : part.start.empty() ? "as you do"
+                                                 : quoted_command(part.start)}};
   const std::string fresh = path->string() + ".new";
   {
     std::ofstream out(fresh, std::ios::trunc);

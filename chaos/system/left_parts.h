@@ -11,12 +11,15 @@
 
 #include "chaos/plan/system_plan.h"
 #include "chaos/system/held_process.h"
+#include "chaos/system/start_apart.h"
 #include "common/base/result.h"
 
 namespace roulette::system {
 
-// In place of an earlier note of that part by this run.
-[[nodiscard]] Status note_part(const chaos::PartPlan& part, const ProcessFacts& process);
+// In place of an earlier note of that part by this run. `start`: the command that starts it by
+// hand, where its keeper knows one.
+[[nodiscard]] Status note_part(const chaos::PartPlan& part, const ProcessFacts& process,
+                               const std::string& start = "", Lineage lineage = Lineage::None);
 void forget_part(const chaos::PartPlan& part);
 
 // What dead runs have left, a line each, with the command that mends it.

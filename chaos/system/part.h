@@ -2,7 +2,7 @@
 // serves again.
 //
 // Invariant: gone is told when the kernel says so of every process that was struck, back when
-// another process stands where it stood and takes connections (where the file says where). Who is
+// another process stands where it stood and passes its readiness probes, if it has any. Who is
 // kept by systemd or an engine is left to them until they leave it down. What the tool started is
 // never ended by the tool's own end.
 #pragma once
@@ -10,6 +10,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "chaos/plan/system_plan.h"
 #include "chaos/system/held_process.h"
@@ -31,12 +32,24 @@ class Part {
   [[nodiscard]] Result<ProcessFacts> find() const;
   // Who brings it back, and how often; empty where that is the run.
   [[nodiscard]] const std::string& terms() const;
+  // "process 4711 of user 0, /usr/bin/payout; " and its terms.
+  [[nodiscard]] Result<std::string> description() const;
+  // What would keep it from being started or probed: a missing program, a `command` whose place is
+  // taken or that must not be signalled. Runs the loop. `may_execute`: its readiness command may be
+  // run.
+  [[nodiscard]] Status check_start(bool may_execute) const;
+  // Refused, with the remedy, where one of the plan's signals would do harm (kill_hazard.h). The
+  // part must run. strike() and pause() check again.
+  [[nodiscard]] Status check_signals() const;
   // Starts a `command` that does not run; nothing to do for others.
   [[nodiscard]] Status ensure_started();
-  // Serves, as far as can be seen from outside.
+  // It runs, and a readiness probe has just passed. Never waits for a probe: ask repeatedly, for up
+  // to probe_time().
   [[nodiscard]] bool serves() const;
+  [[nodiscard]] Duration probe_time() const;
 
-  // SIGKILL to the whole tree, another signal to its root alone. When who was struck has left,
+  // SIGKILL to the whole tree, another signal to its root alone. Of a `command`, both go to all
+  // that it started, also to what has detached from it. When who was struck has left,
   // `gone` is called once, from the loop: with the proof of every death, or why there is none. A
   // second blow takes the place of one that has not ended it.
   [[nodiscard]] Status strike(int signal, const std::function<void(Status)>& gone);
@@ -54,8 +67,15 @@ class Part {
   [[nodiscard]] Status end(Duration limit);
 
  private:
+  friend Status start_all(runtime::EventLoop& loop, const std::vector<Part*>& parts, Duration limit,
+                          const std::function<bool()>& cancelled);
   struct State;
   std::unique_ptr<State> state_;
 };
+
+// Checks all parts, starts the `command`s and runs the loop until every part serves and is safe to
+// signal. Fails as soon as a `command` exits. The caller ends what was started.
+[[nodiscard]] Status start_all(runtime::EventLoop& loop, const std::vector<Part*>& parts,
+                               Duration limit, const std::function<bool()>& cancelled);
 
 }  // namespace roulette::system

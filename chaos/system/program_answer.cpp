@@ -3,9 +3,13 @@
 
 #include <array>
 #include <cerrno>
+#include <chrono>
 #include <csignal>
+#include <cstdlib>
 #include <cstring>
-#include <ctime>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
 
 #include <fcntl.h>
 #include <poll.h>
@@ -13,41 +17,70 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "chaos/system/held_process.h"
+#include "chaos/system/quoted_output.h"
+
 namespace roulette::system {
 namespace {
 
-std::int64_t now_us() {
-  timespec now{};
-  ::clock_gettime(CLOCK_MONOTONIC, &now);
-  return std::int64_t{now.tv_sec} * 1'000'000 + now.tv_nsec / 1000;
-}
+constexpr int kLookForExitMs = 2;
+constexpr Duration kKilledExitLimit = seconds(5);
 
-// Until the other end is closed; false: it was not in time, or said too much.
-bool read_all(int from, std::int64_t until_us, std::string& out) {
+// Its exit counts, not the end of its output: a background child may keep the pipe open, and the
+// program may close it and run on. Returns the limit that it exceeded, or nothing.
+std::string await_exit(pid_t pid, int from, Duration limit, std::string& out, int& status) {
+  const auto until = std::chrono::steady_clock::now() + std::chrono::microseconds(limit.us);
   std::array<char, 4096> buffer{};
-  while (out.size() <= kMaxProgramAnswer) {
-    const std::int64_t left_us = until_us - now_us();
+  for (bool exited = false;;) {
+    exited = exited || ::waitpid(pid, &status, WNOHANG) == pid;
     pollfd ready{from, POLLIN, 0};
-    if (left_us <= 0 || ::poll(&ready, 1, static_cast<int>(left_us / 1000 + 1)) == 0) return false;
-    const ssize_t got = ::read(from, buffer.data(), buffer.size());
-    if (got == 0) return true;
+    const bool readable = ::poll(&ready, 1, exited ? 0 : kLookForExitMs) == 1;
+    const ssize_t got = readable ? ::read(from, buffer.data(), buffer.size()) : -1;
     if (got > 0) out.append(buffer.data(), static_cast<std::size_t>(got));
-    if (got < 0 && errno != EINTR) return false;
+    if (got == 0) from = -1;
+    if (out.size() > kMaxProgramAnswer)
+      return "it wrote more than " + std::to_string(kMaxProgramAnswer / 1024) + " KiB";
+    if (exited && got <= 0) return "";
+    if (!exited && std::chrono::steady_clock::now() >= until)
+      return "no answer in " + std::to_string(limit.us / 1000) + " ms";
   }
-  return false;
 }
 
-std::string last_line(std::string text) {
-  while (text.ends_with('\n')) text.pop_back();
-  const std::size_t before = text.rfind('\n');
-  return before == std::string::npos ? text : text.substr(before + 1);
+// A child that has not been reaped keeps its pid. False: it still runs.
+bool kill_child(pid_t pid) {
+  if (::waitpid(pid, nullptr, WNOHANG) != 0) return true;
+  Result<HeldProcess> root = HeldProcess::hold_unread(pid);
+  if (!root || !strike_tree(std::move(root).value(), SIGKILL)) ::kill(pid, SIGKILL);
+  std::string unread;
+  int status = 0;
+  return await_exit(pid, -1, kKilledExitLimit, unread, status).empty();
+}
+
+bool is_executable(const std::string& path) {
+  std::error_code error;
+  return std::filesystem::is_regular_file(path, error) && ::access(path.c_str(), X_OK) == 0;
+}
+
+Result<std::string> with_interpreter(const std::string& path) {
+  std::array<char, 256> head{};  // what the kernel reads of a script
+  std::ifstream(path, std::ios::binary).read(head.data(), head.size() - 1);
+  std::string line = head.data();
+  if (!line.starts_with("#!")) return path;
+  line = line.substr(2, line.find('\n') - 2);
+  if (line.ends_with('\r'))
+    return Error{ErrorKind::Preflight, path + " has CRLF line endings: save it with LF"};
+  std::string interpreter;
+  std::istringstream(line) >> interpreter;
+  if (is_executable(interpreter)) return path;
+  return Error{ErrorKind::Preflight,
+               path + ": its interpreter " + quoted_command({interpreter}) + " was not found"};
 }
 
 }  // namespace
 
 Result<std::string> program_answer(std::vector<std::string> words, Duration limit) {
   const auto failed = [&](const std::string& why) {
-    return Error{ErrorKind::Preflight, words[0] + ": " + why};
+    return Error{ErrorKind::Preflight, quoted_command({words[0]}) + ": " + why};
   };
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return failed(std::strerror(errno));
@@ -64,16 +97,39 @@ Result<std::string> program_answer(std::vector<std::string> words, Duration limi
   ::posix_spawn_file_actions_destroy(&files);
   ::close(ends[1]);
   std::string said;
-  const bool whole = refused == 0 && read_all(ends[0], now_us() + limit.us, said);
-  ::close(ends[0]);
-  if (refused != 0) return failed(std::strerror(refused));
-  if (!whole) ::kill(pid, SIGKILL);  // a child of ours, not buried yet: its number is its own
   int status = 0;
-  while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-  }
-  if (!whole) return failed("no answer in " + std::to_string(limit.us / 1000) + " ms");
+  std::string why =
+      refused != 0 ? std::strerror(refused) : await_exit(pid, ends[0], limit, said, status);
+  if (refused == 0 && !why.empty() && !kill_child(pid))
+    why += "; process " + std::to_string(pid) + " could not be killed";
+  ::close(ends[0]);
+  if (!why.empty()) return failed(why);
   if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return said;
-  return failed(said.empty() ? "it failed" : last_line(said));
+  const std::string last = quoted_output(said, 1, words);
+  return failed(last.empty() ? "it failed: it " + exit_in_words(status) : last);
+}
+
+Result<std::string> find_program(const std::string& program) {
+  const bool has_path = program.find('/') != std::string::npos;
+  if (has_path && is_executable(program)) return with_interpreter(program);
+  const char* path = std::getenv("PATH");
+  std::istringstream folders(has_path ? "" : path == nullptr ? "/bin:/usr/bin" : path);
+  for (std::string folder; std::getline(folders, folder, ':');) {
+    const std::string candidate = (folder.empty() ? "." : folder) + "/" + program;
+    if (is_executable(candidate)) return with_interpreter(candidate);
+  }
+  std::error_code error;
+  std::string why = has_path ? "No such file or directory" : "not found on PATH";
+  if (std::filesystem::exists(program, error))
+    why = has_path ? "not an executable file (chmod +x)" : why + "; write ./" + program;
+  else if (program.find_first_of(" $~") != std::string::npos)
+    why += "; no shell is used: list each argument by itself, or write [sh, -c, '...']";
+  return Error{ErrorKind::Preflight, quoted_command({program}) + ": " + why};
+}
+
+std::string exit_in_words(int wait_status) {
+  return WIFEXITED(wait_status) ? "exited with status " + std::to_string(WEXITSTATUS(wait_status))
+                                : "was killed by signal " + std::to_string(WTERMSIG(wait_status));
 }
 
 }  // namespace roulette::system

@@ -16,7 +16,8 @@ namespace {
 
 constexpr const char* kAsked =
     "LoadState,ActiveState,Result,MainPID,InvocationID,ControlGroup,Restart,RestartUSec,"
-    "StartLimitBurst,StartLimitIntervalUSec";
+    "StartLimitBurst,StartLimitIntervalUSec,Transient,CollectMode,FailureAction,SuccessAction,"
+    "StartLimitAction,ExecCondition,ExecStartPre,ExecStart,ExecStartPost,ExecStop,ExecStopPost";
 
 using Facts = std::map<std::string, std::string>;
 
@@ -43,6 +44,24 @@ bool stands_in(const HeldProcess& process, const std::string& group) {
   return false;
 }
 
+// `shown`: all that systemctl printed. Each command has a line, or several, of its own.
+Hazards hazards_of_unit(const std::string& unit, Facts& facts, const std::string& shown) {
+  Hazards out = hazards_of_command({shown}, unit, false);
+  // systemd.unit(5), "Unit garbage collection"
+  if (facts["Transient"] == "yes" &&
+      (facts["Restart"] != "always" || facts["CollectMode"] == "inactive-or-failed"))
+    out.push_back({Hazard::Kind::Destroys,
+                   unit + " is a transient unit, which systemd forgets when it stays down. Write "
+                          "a unit file, or use `systemd-run -p Restart=always` without --collect"});
+  for (const char* key : {"FailureAction", "SuccessAction", "StartLimitAction"}) {
+    if (!facts[key].empty() && facts[key] != "none")
+      out.push_back({Hazard::Kind::StopsMachine,
+                     unit + " has " + key + "=" + facts[key] +
+                         ", so a kill could stop this machine. Set it to none in a drop-in"});
+  }
+  return out;
+}
+
 class UnitKeeper final : public Keeper {
  public:
   explicit UnitKeeper(std::string unit) : unit_(std::move(unit)) {}
@@ -52,10 +71,12 @@ class UnitKeeper final : public Keeper {
         program_answer({"systemctl", "show", "--property", kAsked, "--", unit_}, kKeeperPatience);
     if (!told) return told.error();
     Facts facts = read_facts(*told);
+    transient_ = facts["Transient"] == "yes";
     if (facts["LoadState"] != "loaded")
       return Error{ErrorKind::Preflight, "systemd has no unit " + unit_ + " that it can start (" +
                                              facts["LoadState"] + ")"};
     Kept kept;
+    kept.hazards = hazards_of_unit(unit_, facts, *told);
     kept.start = facts["InvocationID"];
     kept.terms = unit_ + ", Restart=" + facts["Restart"] + " after " + facts["RestartUSec"] +
                  ", at most " + facts["StartLimitBurst"] + " starts in " +
@@ -68,20 +89,25 @@ class UnitKeeper final : public Keeper {
     if (!pid) return kept;
     Result<HeldProcess> held = HeldProcess::hold(*pid);
     if (!held && held.error().kind == ErrorKind::Refused) return held.error();
+    if (!held && HeldProcess::hold_unread(*pid)) return held.error();  // of another user
     if (held && stands_in(*held, facts["ControlGroup"])) kept.process = std::move(held).value();
     return kept;
   }
 
   Status start() override {
     // Without it a unit whose start limit is used up is refused; fails for one that never failed.
-    static_cast<void>(program_answer({"systemctl", "reset-failed", "--", unit_}, kKeeperPatience));
+    // It would make systemd forget a transient unit.
+    if (!transient_)
+      static_cast<void>(
+          program_answer({"systemctl", "reset-failed", "--", unit_}, kKeeperPatience));
     const Result<std::string> asked =
         program_answer({"systemctl", "--no-block", "start", "--", unit_}, kKeeperPatience);
     return asked ? Status{} : asked.error();
   }
 
   std::string start_by_hand() const override {
-    return "systemctl reset-failed " + unit_ + "; systemctl start " + unit_;
+    return (transient_ ? "" : "systemctl reset-failed " + unit_ + "; ") + "systemctl start " +
+           unit_;
   }
 
  private:
@@ -101,6 +127,7 @@ class UnitKeeper final : public Keeper {
   }
 
   std::string unit_;
+  bool transient_ = false;
 };
 
 }  // namespace
