@@ -12,7 +12,7 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
 
 add_library(roulette_chaos_plan STATIC plan/cluster_shape.cpp plan/compare.cpp
   plan/experiment.cpp plan/matrix.cpp
-  plan/matrix_report.cpp plan/schedule.cpp
+  plan/matrix_report.cpp plan/part_plan.cpp plan/schedule.cpp
   plan/run_rules.cpp plan/schema.cpp plan/system_plan.cpp plan/system_sense.cpp plan/variables.cpp
   plan/victim.cpp plan/xml_text.cpp plan/yaml_tree.cpp)
 target_include_directories(roulette_chaos_plan PRIVATE ${CMAKE_BINARY_DIR}/generated)

@@ -20,7 +20,7 @@ target_sources(roulette PRIVATE app/bench.cpp app/bench_service.cpp app/carry.cp
   app/client_signature.cpp app/clean.cpp app/deploy.cpp app/deploy_key.cpp app/explain.cpp
   app/container_names.cpp app/discover.cpp app/foreign_commands.cpp app/foreign_plan.cpp
   app/foreign_pods.cpp app/foreign_toolkit.cpp app/import.cpp
-  app/govern.cpp app/lever.cpp app/planned.cpp
+  app/govern.cpp app/lever.cpp app/planned.cpp app/dry_run.cpp
   app/init.cpp app/manual.cpp app/nearest.cpp app/node.cpp app/pay.cpp
   app/running_cluster.cpp app/running_here.cpp app/serve.cpp app/setup.cpp app/system_draft.cpp
   app/trace.cpp app/up_status.cpp bench/cpu.cpp

@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/app/commands.h"
+#include "chaos/app/dry_run.h"
 #include "chaos/app/progress.h"
 #include "chaos/check/comparison.h"
 #include "chaos/check/requirements.h"
@@ -199,7 +200,8 @@ int compare_command(const CompareOptions& options) {
   }
   if (options.dry_run) {
     print_plan(*plan);
-    return kExitPass;
+    const Status found = dry_run_subject(plan->experiment, options.binaries, options.runs_dir);
+    return found ? kExitPass : report_error(found.error());
   }
   return Compare(std::move(plan).value(), options).execute();
 }

@@ -12,6 +12,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/app/commands.h"
+#include "chaos/app/dry_run.h"
 #include "chaos/app/planned.h"
 #include "chaos/escalation/objectives.h"
 #include "chaos/evidence/bundle.h"
@@ -235,7 +236,8 @@ int escalate_command(const EscalateOptions& options) {
   }
   if (options.dry_run) {
     for (const Disturbance& step : stairs->steps) std::cout << describe(step) << "\n";
-    return kExitPass;
+    const Status found = dry_run_subject(*experiment, options.binaries, options.runs_dir);
+    return found ? kExitPass : report_error(found.error());
   }
   if (const Status able = can_sign(*stairs, options); !able) return report_error(able.error());
   return Escalation(std::move(experiment).value(), std::move(stairs).value(), options).execute();

@@ -10,6 +10,7 @@
 #include <sys/prctl.h>
 
 #include "chaos/app/one_run.h"
+#include "chaos/system/system_check.h"
 #include "chaos/system/system_subject.h"
 
 namespace roulette::system {

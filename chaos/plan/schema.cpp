@@ -49,6 +49,11 @@ const json* schema_of(const json& schema, const json::json_pointer& place) {
     if (node->contains("$ref"))
       node = &schema.at(json::json_pointer(node->at("$ref").get<std::string>().substr(1)));
     if (keys.empty()) return node;
+    if (node->contains("patternProperties")) {  // parts and taps, under names of the user's
+      node = &node->at("patternProperties").front();
+      keys.pop_back();
+      continue;
+    }
     const bool list = node->contains("items");
     if (!list && !(node->contains("properties") && node->at("properties").contains(keys.back())))
       return nullptr;
@@ -180,6 +185,9 @@ std::string unknown_key(const json& schema, const std::string& pointer, const st
   if (!key.empty() && key.find_first_not_of("0123456789") == std::string::npos)
     return what + ": a comma ends a value here; write numbers without one, 0.5 and 1000";
   const json* node = schema_of(schema, json::json_pointer(pointer));
+  if (node != nullptr && node->contains("patternProperties"))
+    return "'" + key + "' is not a valid name: use at most 40 lower-case letters, digits and " +
+           "hyphens, and begin with a letter";
   std::vector<std::string> known;
   if (node != nullptr && node->contains("properties")) {
     for (const auto& [name, inner] : node->at("properties").items()) known.push_back(name);
@@ -193,7 +201,9 @@ std::string unknown_key(const json& schema, const std::string& pointer, const st
 
 // What to write for a value that is of no use as it stands; empty when nothing is known.
 std::string remedy(const json* wanted, const json& value) {
-  if (wanted == nullptr || !value.is_string()) return "";
+  if (wanted == nullptr) return "";
+  if (!value.is_string())
+    return !value.is_null() && wanted->value("type", json()) == "string" ? "put it in quotes" : "";
   const std::string text = value.get<std::string>();
   if (const std::string odd = odd_character(text); !odd.empty()) return "it has " + odd;
   if (wanted->contains("enum")) {

@@ -27,14 +27,6 @@ std::uint64_t coins_for(const WorkloadPlan& workload) {
 Result<std::unique_ptr<Subject>> ClusterSubject::create(RunFolder& folder,
                                                         const Experiment& experiment,
                                                         const Binaries& binaries, bool keep) {
-  const bool drill =
-      std::any_of(experiment.faults.begin(), experiment.faults.end(),
-                  [](const FaultRule& rule) { return rule.recover.how == RecoverHow::Renewed; });
-  if (drill && !binaries.guest_signer.empty())
-    return Error{ErrorKind::Usage, experiment.path +
-                                       ": no signer comes back `renewed` where one "
-                                       "is somebody else's program (--signer), "
-                                       "which makes no new share"};
   std::unique_ptr<ClusterSubject> subject(
       new ClusterSubject(folder, experiment.cluster, binaries.signer));
   const Status made =

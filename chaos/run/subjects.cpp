@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "chaos/run/cluster_subject.h"
+#include "chaos/run/preflight.h"
 #include "chaos/system/system_subject.h"
 
 namespace roulette::chaos {
@@ -16,12 +17,13 @@ Result<MakeSubject> find_subject(const Experiment& experiment, const BinaryOptio
     std::error_code error;
     const std::string program = std::filesystem::read_symlink("/proc/self/exe", error).string();
     if (error) return Error{ErrorKind::Preflight, "/proc/self/exe: " + error.message()};
-    return MakeSubject([plan = *experiment.system, program](RunFolder& folder) {
+    return MakeSubject([plan = with_part_signals(experiment), program](RunFolder& folder) {
       return system::make_subject(folder.loop(), plan, {folder.path(), program});
     });
   }
   const Result<Binaries> found = Session::preflight(experiment.cluster, binaries);
   if (!found) return found.error();
+  if (const Status needs = check_cluster_needs(experiment, *found); !needs) return needs.error();
   return MakeSubject([experiment, found = *found, keep](RunFolder& folder) {
     return ClusterSubject::create(folder, experiment, found, keep);
   });

@@ -2,7 +2,8 @@
 add_library(roulette_who_was_paid STATIC system/who_was_paid.cpp)
 target_link_libraries(roulette_who_was_paid PUBLIC roulette_base PRIVATE roulette_bitcoin)
 
-add_library(roulette_program_answer STATIC system/program_answer.cpp)
+add_library(roulette_program_answer STATIC system/held_process.cpp system/program_answer.cpp
+  system/quoted_output.cpp)
 target_link_libraries(roulette_program_answer PUBLIC roulette_base)
 
 # HTTP to programs that are not ours. For the tool only: no daemon links libcurl.
@@ -11,11 +12,13 @@ add_library(roulette_curl_client STATIC system/curl_client.cpp)
 target_link_libraries(roulette_curl_client PUBLIC roulette_runtime PRIVATE CURL::libcurl)
 
 add_library(roulette_chaos_system STATIC
-  system/container_keeper.cpp system/held_process.cpp system/http_framer.cpp system/http_payer.cpp
+  system/container_keeper.cpp system/http_framer.cpp system/http_payer.cpp
   system/left_parts.cpp system/node_rpc.cpp system/part.cpp system/payment_request.cpp
   system/recorder.cpp system/regtest_chain.cpp system/rpc_message.cpp system/standing_taps.cpp
   system/start_apart.cpp system/system_subject.cpp system/tap.cpp system/tap_holder.cpp
   system/tap_link.cpp system/unit_keeper.cpp system/which_node.cpp)
+target_sources(roulette_chaos_system PRIVATE system/kill_hazard.cpp system/readiness.cpp
+  system/system_check.cpp)
 target_link_libraries(roulette_chaos_system
   PUBLIC roulette_who_was_paid roulette_chaos_subject roulette_chaos_plan roulette_runtime
     roulette_curl_client

@@ -52,18 +52,8 @@ Victim victim_of(const std::string& name) {
 // Whether what listens there is started and ended by the run.
 bool is_ours(const chaos::SystemPlan& plan, const std::string& place) {
   return std::any_of(plan.parts.begin(), plan.parts.end(), [&](const chaos::PartPlan& part) {
-    return !part.command.empty() && part.ready == place;
+    return !part.command.empty() && chaos::same_address(part.ready, place);
   });
-}
-
-bool starts_anything(const chaos::SystemPlan& plan) {
-  return std::any_of(plan.parts.begin(), plan.parts.end(),
-                     [](const chaos::PartPlan& part) { return !part.command.empty(); });
-}
-
-std::string described(const ProcessFacts& facts, const std::string& terms) {
-  return "process " + std::to_string(facts.pid) + " of user " + std::to_string(facts.uid) + ", " +
-         facts.executable + (terms.empty() ? "" : "; " + terms);
 }
 
 class SystemSubject final : public chaos::Subject, public chaos::Victims, public chaos::Points {
@@ -224,27 +214,15 @@ Status SystemSubject::start_taps(const Say& say) {
 }
 
 Status SystemSubject::start_parts(const Say& say) {
+  std::vector<Part*> parts;
+  for (auto& [name, member] : members_) parts.push_back(&member.part);
+  if (Status up = start_all(loop_, parts, kStartLimit, [this] { return cancelled_; }); !up)
+    return up;
   for (auto& [name, member] : members_) {
-    if (const Status started = member.part.ensure_started(); !started) return started;
-  }
-  const Instant deadline = loop_.now() + kStartLimit;
-  for (auto& [name, member] : members_) {
-    while (!member.part.serves()) {
-      if (cancelled_) return Error{ErrorKind::Preflight, "interrupted"};
-      const Result<ProcessFacts> found = member.part.find();
-      if (loop_.now() >= deadline) {
-        return found ? Error{ErrorKind::Preflight, "part " + name +
-                                                       ": nothing takes connections "
-                                                       "at " +
-                                                       member.part.plan().ready}
-                     : found.error();
-      }
-      [[maybe_unused]] const bool early = loop_.run_until([this] { return cancelled_; }, kLook);
-    }
     member.up = true;
-    const Result<ProcessFacts> found = member.part.find();
+    const Result<std::string> found = member.part.description();
     if (!found) return found.error();
-    say("part " + name + ": " + described(*found, member.part.terms()));
+    say("part " + name + ": " + *found);
   }
   return {};
 }
@@ -541,7 +519,8 @@ bool SystemSubject::kills_server_of(const std::string& tap) const {
   const bool to_node = is_place_of(plan_.chain, plan->to);
   return std::any_of(members_.begin(), members_.end(), [&](const auto& one) {
     const Member& member = one.second;
-    const bool serves = member.part.plan().ready == plan->to || (to_node && member.is_node);
+    const bool serves =
+        chaos::same_address(member.part.plan().ready, plan->to) || (to_node && member.is_node);
     return serves && member.dying && member.killed && member.paused == 0;
   });
 }
@@ -632,7 +611,7 @@ Status SystemSubject::finish(const std::function<Status()>& last_questions, cons
   if (!loop_.run_until([told] { return *told; }, kStatesLimit))
     trouble("the service did not tell the state of every payment");
   for (auto& [name, member] : members_) {
-    const Instant until = loop_.now() + kStands;
+    const Instant until = loop_.now() + kStands + member.part.probe_time();
     while (member.up && !member.part.serves() && loop_.now() < until) {
       [[maybe_unused]] const bool early = loop_.run_until([] { return false; }, kLook);
     }
@@ -665,51 +644,6 @@ Result<std::unique_ptr<chaos::Subject>> make_subject(runtime::EventLoop& loop,
                                                      const chaos::SystemPlan& plan,
                                                      const SystemPlace& place) {
   return std::unique_ptr<chaos::Subject>(std::make_unique<SystemSubject>(loop, plan, place));
-}
-
-Status describe_system(const chaos::SystemPlan& plan, const chaos::Subject::Say& say) {
-  runtime::EventLoop loop;
-  std::string missing;
-  const auto tell = [&](const std::string& name, const std::string& what, bool good) {
-    const std::string line = what.starts_with(name + ": ") ? what : name + ": " + what;
-    say(line);
-    if (!good) missing += (missing.empty() ? "" : "; ") + line;
-  };
-  for (const chaos::PartPlan& wanted : plan.parts) {
-    if (!wanted.command.empty()) {
-      tell("part " + wanted.name, "would be started: " + wanted.command.front(), true);
-      continue;
-    }
-    const Part part(loop, wanted, "/dev/null");
-    const Result<ProcessFacts> found = part.find();
-    tell("part " + wanted.name, found ? described(*found, part.terms()) : found.error().message,
-         found.ok());
-  }
-  for (const chaos::TapPlan& tap : plan.taps)
-    tell("tap " + tap.name, tap.listen + " to " + tap.to, true);
-  const auto payer = HttpPayer::create(loop, plan.payment);
-  if (payer) {
-    tell("payments", "asked for at " + plan.payment.request.url, true);
-  } else if (payer.error().kind != ErrorKind::Preflight || !starts_anything(plan)) {
-    tell("payments", payer.error().message, false);
-  } else {  // a secret may be written by a part at its start
-    tell("payments", payer.error().message + ", unless a part of the run makes it", true);
-  }
-  const auto starts_node = [&](const chaos::PartPlan& part) {
-    return !part.command.empty() && is_place_of(plan.chain, part.ready);
-  };
-  if (std::ranges::any_of(plan.parts, starts_node)) {
-    tell("chain", plan.chain.rpc + ", of a part that would be started", true);
-  } else {
-    const auto chain = RegtestChain::open(plan.chain, {});
-    tell("chain",
-         chain ? "regtest at " + plan.chain.rpc + ", block " +
-                     std::to_string((*chain)->start().height)
-               : chain.error().message,
-         chain.ok());
-  }
-  if (missing.empty()) return {};
-  return Error{ErrorKind::Preflight, "not all is there: " + missing};
 }
 
 }  // namespace roulette::system

@@ -26,8 +26,4 @@ struct SystemPlace {
                                                                    const chaos::SystemPlan& plan,
                                                                    const SystemPlace& place);
 
-// Each part, tap and the chain as they are found now, a line each; touches nothing. Preflight where
-// something is missing, after all lines.
-[[nodiscard]] Status describe_system(const chaos::SystemPlan& plan, const chaos::Subject::Say& say);
-
 }  // namespace roulette::system
