@@ -15,13 +15,20 @@ NO_NAMESPACES = 77
 
 # The beginning of a shell script that runs in a mount namespace of its own: $TOP/root becomes the
 # machine, $TOP/up holds what changed in it, $PACKAGE (may be empty) is installed, the folders
-# $HIDDEN are empty.
+# $HIDDEN are empty. An installation that the machine has is removed first, in a layer below `up`.
+# $MACHINE, if set, names the layers that stand for the machine.
 MAKE_ROOT = r"""set -eu
 mkdir -p "$TOP"
 mount -t tmpfs -o size=3g tmpfs "$TOP" || exit 77
 cd "$TOP"
-mkdir up work root
-mount -t overlay overlay -o lowerdir=/,upperdir=up,workdir=work root || exit 77
+mkdir clean up work root
+mount -t overlay overlay -o "lowerdir=${MACHINE:-/},upperdir=clean,workdir=work" root || exit 77
+if [ -e root/var/lib/dpkg/info/quorum-roulette.list ]; then
+  chroot root dpkg --no-triggers --force-unsafe-io --purge quorum-roulette
+fi
+rm -rf root/var/lib/roulette root/etc/roulette root/etc/systemd/system/roulette-*
+umount root
+mount -t overlay overlay -o "lowerdir=clean:${MACHINE:-/},upperdir=up,workdir=work" root
 IFS=:
 for folder in $HIDDEN; do
   [ ! -d "root$folder" ] || mount -t tmpfs tmpfs "root$folder"

@@ -18,8 +18,15 @@ STEPS = pathlib.Path(__file__).with_name("package_steps.py")
 USER = 4711  # nobody's
 LIMIT_S = 1500
 
+# The machine of a developer who uses the package: it is installed, and `roulette setup` was run.
+USED_MACHINE = clean_root.MAKE_ROOT + r"""
+mkdir -p root/var/lib/roulette/deps
+echo '{}' >root/var/lib/roulette/deps/manifest.json
+umount -R root
+MACHINE=$TOP/up:$TOP/clean:/ TOP=$TOP/again
+"""
 # As root what `roulette setup` leaves and checks, then all the rest as a user who has no account.
-INSTALLED = clean_root.MAKE_ROOT + r"""
+INSTALLED = USED_MACHINE + clean_root.MAKE_ROOT + r"""
 mkdir -p root/home/user root/var/lib/roulette
 mount --bind "$HOME_FOLDER" root/home/user
 cp -r "$DEPS" root/var/lib/roulette/deps
@@ -56,6 +63,7 @@ class Package(unittest.TestCase):
             self.in_clean_root(runs, package)
         else:
             self.in_a_folder(runs, package)
+            self.skipTest("it ran from a folder; installing and removing the package need root")
 
     def test_clone(self):
         """By hand: from a local URL and nothing else, but for what was downloaded already."""

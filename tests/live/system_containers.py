@@ -8,7 +8,7 @@ import pathlib
 import subprocess
 
 from run_tool import PATIENCE, stat_of, wait_for
-from system_units import Kept, run_tests
+from system_units import Kept, RealKeeper, run_tests
 
 NAME = "payout"
 SOCKET = pathlib.Path("/run/podman.sock")
@@ -97,7 +97,35 @@ class Container(Kept):
                          "restart policy on-failure$")
 
 
+class UnsafeContainer(RealKeeper):
+    WORDS = ["--network=host", "--volume", "/books", "--rootfs", str(MACHINE), "sleep", "1000"]
+
+    def pid_of(self, name):
+        return podman("ps", "--filter", f"name={name}", "--format", "{{.Pid}}").strip()
+
+    def test_refused(self):
+        """By its name, by a pid file and by the unit that wraps it; its volume stays."""
+        for name, flags, status in (("kept", [], 0), ("removed", ["--rm"], 2)):
+            podman("run", "--detach", "--name", name, *flags, *self.WORDS)
+            self.addCleanup(podman, "rm", "--force", "--volumes", "--time=0", name)
+            (self.folder / "pid").write_text(self.pid_of(name))
+            # The container's root is a mount of this one, so its program has the same path.
+            parts = [{"container": name, "engine": f"unix://{SOCKET}"},
+                     dict(self.by_pid, engine=str(SOCKET))]
+            for part in parts:
+                if status == 0:
+                    self.dry(part, 0)
+                else:
+                    self.refused(part, "--rm", "anonymous volumes")
+        self.start_unit("wraps", service="KillSignal=SIGKILL\nExecStart=/usr/bin/podman run --rm "
+                        "--name wrapped " + " ".join(self.WORDS))
+        self.addCleanup(podman, "rm", "--force", "--ignore", "--volumes", "--time=0", "wrapped")
+        wait_for(lambda: self.pid_of("wrapped"), 60, "the unit's container runs")
+        self.refused({"systemd": "wraps"}, "wraps.service has `podman run --rm`")
+        self.assertEqual(len(podman("volume", "ls", "--quiet").split()), 3)
+
+
 if __name__ == "__main__":
     served = serve()
-    run_tests(Container, "test_back_by_its_policy", "test_back_by_the_run", "test_told_to_end")
+    run_tests(UnsafeContainer, Container)
     served.terminate()

@@ -5,9 +5,12 @@ Invariant: the unit is systemd's; the tool only strikes its process and sees who
 """
 import pathlib
 import re
+import subprocess
 import unittest
 
+import parts_test
 import under_systemd
+from run_tool import wait_for
 from system_test import Payout
 
 UNIT = pathlib.Path("/etc/systemd/system/payout.service")
@@ -25,10 +28,44 @@ class Kept(Payout):
         return path
 
 
-def run_tests(case, *names):
-    result = unittest.TextTestRunner(verbosity=2).run(unittest.TestSuite(map(case, names)))
-    under_systemd.seen({"ran": result.testsRun,
-                        "wrong": [text for _, text in result.failures + result.errors]})
+class RealKeeper(parts_test.Stage):
+    """Targets that are refused, with this machine's systemctl: that of the test's own systemd."""
+    def setUp(self):
+        super().setUp()
+        (self.folder / "bin/systemctl").unlink()
+
+    def start_unit(self, name, unit="", service="ExecStart=/bin/sleep 1000"):
+        UNIT.with_name(f"{name}.service").write_text(
+            f"[Unit]\nDefaultDependencies=no\n{unit}\n[Service]\n{service}\n")
+        under_systemd.systemctl("daemon-reload")
+        under_systemd.systemctl("start", name)
+        self.addCleanup(under_systemd.systemctl, "stop", name)
+        return wait_for(lambda: int(under_systemd.facts(name)["MainPID"]), 20, f"{name} runs")
+
+
+class UnsafeUnit(RealKeeper):
+    def test_refused(self):
+        self.start_unit("plain")
+        self.dry({"systemd": "plain"}, 0, "; plain.service, Restart=no")
+        self.start_unit("reboots", "FailureAction=reboot")
+        self.dry({"systemd": "reboots", "disposable": True}, 2, "FailureAction=reboot")
+        pid = self.start_unit("cleans", service="ExecStart=/bin/sleep 1000\nExecStopPost=/bin/true"
+                              "\nExecStopPost=-/absent/docker rm -v pay\nExecStopPost=/bin/true")
+        self.refused({"systemd": "cleans"}, "cleans.service has `docker rm`")
+        (self.folder / "pid").write_text(str(pid))
+        self.refused(self.by_pid, "cleans.service has `docker rm`")
+        for restart, status, said in (("no", 2, "transient"), ("always", 0, "Restart=always")):
+            subprocess.run(["systemd-run", "--unit", restart, "-p", "DefaultDependencies=no", "-p",
+                            f"Restart={restart}", "sleep", "1000"], check=True, timeout=120)
+            self.dry({"systemd": restart}, status, said)
+
+
+def run_tests(*cases):
+    """The tests that each class defines itself. One that is skipped counts as wrong."""
+    tests = [case(name) for case in cases for name in vars(case) if name.startswith("test_")]
+    result = unittest.TextTestRunner(verbosity=2).run(unittest.TestSuite(tests))
+    wrong = result.failures + result.errors + result.skipped
+    under_systemd.seen({"ran": result.testsRun, "wrong": [text for _, text in wrong]})
 
 
 class Unit(Kept):
@@ -75,4 +112,4 @@ RestartSec=100ms
 
 
 if __name__ == "__main__":
-    run_tests(Unit, "test_killed", "test_told_to_end", "test_told_to_end_and_started_always")
+    run_tests(UnsafeUnit, Unit)

@@ -25,7 +25,7 @@ if [ -n "$DEBIAN" ]; then
   export DEBIAN_FRONTEND=noninteractive
   install() { chroot root apt-get -qq install -y --no-install-recommends $DEBIAN; }
   # What this machine knows of the archive may be old, or nothing.
-  install || { chroot root apt-get -qq update; install; } || exit 77
+  install || { chroot root apt-get -qq update; install; }
 fi
 mkdir -p root/drive root/var/lib/roulette/deps root/etc/roulette groups
 mount --bind "$INSIDE" root/drive
@@ -99,6 +99,10 @@ cd /; umount "$d"; rmdir "$d"
 def run_script(test, runs, package, script, debian=""):
     """What the script wrote to /drive/seen.json, as data. Without a package (None) the tool is this
     checkout's. `debian`: names of Debian's packages that the script needs, installed there."""
+    if not clean_root.can_make_root():
+        test.skipTest("it needs root, to start systemd in namespaces of its own")
+    if not os.path.exists("/lib/systemd/systemd"):
+        debian += " systemd"
     inside = runs / "inside"
     for folder in ("tests/live", "chaos/experiments/payout", "docs/examples"):
         shutil.copytree(ROOT / folder, inside / folder, dirs_exist_ok=True,

@@ -1,0 +1,19 @@
+# The parts of a user's system: found, probed, refused. tool_test: see cli_tests.cmake.
+tool_test(NAME "a container that a kill would remove is refused as a target" TIMEOUT 60
+  COMMAND parts_test.py Unsafe.test_containers)
+tool_test(NAME "a command that wraps a container is refused as a target" TIMEOUT 60
+  COMMAND parts_test.py Unsafe.test_commands)
+tool_test(NAME "a command that detaches or exits stops the run at once, and leaves nothing"
+  TIMEOUT 60 COMMAND parts_test.py Commands)
+tool_test(NAME "addresses, probes, pid files and unit names of parts are read or refused by cause"
+  TIMEOUT 90 COMMAND parts_test.py Input)
+tool_test(NAME "a dry run finds what would stop a run from starting, and executes nothing"
+  TIMEOUT 90 COMMAND parts_test.py DryRun)
+tool_test(NAME "the bitcoin-cli that setup fetches talks to the node of roulette node" TIMEOUT 90
+  COMMAND parts_test.py Setup)
+tool_test(NAME "a service behind an open port is late by its HTTP probe" TIMEOUT 150 WAITS
+  COMMAND parts_ready_test.py HeldPort.test_late_by_http)
+tool_test(NAME "a service behind an open port is late by its command probe" TIMEOUT 150 WAITS
+  COMMAND parts_ready_test.py HeldPort.test_late_by_command)
+tool_test(NAME "a quick service behind an open port passes with its readiness proven" TIMEOUT 150
+  WAITS COMMAND parts_ready_test.py HeldPort.test_quick_twin)
