@@ -13,6 +13,9 @@ target_link_libraries(roulette_test_main PUBLIC roulette_flags Catch2::Catch2)
 # machine.
 set(ROULETTE_TEST_PATIENCE 5)
 
+# Python's unittest exits with 0 after a skip. This is its last line then, unless a test failed.
+set(ROULETTE_PYTHON_SKIPPED "OK [(]skipped=[0-9]+[)]")
+
 # roulette_test(NAME name TIER tier SOURCES a.cpp ... LINK target ... [TIMEOUT s])
 function(roulette_test)
   cmake_parse_arguments(T "" "NAME;TIER;TIMEOUT" "SOURCES;LINK" ${ARGN})
@@ -30,7 +33,7 @@ function(roulette_test)
   catch_discover_tests(${T_NAME} TEST_PREFIX "${T_TIER}: "
     EXTRA_ARGS --warn NoAssertions  # which fails a case or section that asserted nothing
     PROPERTIES LABELS ${T_TIER} TIMEOUT ${T_TIMEOUT} COST ${cost}
-    SKIP_REGULAR_EXPRESSION "skipped: no vectors"
+    SKIP_REGULAR_EXPRESSION "skipped: no"
     # A name with a semicolon arrives cut off, matches nothing and would pass.
     FAIL_REGULAR_EXPRESSION "No test cases matched")
 endfunction()

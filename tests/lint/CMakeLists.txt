@@ -1,7 +1,8 @@
 # The rules of the tree as tests: they hold, and each of them bites.
 function(lint_test name)
   add_test(NAME ${name} COMMAND ${ROULETTE_PYTHON} ${ARGN})
-  set_tests_properties(${name} PROPERTIES LABELS lint TIMEOUT 120)
+  set_tests_properties(${name} PROPERTIES LABELS lint TIMEOUT 120
+    SKIP_REGULAR_EXPRESSION "${ROULETTE_PYTHON_SKIPPED}")
 endfunction()
 lint_test("lint: the tree keeps its rules" ${CMAKE_SOURCE_DIR}/tools/lint)
 lint_test("lint: each rule reports a planted violation" ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py)
@@ -14,6 +15,9 @@ lint_test("lint: sources that could take each other's names are compiled apart"
   ${CMAKE_CURRENT_SOURCE_DIR}/source_groups_test.py)
 lint_test("lint: the summary of a test run is honest"
   ${CMAKE_CURRENT_SOURCE_DIR}/test_summary_test.py)
+lint_test("lint: a Python test that skips is counted as skipped"
+  ${CMAKE_CURRENT_SOURCE_DIR}/skips_test.py ${CMAKE_CTEST_COMMAND} ${CMAKE_BINARY_DIR}
+  ${ROULETTE_PYTHON_SKIPPED})
 
 if(TARGET roulette AND TARGET roulette-signer AND TARGET roulette-coordinator AND
    TARGET roulette-ledger)

@@ -17,6 +17,7 @@ function(tool_test)
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties("live: ${T_NAME}" PROPERTIES LABELS live TIMEOUT ${T_TIMEOUT}
     COST ${cost} ENVIRONMENT "${tool_environment}"
+    SKIP_REGULAR_EXPRESSION "${ROULETTE_PYTHON_SKIPPED}"
     FIXTURES_SETUP "${T_SETUP}" FIXTURES_REQUIRED "${T_NEEDS}")
   if(T_WAITS)
     get_property(before GLOBAL PROPERTY roulette_waiting_tests)

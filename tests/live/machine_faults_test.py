@@ -174,8 +174,11 @@ class MachineFaults(unittest.TestCase):
             self.c.pays("before")
             for name in ("signer-0", "ledger-0", "coordinator-0"):
                 self.port_taken(name)
-                self.read_only(name)
+                if os.environ.get(NAMESPACE):
+                    self.read_only(name)
             self.c.judge()
+        if not os.environ.get(NAMESPACE):
+            self.skipTest("ports were tried; a read-only folder needs root, to mount one")
 
     def port_taken(self, name):
         pid, before = self.c.pid(name), len(self.c.exits(name))
@@ -198,9 +201,6 @@ class MachineFaults(unittest.TestCase):
         self.c.wait_ready(name)
 
     def read_only(self, name):
-        if not os.environ.get(NAMESPACE):
-            print(f"NO MOUNT HERE: {name} with a read-only folder is not tried")
-            return
         folder = self.own_disk(name)
         before = len(self.c.exits(name))
         os.kill(self.c.pid(name), signal.SIGKILL)

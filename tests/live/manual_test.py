@@ -4,7 +4,6 @@ Invariant: --help is the measure; bash, and groff where there is one, read what 
 commands.
 """
 import re
-import shutil
 import subprocess
 import unittest
 
@@ -53,10 +52,9 @@ class Manual(unittest.TestCase):
         self.assertIn("--seed", commands["run",])
         script = run_tool.roulette("completion", "bash").stdout
         page = run_tool.roulette("man").stdout
-        if shutil.which("groff"):  # no part of what tools/setup installs
-            made = subprocess.run(["groff", "-man", "-Tascii", "-ww"], input=page, text=True,
-                                  capture_output=True, timeout=20)
-            self.assertEqual((made.returncode, made.stderr), (0, ""))
+        made = subprocess.run(["groff", "-man", "-Tascii", "-ww"], input=page, text=True,
+                              capture_output=True, timeout=20)
+        self.assertEqual((made.returncode, made.stderr), (0, ""))
         for words, flags in commands.items():
             head = r"\n\.SS roulette " + r" ".join(words).replace("-", r"\\-") + r"\n"
             section = re.split(head if words else r"\n\.SH OPTIONS\n", page)

@@ -231,7 +231,7 @@ class NodeRpc:
         body = json.dumps({"id": 1, "method": method, "params": list(params)}).encode()
         token = base64.b64encode(self.cookie.read_bytes()).decode()
         request = urllib.request.Request(self.url, body, {"Authorization": f"Basic {token}"})
-        with urllib.request.urlopen(request, timeout=10) as response:
+        with urllib.request.urlopen(request, timeout=15 * PATIENCE) as response:
             return json.load(response)["result"]
 
     def payments(self):

@@ -6,13 +6,15 @@ against the run's own records.
 import contextlib
 import http.client
 import json
+import os
 import re
 import shutil
 import unittest
 import urllib.parse
+from unittest import mock
 
 import run_tool
-from run_tool import EXPERIMENT, Tool, fresh_runs, records, wait_for, wait_gone
+from run_tool import EXPERIMENT, Tool, fresh_runs, records, roulette, wait_for, wait_gone
 
 PAGES = ["/", "/page.js", "/run.js", "/page.css", "/api.html", "/openapi.json", "/enter"]
 
@@ -116,6 +118,7 @@ class Serve(unittest.TestCase):
 
     def test_run(self):
         runs = fresh_runs("serve-run")
+        self.enterContext(mock.patch.dict(os.environ, XDG_CONFIG_HOME=str(runs / "config")))
         with Server(runs) as server:
             run = start(server)
             server.json("POST", "/v1/jobs", {"experiment": "own/mine.yaml"}, 202)
@@ -153,9 +156,10 @@ class Serve(unittest.TestCase):
 
     def downloads(self, server, run):
         status, _, text = server.ask("POST", f"/v1/runs/{run}/bundle")
-        if status == 424:  # the user of this test has no key, and is told how to get one
-            self.assertIn("roulette key new", json.loads(text)["detail"])
-            return
+        self.assertEqual(status, 424, text)
+        self.assertIn("roulette key new", json.loads(text)["detail"])
+        self.assertEqual(roulette("key", "new").returncode, 0)
+        status, _, text = server.ask("POST", f"/v1/runs/{run}/bundle")
         self.assertEqual(status, 201, text)
         status, headers, bundle = server.ask("GET", f"/v1/runs/{run}/bundle")
         self.assertEqual((status, int(headers["Content-Length"])), (200, len(bundle)))

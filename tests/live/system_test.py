@@ -15,7 +15,6 @@ import sys
 import unittest
 import urllib.request
 
-import clean_root
 import systemd_root
 from ports import free_ports
 from run_tool import (PATIENCE, TOOL, NodeRpc, alive, fresh_runs, main, program, records,
@@ -243,11 +242,9 @@ class Payout(unittest.TestCase):
 class Keepers(unittest.TestCase):
     """The same service where others start it: scripts in a systemd of this test's own."""
     def run_script(self, name, debian=""):
-        if not clean_root.can_make_root() or not pathlib.Path("/lib/systemd/systemd").exists():
-            self.skipTest("systemd as root, in namespaces of its own, is what this shows")
         seen = systemd_root.run_script(self, fresh_runs(name.replace("_", "-")), None, name + ".py",
                                        debian)
-        self.assertEqual(seen, {"ran": 3, "wrong": []}, "\n".join(seen["wrong"]))
+        self.assertEqual(seen, {"ran": 4, "wrong": []}, "\n".join(seen["wrong"]))
 
     def test_systemd(self):
         self.run_script("system_units")

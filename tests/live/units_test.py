@@ -120,8 +120,6 @@ class Units(unittest.TestCase):
     # ---- under systemd, as the package installs them ----
 
     def boot(self, name, script, prepare=lambda inside: None):
-        if not clean_root.can_make_root() or not pathlib.Path("/lib/systemd/systemd").exists():
-            self.skipTest("systemd as root, in namespaces of its own, is what this shows")
         runs = fresh_runs(name)
         prepare(runs / "inside")
         return systemd_root.run_script(self, runs, clean_root.packed(), script)

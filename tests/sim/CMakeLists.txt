@@ -19,7 +19,7 @@ function(sim_command_test words case)
     COMMAND ${ROULETTE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/sim_command_test.py SimCommand.${case}
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties("sim: ${words}" PROPERTIES LABELS sim TIMEOUT 300
-    ENVIRONMENT "${sim_environment}")
+    ENVIRONMENT "${sim_environment}" SKIP_REGULAR_EXPRESSION "${ROULETTE_PYTHON_SKIPPED}")
 endfunction()
 sim_command_test("a sweep adds up alike for any number of jobs, and each seed runs alike twice"
   test_jobs)

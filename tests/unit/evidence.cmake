@@ -14,7 +14,8 @@ target_link_libraries(small_bundle PRIVATE roulette_flags Catch2::Catch2 roulett
 set_target_properties(small_bundle PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 function(python_test name)
   add_test(NAME ${name} COMMAND ${ROULETTE_PYTHON} -B ${ARGN})
-  set_tests_properties(${name} PROPERTIES LABELS unit TIMEOUT 300)
+  set_tests_properties(${name} PROPERTIES LABELS unit TIMEOUT 300
+    SKIP_REGULAR_EXPRESSION "${ROULETTE_PYTHON_SKIPPED}")
 endfunction()
 python_test("unit: Python alone verifies a bundle and finds every forgery"
   ${CMAKE_CURRENT_SOURCE_DIR}/verify_bundle_test.py $<TARGET_FILE:small_bundle>)

@@ -178,7 +178,7 @@ TEST_CASE("threads of the kernel are never held") {
     if (held.error().kind == ErrorKind::Refused) ++seen;
     if (seen == 3) break;
   }
-  if (seen == 0) WARN("no thread of the kernel can be seen in here");
+  if (seen == 0) WARN("skipped: no kernel thread can be seen here");
 }
 
 TEST_CASE("what a run that was killed left is told with what to do, until it is mended") {
