@@ -69,6 +69,7 @@ class Engine {
   std::atomic<int> says_pid = -1;      // in place of the truth
   std::atomic<bool> says_id = true;    // the one that stands in the process's group
   std::atomic<bool> restarts = false;  // its policy; this engine never follows it
+  std::atomic<bool> removes = false;   // --rm
 
  private:
   void start() {
@@ -88,7 +89,9 @@ class Engine {
                   {"Pid", pid},
                   {"ExitCode", pid_ > 0 ? 0 : 137},
                   {"StartedAt", "start " + std::to_string(starts_)}}},
-                {"HostConfig", {{"RestartPolicy", {{"Name", restarts ? "always" : "no"}}}}}}
+                {"HostConfig",
+                 {{"AutoRemove", removes.load()},
+                  {"RestartPolicy", {{"Name", restarts ? "always" : "no"}}}}}}
         .dump();
   }
 
@@ -191,6 +194,82 @@ TEST_CASE("an engine that does not follow its restart policy is named, and start
   REQUIRE(books.part.start_again(kPatience, [&](Result<ProcessFacts> p) { now = std::move(p); }));
   REQUIRE(books.loop.run_until([&] { return now.has_value(); }, kPatience));
   CHECK(now->ok());
+}
+
+TEST_CASE("a container with --rm is refused at the start, and again at the kill") {
+  Books books;
+  REQUIRE(books.part.check_signals().ok());
+  const ProcessFacts before = books.part.find().value();
+  books.engine.removes = true;
+  const Status killed = books.part.strike(GENERATE(SIGKILL, SIGTERM), [](const Status&) {});
+  REQUIRE_FALSE(killed.ok());
+  CHECK(killed.error().kind == ErrorKind::Refused);
+  CHECK_THAT(killed.error().message, Catch::Contains("Create it again without --rm"));
+  CHECK_FALSE(start_all(books.loop, {&books.part}, kPatience, [] { return false; }).ok());
+  CHECK(books.part.find().value().same_as(before));
+  CHECK_FALSE(HeldProcess::hold(before.pid).value().stopped());
+}
+
+TEST_CASE("commands that remove a container, or are only its client, are recognised") {
+  const auto kinds = [](const std::string& script) {
+    std::string out;
+    for (const Hazard& hazard : hazards_of_command({"sh", "-c", script}, "it", true))
+      out += hazard.kind == Hazard::Kind::Destroys ? "D" : "C";
+    return out;
+  };
+  const auto [script, expected] = GENERATE(table<std::string, std::string>({
+      {"exec /usr/bin/docker run --rm --name pay image", "DC"},
+      {"sudo podman --log-level info container run \\\n  --rm=true -d image", "D"},
+      {"docker run 2>&1 '--rm' image", "DC"},
+      {"docker compose -f pay.yml run --rm pay", "DC"},
+      {"podman run -d --replace --name pay image", "D"},
+      {"podman run -d --rmi image", "D"},
+      {"docker rm -f pay; docker run -d --name pay image", "D"},
+      {"docker-compose down && docker-compose up", "DC"},
+      {"{ path=/usr/bin/podman ; argv[]=podman kube play --replace a.yml ; pid=0 }", "D"},
+      {"conmon -c 12 --exit-command-arg cleanup --exit-command-arg --rm", "D"},
+      {"systemd-nspawn --ephemeral -D /srv/pay", "D"},
+      {"docker run --rm=false image", "C"},
+      {"docker start -a pay", "C"},
+      {"docker start db && exec payout --rm", ""},
+      {"conmon -c 12 --exit-command-arg cleanup", ""},
+      {"payout run --rm --socket /run/docker.sock", ""},
+  }));
+  INFO(script);
+  CHECK(kinds(script) == expected);
+}
+
+TEST_CASE("a process's container is found in its control group or its mounts") {
+  const std::string id = std::string(32, 'a') + std::string(32, '7');
+  for (const std::string& text :
+       {"0::/system.slice/docker-" + id + ".scope\n", "9:pids:/\n4:memory:/docker/" + id + "\n",
+        "0::/machine.slice/libpod-" + id + ".scope/container\n",
+        "0::/kubepods/besteffort/pod1b2c-3d/" + id + "\n"})
+    CHECK(container_id_in_cgroup(text) == id);
+  CHECK(container_id_in_cgroup("0::/system.slice/docker.service\n").empty());
+  const std::string folder = "/var/lib/docker/containers/" + id;
+  CHECK(container_id_in_mounts("61 59 8:1 " + folder + "/hostname /etc/hostname rw - ext4") == id);
+  // As the engine's host sees a container.
+  CHECK(container_id_in_mounts("61 29 0:5 / " + folder + "/mounts/shm rw - tmpfs shm").empty());
+}
+
+TEST_CASE("only parts with an HTTP or command probe are listed as proven ready") {
+  const auto plan = [](const char* parts) {
+    return chaos::read_system(
+        json{{"chain", json::object()},
+             {"parts", json::parse(parts)},
+             {"payment", {{"request", {{"url", "http://127.0.0.1:1/"}}}, {"accepted", {200}}}}});
+  };
+  CHECK(chaos::terms_json(plan(R"({"a": {"ready": {"tcp": "localhost:1"}}, "b": {}})")) ==
+        R"({"accepted":[200],"confirmations":1,"fee_from_amount_sat":0,"paid_within_us":null,)"
+        R"("refused":[],"returns_within_us":{},"status":false})");
+  const chaos::SystemPlan probed = plan(R"({"a": {"ready": {"http": "https://[::1]/up?x=a:b"}},
+      "b": {"ready": {"tcp": "db:1"}}, "c": {"ready": {"command": ["true"]}}})");
+  CHECK(probed.parts.at(0).ready == "[::1]:443");
+  CHECK(json::parse(chaos::terms_json(probed)).at("proven_ready") == json::array({"a", "c"}));
+  CHECK(chaos::same_address("LocalHost:443", probed.parts.at(0).ready));
+  CHECK_FALSE(chaos::same_address("db:443", probed.parts.at(0).ready));
+  CHECK_FALSE(chaos::same_address("", ""));
 }
 
 TEST_CASE("an engine's word is not enough for a blow") {

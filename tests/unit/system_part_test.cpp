@@ -13,6 +13,8 @@
 
 #include "chaos/system/held_process.h"
 #include "chaos/system/part.h"
+#include "chaos/system/program_answer.h"
+#include "chaos/system/quoted_output.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
@@ -56,7 +58,30 @@ bool comes(const std::function<bool()>& done) {
 
 }  // namespace
 
-TEST_CASE("a pid file holds one process's number and nothing else") {
+TEST_CASE("a pid file is read as its program writes it") {
+  using namespace std::string_literals;
+  for (const std::string& text :
+       {"4711"s, "4711\n"s, "4711\r\n"s, "\xEF\xBB\xBF"s + "4711\r\n", "4711 \n\n"s,
+        "                            4711\n"s, "4711\n\0\0"s,
+        "4711\n/usr/sbin/sendmail -bd -q15m\n"s,
+        "4711\n/var/lib/postgresql/15/main\n1798270000\n5432\n/run/postgresql\nlocalhost\n"
+        "   131074         2\nready   \n"s}) {
+    INFO(text);
+    const Result<pid_t> pid = pid_in_file(text);
+    CHECK((pid && *pid == 4711));
+  }
+  for (const char* wrong : {"", " \r\n", "1\n", "4711 4712", "4711\n4712\n", "pid=4711", "0",
+                            "-4711\n/var/lib/postgresql\n", "47x11"}) {
+    INFO(wrong);
+    CHECK_FALSE(pid_in_file(wrong).ok());
+  }
+  runtime::test::TemporaryFolder folder;
+  const std::string fifo = (folder / "fifo").string();
+  REQUIRE(::mkfifo(fifo.c_str(), 0600) == 0);
+  CHECK(refusal(find_by_pid_file(fifo, "/bin/sh")) == fifo + ": it is not a regular file");
+}
+
+TEST_CASE("a pid is one decimal number and nothing else") {
   CHECK(parse_pid("4711").value() == 4711);
   CHECK(parse_pid("4711\n").value() == 4711);
   for (const char* wrong : {"", "\n", "0", "1", "-5", "+5", "04711", "4711 ", " 4711", "4711\n\n",
@@ -101,7 +126,7 @@ TEST_CASE("a pid file that is a dead process's names nobody") {
   // Written before this process began: its number was given out again.
   const timespec long_ago[2] = {{1'000'000'000, 0}, {1'000'000'000, 0}};
   REQUIRE(::utimensat(AT_FDCWD, file.c_str(), long_ago, 0) == 0);
-  CHECK(refusal(find_by_pid_file(file, sleep)).find("its number is another one's") !=
+  CHECK(refusal(find_by_pid_file(file, sleep)).find("now belongs to another process") !=
         std::string::npos);
 }
 
@@ -292,4 +317,123 @@ TEST_CASE("a part that nobody brings back is said with what to do") {
   REQUIRE(loop.run_until([&] { return !why.empty(); }, kPatience));
   CHECK(why.starts_with("payout has not come back: "));
   CHECK(why.ends_with("; start it by hand"));
+}
+
+TEST_CASE("a signal to a command reaches what has detached from it") {
+  runtime::test::TemporaryFolder folder;
+  runtime::EventLoop loop;
+  const std::string file = (folder / "pid").string();
+  chaos::PartPlan plan;
+  plan.name = "payout";
+  // Its own session, no parent and no environment: as a daemon that sets its title.
+  plan.command = {"sh", "-c",
+                  "(env -i setsid sleep 1000 & echo $! > " + file + ".new); mv " + file + ".new " +
+                      file + "; exec sleep 1000"};
+  Part part(loop, plan, (folder / "log").string());
+  REQUIRE(part.ensure_started().ok());
+  pid_t daemon = 0;
+  REQUIRE(comes([&] { return std::ifstream(file) >> daemon && daemon > 1; }));
+  const HeldProcess held = HeldProcess::hold_unread(daemon).value();
+  const Child stranger({"sleep", "1000"});
+  std::optional<Status> done;
+  const auto told = [&](Status status) { done = std::move(status); };
+  SECTION("SIGKILL") {
+    REQUIRE(part.strike(SIGKILL, told).ok());
+    REQUIRE(loop.run_until([&] { return done.has_value(); }, kPatience));
+    CHECK(held.gone());
+  }
+  SECTION("SIGSTOP, and the end of the run") {
+    REQUIRE(part.pause(told).ok());
+    REQUIRE(loop.run_until([&] { return done.has_value(); }, kPatience));
+    CHECK(held.stopped());
+    CHECK(part.go_on().ok());
+    CHECK(part.end(kPatience).ok());
+    CHECK(held.gone());
+  }
+  CHECK(::waitpid(stranger.pid, nullptr, WNOHANG) == 0);
+  static_cast<void>(held.signal(SIGKILL));
+}
+
+TEST_CASE("a command that exits when it is started again is reported at once, with its log") {
+  runtime::test::TemporaryFolder folder;
+  runtime::EventLoop loop;
+  const std::string lock = (folder / "lock").string();
+  chaos::PartPlan plan;
+  plan.name = "payout";
+  plan.command = {"sh", "-c", "mkdir " + lock + " || exit 3; exec sleep 1000"};
+  plan.probe.command = {"false"};
+  Part part(loop, plan, (folder / "log").string());
+  REQUIRE(part.ensure_started().ok());
+  REQUIRE(comes([&] { return fs::exists(lock); }));
+  bool gone = false;
+  REQUIRE(part.strike(SIGKILL, [&](const Status&) { gone = true; }).ok());
+  REQUIRE(loop.run_until([&] { return gone; }, kPatience));
+  std::string why;
+  REQUIRE(part.bring_back(seconds(900), [&](const Result<ProcessFacts>& now) {
+    why = now ? "it is back" : now.error().message;
+  }));
+  REQUIRE(loop.run_until([&] { return !why.empty(); }, kPatience));
+  CHECK_THAT(why, Catch::Contains("its command exited with status 3; its log ends: mkdir: "));
+}
+
+TEST_CASE("the loop runs on while a readiness probe hangs, and no earlier result counts") {
+  runtime::test::TemporaryFolder folder;
+  runtime::EventLoop loop;
+  const std::string gate = (folder / "gate").string(), began = (folder / "began").string();
+  const std::string healthy = (folder / "healthy").string();
+  chaos::PartPlan plan;
+  plan.name = "payout";
+  plan.command = {"sleep", "1000"};
+  // It finds the part healthy, and then waits before it says so.
+  plan.probe.command = {"sh", "-c",
+                        "test -e " + healthy + " || exit 1; touch " + began + "; until test -e " +
+                            gate + "; do sleep 0.01; done"};
+  plan.probe.timeout_ms = 60'000;
+  Part part(loop, plan, (folder / "log").string());
+  REQUIRE(part.ensure_started().ok());
+  std::ofstream(healthy).flush();
+  REQUIRE(comes([&] { return !part.serves() && fs::exists(began); }));
+  fs::remove(healthy);
+  bool gone = false;
+  REQUIRE(part.strike(SIGKILL, [&](const Status&) { gone = true; }).ok());
+  REQUIRE(loop.run_until([&] { return gone; }, kPatience));
+  std::optional<bool> back;
+  REQUIRE(part.bring_back(kPatience, [&](const Result<ProcessFacts>& now) { back = now.ok(); }));
+  std::ofstream(gate).flush();
+  CHECK_FALSE(loop.run_until([&] { return back.has_value(); }, milliseconds(400)));
+  std::ofstream(healthy).flush();
+  CHECK(loop.run_until([&] { return back.value_or(false); }, kPatience));
+  CHECK(part.end(kPatience).ok());
+}
+
+TEST_CASE("a program that is asked something ends within its limits, which are named") {
+  const auto why = [](const std::string& script, Duration limit) {
+    const Result<std::string> said = program_answer({"sh", "-c", script}, limit);
+    return said ? "said " + *said : said.error().message;
+  };
+  CHECK(why("exec >&- 2>&-; exec sleep 1000", milliseconds(100)) == "sh: no answer in 100 ms");
+  CHECK(why("exec yes", kPatience) == "sh: it wrote more than 64 KiB");
+  CHECK(why("exit 3", kPatience) == "sh: it failed: it exited with status 3");
+  CHECK(why("echo no; echo password=Sesame99; exit 1", kPatience) == "sh: password=***");
+  // A child in the background keeps the pipe open.
+  const Result<std::string> child = program_answer({"sh", "-c", "sleep 1000 & echo $!"}, kPatience);
+  REQUIRE(child.ok());
+  CHECK(HeldProcess::hold_unread(parse_pid(*child).value()).value().signal(SIGKILL).ok());
+}
+
+TEST_CASE("quoted output holds no secret and no control character") {
+  const std::vector<std::string> command{"payout", "--rpc-password", "Sesame99", "--port", "8080"};
+  CHECK(quoted_command(command) == "payout --rpc-password *** --port 8080");
+  for (const char* line :
+       {"login with Sesame99 failed", "postgres://u:Hunter22@db/x", "postgres://u:H@nter22@db/x",
+        "{\"api_key\": \"Hunter22\"}", "Authorization: Bearer Hunter22", "PGPASSWORD=Hunter22",
+        "curl -u me:Hunter22 x", "-rpcpassword=Hunter22", "secret: 'a Hunter22'",
+        "cVt4o7BGAig1UXywgGSmARhxMdzP5qvQsxKkSsc1XEkwHunter22"}) {
+    const std::string quoted = quoted_output(line, 1, command);
+    CHECK_THAT(quoted,
+               Catch::Contains("***") && !Catch::Contains("nter22") && !Catch::Contains("Sesame"));
+  }
+  CHECK(quoted_output("one\r\n\ntwo\x1b[2J\r\nport 8080 is in use\r\n", 2, command) ==
+        "two [2J | port 8080 is in use");
+  CHECK(quoted_output("a " + std::string(100'000, '-'), 1, {}) == "a [cut]");
 }
