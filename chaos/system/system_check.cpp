@@ -42,11 +42,16 @@ Checked check_part(runtime::EventLoop& loop, const chaos::SystemPlan& plan,
                    const chaos::PartPlan& wanted) {
   const Part part(loop, wanted, "/dev/null");
   const bool runs_probe = !wanted.probe.command.empty();
-  if (const Status startable = part.check_start(false); !startable) return startable.error();
+  const Status startable = part.check_start(false);
+  if (!wanted.command.empty() && !startable) return startable.error();
   std::string found;
   if (wanted.command.empty()) {
     const Result<std::string> running = part.description();
+    if (!running && !startable)
+      return Error{ErrorKind::Preflight,
+                   running.error().message + "; " + startable.error().message};
     if (!running) return running.error();
+    if (!startable) return startable.error();
     if (const Status safe = part.check_signals(); !safe) return safe.error();
     found = *running;
     if (const Status ready = probe_part(without_command_probe(wanted)); !ready) {
