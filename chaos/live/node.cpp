@@ -57,6 +57,20 @@ struct Node::State {
     std::getline(file, cookie);
     return "Basic " + encode_base64(as_bytes(cookie));
   }
+
+  void send(const std::string& method, const json& params, Duration deadline, Callback done) {
+    runtime::HttpCall call;
+    call.method = "POST";
+    call.target = "/";
+    call.headers = {{"authorization", authorization()}};
+    call.body =
+        json{{"jsonrpc", "2.0"}, {"id", ++next_id}, {"method", method}, {"params", params}}.dump();
+    call.deadline = deadline;
+    http.call(std::move(call),
+              [method, done = std::move(done)](Result<runtime::HttpResponse> response) {
+                done(rpc_result(response, method));
+              });
+  }
 };
 
 Node::Node(runtime::EventLoop& loop, Endpoint rpc, std::string cookie_path)
@@ -64,22 +78,13 @@ Node::Node(runtime::EventLoop& loop, Endpoint rpc, std::string cookie_path)
 Node::~Node() = default;
 
 void Node::call(const std::string& method, const json& params, Callback done) {
-  runtime::HttpCall call;
-  call.method = "POST";
-  call.target = "/";
-  call.headers = {{"authorization", state_->authorization()}};
-  call.body =
-      json{{"jsonrpc", "2.0"}, {"id", ++state_->next_id}, {"method", method}, {"params", params}}
-          .dump();
-  state_->http.call(std::move(call),
-                    [method, done = std::move(done)](Result<runtime::HttpResponse> response) {
-                      done(rpc_result(response, method));
-                    });
+  state_->send(method, params, runtime::HttpCall().deadline, std::move(done));
 }
 
 Result<json> Node::wait(const std::string& method, const json& params, Duration limit) {
   auto answer = std::make_shared<std::optional<Result<json>>>();
-  call(method, params, [answer](Result<json> result) { *answer = std::move(result); });
+  state_->send(method, params, limit,
+               [answer](Result<json> result) { *answer = std::move(result); });
   if (!state_->loop.run_until([&] { return answer->has_value(); }, limit)) {
     return Error{ErrorKind::Network, method + ": the node did not answer in time"};
   }
