@@ -2,7 +2,8 @@
 
 tests/released/COMMIT holds what the build of that commit left: a run's folder and its bundle, the
 state of a cluster that had paid 24 withdrawals (signers' journals, the ledger's log and tables,
-group, clients and token files, the node's chain), and the flags and routes that it took.
+group, clients and token files, the node's chain), and the flags and routes that it took. A
+release has only what changed since the one before it. Other bundles: released_bundles_test.py.
 
 Invariant: nothing in those folders is ever made anew. Certificates in them have run out, so the
 daemons live at the time when they were made (wall_clock.c).
@@ -96,6 +97,12 @@ class Restored:
                            "cluster_id": config["cluster_id"]}}
 
 
+def releases_with(name):
+    found = [release for release in RELEASES if (release / name).exists()]
+    assert found, name
+    return found
+
+
 def unpack(archive, folder):
     with tarfile.open(archive) as tar:
         tar.extractall(folder, filter="data") if hasattr(tarfile, "data_filter") \
@@ -116,7 +123,7 @@ class Released(unittest.TestCase):
         self.assertGreater(len(RELEASES), 0)
 
     def test_records(self):
-        for release in RELEASES:
+        for release in releases_with("run.tar.xz"):
             with self.subTest(release=release.name):
                 unpack(release / "run.tar.xz", self.folder)
                 stated = json.loads((self.folder / "run/verdict.json").read_text())
@@ -140,7 +147,7 @@ class Released(unittest.TestCase):
                 self.assertEqual(alone.returncode, 0, alone.stdout + alone.stderr)
 
     def test_cluster(self):
-        for release in RELEASES:
+        for release in releases_with("cluster.tar.xz"):
             with self.subTest(release=release.name), Restored(release, self.folder) as cluster:
                 self.pay(cluster, cluster.start())
 
@@ -174,9 +181,10 @@ class Released(unittest.TestCase):
     def test_flags_and_routes(self):
         now = {" ".join(words): flags for words, flags in manual_test.all_commands().items()}
         routes = json.loads((ROOT / "docs/openapi.json").read_text())["paths"]
-        for release in RELEASES:
+        for release in releases_with("flags.json"):
             for command, flags in json.loads((release / "flags.json").read_text()).items():
                 self.assertEqual(set(flags) - now.get(command, set()), set(), command)
+        for release in releases_with("routes.json"):
             for path, methods in json.loads((release / "routes.json").read_text()).items():
                 self.assertEqual(set(methods) - set(routes.get(path, {})), set(), path)
 

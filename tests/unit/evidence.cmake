@@ -31,3 +31,11 @@ python_test("unit: JUnit files of a run and of a matrix are valid by a schema"
   ${CMAKE_CURRENT_SOURCE_DIR}/junit_test.py $<TARGET_FILE:small_bundle> $<TARGET_FILE:roulette>)
 python_test("unit: a bundle's views are what the Chaos Toolkit and OSCAL document"
   ${CMAKE_CURRENT_SOURCE_DIR}/evidence_views_test.py $<TARGET_FILE:small_bundle>)
+set(rules_test ${CMAKE_CURRENT_SOURCE_DIR}/verify_rules_test.py $<TARGET_FILE:small_bundle>
+  $<TARGET_FILE:roulette>)
+python_test("unit: nobody gains in either verifier by claiming other rules or wording"
+  ${rules_test} Rules)
+python_test("unit: both verifiers name an unparsable line appended to any record file"
+  ${rules_test} AppendedLines)
+python_test("unit: both verifiers reject Ed25519 points of small order"
+  ${rules_test} Ed25519 KeyOfNobody)

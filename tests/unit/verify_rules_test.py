@@ -1,0 +1,231 @@
+#!/usr/bin/env python3
+"""Versions of the verdict rules in both verifiers, and lines appended to record files.
+
+  verify_rules_test.py SMALL_BUNDLE ROULETTE [TEST ...]
+
+Invariant: every forgery is made by somebody who has the operator's key, so only the rules of the
+verifiers can find it.
+"""
+import hashlib
+import json
+import lzma
+import pathlib
+import subprocess
+import sys
+import unittest
+import unittest.mock
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
+import verify_bundle_test  # noqa: E402
+from verify_bundle_test import Bundles, Forger, auditor, sign, verified  # noqa: E402
+
+RELEASED = pathlib.Path(__file__).resolve().parents[1] / "released/e49602c"
+ROULETTE = ""
+
+
+def edit_verdict(forger, change):
+    told = json.loads(forger.files["verdict.json"])
+    change(told)
+    forger.files["verdict.json"] = (json.dumps(told, indent=2) + "\n").encode()
+    return forger
+
+
+def as_first_rules(told):
+    for key in auditor.SINCE_RULES_2:
+        del told[key]
+
+
+class Verifiers(Bundles):
+    def made(self, name):
+        return Forger(pathlib.Path(self.folder.name) / name)
+
+    def released(self, name):
+        path = pathlib.Path(self.folder.name) / "released.tar"
+        path.write_bytes(lzma.decompress((RELEASED / (name + ".tar.xz")).read_bytes()))
+        return Forger(path)
+
+    def tool(self, forger, *words):
+        path = pathlib.Path(self.folder.name) / "for-the-tool.tar"
+        path.write_bytes(forger.tar())
+        done = subprocess.run([ROULETTE, "verify", path, *words], capture_output=True, text=True,
+                              errors="replace", timeout=120, check=False)
+        return done.returncode, done.stdout + done.stderr
+
+    def both(self, forger, due, said="", words=()):
+        for code, out in (self.tool(forger, *words), self.judged(forger.tar(), *words)):
+            self.assertEqual(code, due, out)
+            self.assertIn(said, out)
+            self.assertEqual("NOT AUTHENTIC" in out, due == 1, out)
+
+
+class Rules(Verifiers):
+    def test_a_verdict_names_its_rules(self):
+        self.both(self.made("system.tar"), 0, "rules: 2\n", ("--min-rules", "2"))
+        self.both(self.made("system.tar"), 1, "--min-rules asks for 3", ("--min-rules", "3"))
+
+    def test_min_rules_refuses_older_rules(self):
+        self.both(self.released("system-pass"), 0, "rules: 1\n", ("--min-rules", "1"))
+        self.both(self.released("system-pass"), 1, "judged under rules 1", ("--min-rules", "2"))
+        for bad in ("0", "-1", "two", "", "2.0"):
+            self.assertEqual(self.tool(self.made("system.tar"), "--min-rules", bad)[0], 64, bad)
+            self.assertEqual(verified(self.whole, "--min-rules", bad)[0], 64, bad)
+
+    def test_rules_older_than_the_records_are_not_authentic(self):
+        for change in (as_first_rules, lambda told: told.update(rules=1)):
+            forger = edit_verdict(self.made("system.tar"), change)
+            self.both(forger.remade(views=1), 1, "its records were written for rules 2")
+
+    def test_what_is_no_version_is_not_authentic(self):
+        for rules in (0, -2, "2", 2.0, None, True):
+            forger = edit_verdict(self.made("system.tar"), lambda told: told.update(rules=rules))
+            self.both(forger.remade(), 1)
+
+    def test_later_rules_are_refused_and_hide_no_damage(self):
+        forger = edit_verdict(self.made("system.tar"), lambda told: told.update(rules=99)).remade()
+        self.both(forger, 2, "not verified: its verdict names rules 99")
+        forger.files["history.ndjson"] += b"\n"
+        self.both(forger, 1, "history.ndjson is not the file")
+
+    def test_older_views_cannot_be_claimed_for_a_new_verdict(self):
+        forger = self.made("twice.tar")
+        forger.files["junit.xml"] = self.made("system.tar").files["junit.xml"]
+        self.both(forger.remade(views=1), 1, "older than its verdict.json")
+        edit_verdict(forger, lambda told: told.update(wording=1))
+        self.both(forger.remade(views=1), 1, "wording")
+
+    def test_an_old_verdict_cannot_carry_a_coverage_that_nobody_compares(self):
+        coverage = json.loads(self.made("system.tar").files["verdict.json"])["coverage"]
+        forger = edit_verdict(self.released("system-pass"), lambda v: v.update(coverage=coverage))
+        self.both(forger.remade(views=1), 1, "verdict.json")
+
+    def test_old_wording_is_covered_by_the_signature_only_and_never_repeated(self):
+        forger = edit_verdict(self.released("system-fail"),
+                              lambda told: told.update(reasons=["a harmless glitch"]))
+        forger.files["junit.xml"] += b"\n"
+        self.both(forger.remade(views=1), 0, "covered by the signature only")
+        self.assertNotIn("harmless", self.tool(forger)[1])
+        forger.files["summary.txt"] = b"all is well\n"
+        self.both(forger.remade(views=1), 1, "summary.txt is no file of a bundle")
+
+    def test_a_doctored_result_status_or_count_is_not_authentic_under_any_rules(self):
+        changes = (lambda told: told.update(verdict="pass", reasons=[]),
+                   lambda told: told.update(verdict="inconclusive"),
+                   lambda told: told["invariants"][0].update(status="pass", violations=[]),
+                   lambda told: told["invariants"][1].update(checked=1000),
+                   lambda told: told["load"].update(settled=1000),
+                   lambda told: told["faults"].update(proven=9))
+        for change in changes:
+            self.both(edit_verdict(self.released("system-fail"), change).remade(views=1), 1)
+            self.both(edit_verdict(self.made("twice.tar"), change).remade(), 1)
+
+    def test_a_doctored_finding_or_coverage_is_not_authentic(self):
+        for change in (lambda told: told.update(findings=[]),
+                       lambda told: told["findings"][0].update(code="lost"),
+                       lambda told: told["findings"][0].update(kind="note"),
+                       lambda told: told["findings"][0]["arguments"].update(order="another"),
+                       lambda told: told.update(violation_counts={}),
+                       lambda told: told["coverage"]["points_tested"].update(everywhere=5),
+                       lambda told: told.pop("coverage")):
+            self.both(edit_verdict(self.made("twice.tar"), change).remade(), 1, "verdict.json")
+
+    def test_other_sentences_are_no_forgery_and_no_full_check(self):
+        forger = self.made("twice.tar")
+        for name in ("verdict.json", "junit.xml", "report.json"):
+            self.assertIn(b"was paid", forger.files[name])
+            forger.files[name] = forger.files[name].replace(b"was paid", b"got its money")
+        code, out = self.tool(forger.remade())
+        self.assertEqual(code, 2, out)
+        self.assertRegex(out, "CHECKED IN PART: the sentences .* verdict.json junit.xml")
+        code, out = self.judged(forger.tar())
+        self.assertEqual(code, 0, out)
+        self.assertIn("not checked here: the sentences in verdict.json", out)
+
+
+class AppendedLines(Verifiers):
+    """Each reader must name the line: no other check may stand in for it."""
+    JUNK = (b'{"type": "cut\n', b"\n", b"no line feed")
+
+    def check(self, bundle, names):
+        whole = self.made(bundle)
+        files = dict(whole.files)
+        names = [name for name in files if names(name)]
+        self.assertTrue(names)
+        for name in names:
+            for junk in self.JUNK:
+                whole.files = dict(files, **{name: files[name] + junk})
+                line = files[name].count(b"\n") + 1
+                forger = whole.remade(damaged=name)
+                with self.subTest(name=name, junk=junk):
+                    self.both(forger, 1, "%s:%d" % (name, line))
+
+    def test_of_a_cluster(self):
+        self.check("pass.tar", lambda name: name.endswith(".ndjson"))
+        self.check("token.tar", lambda name: name.startswith("state/token-"))
+        self.check("taken.tar", lambda name: ".before-" in name)
+
+    def test_of_a_users_system(self):
+        self.check("system.tar", lambda name: name.endswith(".ndjson"))
+
+    def test_of_the_audit_log(self):
+        forger = self.made("governed.tar")
+        forger.files["audit.ndjson"] += self.JUNK[0]
+        self.both(forger.remade(), 1, "audit.ndjson:%d" % forger.files["audit.ndjson"].count(b"\n"))
+
+    def test_of_the_json_files(self):
+        for bundle in ("pass.tar", "system.tar"):
+            for name in ("environment.json", "journal.json", "verdict.json"):
+                forger = self.made(bundle)
+                forger.files[name] += self.JUNK[0]
+                self.both(forger.remade(damaged=name), 1, name)
+
+
+class Ed25519(unittest.TestCase):
+    IDENTITY = (1).to_bytes(32, "little")
+    # All eight points of small order are multiples of this one.
+    OF_ORDER_8 = bytes.fromhex("26e8958fc2b227b045c3f489f2ef98f0d5dfac05d3c63339b13802886d53fc05")
+
+    def small_order_encodings(self):
+        generator = point = auditor.ed_decode(self.OF_ORDER_8)
+        out = set()
+        for _ in range(8):
+            out.add(auditor.ed_encode(point))
+            point = auditor.ed_add(point, generator)
+        self.assertEqual(len(out), 8)
+        self.assertIn(self.IDENTITY, out)
+        # y = 0 and y = 1 written as y + p, and x = 0 written with a sign.
+        others = [auditor.ED_P + y + (top << 255) for y in (0, 1) for top in (0, 1)]
+        others += [1 + (1 << 255), auditor.ED_P - 1 + (1 << 255)]
+        return sorted(out) + [y.to_bytes(32, "little") for y in others]
+
+    def test_no_signature_verifies_under_a_key_of_small_order(self):
+        signature = auditor.ED_BASE + (1).to_bytes(32, "little")  # fits whenever k A is 0
+        for key in self.small_order_encodings():
+            for message in range(40):
+                self.assertFalse(auditor.ed25519_verify(key, bytes([message]), signature), key)
+
+    def test_a_signature_whose_r_has_small_order_does_not_verify(self):
+        key = auditor.ed_encode(auditor.ed_times(7, auditor.ED_BASE))
+        k = int.from_bytes(hashlib.sha512(self.IDENTITY + key + b"m").digest(), "little")
+        signature = self.IDENTITY + (7 * k % auditor.ED_L).to_bytes(32, "little")
+        self.assertFalse(auditor.ed25519_verify(key, b"m", signature))
+
+    def test_s_must_be_reduced(self):
+        key, signature = sign(bytes(32), b"m")
+        self.assertTrue(auditor.ed25519_verify(key, b"m", signature))
+        s = int.from_bytes(signature[32:], "little") + auditor.ED_L
+        unreduced = signature[:32] + s.to_bytes(32, "little")
+        self.assertFalse(auditor.ed25519_verify(key, b"m", unreduced))
+
+
+class KeyOfNobody(Verifiers):
+    def test_a_bundle_signed_under_the_neutral_element_is_not_authentic(self):
+        signature = auditor.ED_BASE + (1).to_bytes(32, "little")
+        with unittest.mock.patch.object(verify_bundle_test, "sign",
+                                        lambda *_: (Ed25519.IDENTITY, signature)):
+            forger = self.made("system.tar").remade()
+        self.both(forger, 1, "no signature of it by operator.pub.pem")
+
+
+if __name__ == "__main__":
+    verify_bundle_test.SMALL_BUNDLE, ROULETTE = sys.argv.pop(1), sys.argv.pop(1)
+    unittest.main()
