@@ -79,7 +79,7 @@ TEST_CASE("a snapshot with another digest than the log's checkpoint is seen") {
   Run run;
   begin_at_snapshot(run, kSecond);
   run.line(kSecond, {{"type", "base"}})["digest"] = std::string(64, 'e');
-  expect_fail(run, "ledger-replicas-agree", kSecond, "the snapshot under ledger-1 has digest");
+  expect_fail(run, "ledger-replicas-agree", kSecond, "the snapshot of ledger-1 has digest");
 }
 
 TEST_CASE("when nobody recorded what came before the snapshot, nothing is passed") {

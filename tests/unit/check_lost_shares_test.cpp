@@ -83,7 +83,7 @@ struct Lost {
   }
   // signer-0's proves nothing, and fails nobody by that alone.
   void unproven(const std::string& why) const {
-    const std::string missing = defect_text(unrestored_share(history, history.faults[0]));
+    const std::string missing = test::defect_text(unrestored_share(history, history.faults[0]));
     INFO(missing);
     CHECK(missing.find(why) != std::string::npos);
     CHECK(weighed().fail.empty());
@@ -116,7 +116,7 @@ test::Run run_with_lost_share() {
 TEST_CASE("shares are back when a payment is signed with them") {
   Lost run;
   for (const FaultRecord& fault : run.history.faults)
-    CHECK(defect_text(unrestored_share(run.history, fault)).empty());
+    CHECK(test::defect_text(unrestored_share(run.history, fault)).empty());
   CHECK(run.weighed().fail.empty());
   CHECK(told_of_lost_shares(run.history) == "; 2 signers lost their shares at once and sign again");
   run.told(2).t_us = kRestored + 1;
@@ -125,7 +125,7 @@ TEST_CASE("shares are back when a payment is signed with them") {
   CHECK(told_of_lost_shares(run.history) == "; signer-0 lost its share and signs again");
   run.history.faults[0].recover = "restart";
   run.history.events.moments.clear();
-  CHECK(defect_text(unrestored_share(run.history, run.history.faults[0])).empty());
+  CHECK(test::defect_text(unrestored_share(run.history, run.history.faults[0])).empty());
   CHECK(told_of_lost_shares(run.history).empty());
 }
 
@@ -174,7 +174,8 @@ TEST_CASE("only a signature with a share that was released since shows that a si
   }
   SECTION("one that the ledger refused") {
     run.payment().outcome = "refused";
-    CHECK(defect_text(unrestored_share(run.history, run.history.faults[0])).starts_with(none));
+    CHECK(
+        test::defect_text(unrestored_share(run.history, run.history.faults[0])).starts_with(none));
   }
   SECTION("a journal that cannot be read") {
     run.history.sources[2].defects = {"torn"};

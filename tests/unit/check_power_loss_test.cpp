@@ -3,6 +3,7 @@
 
 #include "chaos/check/coverage.h"
 #include "chaos/check/power_losses.h"
+#include "tests/unit/check_run.h"
 
 using namespace roulette::check;
 
@@ -27,23 +28,27 @@ FaultRecord power_loss() {
 
 TEST_CASE("a power loss is proven by the death and by what was dropped") {
   FaultRecord fault = power_loss();
-  CHECK(defect_text(proof_defect(fault)).empty());
+  CHECK(roulette::check::test::defect_text(proof_defect(fault)).empty());
   fault.dropped = Dropped{};
   fault.dropped->syncs_seen = 1;  // all was synced: a fact, no defect
-  CHECK(defect_text(proof_defect(fault)).empty());
+  CHECK(roulette::check::test::defect_text(proof_defect(fault)).empty());
   fault.dropped = Dropped{};
-  CHECK(defect_text(proof_defect(fault)) == "no write and no sync of its victim was seen");
+  CHECK(roulette::check::test::defect_text(proof_defect(fault)) ==
+        "no write and no sync of its victim was seen");
   fault.dropped->writes_seen = 7;
   fault.dropped->doubt = "table is mapped for writing";
-  CHECK(defect_text(proof_defect(fault)) == "table is mapped for writing");
+  CHECK(roulette::check::test::defect_text(proof_defect(fault)) == "table is mapped for writing");
   fault.dropped.reset();
-  CHECK(defect_text(proof_defect(fault)) == "it does not say what was dropped");
+  CHECK(roulette::check::test::defect_text(proof_defect(fault)) ==
+        "it does not say what was dropped");
   fault = power_loss();
   fault.wtermsig.reset();
-  CHECK(defect_text(proof_defect(fault)) == "it was not seen to die of signal 9");
+  CHECK(roulette::check::test::defect_text(proof_defect(fault)) ==
+        "it was not seen to die of signal 9");
   fault = power_loss();
   fault.proven = false;
-  CHECK(defect_text(proof_defect(fault)) == "the tool itself does not call it proven");
+  CHECK(roulette::check::test::defect_text(proof_defect(fault)) ==
+        "the tool itself does not call it proven");
 }
 
 TEST_CASE("what was dropped stands in the tool's log at the victim's end, too") {

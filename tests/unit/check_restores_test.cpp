@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "chaos/check/restores.h"
+#include "chaos/check/wording.h"
 
 namespace roulette::check {
 namespace {
@@ -114,7 +115,7 @@ TEST_CASE("a head that the new journal does not have shows no signature of it") 
   run.history.replicas[0].entries[0].commands[0].journals[0].head = "before 3";
   CHECK(run.weighed().fail.empty());
   REQUIRE(run.weighed().inconclusive.size() == 1);
-  CHECK(run.weighed().inconclusive[0].find("nobody asked it to sign") != std::string::npos);
+  CHECK(run.weighed().inconclusive[0].code == "renewed-not-asked");
 }
 
 TEST_CASE("old shares that sign, or stay behind, after the return fail the drill") {

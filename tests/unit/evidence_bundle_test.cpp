@@ -264,7 +264,7 @@ TEST_CASE("an environment that was edited after the run is found by the journal 
 TEST_CASE("a journal of the version that had no digest of the environment is refused by name") {
   const Finished run;
   std::string journal = text_of(run.folder + "/journal.json");
-  journal.replace(journal.find("\"version\": 2"), 12, "\"version\": 1");
+  journal.replace(journal.find("\"version\": 3"), 12, "\"version\": 1");
   put(run.folder, "journal.json", journal);
   const auto bundle = make_bundle(run.folder, key_of("operator"));
   REQUIRE_FALSE(bundle.ok());
