@@ -1,6 +1,8 @@
 // See event_chain.h.
 #include "chaos/evidence/event_chain.h"
 
+#include <algorithm>
+
 #include <nlohmann/json.hpp>
 
 #include "common/crypto/hash.h"
@@ -60,7 +62,10 @@ Hash32 MerkleTree::root() const {
 Result<EventChains> chain_events(std::string_view text) {
   EventChains chains;
   MerkleTree tree;
-  if (text.empty() || text.back() != '\n') return malformed(1, "does not end with a line feed");
+  if (text.empty() || text.back() != '\n') {
+    const auto whole_lines = static_cast<std::uint64_t>(std::count(text.begin(), text.end(), '\n'));
+    return malformed(whole_lines + 1, "does not end with a line feed");
+  }
   while (!text.empty()) {
     const std::size_t end = text.find('\n');
     const std::string_view line = text.substr(0, end);
