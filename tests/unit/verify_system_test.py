@@ -54,7 +54,9 @@ class Accepts(Forgeries):
 
     def test_a_run_that_was_interrupted(self):
         self.passed.json("journal.json", lambda told: told.update(interrupted=True))
-        self.verdict(lambda told: told.update(verdict="inconclusive", reasons=["interrupted: "]))
+        doubt = {"kind": "doubt", "code": "interrupted", "arguments": {"why": ""}, "records": {}}
+        self.verdict(lambda told: told.update(verdict="inconclusive", reasons=["interrupted"],
+                                              findings=[doubt]))
         code, out = self.judged(self.passed.remade().tar())
         self.assertEqual(code, 0, out)
 
@@ -164,8 +166,9 @@ class Verdicts(Forgeries):
         self.wrong("counts payments and faults", lambda told: told["load"].update(settled=4))
         self.wrong("counts payments and faults", lambda told: told["faults"].update(proven=2))
         self.wrong("schedule_hash", lambda told: told.update(schedule_hash="0" * 64))
-        self.wrong("no record shows it", lambda told: told["invariants"][0].update(
-            status="fail", violations=["paid-twice: order %s, 1 sat" % FIRST]))
+        self.wrong("no record shows it", lambda told: told["findings"].append(
+            {"kind": "violation", "invariant": "no-duplicate-payment", "code": "paid-twice",
+             "arguments": {"order": FIRST}, "records": {}}))
 
     def test_a_run_that_did_not_end_as_it_should(self):
         for changed in ({"interrupted": True}, {"problems": ["x"]}, {"unasked_exits": ["x"]}):
