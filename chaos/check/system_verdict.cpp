@@ -83,6 +83,7 @@ void count(const History& history, const Judgement& judged, Verdict& verdict) {
     ++verdict.faults_proven;
     ++verdict.faults_by_point[fault.point];
   }
+  verdict.coverage.points_tested = verdict.faults_by_point;
 }
 
 // Whether it is the run that its file and seed ask for.
