@@ -54,21 +54,21 @@ TEST_CASE("a power loss is proven by the death and by what was dropped") {
 TEST_CASE("what was dropped stands in the tool's log at the victim's end, too") {
   History history;
   const FaultRecord fault = power_loss();
-  CHECK_FALSE(untold_loss(history, fault).empty());
+  CHECK(untold_loss(history, fault).has_value());
   Exited end;
   end.name = "signer-1";
   end.t_us = 1500;
   end.signal = 9;
   end.dropped = fault.dropped;
   history.events.exited = {end};
-  CHECK(untold_loss(history, fault).empty());
+  CHECK_FALSE(untold_loss(history, fault).has_value());
   history.events.exited[0].dropped->writes = 0;
-  CHECK_FALSE(untold_loss(history, fault).empty());
+  CHECK(untold_loss(history, fault).has_value());
   history.events.exited = {end};
   history.events.exited[0].name = "signer-2";
-  CHECK_FALSE(untold_loss(history, fault).empty());
+  CHECK(untold_loss(history, fault).has_value());
   FaultRecord kill = fault;
   kill.signal = "SIGKILL";
   kill.dropped.reset();
-  CHECK(untold_loss(history, kill).empty());
+  CHECK_FALSE(untold_loss(history, kill).has_value());
 }
