@@ -63,6 +63,8 @@ class Story {
     for (const auto& argument : finding.arguments) {
       const std::string name = finding.text_argument(argument.first);
       if (!name.empty()) names_.insert(name.substr(0, name.find(':')));
+      if (const auto* list = std::get_if<std::vector<std::string>>(&argument.second))
+        names_.insert(list->begin(), list->end());
     }
     for (const check::Finding& cause : finding.causes) take_names(cause);
   }

@@ -91,8 +91,9 @@ TEST_CASE("a cluster's verdict states its points, the time that it watched and i
   CHECK(coverage.chain.block_interval_ms == run.experiment.cluster.block_interval_ms);
   CHECK(coverage.limits.empty());
   CHECK(coverage_lines(verdict).size() == 3);
-  run.keep_quorum();
-  const std::vector<Finding> limits = run.judged().coverage.limits;
+  Run with_quorum;
+  with_quorum.keep_quorum();
+  const std::vector<Finding> limits = with_quorum.judged().coverage.limits;
   REQUIRE(limits.size() == 1);
   CHECK(limits[0].text_argument("id") == "safe-refusal");
 }
