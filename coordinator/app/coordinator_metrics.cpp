@@ -126,6 +126,16 @@ std::string CoordinatorMetrics::text(const Gauges& now, bool ready) {
   set("roulette_coordinator_ready", "1 while new withdrawals are accepted", ready ? 1 : 0);
   set("roulette_coordinator_ready_signers", "Signers known and answering",
       number(now.known_signers));
+  const std::size_t group = now.known_signers + now.unknown_signers.size();
+  set("roulette_coordinator_group_signers", "Signers of the group in use", number(group));
+  set("roulette_coordinator_threshold_signers", "Signers that a signature needs",
+      number(now.threshold));
+  for (std::uint16_t i = 0; i < group; ++i)
+    registry_
+        .gauge("roulette_coordinator_signer_usable", "1 while this signer is known and answering",
+               {{"signer", ProcessName{Role::Signer, i}.text()}})
+        .set(std::ranges::count(now.unknown_signers, SignerId(i)) == 0 ? 1 : 0);
+  set("roulette_coordinator_node_up", "1 while a Bitcoin node answers", now.node_up ? 1 : 0);
   set("roulette_coordinator_quarantined_signers",
       "Signers whose journal does not hold what the ledger keeps", number(now.quarantined.size()));
   set("roulette_coordinator_open_requests", "Client requests without an answer",

@@ -228,6 +228,9 @@ struct Gauges {
   std::size_t unfinished = 0;
   std::size_t open_sessions = 0;
   std::size_t known_signers = 0;
+  std::vector<SignerId> unknown_signers;  // the rest of the group
+  std::size_t threshold = 0;
+  bool node_up = false;
   std::size_t pooled_nonces = 0;  // public ones, all signers
   std::uint32_t ledger_height = 0;
   std::int64_t node_height = 0;

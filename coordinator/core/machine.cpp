@@ -297,6 +297,10 @@ Gauges Coordinator::Machine::gauges() const {
   g.unfinished = working_.items().size();
   g.open_sessions = signing_.open_sessions();
   g.known_signers = last_step_ ? signers_.known_count(*last_step_) : 0;
+  for (std::uint16_t i = 0; i < signers_.size(); ++i)
+    if (!last_step_ || !signers_.known(SignerId(i), *last_step_)) g.unknown_signers.emplace_back(i);
+  g.threshold = config_.group->t();
+  g.node_up = node_up_;
   g.quarantined = signers_.quarantined();
   g.pooled_nonces = signers_.pooled();
   g.ledger_height = working_.tip() ? working_.tip()->height : 0;
