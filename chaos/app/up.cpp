@@ -108,6 +108,7 @@ int up_command(const UpOptions& options) {
     joining.arm(s.loop.now() + kLookForMembers);
   });
   if (!options.no_restart) joining.arm(s.loop.now());
+  std::optional<HealthWatch> health(std::in_place, s.loop, s.log, *s.supervisor, *s.cluster);
   const Status announced = announce(s.run_dir, s.cluster->up_json(), !options.no_restart);
   if (!announced) {
     stopping = true;
@@ -120,9 +121,10 @@ int up_command(const UpOptions& options) {
     std::cerr << "ready: " << s.cluster->up_json() << std::endl;
   std::cerr << "stop with Ctrl-C or SIGTERM; a first payment, from another terminal:\n  "
             << first_payment(options.program, s.run_dir) << std::endl;
-  status_line.emplace(s.loop, *s.supervisor, *s.cluster, plan);
+  status_line.emplace(s.loop, *s.supervisor, *s.cluster, *health);
   if (!stopping) s.loop.run();
   status_line.reset();
+  health.reset();
   s.cluster->stop_mining();
   s.cluster->stop_all();
   return kExitPass;

@@ -10,6 +10,7 @@ namespace {
 
 constexpr Duration kTick = milliseconds(250);
 constexpr Duration kBetweenQuestions = seconds(1);
+constexpr Duration kCountExpires = seconds(5);
 constexpr char kPayments[] = "\nroulette_ledger_withdrawals ";
 
 std::string seconds_text(Duration span) {
@@ -30,8 +31,8 @@ std::optional<std::uint64_t> payments_in(const std::string& metrics) {
 }  // namespace
 
 UpStatus::UpStatus(runtime::EventLoop& loop, const Supervisor& processes, const Cluster& cluster,
-                   const ClusterPlan& plan)
-    : loop_(loop), processes_(processes), plan_(plan), timer_(loop, [this] { tick(); }) {
+                   const HealthWatch& health)
+    : loop_(loop), processes_(processes), health_(health), timer_(loop, [this] { tick(); }) {
   if (!line_.terminal()) return;
   for (const auto& [name, at] : cluster.monitored())
     if (name.role == Role::Ledger)
@@ -68,21 +69,33 @@ void UpStatus::ask_payments() {
   ledgers_[next_ledger_++ % ledgers_.size()]->call(
       std::move(call), [this](const Result<runtime::HttpResponse>& answer) {
         if (!answer || answer->status != 200) return;
-        if (const auto payments = payments_in(answer->body)) payments_ = payments;
+        payments_ = payments_in(answer->body);
+        answered_ = loop_.now();
       });
 }
 
+// The most important part first: a narrow terminal cuts the line's end.
+std::string UpStatus::cluster_text() const {
+  const ClusterHealth& health = health_.health();
+  std::size_t up = 0;
+  for (const ProcessName& name : processes_.all())
+    up += name.role == Role::Signer && health_.usable(name) ? 1 : 0;
+  const auto count = [](std::uint32_t number) {
+    return number == 0 ? "?" : std::to_string(number);
+  };
+  std::string text = "signers up " +
+                     (health.state == HealthState::Unknown ? "?" : std::to_string(up)) + "/" +
+                     count(health.signers) + " (quorum " + count(health.threshold) + ")";
+  if (!health.why.empty()) text += "  " + health.why;
+  std::string names;
+  for (const auto& [name, why] : health.unusable) names += " " + name;
+  return names.empty() ? text : text + "  unusable:" + names;
+}
+
 void UpStatus::show() {
-  std::size_t up = 0, all = 0;
-  for (const ProcessName& name : processes_.all()) {
-    if (name.role != Role::Signer) continue;
-    ++all;
-    up += processes_.serving(name) ? 1 : 0;
-  }
-  std::string text = "payments " + (payments_ ? std::to_string(*payments_) : "?") +
-                     "  signers up " + std::to_string(up) + "/" + std::to_string(all) +
-                     " (quorum " + std::to_string(plan_.threshold) + ")  deaths " +
-                     std::to_string(deaths_);
+  if (loop_.now() - answered_ > kCountExpires) payments_.reset();
+  std::string text = "payments " + (payments_ ? std::to_string(*payments_) : "?") + "  " +
+                     cluster_text() + "  deaths " + std::to_string(deaths_);
   if (last_) {
     text += ", the last: " + last_->name.text() + " (" + last_->how + ") " +
             std::to_string((loop_.now() - last_->at).us / 1'000'000) + " s ago, ";

@@ -12,6 +12,7 @@
 #include "chaos/app/progress.h"
 #include "chaos/live/cluster.h"
 #include "chaos/live/supervisor.h"
+#include "chaos/run/health_watch.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_client.h"
 
@@ -20,7 +21,7 @@ namespace roulette::chaos {
 class UpStatus {
  public:
   UpStatus(runtime::EventLoop& loop, const Supervisor& processes, const Cluster& cluster,
-           const ClusterPlan& plan);
+           const HealthWatch& health);
   void died(ProcessName name, const ExitFacts& facts);
   // A line that stays; also without a terminal.
   void say(const std::string& text) { line_.say(text); }
@@ -34,18 +35,19 @@ class UpStatus {
   };
   void tick();
   void ask_payments();
+  [[nodiscard]] std::string cluster_text() const;
   void show();
 
   runtime::EventLoop& loop_;
   const Supervisor& processes_;
-  ClusterPlan plan_;
+  const HealthWatch& health_;
   StatusLine line_;
   std::vector<std::unique_ptr<runtime::HttpClient>> ledgers_;  // each serves /metrics
   std::size_t next_ledger_ = 0;
   std::optional<std::uint64_t> payments_;
   std::uint64_t deaths_ = 0;
   std::optional<Death> last_;
-  Instant asked_{};
+  Instant asked_{}, answered_{};
   runtime::Timer timer_;
 };
 

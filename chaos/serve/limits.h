@@ -33,6 +33,7 @@ inline constexpr std::size_t kMaxEarlySends = 1 << 17;    // seen at the node be
 inline constexpr Duration kEarlySendKept = seconds(600);
 inline constexpr std::size_t kMaxAbsences = 4096;  // the newest
 inline constexpr std::size_t kMaxProcesses = 512;
+inline constexpr std::size_t kMaxHealthChanges = 512;  // the newest
 inline constexpr std::size_t kMaxPhases = 64;
 inline constexpr std::size_t kMaxBlocksKept = 64;  // whose payments a reorganisation may take back
 inline constexpr std::size_t kLatencyWindow = 1000;  // as the load's own p99_ms
@@ -51,6 +52,7 @@ inline constexpr std::size_t kMaxPageFiles = 64;
 inline constexpr std::size_t kMaxPageFileBytes = 2 << 20;
 
 // Who may come in.
+inline constexpr std::size_t kMaxRequestBytes = 256 << 10;  // such as an alert pasted as a reason
 inline constexpr std::size_t kMaxSessions = 64;
 inline constexpr Duration kLinkLives = seconds(600);
 

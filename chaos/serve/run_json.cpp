@@ -77,6 +77,29 @@ Json latency_json(const RunPicture& picture) {
           {"newest_p99_ms", newest > 0 ? Json(rounded(newest)) : Json(nullptr)}};
 }
 
+Json count_or_null(std::uint32_t count) {
+  return count > 0 ? Json(count) : Json(nullptr);
+}
+
+Json health_json(const RunPicture& picture) {
+  Json out = Json::array();
+  for (const HealthChange& one : picture.health())
+    out.push_back({{"since_ms", ms(one.at_us)},
+                   {"state", one.state},
+                   {"why", one.why},
+                   {"threshold", count_or_null(one.threshold)},
+                   {"signers", count_or_null(one.signers)}});
+  return out;
+}
+
+// A renewal changes the group that a cluster was started with.
+Json with_current_group(Json plan, const RunPicture& picture) {
+  if (picture.health().empty() || picture.health().back().threshold == 0) return plan;
+  plan["threshold"] = picture.health().back().threshold;
+  plan["signers"] = picture.health().back().signers;
+  return plan;
+}
+
 Json processes_json(const RunPicture& picture) {
   Json out = Json::array();
   for (const auto& [name, one] : picture.processes())
@@ -158,7 +181,8 @@ Json WatchedRun::facts_json(Instant now) const {
       {"now_ms", ms(live && p.begin_us() > 0 ? now.us - p.begin_us() : p.last_us())},
       {"last_ms", ms(p.last_us())},
       {"read", read_json()},
-      {"plan", plan_json()},
+      {"plan", with_current_group(plan_json(), p)},
+      {"health", health_json(p)},
       {"heard_ms",
        {{"tool", ms_or_null(p.heard().tool)},
         {"clients", ms_or_null(p.heard().clients)},

@@ -136,12 +136,16 @@ void RunPicture::take_tool_event(std::string_view event, const std::string& text
       change(name, Standing::Starting, "starting", 0);  // nor was it up before
   } else if (event == "up") {
     change(name, Standing::Up, "", at);
+    mark_unusable(at);
+  } else if (event == "health") {
+    take_health(line, at);
   } else if (event == "down") {
-    if (only_waits(name, text_of(line, "why"))) return;
-    const bool over =
-        !phases_.empty() && (phases_.back().name == "settle" || phases_.back().name == "export");
-    change(name, over ? Standing::Ended : Standing::Away, text_of(line, "why"), at);
+    if (!only_waits(name, text_of(line, "why"))) leave(name, text_of(line, "why"), at);
   } else if (event == "exited") {
+    // No `down` is written for a process that was not ready when it ended.
+    if (const Process* known = process(name, at);
+        known != nullptr && (known->standing == Standing::Up || known->unusable))
+      leave(name, "exited", at);
     Process* one = process(name, at);
     if (one != nullptr && !line.value("asked", true)) ++one->unasked_exits;
   } else if (event == "fault" && !supervised_) {
@@ -150,6 +154,22 @@ void RunPicture::take_tool_event(std::string_view event, const std::string& text
       change(name, Standing::Away, "struck", at);
     if (moment == "ready" || moment == "continued") change(name, Standing::Up, "", at);
   }
+}
+
+void RunPicture::take_health(const json& line, std::int64_t at) {
+  const auto count = [&](const char* name) {
+    const auto found = line.find(name);
+    return found != line.end() && found->is_number_unsigned() ? found->get<std::uint32_t>() : 0U;
+  };
+  ++version_;
+  health_.push_back(
+      {at, text_of(line, "state"), text_of(line, "why"), count("threshold"), count("signers")});
+  if (health_.size() > kMaxHealthChanges) health_.pop_front();
+  unusable_.clear();
+  if (const auto found = line.find("unusable"); found != line.end() && found->is_object())
+    for (auto one = found->begin(); one != found->end(); ++one)
+      if (processes_.contains(one.key())) unusable_[one.key()] = text_of(*found, one.key().c_str());
+  mark_unusable(at);
 }
 
 void RunPicture::enter_phase(const std::string& name, std::int64_t at) {
@@ -172,6 +192,7 @@ void RunPicture::change(const std::string& name, Standing standing, const std::s
                         std::int64_t at) {
   Process* one = process(name, at);
   if (one == nullptr) return;
+  one->unusable = false;
   if (one->standing == standing && (standing == Standing::Up || one->open_absence)) return;
   ++version_;
   close_absence(*one, at);
@@ -185,6 +206,25 @@ void RunPicture::change(const std::string& name, Standing standing, const std::s
   if (absences_.size() <= kMaxAbsences) return;
   absences_.pop_front();
   ++absences_left_out_;
+}
+
+void RunPicture::leave(const std::string& name, const std::string& why, std::int64_t at) {
+  const bool over =
+      !phases_.empty() && (phases_.back().name == "settle" || phases_.back().name == "export");
+  change(name, over ? Standing::Ended : Standing::Away, why, at);
+}
+
+// A process is up only if the supervisor says so and the last probes did not find it unusable.
+void RunPicture::mark_unusable(std::int64_t at) {
+  for (auto& [name, one] : processes_) {
+    const auto found = unusable_.find(name);
+    if (found == unusable_.end()) {
+      if (one.unusable) change(name, Standing::Up, "", at);
+    } else if (one.standing == Standing::Up) {
+      change(name, Standing::Away, found->second, at);
+      one.unusable = true;
+    }
+  }
 }
 
 void RunPicture::close_absence(Process& one, std::int64_t at) {

@@ -15,6 +15,8 @@
 #include <unordered_map>
 #include <vector>
 
+#include <nlohmann/json_fwd.hpp>
+
 #include "chaos/serve/series.h"
 
 namespace roulette::serve {
@@ -28,6 +30,14 @@ struct Process {
   std::string why;  // of its absence
   std::uint64_t absences = 0, unasked_exits = 0;
   std::optional<std::uint64_t> open_absence;
+  bool unusable = false;  // away according to a `health` event alone
+};
+
+// Whether the cluster can pay, as its coordinators see it from `at_us` on (a `health` event).
+struct HealthChange {
+  std::int64_t at_us = 0;
+  std::string state, why;
+  std::uint32_t threshold = 0, signers = 0;  // 0: not known
 };
 
 struct Absence {
@@ -69,6 +79,7 @@ class RunPicture {
   [[nodiscard]] const std::map<std::string, Process>& processes() const { return processes_; }
   [[nodiscard]] const std::deque<Absence>& absences() const { return absences_; }
   [[nodiscard]] std::uint64_t absences_left_out() const { return absences_left_out_; }
+  [[nodiscard]] const std::deque<HealthChange>& health() const { return health_; }
   [[nodiscard]] const std::vector<Phase>& phases() const { return phases_; }
   [[nodiscard]] const std::string& not_started() const { return not_started_; }  // why, or empty
   [[nodiscard]] const Series& series() const { return series_; }
@@ -116,6 +127,7 @@ class RunPicture {
   [[nodiscard]] std::int64_t since_begin(std::string_view line);
   void count(Step step, std::int64_t at_us, std::uint32_t number = 1);
   void take_tool_event(std::string_view event, const std::string& line, std::int64_t at_us);
+  void take_health(const nlohmann::json& line, std::int64_t at_us);
   void take_step(std::string_view line, std::int64_t at_us, bool sent);
   void take_block(std::string_view line, std::int64_t at_us);
   void take_answer(std::string_view line, std::int64_t at_us);
@@ -125,6 +137,8 @@ class RunPicture {
   void enter_phase(const std::string& name, std::int64_t at_us);
   void change(const std::string& name, Standing standing, const std::string& why,
               std::int64_t at_us);
+  void leave(const std::string& name, const std::string& why, std::int64_t at_us);
+  void mark_unusable(std::int64_t at_us);
   void close_absence(Process& process, std::int64_t at_us);
   Process* process(const std::string& name, std::int64_t at_us);
 
@@ -134,6 +148,8 @@ class RunPicture {
   std::map<std::string, Process> processes_;
   std::deque<Absence> absences_;
   std::uint64_t next_absence_ = 1, absences_left_out_ = 0, version_ = 0;
+  std::deque<HealthChange> health_;
+  std::map<std::string, std::string> unusable_;  // by the last `health` event, with why
   std::vector<Phase> phases_;
   std::string not_started_;
   bool supervised_ = false;  // the tool tells who is up; of somebody's own system only faults do

@@ -5,7 +5,7 @@
 // Invariant: judges what the browser shows, and waits for what must come rather than for a time.
 // Screenshots of before, during and after the loss are left in FOLDER for people to look at.
 import {execFileSync, spawn} from "node:child_process";
-import {copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync} from "node:fs";
+import {existsSync, mkdirSync, readFileSync, rmSync, writeFileSync} from "node:fs";
 import {createRequire} from "node:module";
 import {dirname, join, resolve} from "node:path";
 import {fileURLToPath} from "node:url";
@@ -27,6 +27,7 @@ const WHO = {
   desktop: "ada",
   phone: "vera"
 };
+const TABS = 7;
 const PATIENCE_MS = 120_000;
 const TYPED = '<img src=x onerror="document.title=1"> & "friends"';
 const [tool, folder] = process.argv.slice(2).map((path) => resolve(path));
@@ -64,7 +65,9 @@ function serve() {
   writeFileSync(join(folder, "own/typed.yaml"), text.replace(/^title:.*$/m, `title: '${TYPED}'`)
       .replace("duration_s: 36", "duration_s: 75")
       .replace("after_ms: 4000", "after_ms: 9000"));
-  copyFileSync(join(here, "../live/run_short.yaml"), join(folder, "own/short.yaml"));
+  // The lever ends it, long before its time.
+  const short = readFileSync(join(here, "../live/run_short.yaml"), "utf8");
+  writeFileSync(join(folder, "own/short.yaml"), short.replace("duration_s: 12", "duration_s: 600"));
   const server = spawn(
       tool,
       [
@@ -189,6 +192,13 @@ async function lever([ada, vera], link) {
   const watch = ada.page.getByRole("row", {name: /running/}).getByRole("link", {name: "watch"});
   await watch.click({timeout: PATIENCE_MS});
   await level(ada.page, "money", ["good", "care"]);
+  // More tabs on the live run than the browser has connections to one server.
+  const tabs = [];
+  for (let i = 0; i < TABS; ++i) {
+    tabs.push(await vera.page.context().newPage());
+    await tabs[i].goto(ada.page.url());
+    await level(tabs[i], "money", ["good", "care", "bad"]);
+  }
   await vera.page.getByRole("button", {name: "Stop everything"}).click();
   await accessible(vera, "the lever's question");
   await vera.page.getByLabel("Reason").fill(TYPED);
@@ -198,6 +208,7 @@ async function lever([ada, vera], link) {
   console.log(`     the run's page says so ${Math.round(performance.now() - pressed)} ms later`);
   const told = `The lever is engaged by vera: ${TYPED}`;
   for (const {page} of [ada, vera]) await page.getByRole("alert").filter({hasText: told}).waitFor();
+  await Promise.all(tabs.map((tab) => tab.close()));
   await vera.page.screenshot({path: join(folder, "phone-lever.png")});
   check(
       "who engaged the lever is not asked to release it",

@@ -5,10 +5,13 @@
 import assert from "node:assert/strict";
 import {test} from "node:test";
 
-import {answersAt, endAnswers, merged, momentAt, span} from "../../chaos/serve/web/moment.js";
+import {answersAt, endAnswers, momentAt, span} from "../../chaos/serve/web/moment.js";
 
 const SIGNERS = [0, 1, 2, 3, 4].map((i) => `signer-${i}`);
 const OTHERS = ["coordinator-0", "coordinator-1", "ledger-0", "ledger-1", "ledger-2", "bitcoind-0"];
+
+const seen = (since_ms, state, threshold = 3) =>
+    ({since_ms, state, why: `it is ${state}`, threshold, signers: 5});
 
 // A run of 20 payments a second for 60 s; `sent(second)` reach the node.
 function run({absences = [], sent = () => 20, ...rest} = {}) {
@@ -28,6 +31,7 @@ function run({absences = [], sent = () => 20, ...rest} = {}) {
     phases: [["setup", 0], ["undisturbed", 1000], ["disturbed", 10000]],
     processes: [...SIGNERS, ...OTHERS].map((name) => ({name, absences: 0})),
     absences,
+    health: [seen(1000, "ok")],
     stop: [],
     totals: {asked: 1200, accepted: 1200, signed: 1200, sent: 1200, confirmed: 1000, refused: 0},
     unanswered: {payments: 0, oldest_ms: null},
@@ -160,23 +164,20 @@ test("a run that is over answers with its verdict, and without one says so", () 
   assert.equal(endAnswers(run({state: "finished"}), null).money.level, "unknown");
 });
 
-test("news are joined to what is known, and a whole picture replaces it", () => {
-  const old = run({absences: away(["signer-1"], 50000)});
-  const news = {
-    ...old,
-    whole: false,
-    absences: [
-      [1, "signer-1", "away", 50000, 61000, "SIGKILL"],
-      [2, "signer-3", "away", 61500, null, "SIGTERM"]
-    ],
-    series: {width_ms: 1000, first: 59, buckets: [[1], [2]]},
-    recent: {width_ms: 1000, first: 59, buckets: [[1], [2]]}
-  };
-  const joined = merged(old, news);
-  assert.deepEqual(joined.absences.map((one) => [one[0], one[4]]), [[1, 61000], [2, null]]);
-  assert.equal(joined.series.buckets.length, 61);
-  assert.deepEqual(joined.series.buckets.slice(-2), [[1], [2]]);
-  assert.equal(merged(joined, run()).absences.length, 0);
+test("running processes are not green unless the coordinators say that they can pay", () => {
+  const go = (...health) => levels(now(run({health}))).slice(1);
+  assert.deepEqual(go(seen(0, "ok"), seen(59000, "blocked")), ["bad", "bad"]);
+  assert.deepEqual(go(seen(0, "ok"), seen(59000, "degraded")), ["care", "care"]);
+  assert.deepEqual(go(seen(0, "ok"), seen(59000, "unknown")), ["unknown", "unknown"]);
+  assert.deepEqual(go(), ["unknown", "unknown"]);
+});
+
+test("the threshold is the one that held at the moment shown", () => {
+  const renewed =
+      run({health: [seen(0, "ok"), seen(40000, "ok", 4)], absences: away(SIGNERS.slice(3), 20000)});
+  assert.match(answersAt(renewed, 30000, {live: false}).down.detail, /^3 of 5 signers up, 3 need/);
+  assert.match(now(renewed).down.detail, /^3 of 5 signers up, 4 needed/);
+  assert.equal(now(renewed).go.level, "bad");
 });
 
 test("spans are words that can be read at a glance", () => {

@@ -3,7 +3,7 @@
 //
 // Invariant: draws what it is given and decides nothing; colours come from the page's style, and no
 // mark differs from another by colour alone. The tables beside a chart say the same in words.
-import {ACCEPTED, ASKED, clock, P99, role, SENT} from "./moment.js";
+import {ACCEPTED, ASKED, clock, healthAt, P99, role, SENT} from "./moment.js";
 
 const TOP_PX = 26, ROOM = {left: 104, right: 14}, NARROW = {left: 88, right: 8};
 const NARROW_PX = 560, FONT_PX = 12, LANE_PX = 20, GAP_PX = 38, TIMES_PX = 26;
@@ -188,17 +188,22 @@ function drawSigners(d, top) {
   // Where too few were up the ground is marked, too: under load, for a start is no loss.
   const load = d.run.phases.find(([name]) => name === "undisturbed")?.[1] ?? 0;
   d.pen.fillStyle = d.colour.away;
+  const needed = (ms) => healthAt(d.run, ms)?.threshold ?? d.run.health[0]?.threshold ?? threshold;
   for (let i = 0; i + 1 < points.length; ++i) {
     const from = Math.max(points[i][0], load), to = points[i + 1][0];
-    if (points[i][1] < threshold && to > from)
+    if (points[i][1] < needed(from) && to > from)
       d.pen.fillRect(d.x(from), top, d.x(to) - d.x(from), HEIGHTS.signers);
   }
   d.stroke(line, d.colour.ink, {width: 2});
+  // A renewal can change the threshold.
+  const steps = d.run.health.map((one) => one.since_ms)
+                    .filter((ms) => ms > d.from && ms <= d.to)
+                    .flatMap((ms) => [[d.x(ms), y(needed(ms - 1))], [d.x(ms), y(needed(ms))]]);
   d.stroke(
-      [[d.room.left, y(threshold)], [d.width - d.room.right, y(threshold)]], d.colour.bad,
-      {dash: [6, 4]});
+      [[d.room.left, y(needed(d.from))], ...steps, [d.width - d.room.right, y(needed(d.to))]],
+      d.colour.bad, {dash: [6, 4]});
   d.text(
-      `${threshold} needed`, d.width - d.room.right - 2, y(threshold) - 8,
+      `${needed(d.to)} needed`, d.width - d.room.right - 2, y(needed(d.to)) - 8,
       {colour: d.colour.bad, align: "right"});
   return top + HEIGHTS.signers + GAP_PX;
 }

@@ -49,6 +49,9 @@ async function ask(path, options = {}) {
 }
 
 const post = (path, body = {}) => ask(path, {method: "POST", body: JSON.stringify(body)});
+// For a request that the server may answer only after minutes. All tabs together make one at a
+// time, so that the browser keeps a connection free for the lever.
+const slowly = (request) => navigator.locks?.request("slow-request", request) ?? request();
 const pathOf = (...parts) => `/v1/${parts.map(encodeURIComponent).join("/")}`;
 
 function table(caption, heads, rows) {
@@ -99,4 +102,4 @@ function badge(run) {
 const wallTime = (text) =>
     new Date(text).toLocaleString([], {dateStyle: "medium", timeStyle: "short"});
 
-export {Problem, ask, badge, element, pathOf, post, say, sure, table, wallTime};
+export {Problem, ask, badge, element, pathOf, post, say, slowly, sure, table, wallTime};

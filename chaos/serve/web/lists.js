@@ -1,7 +1,7 @@
 // The pages beside a run's own: all runs, starting one, and comparing two.
 //
 // Invariant: a list that could not be read again says since when it is old; it never looks fresh.
-import {ask, badge, element, pathOf, post, say, sure, table, wallTime} from "./dom.js";
+import {ask, badge, element, pathOf, post, say, slowly, sure, table, wallTime} from "./dom.js";
 import {lineChart} from "./lines.js";
 import {ACCEPTED, clock, P99, SENT, span} from "./moment.js";
 import {outcomeOf, whyOf} from "./outcomes.js";
@@ -133,8 +133,9 @@ class WorkView extends Polled {
       }
     };
     const preview = () => attempt(async () => {
+      const query = new URLSearchParams(wanted());
       const {code, said: words} =
-          await ask(`${pathOf("experiments", one.id, "preview")}?${new URLSearchParams(wanted())}`);
+          await slowly(() => ask(`${pathOf("experiments", one.id, "preview")}?${query}`));
       return element("pre", {tabindex: "0", class: code === 0 ? "" : "bad"}, words || "No faults.");
     });
     const order = () => ({experiment: one.id, ...wanted()});

@@ -10,7 +10,7 @@ const ASKED = 0, ACCEPTED = 1, SIGNED = 2, SENT = 3, CONFIRMED = 4, REFUSED = 5,
 const STEPS =
     ["asked", "accepted", "signed", "sent", "confirmed", "refused", "turned_away", "no_answer"];
 
-const SILENT_SERVER_MS = 3000;  // it says something twice a second
+const SILENT_SERVER_MS = 3000;  // it is asked twice a second
 const SILENT_TOOL_MS = 12000;   // the tool writes every 5 s
 const SILENT_CLIENTS_MS = 6000;
 const MOVING_MS = 3000;  // payments that come less often than this are counted over longer
@@ -19,38 +19,12 @@ const LOAD = ["undisturbed", "disturbed"];
 
 const role = (name) => name.replace(/-\d+$/, "");
 
-// ---- what the server sent, kept ----
-
-// Joins a message to what is known; a whole one replaces it.
-function merged(run, news) {
-  if (news.whole || run === null) return {...news, heard_at: news.heard_at};
-  const join = (old, fresh) => {
-    if (old.width_ms !== fresh.width_ms) return fresh;
-    const keep = old.buckets.slice(0, Math.max(0, fresh.first - old.first));
-    return {...old, buckets: [...keep, ...fresh.buckets]};
-  };
-  const changed = new Map(news.absences.map((one) => [one[0], one]));
-  const absences = run.absences.map((one) => changed.get(one[0]) ?? one);
-  const last = run.absences.at(-1)?.[0] ?? 0;
-  absences.push(...news.absences.filter((one) => one[0] > last));
-  return {
-    ...news,
-    absences,
-    series: join(run.series, news.series),
-    recent: shortened(join(run.recent, news.recent))
-  };
-}
-
-const SECONDS_KEPT = 180;
-function shortened(series) {
-  const over = series.buckets.length - SECONDS_KEPT;
-  if (over <= 0) return series;
-  return {...series, first: series.first + over, buckets: series.buckets.slice(over)};
-}
-
 // ---- a moment ----
 
 const phaseAt = (run, ms) => run.phases.filter((phase) => phase[1] <= ms).at(-1)?.[0] ?? "";
+
+// What the coordinators saw: {state, why, threshold, signers}, or null without such a record.
+const healthAt = (run, ms) => run.health.findLast((one) => one.since_ms <= ms) ?? null;
 
 // [{name, standing, since_ms, why}] of every process that had been started by then.
 function processesAt(run, ms) {
@@ -83,16 +57,17 @@ function totalsAt(run, ms) {
 }
 
 // Groups that work only while enough of them are up, as docs/ARCHITECTURE.md has it.
-function groupsAt(run, processes) {
+function groupsAt(run, processes, health) {
   const of = (name) => processes.filter((one) => role(one.name) === name);
   const groups = [];
-  const add = (name, words, needed) => {
+  const add = (name, words, needed, members = 0) => {
     const all = of(name);
     if (all.length === 0 || needed === null || needed === undefined) return;
     const up = all.filter((one) => one.standing === "up").length;
-    groups.push({name, words, all: all.length, up, needed, spare: up - needed});
+    groups.push(
+        {name, words, all: Math.max(all.length, members), up, needed, spare: up - needed});
   };
-  add("signer", "signers", run.plan.threshold);
+  add("signer", "signers", health?.threshold ?? run.plan.threshold, health?.signers ?? 0);
   const majority = (name) => Math.floor(of(name).length / 2) + 1;
   add("ledger", "ledger replicas", majority("ledger"));
   add("etcd", "etcd members", majority("etcd"));
@@ -102,7 +77,7 @@ function groupsAt(run, processes) {
 }
 
 function momentAt(run, ms) {
-  const processes = processesAt(run, ms);
+  const processes = processesAt(run, ms), health = healthAt(run, ms);
   const span =
       Math.max(MOVING_MS, 2 * (ms >= run.recent.first * 1000 ? 1000 : run.series.width_ms));
   const counts = countsBetween(run, ms - span, ms);
@@ -111,7 +86,8 @@ function momentAt(run, ms) {
     ms,
     phase: phaseAt(run, ms),
     processes,
-    groups: groupsAt(run, processes),
+    health,
+    groups: groupsAt(run, processes, health),
     away: processes.filter((one) => one.standing === "away"),
     counts,
     span_ms: span,
@@ -199,14 +175,20 @@ function moneyAnswer(run, at, live) {
 function downAnswer(at) {
   const short = at.groups.filter((group) => group.spare < 0);
   const signers = at.groups.find((group) => group.name === "signer");
-  const quorum = signers === undefined ?
-      "" :
-      `${signers.up} of ${signers.all} signers up, ${signers.needed} needed`;
+  const state = at.health?.state;
+  let quorum = "";
+  if (state === "unknown")
+    quorum = `signers unknown: ${at.health.why}`;
+  else if (signers !== undefined)
+    quorum = `${signers.up} of ${signers.all} signers up, ${signers.needed} needed`;
   if (at.processes.length === 0)
     return answer("unknown", "Unknown", "no process has been heard of");
   if (at.away.length === 0) {
     const starting = at.processes.filter((one) => one.standing === "starting").length;
     if (starting > 0) return answer("care", `${starting} starting`, quorum);
+    if (state === "unknown") return answer("unknown", "Unknown", at.health.why);
+    if (state === "blocked") return answer("bad", "Cut off", at.health.why);
+    if (state === "degraded") return answer("care", "Partly cut off", at.health.why);
     return answer("good", "Nobody", quorum);
   }
   const names = at.away.map((one) => one.name);
@@ -218,7 +200,7 @@ function downAnswer(at) {
   const whys = new Set(at.away.map((one) => one.why));
   const why = whys.size === 1 && at.away[0].why ? `, ${at.away[0].why}` : "";
   return answer(
-      short.length > 0 ? "bad" : "care", word,
+      short.length > 0 || state === "blocked" ? "bad" : "care", word,
       [quorum, ...others, `down for ${span(at.ms - since)}${why}`, ...more].filter(Boolean).join("; "));
 }
 
@@ -228,7 +210,8 @@ function goAnswer(run, at, money, down, live) {
   if (missing.length > 0)
     return answer(
         "bad", "No", `${missing.join(" and ")} must return first; what was accepted is kept`);
-  if (money.level === "unknown" || down.level === "unknown")
+  if (at.health?.state === "blocked") return answer("bad", "No", at.health.why);
+  if (money.level === "unknown" || down.level === "unknown" || at.health?.state === "unknown")
     return answer("unknown", "Unknown", "not before it is known what happens");
   const over = live ? run.stop.find((rule) => rule.value > rule.above) : undefined;
   if (over !== undefined) return answer("bad", "No", `${over.metric} is over its stop line`);
@@ -318,7 +301,12 @@ function answersAt(run, ms, {live, silent_ms = 0}) {
   }
   const at = momentAt(run, ms);
   if (!LOAD.includes(at.phase) && run.phases.length > 0) return betweenLoads(at);
-  const down = downAnswer(at);
+  let down = downAnswer(at);
+  // A process that runs may be stopped or cut off: only the coordinators can tell.
+  if (live && down.level === "good" && at.health === null && !run.plan.of_own_system)
+    down = answer("unknown", "Unknown", "the run has not recorded what its coordinators see");
+  if (down.level === "good" && run.plan.of_own_system)
+    down.detail = "by a fault of this run; other outages are not seen here";
   let money = moneyAnswer(run, at, live);
   // The last payments before a loss are no sign that money moves now.
   if (down.level === "bad" && money.level === "good")
@@ -327,4 +315,4 @@ function answersAt(run, ms, {live, silent_ms = 0}) {
 }
 
 export {ACCEPTED, ASKED, CONFIRMED, NO_ANSWER, P50, P99, REFUSED, SENT, SIGNED, STEPS, TURNED_AWAY,
-        answersAt, clock, endAnswers, merged, momentAt, plural, role, span};
+        answersAt, clock, endAnswers, healthAt, momentAt, plural, role, span};

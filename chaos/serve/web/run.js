@@ -4,8 +4,8 @@
 // Invariant: what is shown is of one moment, and says which; while the server is silent no answer
 // stays green. A page that looks back keeps listening, and says that it looks back.
 import {drawRun} from "./chart.js";
-import {ask, badge, element, pathOf, post, say, sure, table} from "./dom.js";
-import {answersAt, clock, endAnswers, merged, momentAt, plural, span} from "./moment.js";
+import {ask, badge, element, pathOf, post, say, slowly, sure, table} from "./dom.js";
+import {answersAt, clock, endAnswers, momentAt, plural, span} from "./moment.js";
 import {governed, may, maySee} from "./rules.js";
 import {act} from "./signing.js";
 
@@ -27,6 +27,7 @@ const FLOW = [
 ];
 const SPANS = [["2 min", 120_000], ["15 min", 900_000], ["All", null]];
 const ABSENCES_SHOWN = 30;
+const READ_EVERY_MS = 500;
 const METRICS = {
   error_rate: ["requests without an answer", (value) => `${(value * 100).toFixed(0)} %`],
   p99_ms: ["answer, p99", (value) => span(value)],
@@ -44,46 +45,50 @@ class RunView {
     this.build(main);
     this.listen();
     this.timer = setInterval(() => this.show(), 500);
-    this.resized = () => this.show();
-    window.addEventListener("resize", this.resized);
+    this.redraw = () => this.show();
+    window.addEventListener("resize", this.redraw);
+    document.addEventListener("visibilitychange", this.redraw);
   }
 
   close() {
     clearInterval(this.timer);
-    window.removeEventListener("resize", this.resized);
-    this.source?.close();
+    window.removeEventListener("resize", this.redraw);
+    document.removeEventListener("visibilitychange", this.redraw);
+    this.closed = true;
   }
 
   // ---- listening ----
 
-  listen() {
-    this.source = new EventSource(`${pathOf("runs", this.id)}/events`);
-    this.source.onmessage = (message) => {
+  // Short requests instead of the event stream: a browser has six connections to a server for all
+  // its tabs, and six open streams would leave none for the lever.
+  async listen() {
+    while (!this.closed) {
+      if (!document.hidden) await this.read();
+      if (this.run !== null && this.run.state !== "live" && this.run.read.whole) return this.end();
+      await new Promise((resolve) => setTimeout(resolve, READ_EVERY_MS));
+    }
+  }
+
+  async read() {
+    const {notice} = this.parts;
+    try {
+      this.run = await ask(pathOf("runs", this.id));
       this.heard_at = performance.now();
-      this.run = merged(this.run, JSON.parse(message.data));
-      if (this.run.state !== "live" && this.run.read.whole) this.end();
-      this.show();
-    };
-    this.source.onerror = () => {
-      // Refused for good, and the browser does not say why: the plain request does.
-      if (this.source.readyState === EventSource.CLOSED)
-        ask(pathOf("runs", this.id))
-            .then(() => setTimeout(() => this.listen(), 2000), (problem) => this.fail(problem));
-    };
+      if (this.failed) notice.hidden = true;
+      this.failed = false;
+    } catch (problem) {
+      this.failed = true;
+      notice.hidden = false;
+      say(notice, problem.message);
+    }
+    if (!this.closed) this.show();
   }
 
   async end() {
-    this.source.close();
     this.span_ms = null;
     if (this.run.state !== "finished") return;
     this.verdict = await ask(`${pathOf("runs", this.id)}/verdict`).catch(() => null);
-    this.show();
-  }
-
-  fail(problem) {
-    clearInterval(this.timer);
-    this.parts.notice.hidden = false;
-    say(this.parts.notice, problem.message);
+    if (!this.closed) this.show();
   }
 
   // ---- the page ----
@@ -198,7 +203,9 @@ class RunView {
         answersAt(run, ms, {live: live && !back, silent_ms: live ? silent_ms : 0});
     for (const [name, {level, word, detail}] of Object.entries(answers))
       this.answer(parts.tiles[name], level, word, detail);
-    document.title = `${SIGNS[answers.money.level]} ${run.plan.title ?? run.id}`;
+    // A hidden tab is not kept up to date, so its title gives no answer.
+    const sign = live && document.hidden ? "" : `${SIGNS[answers.money.level]} `;
+    document.title = `${sign}${run.plan.title ?? run.id}`;
     this.show_head(live, silent_ms);
     this.show_time(ms, live, back);
     this.show_flow(momentAt(run, ms), live && !back);
@@ -230,7 +237,7 @@ class RunView {
       left.push(`${run.read.payments_not_followed} payments were too many to be followed`);
     if (run.absences_left_out > 0)
       left.push(`the first ${run.absences_left_out} absences are not shown`);
-    if (left.length > 0) say(parts.notice, left.join("; "));
+    if (left.length > 0 && !this.failed) say(parts.notice, left.join("; "));
     if (left.length > 0) parts.notice.hidden = false;
   }
 
@@ -354,7 +361,7 @@ class RunView {
       button.disabled = true;
       say(button, `The ${what} is being made`);
       try {
-        await post(path);
+        await slowly(() => post(path));
         location.assign(path);
       } catch (problem) {
         this.parts.notice.hidden = false;
