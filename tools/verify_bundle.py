@@ -996,7 +996,7 @@ EVENTS = EVENTS_KEPT | {
     "started", "ready", "not_ready", "shutdown_started", "stopped", "refused", "journal_opened",
     "journal_checked", "request_received", "blamed", "took_over", "quorum", "cell",
     "signer_refused", "signing_given_up", "node_chosen", "tokens_changed", "tokens_refused",
-    "restart_failed", "control_line_not_sent",
+    "restart_failed", "control_line_not_sent", "health",
     "control_line_not_understood", "limits", "checkpoint", "block_applied", "end_of_run_applied",
     "snapshot_ordered", "trim_ordered", "snapshot_stored", "log_trimmed", "snapshot_loaded",
     "snapshot_failed", "diverged", "spawned", "down", "traffic", "usage", "phase", "renewal"}

@@ -112,6 +112,7 @@ class EventReader {
                                              "signer_refused",
                                              "snapshot_failed",
                                              "usage",
+                                             "health",
                                              "cell",
                                              "restart_failed",
                                              "control_line_not_sent",

@@ -68,12 +68,15 @@ void ClusterSubject::cancel_start() {
 
 void ClusterSubject::begin() {
   session_.cluster->start_mining(plan_.block_interval_ms);
+  health_ = std::make_unique<HealthWatch>(session_.loop, session_.log, *session_.supervisor,
+                                          *session_.cluster);
 }
 
 Standing ClusterSubject::standing() const {
   Standing out{"signers", 0, plan_.signers, plan_.threshold};
   for (const ProcessName& name : session_.supervisor->all()) {
-    if (name.role == Role::Signer && session_.supervisor->serving(name)) ++out.up;
+    if (name.role != Role::Signer) continue;
+    if (health_ ? health_->usable(name) : session_.supervisor->serving(name)) ++out.up;
   }
   return out;
 }
@@ -88,6 +91,7 @@ void ClusterSubject::ask_settled(std::function<void(Result<bool>)> done) {
 }
 
 Status ClusterSubject::finish(const std::function<Status()>& last_questions, const Say& say) {
+  health_.reset();
   session_.victims->give_up();
   return session_.cluster->finish(last_questions, say);
 }

@@ -11,6 +11,7 @@
 
 #include "chaos/live/vouching.h"
 #include "chaos/run/api_payer.h"
+#include "chaos/run/health_watch.h"
 #include "chaos/run/session.h"
 #include "chaos/subject/subject.h"
 
@@ -52,6 +53,7 @@ class ClusterSubject final : public Subject {
   std::string signer_program_;
   Session session_;
   std::unique_ptr<ApiPayer> payer_;
+  std::unique_ptr<HealthWatch> health_;  // from begin() until finish()
 };
 
 }  // namespace roulette::chaos

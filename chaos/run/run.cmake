@@ -1,3 +1,8 @@
+# Whether a running cluster can pay, for the live page and the status lines.
+add_library(roulette_chaos_health STATIC run/cluster_health.cpp run/health_watch.cpp)
+target_link_libraries(roulette_chaos_health PUBLIC roulette_chaos_live
+  PRIVATE nlohmann_json::nlohmann_json)
+
 # What makes a run: its session, its faults, its clients. Who links it says where the functions of
 # system/system_subject.h are: in roulette_chaos_system, which must stand behind it.
 add_library(roulette_chaos_run STATIC
@@ -6,7 +11,7 @@ add_library(roulette_chaos_run STATIC
   run/run_folder.cpp run/session.cpp run/session_watch.cpp run/stop_rules.cpp run/subjects.cpp)
 target_link_libraries(roulette_chaos_run
   PUBLIC roulette_chaos_subject roulette_program_answer roulette_chaos_live roulette_chaos_check
-    roulette_chaos_signed roulette_chaos_govern roulette_chaos_plan
+    roulette_chaos_health roulette_chaos_signed roulette_chaos_govern roulette_chaos_plan
   PRIVATE roulette_crypto roulette_bitcoin roulette_wire nlohmann_json::nlohmann_json)
 
 # The cells of a live matrix.
