@@ -11,6 +11,7 @@
 #include "chaos/govern/audit_log.h"
 #include "chaos/govern/lever.h"
 #include "chaos/govern/people_change.h"
+#include "chaos/govern/requirement.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/durable_file.h"
 
@@ -48,12 +49,9 @@ Result<std::int64_t> read_time(const std::string& flag, const std::string& text,
 }
 
 Result<govern::Seat> seat_of(const GovernOptions& options) {
-  auto seat = seat_in_force(options.folder, options.key);
-  if (!seat) return seat.error();
-  if (!*seat)
-    return Error{ErrorKind::Usage,
-                 std::string("which governance folder? --govern FOLDER, or ") + kGovernVariable};
-  return std::move(**seat);
+  const auto folder = folder_to_manage(options.folder);
+  if (!folder) return folder.error();
+  return seat_in(*folder, options.key);
 }
 
 // "ada:operator:KEY", the key as 64 digits or a file.
@@ -180,13 +178,15 @@ int govern_init_command(const GovernOptions& options) {
   std::cerr
       << "founded. Auditors keep this fingerprint: `roulette verify BUNDLE --governance` asks "
          "for it. Obeyed by whoever has "
-      << kGovernVariable << "=" << fs::absolute(seat->folder).string() << "\n";
+      << kGovernVariable << "=" << fs::absolute(seat->folder).string()
+      << ", and by everybody on this machine once " << govern::kMachineDirectory << "/"
+      << govern::kMachineFile << " names it\n";
   return kExitPass;
 }
 
 int govern_status_command(const GovernOptions& options) {
-  const auto folder = folder_in_force(options.folder);
-  if (!folder) return report_error({ErrorKind::Usage, "which governance folder? --govern FOLDER"});
+  const auto folder = folder_to_manage(options.folder);
+  if (!folder) return report_error(folder.error());
   const auto text = govern::log_text(*folder);
   if (!text) return report_error(text.error());
   const govern::Reading log = govern::read_log(*text);
@@ -198,12 +198,7 @@ int govern_status_command(const GovernOptions& options) {
     std::cout << person.name << ": " << govern::role_word(person.role) << "\n";
   std::cout << "approvals needed: " << log.standing.people().approvals_needed << ", for runs on "
             << (log.standing.people().clusters_too ? "systems and clusters" : "systems") << "\n";
-  const auto says = govern::lever_says(*folder);
-  const auto& lever = log.standing.lever();
-  std::cout << "lever: "
-            << (says    ? "engaged: " + *says
-                : lever ? "engaged by " + lever->who + ": " + lever->reason
-                        : "released")
+  std::cout << "lever: " << govern::describe_lever(*folder, log.standing).value_or("released")
             << "\n";
   for (const auto& [number, proposal] : log.standing.proposals()) tell_change(log.standing, number);
   const std::int64_t now = std::time(nullptr);
@@ -218,8 +213,8 @@ int govern_status_command(const GovernOptions& options) {
 }
 
 int govern_log_command(const GovernOptions& options) {
-  const auto folder = folder_in_force(options.folder);
-  if (!folder) return report_error({ErrorKind::Usage, "which governance folder? --govern FOLDER"});
+  const auto folder = folder_to_manage(options.folder);
+  if (!folder) return report_error(folder.error());
   const auto text = govern::log_text(*folder);
   if (!text) return report_error(text.error());
   const govern::Reading log = govern::read_log(*text);

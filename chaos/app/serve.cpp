@@ -61,7 +61,10 @@ int serve_command(const ServeOptions& options) {
       options.token_file.empty() ? fs::path(*runs) / "serve.token" : fs::path(options.token_file);
   console.port = options.port;
   console.origins = options.origins;
-  if (const auto rules = folder_in_force("")) {
+  const auto folder = folder_to_obey("");
+  if (!folder) return report_error(folder.error());
+  if (const std::optional<std::string>& rules = *folder) {
+    watch_lever(*rules);
     console.rules = fs::absolute(*rules).lexically_normal();
     console.deeds = deeds_under(console.rules);
   }

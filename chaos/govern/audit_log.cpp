@@ -25,6 +25,8 @@ namespace fs = std::filesystem;
 using nlohmann::json;
 
 constexpr auto kLockPatience = std::chrono::seconds(5);  // others hold it for a write and a sync
+// The live page's server has one thread, which must stay free for its lever.
+constexpr auto kServerLockPatience = std::chrono::milliseconds(250);
 constexpr auto kLockPause = std::chrono::milliseconds(20);
 constexpr std::int64_t kClockSlackS = 300;  // a clock that was put right
 
@@ -160,8 +162,9 @@ class LogReader {
   std::map<std::uint64_t, Hash32> hashes_;  // of the lines by entry; 0: the heading
 };
 
-Result<runtime::FolderLock> lock(const fs::path& folder) {
-  const auto until = std::chrono::steady_clock::now() + kLockPatience;
+Result<runtime::FolderLock> lock(const fs::path& folder,
+                                 std::chrono::milliseconds timeout = kLockPatience) {
+  const auto until = std::chrono::steady_clock::now() + timeout;
   for (;;) {
     auto held = runtime::FolderLock::take(folder);
     if (held || std::chrono::steady_clock::now() >= until) return held;
@@ -304,7 +307,7 @@ Status may_write(const Seat& seat, std::string_view act, const Facts& facts) {
 
 Result<std::string> draft_entry(const Seat& seat, const crypto::Ed25519PublicKey& key,
                                 std::string_view act, const Facts& facts) {
-  const auto held = lock(seat.folder);
+  const auto held = lock(seat.folder, kServerLockPatience);
   if (!held) return held.error();
   const auto draft = draw_up(seat, key, act, facts);
   if (!draft) return draft.error();
@@ -313,7 +316,7 @@ Result<std::string> draft_entry(const Seat& seat, const crypto::Ed25519PublicKey
 
 Result<Written> add_signed_entry(const Seat& seat, const std::string& text, ByteSpan signature,
                                  const std::function<Status()>& then) {
-  const auto held = lock(seat.folder);
+  const auto held = lock(seat.folder, kServerLockPatience);
   if (!held) return held.error();
   const Result<WholeLog> before = whole_log(seat.folder);
   if (!before) return before.error();

@@ -50,12 +50,14 @@ Error refuse(const Seat& seat, const json& deed, const std::string& why) {
 }
 
 Status held_back(const Seat& seat, const json& deed) {
-  const auto says = lever_says(seat.folder);
-  if (!says) return {};
-  static_cast<void>(note_found_lever(seat));  // else the log knows, or cannot be written
+  if (!lever_says(seat.folder)) return {};
+  static_cast<void>(note_found_lever(seat));  // refuse() reports a log that cannot be written
+  const auto text = log_text(seat.folder);
+  const auto lever = describe_lever(seat.folder, text ? read_log(*text).standing : Standing());
+  if (!lever) return {};
   return refuse(
       seat, deed,
-      "the lever is engaged: " + *says + " (another person releases it: `roulette lever release`)");
+      "the lever is " + *lever + " (another person releases it: `roulette lever release`)");
 }
 
 Facts facts_of(const Seat& seat, const json& deed) {
@@ -113,6 +115,8 @@ Status GovernedRun::stopped(const std::string& why) const {
 
 Result<std::string> GovernedRun::ended(const std::string& run_dir,
                                        const std::string& interruption) const {
+  // Not when the run stops: a person who has a key signs a moment after engaging the lever.
+  if (const Status noted = note_found_lever(seat_); !noted) return noted.error();
   const std::string digest = digest_of(fs::path(run_dir) / "history.ndjson");
   auto entry = write_entry(seat_, acts::kEnded, [&](const Standing&) -> Result<json> {
     return json{{"run", entry_},

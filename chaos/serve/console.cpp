@@ -82,6 +82,7 @@ Status Console::listen() {
   const Result<std::string> token = read_or_make_token(options_.token_file, entropy_);
   if (!token) return token.error();
   runtime::HttpServer::Options options;
+  options.body_bytes = kMaxRequestBytes;
   options.handler = [this](const Request& request, const Responder& respond) {
     handle(request, respond);
   };

@@ -136,7 +136,8 @@ void Console::pull_lever(const Json& given, const HttpResponder& respond) {
 }
 
 Result<Rules::Act> Console::act_of(const Json& given, const std::string& who, std::string& shown) {
-  const std::string act = text_in(given, "act"), reason = text_in(given, "reason");
+  const std::string act = text_in(given, "act"),
+                    reason = govern::reason_line(text_in(given, "reason"));
   if (act == govern::acts::kOrdered || act == govern::acts::kPlanned) return run_act(given);
   if (act == govern::acts::kStopped) return stop_act(given, who);
   if (act == govern::acts::kApproved) return approval(number_in(given, "plan"), shown);

@@ -11,6 +11,7 @@
 #include "chaos/govern/audited_run.h"
 #include "chaos/govern/governed_run.h"
 #include "chaos/govern/lever.h"
+#include "chaos/govern/requirement.h"
 #include "common/crypto/hash.h"
 #include "tests/unit/governed_folder.h"
 #include "tests/unit/system_run.h"
@@ -287,6 +288,25 @@ TEST_CASE("the lever needs no key and no log") {
   // Whoever takes the folder away leaves nobody free to strike.
   fs::remove_all(folder.path);
   CHECK(lever_says(folder.path));
+}
+
+TEST_CASE("a second configuration directory cannot switch the machine's requirement off") {
+  const GovernedFolder machine, other;
+  for (const fs::path& folder : {machine.path, other.path})
+    std::ofstream(folder / kMachineFile) << "folder: " << folder.string() << "\n";
+  const auto obeyed = [](const fs::path& directory, const fs::path& extra) -> std::string {
+    const auto required = read_requirements(directory, extra);
+    if (!required) return "refused";
+    const auto folder = folder_meeting(*required, std::nullopt);
+    return folder ? folder->value_or("off") : "refused";
+  };
+  const fs::path absent = machine.path / "absent";
+  CHECK(obeyed(absent, "") == "off");
+  CHECK(obeyed(machine.path, "") == machine.path.string());
+  CHECK(obeyed(machine.path, other.path) == "refused");
+  CHECK(obeyed(machine.path, absent) == "refused");
+  fs::create_symlink("nowhere", absent);
+  CHECK(obeyed(absent, "") == "refused");
 }
 
 TEST_CASE("a bundle's audit log is of this run, up to its end") {

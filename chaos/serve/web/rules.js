@@ -6,6 +6,7 @@ import {ask, element, post, say, table} from "./dom.js";
 import {act, hasKey, signIn} from "./signing.js";
 
 const AGAIN_MS = 2000;
+const LONGEST_REASON = 4000;  // more than the server keeps, so that it marks the cut
 const RELEASING = ["operator", "approver"];
 
 let rules = {governed: false};
@@ -19,9 +20,19 @@ const maySee = () => !rules.governed || (role() !== null && role() !== "viewer")
 const utc = (seconds) =>
     new Date(seconds * 1000).toLocaleString([], {dateStyle: "medium", timeStyle: "short"});
 
+// With a damaged log nobody has a role, but the lever works.
+async function readRules() {
+  try {
+    return await ask("/v1/rules");
+  } catch (problem) {
+    if (problem.status !== 409) throw problem;
+    return {governed: true, defect: problem.message, you: null, lever: null};
+  }
+}
+
 async function refresh() {
-  rules = await ask("/v1/rules");
-  const bar = JSON.stringify([rules.governed, rules.you, rules.lever, hasKey()]);
+  rules = await readRules();
+  const bar = JSON.stringify([rules.governed, rules.you, rules.lever, rules.defect, hasKey()]);
   const words = JSON.stringify(rules) + bar;
   if (bar !== shown) draw();  // else a reason that somebody is typing would be gone
   if (words !== told) window.dispatchEvent(new Event("rules"));
@@ -62,17 +73,23 @@ const keyForm = (words, done) =>
 // First the lever, then the name: a file stops the run, and needs nobody's key.
 async function engage(reason) {
   await post("/v1/rules/lever", {reason});
-  if (hasKey()) await act({act: "lever-engaged", reason});
-  await refresh();
+  try {
+    if (hasKey()) await act({act: "lever-engaged", reason});
+  } catch (problem) {
+    throw new Error(`The lever is engaged, but not under your name. ${problem.message}`);
+  } finally {
+    await refresh();
+  }
+  if (rules.defect) throw new Error("The lever is engaged.");
 }
 
 function leverForm() {
   const open = element(
       "button", {type: "button", class: "lever", "aria-expanded": "false"}, "Stop everything");
   const pull = form(
-      "Stop everything now", [field("Reason", {name: "reason", maxlength: 200})],
+      "Stop everything now", [field("Reason", {name: "reason", required: false})],
       async (target) => {
-        await engage(target.elements.reason.value);
+        await engage(target.elements.reason.value.slice(0, LONGEST_REASON));
         pull.hidden = true;
       });
   pull.hidden = true;
@@ -112,7 +129,9 @@ function draw() {
   const who = hasKey() ?
       element("span", {}, name) :
       element("a", {href: "#/key"}, you === null ? name : `${name}: choose your key to act`);
-  bar.replaceChildren(who, ...(lever === null ? leverForm() : [engagedNotice()]));
+  const defect = element("span", {class: "notice bad", role: "status"}, rules.defect);
+  bar.replaceChildren(
+      rules.defect ? defect : who, ...(lever === null ? leverForm() : [engagedNotice()]));
 }
 
 let watching = false;
@@ -161,6 +180,7 @@ class RulesView {
   async draw() {
     const log = maySee() && rules.governed ? await ask("/v1/rules/log").catch(() => null) : null;
     if (!rules.governed) return say(this.body, "Whoever comes in may do everything here.");
+    if (rules.defect) return say(this.body, rules.defect);
     this.body.replaceChildren(
         element("h2", {}, "Plans"),
         rules.plans.length === 0 ?
