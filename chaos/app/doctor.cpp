@@ -11,6 +11,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/app/commands.h"
+#include "chaos/app/governed.h"
 #include "chaos/live/environment.h"
 #include "chaos/live/node_version.h"
 #include "chaos/live/own_files.h"
@@ -133,6 +134,12 @@ Finding page_maker() {
                           : version + " (" + node->string() + ")"};
 }
 
+Finding governance() {
+  const auto folder = folder_to_obey("");
+  if (!folder) return {"governance", false, true, folder.error().message};
+  return {"governance", true, false, folder->value_or("off: no folder is named or required")};
+}
+
 // Taps stand between a user's programs on purpose, also when no run does.
 void left_by_runs(std::vector<Finding>& out) {
   for (const std::string& line : system::left_parts())
@@ -155,6 +162,7 @@ int doctor_command(const DoctorOptions& options) {
   findings.push_back(page_maker());
   if (const auto folder = shipped(Shipped::Experiments))
     findings.push_back({"experiments", true, false, folder->string()});
+  findings.push_back(governance());
   left_by_runs(findings);
   bool ready = true;
   json lines = json::array();

@@ -130,7 +130,7 @@ void add_guest_signer(CLI::App& command, BinaryOptions& binaries) {
 void add_seat(CLI::App& command, std::string& folder, std::string& key) {
   command
       .add_option("--govern", folder,
-                  "A governance folder whose rules are obeyed (ROULETTE_GOVERN); none: no rules")
+                  "Obey this governance folder (ROULETTE_GOVERN, or the one the machine requires)")
       ->check(kNotEmpty);
   command.add_option("--key", key, "Who acts (operator.pem in the configuration folder)")
       ->check(kNotEmpty);
@@ -673,8 +673,9 @@ void add_lever(CLI::App& app, LeverOptions& o) {
         lever->add_subcommand("release", "As another person than who engaged it"),
         lever->add_subcommand("status", "Whether it is engaged (1), and by whom")}) {
     add_seat(*one, o.folder, o.key);
-    if (one->get_name() != "status")
-      one->add_option("--reason", o.reason, "For those who ask later")->capture_default_str();
+    if (one->get_name() == "status") continue;
+    one->add_option("--reason", o.reason, "Record why; any text, also an empty one");
+    one->add_option("WORDS", o.words, "More words of the reason");
   }
 }
 
@@ -992,7 +993,12 @@ int dispatch(int argc, char** argv) {
   if (app.got_subcommand("reprovision"))
     return run_logged(govern::acts::kProvisioned, "reprovision", reprovision.run_dir,
                       [&] { return reprovision_command(reprovision); });
-  if (app.got_subcommand("conform")) return conform_command(conform);
+  if (app.got_subcommand("conform")) {
+    const Status allowed = refuse_if_required_or_stopped("conform");
+    return allowed ? conform_command(conform) : report_error(allowed.error());
+  }
+  // A run starts this one as a step of its own, and has its own entries in the audit log.
+  if (app.got_subcommand("renew") && renew.control_fd) return renew_command(renew);
   if (app.got_subcommand("renew"))
     return run_logged(govern::acts::kProvisioned, "renew", renew.run_dir,
                       [&] { return renew_command(renew); });

@@ -109,7 +109,7 @@ Result<RunEnd> run_experiment(const std::string& path, const RunOptions& options
 Result<RunEnd> run_experiment(Experiment experiment, const RunOptions& options) {
   Result<Experiment> complete = check::with_requirements(experiment);
   if (!complete) return complete.error();
-  auto seat = seat_in_force(options.govern, options.key);
+  auto seat = seat_for_run(*complete, options);
   if (!seat) return seat.error();
   RunSettings settings = options;
   settings.seat = std::move(seat).value();

@@ -5,6 +5,7 @@
 #include <iostream>
 
 #include "chaos/app/baseline.h"
+#include "chaos/app/governed.h"
 #include "chaos/app/one_run.h"
 #include "chaos/evidence/operator_key.h"
 #include "chaos/plan/schedule.h"
@@ -142,6 +143,9 @@ int run_command(const RunOptions& options) {
     else code = gravest(code, report_error(experiment.error()));
   }
   if (code != kExitPass) return code;
+  for (const Experiment& experiment : experiments)
+    if (const auto folder = folder_to_obey(options.govern, &experiment); !folder)
+      return report_error(folder.error());
   if (options.dry_run) {
     for (const Experiment& experiment : experiments) {
       print_schedule(experiment);
