@@ -102,6 +102,7 @@ struct DeployOptions {
   std::string out;                 // must not exist
   std::string state_dir = "/var/lib/roulette";
   std::uint16_t first_port = 7100;
+  std::optional<int> passphrase_fd;
 };
 // Starts nothing.
 [[nodiscard]] int deploy_command(const DeployOptions& options);
@@ -327,6 +328,7 @@ struct ReplayOptions {
 struct ReprovisionOptions {
   std::string run_dir;
   std::vector<std::uint16_t> signers;  // those that lost their journals
+  std::optional<int> passphrase_fd;
   bool without_ledger = false;
   bool retire = false;                 // erase the shares of the epochs before, once it is proven
   bool json = false;
@@ -347,6 +349,7 @@ struct RenewOptions {
   std::string run_dir;
   std::vector<std::uint16_t> lost;  // signers whose share or journal is gone
   std::vector<std::uint16_t> replaced;
+  std::optional<int> passphrase_fd;
   std::optional<std::uint16_t> signers, threshold;
   std::optional<int> control_fd;  // of the run whose processes it renews (restoration.h)
   bool json = false;

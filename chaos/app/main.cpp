@@ -376,6 +376,9 @@ void add_deploy(CLI::App& app, DeployOptions& o, DeployKeyOptions& key) {
   deploy->add_option("--key-proof", key.key_proof, "dkg, last: the coordinator's key-proof.json")
       ->excludes(hosts)
       ->excludes(host_keys);
+  add_number(*deploy, "--passphrase-fd", o.passphrase_fd,
+             "Seal the shares with passphrases from this descriptor: one line, or one per signer")
+      ->needs(hosts);
   add_number(*deploy, "--signers", o.signers, "How many signers (5)");
   add_number(*deploy, "--threshold", o.threshold, "How many of them sign: more than half (3)");
   o.plan.coordinators = 3;
@@ -473,6 +476,8 @@ void add_reprovision(CLI::App& app, ReprovisionOptions& o) {
       "reprovision", "Provision signers that lost their journals, under a new share epoch");
   again->add_option("RUN_DIR", o.run_dir, "Folder of the stopped cluster")->required();
   add_number(*again, "--signer", o.signers, "Number of a signer that lost its journal");
+  add_number(*again, "--passphrase-fd", o.passphrase_fd,
+             "Read the shares' passphrases from this descriptor: one line, or one per signer");
   again->add_flag("--without-ledger", o.without_ledger,
                   "Go on though no replica's tables can be read: a journal that went back and is "
                   "not named is trusted");
@@ -506,6 +511,8 @@ void add_renew(CLI::App& app, RenewOptions& o) {
   add_number(*renew, "--replace", o.replaced, "Number of a signer that goes, for another one");
   add_number(*renew, "--signers", o.signers, "So many from now on: new ones join", 1, 128);
   add_number(*renew, "--threshold", o.threshold, "So many sign from now on", 1, 128);
+  add_number(*renew, "--passphrase-fd", o.passphrase_fd,
+             "Read the shares' passphrases from this descriptor: one line, or one per signer");
   add_number(*renew, "--control-fd", o.control_fd, "")->group("");  // `roulette run` has it
   renew->add_flag("--json", o.json, "The report as one JSON object on stdout");
 }
@@ -755,7 +762,7 @@ void add_doctor(CLI::App& app, DoctorOptions& o) {
   doctor->add_option("--runs", o.runs_dir, "Where run folders would be made")
       ->capture_default_str()
       ->envname("ROULETTE_RUNS");
-  add_binaries(*doctor, o.binaries);
+  add_remote_etcd(*doctor, o.binaries);
 }
 
 ManualOption as_data(const CLI::Option& option) {

@@ -62,3 +62,7 @@ target_link_libraries(roulette_group_file PUBLIC roulette_base roulette_crypto
 add_library(roulette_clients_file STATIC clients_file.cpp)
 target_link_libraries(roulette_clients_file PUBLIC roulette_base roulette_wire
   PRIVATE roulette_runtime roulette_bitcoin)
+
+# The passphrases of shares, as signers and the tool read them.
+add_library(roulette_passphrase STATIC passphrase.cpp)
+target_link_libraries(roulette_passphrase PUBLIC roulette_base)
