@@ -23,6 +23,7 @@ add_library(roulette_ledger_log STATIC
   log/etcd_leader.cpp
   log/etcd_log.cpp
   log/etcd_messages.cpp
+  log/etcd_versions.cpp
   log/sqlite_log.cpp)
 target_link_libraries(roulette_ledger_log PUBLIC
   roulette_ledger_core roulette_runtime roulette_etcd)

@@ -14,10 +14,12 @@
 #include "chaos/live/environment.h"
 #include "chaos/live/node_version.h"
 #include "chaos/live/own_files.h"
+#include "chaos/live/remote_etcd.h"
 #include "chaos/live/supervisor.h"
 #include "chaos/system/left_parts.h"
 #include "chaos/system/standing_taps.h"
 #include "common/crypto/schemes.h"
+#include "common/etcd/version.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/ports.h"
 
@@ -108,6 +110,25 @@ Finding node(const std::vector<std::string>& argv) {
   return {"bitcoind", true, true, which};
 }
 
+Finding etcd_program(const std::string& program) {
+  const std::string line = version_line({program});  // "etcd Version: 3.5.30"
+  if (line.empty()) return {"etcd", false, true, program + " does not run"};
+  const auto warning = etcd_api::version_warning(line.substr(line.rfind(' ') + 1));
+  if (!warning) return {"etcd", true, true, line + " (" + program + ")"};
+  return {"etcd", false, false, program + ": " + *warning + " (--etcd names another program)"};
+}
+
+void etcd_members(const EtcdAccess& etcd, std::vector<Finding>& out) {
+  const auto warnings = examine_members(etcd);
+  if (!warnings) {
+    out.push_back({"etcd", false, true, warnings.error().message});
+    return;
+  }
+  out.push_back({"etcd", true, true, "every member answers and accepts writes"});
+  for (const std::string& warning : *warnings)
+    out.push_back({"etcd version", false, false, warning});
+}
+
 void programs(const BinaryOptions& options, std::vector<Finding>& out) {
   const Result<Binaries> found = find_binaries(options, true);
   if (!found) {
@@ -118,9 +139,10 @@ void programs(const BinaryOptions& options, std::vector<Finding>& out) {
   out.push_back({"softhsm2", !found->pkcs11.empty(), false,
                  found->pkcs11.empty() ? "not installed: no hsm scheme, no shares in tokens"
                                        : found->pkcs11});
-  const std::string etcd = version_line({found->etcd});
-  out.push_back({"etcd", !etcd.empty(), true,
-                 etcd.empty() ? found->etcd + " does not run" : etcd + " (" + found->etcd + ")"});
+  if (found->remote_etcd.members.empty())
+    out.push_back(etcd_program(found->etcd));
+  else
+    etcd_members(found->remote_etcd, out);
   out.push_back(node(found->bitcoind));
 }
 

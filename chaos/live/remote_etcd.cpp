@@ -1,12 +1,14 @@
 // The user's etcd, as the tool itself speaks to it: see remote_etcd.h.
 #include "chaos/live/remote_etcd.h"
 
+#include <cstdio>
 #include <filesystem>
 #include <memory>
 #include <optional>
 
 #include "common/etcd/client.h"
 #include "common/etcd/remedies.h"
+#include "common/etcd/version.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/tls_client.h"
 
@@ -15,6 +17,7 @@ namespace {
 
 constexpr Duration kAnswer = seconds(5);
 constexpr std::size_t kMostMembers = 16;
+constexpr char kProbeKey[] = "run-preflight/head";  // every cluster_id begins with "run-"
 
 Error usage(const std::string& what) {
   return Error{ErrorKind::Usage, what};
@@ -41,17 +44,65 @@ class Member {
 
   template <class Request>
   Result<typename etcd_api::AnswerOf<Request>::Type> ask(const Request& request) {
-    using Answer = Result<typename etcd_api::AnswerOf<Request>::Type>;
-    const auto answer = std::make_shared<std::optional<Answer>>();
-    client_.ask(request, kAnswer, [answer](Answer given) { *answer = std::move(given); });
-    [[maybe_unused]] const bool came =
-        loop_.run_until([&] { return answer->has_value(); }, kAnswer + seconds(1));
-    if (!*answer) return failed(url_, "it does not answer");
-    if ((*answer)->ok()) return std::move(**answer);
-    return failed(url_, explain((*answer)->error()));
+    auto answer = wait_for<typename etcd_api::AnswerOf<Request>::Type>(
+        [&](auto done) { client_.ask(request, kAnswer, done); });
+    if (!answer) return failed(url_, explain(answer.error()));
+    return answer;
+  }
+
+  // What the member's status says against it. Many versions give their status to root only
+  // (docs/CONFIG.md); try_writing() then finds the same faults.
+  Status check_status() {
+    const auto status = wait_for<etcd_api::StatusResponse>(
+        [&](auto done) { client_.ask(etcd_api::StatusRequest(), kAnswer, done); });
+    if (!status && etcd_api::Client::denied(status.error())) return {};
+    if (!status) return failed(url_, explain(status.error()));
+    if (status->leader() == 0)
+      return failed(url_, "it knows no leader: start the majority of its members");
+    if (status->is_learner())
+      return failed(url_, "it is a learner: promote it, or name the other members alone");
+    for (const std::string& said : status->errors())
+      return failed(url_, said + etcd_api::remedy_of(0, said));
+    return {};
+  }
+
+  // A transaction whose comparison is never true. etcd commits it like a write and checks
+  // permissions and alarms for both branches, but no key changes. Returns the etcd cluster's id.
+  Result<std::uint64_t> try_writing() {
+    etcd_api::TxnRequest probe;
+    etcd_api::Compare& never = *probe.add_compare();
+    never.set_target(etcd_api::Compare::MOD);
+    never.set_key(kProbeKey);
+    never.set_mod_revision(-1);
+    probe.add_success()->mutable_put()->set_key(kProbeKey);
+    const auto answer = wait_for<etcd_api::TxnResponse>(
+        [&](auto done) { client_.ask(probe, kAnswer, done); });
+    if (answer) return answer->header().cluster_id();
+    const Error& error = answer.error();
+    const bool stalls = error.kind == ErrorKind::Network ||
+                        error.message.find("timed out") != std::string::npos;
+    if (!stalls) return failed(url_, error.message);
+    return failed(url_, "it commits nothing (" + error.message +
+                            "): start the majority of its members");
+  }
+
+  Result<std::string> version() {
+    auto answer = wait_for<std::string>([&](auto done) { client_.ask_version(kAnswer, done); });
+    if (!answer) return failed(url_, explain(answer.error()));
+    return answer;
   }
 
  private:
+  // `begin` starts a call, given its callback. A version may take two requests.
+  template <class Answer, class Begin>
+  Result<Answer> wait_for(const Begin& begin) {
+    const auto answer = std::make_shared<std::optional<Result<Answer>>>();
+    begin([answer](Result<Answer> given) { *answer = std::move(given); });
+    if (!loop_.run_until([&] { return answer->has_value(); }, kAnswer + kAnswer + seconds(1)))
+      return Error{ErrorKind::Network, "it does not answer"};
+    return std::move(**answer);
+  }
+
   Member(runtime::EventLoop& loop, runtime::HttpUrl url, etcd_api::Client::Options options)
       : loop_(loop), url_(std::move(url)), client_(loop, std::move(options)) {}
 
@@ -122,30 +173,35 @@ Result<EtcdAccess> read_etcd_access(const BinaryOptions& options) {
   return out;
 }
 
-Status check_members(const EtcdAccess& etcd) {
+Result<std::vector<std::string>> examine_members(const EtcdAccess& etcd) {
   runtime::EventLoop loop;
   std::uint64_t cluster = 0;
   std::string first;
+  std::vector<std::string> warnings;
   for (const runtime::HttpUrl& url : etcd.members) {
     const auto member = Member::connect(loop, etcd, url);
     if (!member) return member.error();
-    const auto status = (*member)->ask(etcd_api::StatusRequest());
-    if (!status) return status.error();
-    const auto refuse = [&](const std::string& why) {
-      return Error{ErrorKind::Preflight, "etcd " + url.text() + ": " + why};
-    };
-    if (status->leader() == 0)
-      return refuse("it knows no leader: start the majority of its members");
-    if (status->is_learner())
-      return refuse("it is a learner: promote it, or name the other members alone");
-    for (const std::string& said : status->errors())
-      return refuse(said + etcd_api::remedy_of(0, said));
-    const std::uint64_t id = status->header().cluster_id();
-    if (!first.empty() && id != cluster)
-      return refuse("it belongs to another etcd cluster than " + first);
-    cluster = id;
+    if (const Status fit = (*member)->check_status(); !fit) return fit.error();
+    const auto id = (*member)->try_writing();
+    if (!id) return id.error();
+    if (!first.empty() && *id != cluster)
+      return Error{ErrorKind::Preflight,
+                   "etcd " + url.text() + ": it belongs to another etcd cluster than " + first};
+    cluster = *id;
     first = first.empty() ? url.text() : first;
+    const auto version = (*member)->version();
+    if (!version) return version.error();
+    if (const auto warning = etcd_api::version_warning(*version))
+      warnings.push_back("etcd " + url.text() + ": " + *warning);
   }
+  return warnings;
+}
+
+Status check_members(const EtcdAccess& etcd) {
+  const auto warnings = examine_members(etcd);
+  if (!warnings) return warnings.error();
+  for (const std::string& warning : *warnings)
+    std::fprintf(stderr, "warning: %s\n", warning.c_str());
   return {};
 }
 

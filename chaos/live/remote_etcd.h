@@ -6,6 +6,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "chaos/live/cluster.h"
 
@@ -15,9 +16,11 @@ namespace roulette::chaos {
 [[nodiscard]] bool names_members(const BinaryOptions& options);
 // Usage errors.
 [[nodiscard]] Result<EtcdAccess> read_etcd_access(const BinaryOptions& options);
-// Asks every member: each must answer, know a leader, have no alarm and belong to one cluster with
-// the others.
-// Preflight errors name the member and the remedy.
+// Asks every member: each must answer, know a leader, have no alarm, let our user write below
+// `run-` and belong to one cluster with the others. Needs no other permission, and writes nothing.
+// Preflight errors name the member and the remedy. Returns warnings about the members' versions.
+[[nodiscard]] Result<std::vector<std::string>> examine_members(const EtcdAccess& etcd);
+// The same, with the warnings on standard error.
 [[nodiscard]] Status check_members(const EtcdAccess& etcd);
 // Removes the keys below `<cluster>/`; asks one member after the other.
 [[nodiscard]] Status remove_keys(const EtcdAccess& etcd, const std::string& cluster);

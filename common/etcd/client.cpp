@@ -78,6 +78,7 @@ struct Client::State : std::enable_shared_from_this<Client::State> {
   std::unique_ptr<runtime::HttpClient> gateway;
   bool no_grpc = false;  // the address serves the gateway alone
 
+  runtime::HttpClient& http();
   void take_gateway();
   template <class Request>
   void ask(const Request& request, Duration deadline, Callback<Request> done);
@@ -85,17 +86,22 @@ struct Client::State : std::enable_shared_from_this<Client::State> {
   void ask_gateway(const Request& request, Duration deadline, Callback<Request> done);
 };
 
+runtime::HttpClient& Client::State::http() {
+  if (gateway) return *gateway;
+  runtime::HttpClient::Options given;
+  given.address = options.address;
+  given.port = options.port;
+  given.host = options.host;
+  given.tls = options.tls;
+  given.connections = kGatewayConnections;
+  given.response_bytes = options.message_bytes;
+  gateway = std::make_unique<runtime::HttpClient>(loop, std::move(given));
+  return *gateway;
+}
+
 void Client::State::take_gateway() {
   no_grpc = true;
-  if (gateway) return;
-  runtime::HttpClient::Options http;
-  http.address = options.address;
-  http.port = options.port;
-  http.host = options.host;
-  http.tls = options.tls;
-  http.connections = kGatewayConnections;
-  http.response_bytes = options.message_bytes;
-  gateway = std::make_unique<runtime::HttpClient>(loop, std::move(http));
+  http();
 }
 
 template <class Request>
@@ -144,6 +150,28 @@ template void Client::ask(const RangeRequest&, Duration, Callback<RangeRequest>)
 template void Client::ask(const TxnRequest&, Duration, Callback<TxnRequest>);
 template void Client::ask(const CompactionRequest&, Duration, Callback<CompactionRequest>);
 template void Client::ask(const StatusRequest&, Duration, Callback<StatusRequest>);
+
+void Client::ask_version(Duration deadline, std::function<void(Result<std::string>)> done) {
+  const auto on_status = [weak = std::weak_ptr(state_), deadline,
+                          done = std::move(done)](const Result<StatusResponse>& status) {
+    if (status) return done(status->version());
+    const auto self = weak.lock();
+    if (!self || !denied(status.error())) return done(status.error());
+    runtime::HttpCall call;
+    call.target = "/version";
+    call.deadline = deadline;
+    self->http().call(std::move(call), [done](const Result<runtime::HttpResponse>& answer) {
+      const auto version = version_from_json(answer ? answer->body : std::string());
+      done(version ? *version : std::string());
+    });
+  };
+  ask(StatusRequest(), deadline, on_status);
+}
+
+bool Client::denied(const Error& error) {
+  return error.kind == ErrorKind::Refused &&
+         error.message.find("etcdserver: permission denied") != std::string::npos;
+}
 
 bool Client::not_sent(const Error& error) {
   return runtime::GrpcClient::not_sent(error);

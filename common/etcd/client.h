@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <memory>
+#include <string>
 
 #include "common/base/result.h"
 #include "common/base/time.h"
@@ -64,6 +65,10 @@ class Client {
   template <class Request>
   void ask(const Request& request, Duration deadline, Callback<Request> done);
 
+  // The member's version: by Status or, where our user may not ask that, by GET /version, which
+  // needs no user. Empty if the member answers and neither way is open.
+  void ask_version(Duration deadline, std::function<void(Result<std::string>)> done);
+
   // `deadline` counts until the first answer.
   struct WatchCallbacks {
     std::function<void(const WatchResponse&)> on_answer;
@@ -74,6 +79,8 @@ class Client {
 
   // The member has certainly not begun with it.
   [[nodiscard]] static bool not_sent(const Error& error);
+  // The member knows our user, whose roles do not allow the call.
+  [[nodiscard]] static bool denied(const Error& error);
 
  private:
   friend class Watch;

@@ -203,12 +203,21 @@ Status from_json(std::string_view text, StatusResponse& out) {
   if (!parsed) return parsed.error();
   Reader reader(*parsed);
   out.set_leader(reader.number<std::uint64_t>("leader"));
+  if (const json* version = member(*parsed, "version"); version && version->is_string())
+    out.set_version(version->get<std::string>());
   out.set_db_size(reader.number<std::int64_t>("dbSize"));
   out.set_db_size_in_use(reader.number<std::int64_t>("dbSizeInUse"));
   out.set_is_learner(reader.flag("isLearner"));
   for (const json& error : reader.list("errors"))
     out.add_errors(error.is_string() ? error.get<std::string>() : error.dump());
   return reader.end();
+}
+
+Result<std::string> version_from_json(std::string_view text) {
+  const json parsed = json::parse(text, nullptr, false);
+  const json* version = member(parsed, "etcdserver");
+  if (version == nullptr || !version->is_string()) return corrupt("/version names no version");
+  return version->get<std::string>();
 }
 
 Status from_json(std::string_view text, WatchResponse& out) {

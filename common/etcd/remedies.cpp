@@ -34,9 +34,13 @@ constexpr Remedy kRemedies[] = {
     {"user name is empty",
      "its users are on (`etcdctl auth enable`): name a client certificate whose common name is one "
      "of them, and an address that speaks gRPC"},
+    {"user name not found",
+     "the common name of the client certificate is not one of its users: `etcdctl user add NAME "
+     "--no-password`, then `etcdctl user grant-role NAME ROLE`"},
     {"permission denied",
-     "its user may not write there: `etcdctl role grant-permission ROLE readwrite --prefix=true` "
-     "with the beginning of the cluster's keys"},
+     "the common name of the client certificate must be a user that may read and write the "
+     "cluster's keys: `etcdctl role grant-permission ROLE --prefix=true readwrite run-` (a "
+     "deployed cluster: its cluster_id), then `etcdctl user grant-role NAME ROLE`"},
     {"no gRPC status", kNotForClients},
     {"not supported for learner", "it is a learner: promote it, or name the other members alone"},
 };

@@ -118,6 +118,7 @@ Result<std::unique_ptr<ReplicatedLog>> LiveLedger::make_etcd_log() {
   }
   options.own = settings_.own_etcd;
   options.on_trouble = [this](const std::string& what) { process_.say(what); };
+  options.on_warning = [this](const std::string& what) { process_.say("warning: " + what); };
   return std::unique_ptr<ReplicatedLog>(
       std::make_unique<EtcdLog>(process_.loop, std::move(options)));
 }

@@ -9,12 +9,15 @@
 #include "ledger/log/etcd_log.h"
 
 #include <algorithm>
+#include <type_traits>
+#include <utility>
 
 #include "common/base/assert.h"
 #include "common/etcd/client.h"
 #include "common/runtime/event_loop.h"
 #include "ledger/log/etcd_leader.h"
 #include "ledger/log/etcd_messages.h"
+#include "ledger/log/etcd_versions.h"
 
 namespace roulette::ledger {
 namespace {
@@ -58,12 +61,16 @@ struct EtcdLog::State : std::enable_shared_from_this<EtcdLog::State> {
       client.host = member.host;
       client.tls = options.tls;
       clients.push_back(std::make_unique<etcd_api::Client>(loop, client));
+      if (!options.on_warning) continue;
+      versions.push_back(std::make_unique<VersionCheck>(
+          loop, *clients.back(), url_of(clients.size() - 1), options.on_warning));
     }
   }
 
   runtime::EventLoop& loop;
   Options options;
   std::vector<std::unique_ptr<etcd_api::Client>> clients;
+  std::vector<std::unique_ptr<VersionCheck>> versions;
   struct Trouble {
     std::string said;  // empty: it serves
     Instant next{};
@@ -89,6 +96,7 @@ struct EtcdLog::State : std::enable_shared_from_this<EtcdLog::State> {
   runtime::Timer silence;
   runtime::Timer compaction;
   std::int64_t trimmed_revision = 0;  // of the last trim here
+  bool compaction_denied = false;     // the last time
 
   template <class Request>
   void ask(Request request, Duration deadline, Answered<Request> done);
@@ -145,6 +153,9 @@ void EtcdLog::State::ask_member(std::size_t tries_left, std::shared_ptr<const Re
       return done(std::move(answer));
     }
     const Error& error = answer.error();
+    // Only root may compact: that says nothing against the member.
+    if (std::is_same_v<Request, etcd_api::CompactionRequest> && etcd_api::Client::denied(error))
+      return done(std::move(answer));
     const auto says = [&error](std::string_view words) {
       return error.message.find(words) != std::string::npos;
     };
@@ -554,7 +565,17 @@ void EtcdLog::State::trim_slice(etcd::TrimRange range, DoneCallback done) {
 // Missed, it is made up for behind the next trim.
 void EtcdLog::State::compact() {
   ask(etcd::compaction_request(trimmed_revision), options.page_deadline,
-      [](const Result<etcd_api::CompactionResponse>&) {});
+      [weak = weak_from_this()](const Result<etcd_api::CompactionResponse>& answer) {
+        const auto self = weak.lock();
+        if (!self) return;
+        if (answer) self->compaction_denied = false;
+        if (answer || !etcd_api::Client::denied(answer.error())) return;
+        if (std::exchange(self->compaction_denied, true) || !self->options.on_warning) return;
+        self->options.on_warning(
+            "etcd refuses compaction, which needs its root role: the log is trimmed, but etcd "
+            "keeps the history until its quota is full. Start etcd with "
+            "--auto-compaction-retention=1h and remove own_etcd, or grant this user the root role");
+      });
 }
 
 const EtcdLog::Counters& EtcdLog::counters() const {

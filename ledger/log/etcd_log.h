@@ -42,6 +42,9 @@ class EtcdLog final : public ReplicatedLog {
     // Which member does not serve and why, for people: when that changes, at most once a second a
     // member. May be empty.
     std::function<void(const std::string&)> on_trouble = {};
+    // What does not stop the log but needs an operator: a member's version, a refused compaction.
+    // May be empty; members are then not asked for their versions.
+    std::function<void(const std::string&)> on_warning = {};
   };
   using Counters = LogCounters;
 
