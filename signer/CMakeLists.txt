@@ -26,8 +26,10 @@ add_executable(roulette-signer
   app/key_material.cpp
   app/live_signer.cpp
   app/main.cpp
+  app/members.cpp
   app/own_secrets.cpp
   app/provision.cpp
+  app/reseal.cpp
   app/restore.cpp
   app/settings.cpp
   app/signer_metrics.cpp
@@ -35,7 +37,7 @@ add_executable(roulette-signer
 target_compile_definitions(roulette-signer PRIVATE ROULETTE_VERSION="${PROJECT_VERSION}")
 target_link_libraries(roulette-signer PRIVATE
   roulette_signer_core roulette_signer_token roulette_daemon
-  roulette_runtime roulette_group_file roulette_clients_file
+  roulette_runtime roulette_group_file roulette_clients_file roulette_passphrase
   nlohmann_json::nlohmann_json)
 
 # These look at a secret's bytes; the others only hand it on (tools/together.cmake).

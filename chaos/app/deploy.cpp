@@ -7,6 +7,7 @@
 #include "chaos/app/commands.h"
 #include "chaos/live/deployment.h"
 #include "chaos/plan/cluster_shape.h"
+#include "common/etcd/version.h"
 #include "common/runtime/process.h"
 
 namespace roulette::chaos {
@@ -41,7 +42,19 @@ Status check(const DeployOptions& options, const ClusterPlan& plan) {
                   std::to_string(kPortsAtMost) + " more");
   if (options.state_dir.empty() || options.state_dir.front() != '/')
     return refuse("--state-dir is an absolute path");
+  if (options.passphrase_fd && plan.keys != "dealt")
+    return refuse(
+        "--passphrase-fd seals dealt shares; with --keys dkg each signer's operator gives it to "
+        "`roulette-signer make-host-key`");
   return {};
+}
+
+Result<runtime::SignerPassphrases> read_passphrases(const DeployOptions& options,
+                                                    const ClusterPlan& plan) {
+  std::set<std::uint16_t> wanted;
+  for (std::uint16_t i = 0; options.passphrase_fd && i < plan.signers; ++i) wanted.insert(i);
+  return runtime::read_signer_passphrases(options.passphrase_fd, plan.signers, wanted,
+                                          runtime::PassphraseUse::Seals);
 }
 
 }  // namespace
@@ -52,7 +65,9 @@ int deploy_command(const DeployOptions& options) {
   if (const Status sense = check(options, plan); !sense) return report_error(sense.error());
   Hosts hosts{options.hosts, options.first_port, options.operator_address, options.state_dir};
   runtime::KernelEntropy entropy;
-  if (const Status made = write_deployment(plan, hosts, options.out, entropy); !made)
+  const auto passphrases = read_passphrases(options, plan);
+  if (!passphrases) return report_error(passphrases.error());
+  if (const Status made = write_deployment(plan, hosts, *passphrases, options.out, entropy); !made)
     return report_error(made.error());
   // A machine that holds n-t+1 signers ends the quorum with it.
   const std::size_t n = options.hosts.size();
@@ -62,6 +77,10 @@ int deploy_command(const DeployOptions& options) {
               << plan.threshold << " must sign: without it nothing is signed" << std::endl;
   std::cerr << "written: " << options.out << "/hosts/ADDRESS goes to each machine, authority/ and "
             << "client/ to none of them (docs/DEPLOY.md)" << std::endl;
+  std::cerr << "install etcd " << etcd_api::kVersionsWithoutStaleReads
+            << " on the machines: older versions can serve stale reads" << std::endl;
+  if (options.passphrase_fd)
+    std::cerr << "start each signer with --passphrase-fd (docs/DEPLOY.md, \"Units\")" << std::endl;
   if (plan.keys == "dkg")
     std::cerr << "next: `roulette-signer make-host-key` on each signer's machine "
                  "(docs/PROVISIONING.md)"

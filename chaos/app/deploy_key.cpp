@@ -13,7 +13,9 @@ int say_members(const std::string& out, const DeployKeyOptions& options) {
   const auto hash = give_members(out, options.host_keys);
   if (!hash) return report_error(hash.error());
   std::cerr << "written: members.json of each signer and coordinator, with the hash "
-            << to_hex(*hash) << ". Each signer's `ceremony` prints it: compare it there"
+            << to_hex(*hash)
+            << ". Next: `roulette-signer members` at each signer. When all operators have compared "
+               "the hash that it prints, they give it to `roulette-signer ceremony --members-hash`"
             << std::endl;
   return kExitPass;
 }

@@ -42,6 +42,7 @@ int renew_command(const RenewOptions& options) {
   plan.replaced = options.replaced;
   plan.signers = options.signers;
   plan.threshold = options.threshold;
+  plan.passphrase_fd = options.passphrase_fd;
   plan.signer = (beside / "roulette-signer").string();
   plan.coordinator = (beside / "roulette-coordinator").string();
   plan.ledger = (beside / "roulette-ledger").string();

@@ -52,7 +52,10 @@ class Children {
 
 }  // namespace
 
-Status run_ceremony(const std::vector<CeremonyProcess>& processes) {
+Status run_ceremony(const std::vector<CeremonyProcess>& processes, const crypto::KeyPlan& plan) {
+  const auto hash = crypto::plan_hash(plan);
+  if (const auto* failure = std::get_if<crypto::chilldkg::Failure>(&hash))
+    return Error{ErrorKind::Preflight, "making the key: " + failure->what};
   Spawner spawner;  // outlives what it started
   Children children;
   std::vector<const CeremonyProcess*> who;
@@ -62,6 +65,11 @@ Status run_ceremony(const std::vector<CeremonyProcess>& processes) {
   for (const CeremonyProcess& process : processes) {
     SpawnRequest request;
     request.argv = process.argv;
+    if (process.name.starts_with("signer-"))
+      request.argv.insert(request.argv.end(), {"--members-hash", to_hex(std::get<Hash32>(hash))});
+    // The spawner passes one descriptor on, as number 3.
+    request.control_fd = process.passphrase_fd;
+    if (process.passphrase_fd) request.argv.insert(request.argv.end(), {"--passphrase-fd", "3"});
     request.environment = {"PATH=/usr/bin:/bin", "LANG=C.UTF-8"};
     request.work_dir = process.output.parent_path();
     request.output_path = process.output;

@@ -6,21 +6,25 @@
 #pragma once
 
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "common/base/result.h"
+#include "common/crypto/renewal.h"
 
 namespace roulette::chaos {
 
 struct CeremonyProcess {
   std::string name;  // "signer-0"
   std::vector<std::string> argv;
-  std::filesystem::path output;  // of both streams
+  std::filesystem::path output;           // of both streams
+  std::optional<int> passphrase_fd = {};  // stays the caller's to close
 };
 
 // Until each ended with 0; the first that does not ends the others, and its last words are the
-// error.
-[[nodiscard]] Status run_ceremony(const std::vector<CeremonyProcess>& processes);
+// error. Signers take part only if their members file says what `plan` does.
+[[nodiscard]] Status run_ceremony(const std::vector<CeremonyProcess>& processes,
+                                  const crypto::KeyPlan& plan);
 
 }  // namespace roulette::chaos

@@ -9,7 +9,9 @@
 #include <openssl/hmac.h>
 
 #include "chaos/live/deployed_key.h"
+#include "chaos/live/share_seal.h"
 #include "common/runtime/durable_file.h"
+#include "common/runtime/group_file.h"
 #include "common/runtime/http_url.h"
 
 namespace roulette::chaos {
@@ -45,11 +47,12 @@ Status carry(const fs::path& from, const fs::path& to) {
 class Carrier {
  public:
   Carrier(const ClusterPlan& plan, const ClusterFiles& files, const Hosts& hosts, fs::path out,
-          EntropySource& entropy)
+          const runtime::SignerPassphrases& passphrases, EntropySource& entropy)
       : dealt_(plan.keys == "dealt"),
         files_(files),
         hosts_(hosts),
         out_(std::move(out)),
+        passphrases_(passphrases),
         entropy_(entropy) {}
 
   Status carry_all() {
@@ -96,6 +99,8 @@ class Carrier {
     if (!bytes) return bytes.error();
     json config = json::parse(bytes->begin(), bytes->end(), nullptr, false);
     if (!config.is_object()) return Error{ErrorKind::Internal, name.text() + ": no configuration"};
+    if (name.role == Role::Signer && passphrases_.contains(name.index))
+      if (const Status sealed = seal_with_passphrase(name.index, config); !sealed) return sealed;
     for (const auto& [key, file] : kFiles) {
       if (!config.contains(key)) continue;
       const bool there = dealt_ || !kMadeThere.contains(key);
@@ -114,6 +119,19 @@ class Carrier {
     config["folder"] = (fs::path(hosts_.state_dir) / name.text()).string();
     return runtime::write_file_durably(folder / "config.json",
                                        as_bytes(config.dump(2) + "\n"), 0600);
+  }
+
+  Status seal_with_passphrase(std::uint16_t signer, json& config) {
+    const auto group = runtime::read_group_file(config.value("group", ""));
+    if (!group) return group.error();
+    const crypto::ShareLabel label{SignerId(signer), (*group)->id(),
+                                   config.value("share_epoch", std::uint32_t{1})};
+    const auto share = open_dealt_share(config, label, nullptr);
+    if (!share) return share.error();
+    const auto sealed = seal_dealt_share(config, *share, label, &passphrases_.at(signer), entropy_);
+    if (!sealed) return sealed.error();
+    config.erase("share_key");
+    return runtime::write_file_durably(config.value("share", ""), *sealed);
   }
 
   // Its words are our own, without a sign that a shell takes for more than itself.
@@ -179,13 +197,15 @@ class Carrier {
   const ClusterFiles& files_;
   const Hosts& hosts_;
   fs::path out_;
+  const runtime::SignerPassphrases& passphrases_;
   EntropySource& entropy_;
   std::string node_login_, node_configuration_;
 };
 
 }  // namespace
 
-Status write_deployment(const ClusterPlan& plan, const Hosts& hosts, const std::string& out,
+Status write_deployment(const ClusterPlan& plan, const Hosts& hosts,
+                        const runtime::SignerPassphrases& passphrases, const std::string& out,
                         EntropySource& entropy) {
   std::error_code failed;
   const fs::path folder = fs::absolute(out, failed);
@@ -196,8 +216,8 @@ Status write_deployment(const ClusterPlan& plan, const Hosts& hosts, const std::
     return Error{ErrorKind::Preflight, made.error().message};
   const auto files = make_cluster_files(plan, making.string(), Binaries{}, entropy, &hosts);
   if (!files) return files.error();
-  if (const Status carried = Carrier(plan, *files, hosts, folder, entropy).carry_all(); !carried)
-    return carried;
+  const Status carried = Carrier(plan, *files, hosts, folder, passphrases, entropy).carry_all();
+  if (!carried) return carried;
   if (plan.keys == "dkg")
     if (const Status wished = write_key_wish(folder, plan); !wished) return wished;
   fs::remove_all(making, failed);

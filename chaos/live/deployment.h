@@ -9,11 +9,14 @@
 #include <string>
 
 #include "chaos/live/cluster_files.h"
+#include "common/runtime/passphrase.h"
 
 namespace roulette::chaos {
 
-// Makes `out`, which must not exist. Errors leave what was written.
+// Makes `out`, which must not exist. Errors leave what was written. The dealt share of a signer in
+// `passphrases` is sealed with its passphrase, and has no key file.
 [[nodiscard]] Status write_deployment(const ClusterPlan& plan, const Hosts& hosts,
+                                      const runtime::SignerPassphrases& passphrases,
                                       const std::string& out, EntropySource& entropy);
 
 }  // namespace roulette::chaos

@@ -17,6 +17,7 @@
 #include "chaos/live/cluster_folder.h"
 #include "chaos/live/new_member.h"
 #include "chaos/live/process_of_folder.h"
+#include "chaos/live/share_seal.h"
 #include "chaos/live/soft_token.h"
 #include "chaos/live/token_command.h"
 #include "common/crypto/dealer.h"
@@ -58,8 +59,8 @@ class Renewer {
 
   Result<RenewalReport> run() {
     for (const auto step :
-         {&Renewer::read_processes, &Renewer::choose_epoch, &Renewer::meet_members,
-          &Renewer::make_shares, &Renewer::go_over, &Renewer::bring_in}) {
+         {&Renewer::read_processes, &Renewer::read_seals, &Renewer::choose_epoch,
+          &Renewer::meet_members, &Renewer::make_shares, &Renewer::go_over, &Renewer::bring_in}) {
       if (const Status status = (this->*step)(); !status) return status.error();
     }
     plan_.on_step("done");
@@ -99,6 +100,30 @@ class Renewer {
                    ", and who leaves is taken out by hand "
                    "(docs/PROVISIONING.md)");
     return {};
+  }
+
+  // A new share has the kind of seal that the old one had; that of a signer who joins, signer 0's.
+  Status read_seals() {
+    const std::uint16_t signers = plan_.signers.value_or(n_);
+    std::set<std::uint16_t> wanted;
+    for (std::uint16_t i = 0; n_ > 0 && i < signers; ++i) {
+      const auto seal = seal_of(configs_.at(signer_name(i < n_ ? i : std::uint16_t{0})));
+      seals_[signer_name(i)] = seal;
+      if (seal == crypto::ShareProtection::Passphrase) wanted.insert(i);
+    }
+    // A mistyped passphrase fails at a share in force, but would seal that of a signer without one.
+    const bool all_checked = shareless_.empty() && signers == n_;
+    auto read = runtime::read_signer_passphrases(
+        plan_.passphrase_fd, signers, wanted,
+        all_checked ? runtime::PassphraseUse::Opens : runtime::PassphraseUse::Seals);
+    if (!read) return read.error();
+    for (auto& [signer, passphrase] : *read)
+      passphrases_.emplace(signer_name(signer), std::move(passphrase));
+    return {};
+  }
+  [[nodiscard]] const runtime::Passphrase* passphrase_of(const std::string& name) const {
+    const auto found = passphrases_.find(name);
+    return found == passphrases_.end() ? nullptr : &found->second;
   }
 
   // Each process is stopped once: nothing is, where nobody starts it again.
@@ -246,7 +271,15 @@ class Renewer {
       return written;
     processes.push_back(part(plan_.coordinator, "coordinator-0"));
     plan_.on_step("ceremony");
-    return run_ceremony(processes);
+    std::vector<runtime::PassphrasePipe> pipes;
+    for (CeremonyProcess& process : processes) {
+      const runtime::Passphrase* passphrase = passphrase_of(process.name);
+      if (passphrase == nullptr) continue;
+      auto pipe = runtime::PassphrasePipe::open(*passphrase);
+      if (!pipe) return pipe.error();
+      process.passphrase_fd = pipes.emplace_back(std::move(pipe).value()).fd();
+    }
+    return run_ceremony(processes, keys);
   }
 
   static std::string address_at(std::uint16_t port) { return "127.0.0.1:" + std::to_string(port); }
@@ -283,7 +316,9 @@ class Renewer {
     config["members"] = members_file().string();
     config["share"] = share_file(name).string();
     config["share_epoch"] = epoch_;
-    if (!in_token(name)) config["share_key"] = secret_file(name, "share-key").string();
+    config.erase("share_key");
+    if (seals_.at(name) == crypto::ShareProtection::KeyFile)
+      config["share_key"] = secret_file(name, "share-key").string();
     config["host_key"] = secret_file(name, "host-key").string();
     if (!is_shareless(name)) config["renews"] = kept_config(name).string();
     take_identity(name, config);
@@ -302,8 +337,9 @@ class Renewer {
   Result<crypto::PubKey33> host_key_of(const std::string& name) {
     const fs::path told = folder() / (name + ".host-key.json");
     plan_.on_step("host key of " + name);
-    const Status made = run_into(
-        own(name, {plan_.signer, "make-host-key", "--config", part_config(name).string()}), told);
+    const Status made = run_with_passphrase(
+        own(name, {plan_.signer, "make-host-key", "--config", part_config(name).string()}),
+        passphrase_of(name), told);
     if (!made) return made.error().with_context(name);
     const auto read = read_json(told);
     const auto key = read ? array_from_hex<33>(read->value("host_key", "")) : std::nullopt;
@@ -355,6 +391,7 @@ class Renewer {
     } else {
       const auto made = read_json(part_config(name));
       if (!made) return made.error();
+      next.erase("share_key");
       for (const char* key : {"group", "members", "share", "share_epoch", "share_key", "host_key"})
         if (made->contains(key)) next[key] = made->at(key);
       if (is_shareless(name)) next["journal"] = "journal." + epoch_name(epoch_) + ".sqlite";
@@ -433,8 +470,8 @@ class Renewer {
       for (const std::string& source : sources) argv.insert(argv.end(), {"--from", source});
       const fs::path said = folder() / (name + ".founded.json");
       plan_.on_step("journal of " + name);
-      if (const Status founded = run_into(own(name, argv), said); !founded)
-        return founded.error().with_context(name);
+      const Status founded = run_with_passphrase(own(name, argv), passphrase_of(name), said);
+      if (!founded) return founded.error().with_context(name);
       const auto told = read_json(said);
       if (!told) return told.error();
       report_.journals.push_back(told->dump());
@@ -451,6 +488,8 @@ class Renewer {
   std::map<std::string, json> configs_;  // as they were in force when this began
   std::set<std::uint16_t> shareless_;    // lost theirs, take a number, or join
   std::map<std::string, json> newcomers_;
+  std::map<std::string, crypto::ShareProtection> seals_;
+  std::map<std::string, runtime::Passphrase> passphrases_;
   bool runs_ = false;  // the cluster, as a whole: who is not there is on its way
   std::uint16_t n_ = 0;
   std::uint32_t epoch_ = 0;

@@ -24,6 +24,7 @@ struct RenewalPlan {
   std::optional<std::uint16_t> signers;     // so many from now on: more than before
   std::optional<std::uint16_t> threshold;   // another one than before
   std::string signer, coordinator, ledger;  // binaries
+  std::optional<int> passphrase_fd;         // of signers whose shares a passphrase seals
   // Ends a process, whose successor is there when it returns: by whoever keeps them running, told
   // the share epoch. Without: by SIGTERM, and somebody starts it again.
   std::function<Status(const std::string& process, std::uint32_t epoch)> restart = {};

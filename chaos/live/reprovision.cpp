@@ -16,6 +16,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/live/cluster_folder.h"
+#include "chaos/live/share_seal.h"
 #include "common/base/whole_number.h"
 #include "common/crypto/hash.h"
 #include "common/crypto/schemes.h"
@@ -36,14 +37,6 @@ Result<std::string> digest_of(const fs::path& file) {
   return to_hex(crypto::sha256(*bytes));
 }
 
-Result<Secret<32>> read_key(const fs::path& file) {
-  auto bytes = runtime::read_whole_file(file, 33);
-  if (!bytes) return Error{ErrorKind::Preflight, file.string() + ": " + bytes.error().message};
-  const auto key = to_array<32>(*bytes);
-  if (!key) return Error{ErrorKind::Preflight, file.string() + ": is not a key of 32 bytes"};
-  return Secret<32>(*key);
-}
-
 struct Process {
   fs::path folder;
   json config;  // as it is in force
@@ -55,8 +48,8 @@ class Mover {
       : plan_(plan), entropy_(entropy), work_(work_of(plan.run_dir)) {}
 
   Result<ReprovisionReport> run() {
-    for (const auto step : {&Mover::read_processes, &Mover::choose_epoch, &Mover::prepare,
-                            &Mover::found_journals, &Mover::switch_over}) {
+    for (const auto step : {&Mover::read_processes, &Mover::choose_epoch, &Mover::read_passphrases,
+                            &Mover::prepare, &Mover::found_journals, &Mover::switch_over}) {
       if (const Status status = (this->*step)(); !status) return status.error();
     }
     report_.share_epoch = epoch_;
@@ -109,6 +102,22 @@ class Mover {
       while (fs::exists(work_ / "renewal" / epoch_name(epoch_)));
     if (const fs::path done = epoch_folder() / "plan.json"; fs::exists(done)) return resume();
     return {};
+  }
+
+  Status read_passphrases() {
+    std::set<std::uint16_t> wanted;
+    for (std::uint16_t i = 0; i < n_; ++i)
+      if (seal_of(processes_.at(signer_name(i)).config) == crypto::ShareProtection::Passphrase)
+        wanted.insert(i);
+    auto read = runtime::read_signer_passphrases(plan_.passphrase_fd, n_, wanted,
+                                                 runtime::PassphraseUse::Opens);
+    if (!read) return read.error();
+    passphrases_ = std::move(read).value();
+    return {};
+  }
+  [[nodiscard]] const runtime::Passphrase* passphrase_of(std::uint16_t signer) const {
+    const auto found = passphrases_.find(signer);
+    return found == passphrases_.end() ? nullptr : &found->second;
   }
 
   // Its shares are of two sharings, of which nothing can be dealt.
@@ -206,10 +215,12 @@ class Mover {
                                            " keeps its share in a token, out of a dealer's reach: "
                                            "provision by hand (docs/PROVISIONING.md)"};
     std::vector<Secret<32>> secrets;
-    std::vector<Secret<32>> keys;
     for (std::uint16_t i = 0; i < n_; ++i) {
-      if (const Status opened = open_share(i, old, secrets, keys); !opened)
-        return opened.error().with_context(signer_name(i));
+      const Process& process = processes_.at(signer_name(i));
+      auto secret = open_dealt_share(process.config, {SignerId(i), old.id(), epoch_of(process)},
+                                     passphrase_of(i));
+      if (!secret) return secret.error().with_context(signer_name(i));
+      secrets.push_back(std::move(secret).value());
     }
     auto dealt = kind->refresh(crypto::keys_of(old), std::move(secrets), entropy_);
     if (!dealt) return dealt.error();
@@ -220,7 +231,8 @@ class Mover {
       return written;
     for (std::uint16_t i = 0; i < n_; ++i) {
       const crypto::ShareLabel label{SignerId(i), dealt->group->id(), epoch_};
-      const auto sealed = crypto::seal_with_key_file(dealt->secrets[i], label, keys[i], entropy_);
+      const auto sealed = seal_dealt_share(processes_.at(signer_name(i)).config, dealt->secrets[i],
+                                           label, passphrase_of(i), entropy_);
       if (!sealed) return sealed.error();
       plan_.on_step("share of " + signer_name(i));
       if (const Status written =
@@ -228,29 +240,6 @@ class Mover {
           !written)
         return written;
     }
-    return {};
-  }
-
-  static Result<Secret<32>> unseal(const Process& process, SignerId id,
-                                   const crypto::SigningGroup& group, const Secret<32>& key) {
-    const auto sealed = runtime::read_whole_file(process.config.value("share", ""),
-                                                 crypto::kSealedShareSize + 1);
-    if (!sealed) return sealed.error();
-    return crypto::unseal_with_key_file(*sealed, {id, group.id(), epoch_of(process)}, key);
-  }
-
-  Status open_share(std::uint16_t i, const crypto::SigningGroup& group,
-                    std::vector<Secret<32>>& secrets, std::vector<Secret<32>>& keys) const {
-    const Process& process = processes_.at(signer_name(i));
-    if (!process.config.contains("share_key"))
-      return Error{ErrorKind::Usage,
-                   "its share wants a passphrase; the launcher's dealer opens key files only"};
-    auto key = read_key(process.config.value("share_key", ""));
-    if (!key) return key.error();
-    auto secret = unseal(process, SignerId(i), group, *key);
-    if (!secret) return secret.error();
-    secrets.push_back(std::move(secret).value());
-    keys.push_back(std::move(key).value());
     return {};
   }
 
@@ -330,7 +319,7 @@ class Mover {
       if (const Status gone = remove_journal(name); !gone) return gone;
     plan_.on_step("journal of " + name);
     locks_.erase(name);  // roulette-signer takes the folder itself
-    if (const Status founded = run_into(argv, out); !founded)
+    if (const Status founded = run_with_passphrase(argv, passphrase_of(lost), out); !founded)
       return founded.error().with_context(name);
     if (const Status taken = hold(name); !taken) return taken;
     std::ifstream said(out);
@@ -389,6 +378,7 @@ class Mover {
   std::map<std::string, Process> processes_;
   std::map<std::string, runtime::FolderLock> locks_;
   std::set<std::uint16_t> lost_;
+  runtime::SignerPassphrases passphrases_;
   std::uint16_t n_ = 0;
   std::uint32_t newest_ = 0;
   std::uint32_t epoch_ = 0;

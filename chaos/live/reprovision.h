@@ -9,6 +9,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,7 @@ struct ReprovisionPlan {
   // Go on though no replica can be read: a journal that went back and was not named is trusted.
   bool without_ledger = false;
   std::string signer, ledger;          // binaries
+  std::optional<int> passphrase_fd;    // of signers whose shares a passphrase seals
   // Told before each step that leaves something on disk; tests die in it.
   std::function<void(const std::string& step)> on_step = [](const std::string&) {};
 };

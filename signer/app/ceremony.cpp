@@ -13,10 +13,10 @@
 #include "common/runtime/group_file.h"
 #include "common/runtime/kill_points.h"
 #include "common/runtime/limits.h"
-#include "common/runtime/members_file.h"
 #include "common/runtime/tls_transport.h"
 #include "common/wire/ceremony_codec.h"
 #include "signer/app/key_material.h"
+#include "signer/app/members.h"
 #include "signer/app/own_secrets.h"
 #include "signer/app/restore.h"
 #include "signer/core/ceremony.h"
@@ -35,16 +35,18 @@ Error usage(const std::string& what) {
 
 class Part {
  public:
-  Part(const Settings& settings, EntropySource& entropy) : settings_(settings), entropy_(entropy) {}
+  Part(const Settings& settings, const CeremonyOrder& order, EntropySource& entropy)
+      : settings_(settings), order_(order), entropy_(entropy) {}
 
-  Status run(std::optional<int> control_fd) {
-    auto points = runtime::KillPoints::open(Role::Signer, control_fd);
+  Status run() {
+    auto points = runtime::KillPoints::open(Role::Signer, order_.control_fd);
     if (!points) return points.error();
     points_ = std::move(points).value();
     points_->attach(loop_);
     if (const Status ready = prepare(); !ready) return ready;
     if (const Status open = listen(); !open) return open;
-    say_line("waits for a coordinator; its members file has the hash " + to_hex(members_hash_));
+    say_line("waits for a coordinator; its members file has the hash " +
+             to_hex(std::get<Hash32>(crypto::plan_hash(plan_))));
     loop_.run();
     return result_;
   }
@@ -53,18 +55,9 @@ class Part {
   [[nodiscard]] fs::path recovery_file() const { return settings_.folder / kRecoveryFile; }
 
   Status prepare() {
-    if (settings_.host_key.empty() || settings_.members.empty())
-      return usage("host_key and members are missing from the configuration");
-    if (settings_.share.empty() || (settings_.share_key.empty() && !settings_.token))
-      return usage("share is missing, or what it is made under: share_key or token");
-    auto host_key = read_host_key(settings_);
-    if (!host_key)
-      return Error{
-          host_key.error().kind,
-          host_key.error().message + " (`roulette-signer make-host-key` makes a missing one)"};
-    host_key_ = std::move(host_key).value();
-    CeremonyMember::Config config;
     if (const Status read = read_members(); !read) return read;
+    if (settings_.share.empty()) return usage("share is missing from the configuration");
+    CeremonyMember::Config config;
     if (const Status read = read_share_in_force(config.share); !read) return read;
     config.plan = plan_;
     const auto kept = runtime::read_if_there(recovery_file(), kMostRecoveryBytes);
@@ -86,21 +79,17 @@ class Part {
   }
 
   Status read_members() {
-    auto read = runtime::read_members_file(settings_.members);
+    auto read = read_agreed_members(settings_, order_.members_hash);
     if (!read) return read.error();
     plan_ = std::move(read).value();
-    const dkg::Params& params = plan_.params;
-    members_hash_ = std::get<Hash32>(crypto::plan_hash(plan_));
-    const std::uint32_t epoch = plan_.renews ? plan_.renews->share_epoch : Settings().share_epoch;
-    if (settings_.share_epoch != epoch)
-      return usage("share_epoch: " + std::to_string(settings_.share_epoch) + " here, " +
-                   std::to_string(epoch) + " by " + settings_.members.string());
-    const auto own = crypto::public_key(host_key_);
-    if (!own) return own.error().with_context(settings_.host_key.string());
-    const std::size_t i = settings_.name.index;
-    if (i < params.host_keys.size() && params.host_keys[i] == *own) return {};
-    return usage(settings_.members.string() + ": host_keys[" + std::to_string(i) +
-                 "] is not this signer's, " + to_hex(*own));
+    auto key = read_member_key(settings_, plan_, order_.passphrase);
+    if (!key) return key.error();
+    host_key_ = std::move(key->secret);
+    seal_ = key->seal;
+    // So a renewal never moves a share from a passphrase to a key file.
+    if (const Status fits = check_seal(settings_, seal_, order_.passphrase != nullptr); !fits)
+      return fits;
+    return make_share_key(settings_, seal_, entropy_);
   }
 
   // Of the key that stays; a signer that joins, or lost its share, has none.
@@ -123,7 +112,7 @@ class Part {
     if (old->share_epoch >= settings_.share_epoch || old->name != settings_.name)
       return usage(where + "is no earlier configuration of this signer");
     const SignerId id(settings_.name.index);
-    auto secret = open_share(*old, {id, (*group)->id(), old->share_epoch}, std::nullopt);
+    auto secret = open_share(*old, {id, (*group)->id(), old->share_epoch}, order_.passphrase);
     if (!secret) return secret.error();
     auto share = crypto::frost::SecretShare::create(id, std::move(secret).value());
     if (!share) return share.error();
@@ -149,7 +138,7 @@ class Part {
       return usage(settings_.group.string() +
                    ": is another group's: a ceremony never replaces a key");
     return !written->empty() && !sealed->empty() &&
-           open_share(settings_, label_of(**group), std::nullopt).ok();
+           open_share(settings_, label_of(**group), order_.passphrase).ok();
   }
 
   [[nodiscard]] crypto::ShareLabel label_of(const crypto::SigningGroup& group) const {
@@ -250,7 +239,8 @@ class Part {
     const dkg::Output& output = std::get<dkg::Recovered>(found).output;
     const auto group = group_of(plan_, output);
     if (!group) return group.error();
-    const auto sealed = seal_own_share(settings_, *output.share, label_of(**group), entropy_);
+    const auto sealed =
+        seal_own_share(settings_, seal_, *output.share, label_of(**group), entropy_);
     if (!sealed) return sealed.error();
     const Status written = persist(
         "ceremony_share", [&] { return runtime::write_file_durably(settings_.share, *sealed); });
@@ -269,6 +259,7 @@ class Part {
   }
 
   const Settings& settings_;
+  const CeremonyOrder& order_;
   EntropySource& entropy_;
   runtime::EventLoop loop_;
   std::unique_ptr<runtime::KillPoints> points_;
@@ -277,7 +268,7 @@ class Part {
   ProcessName carrier_;  // at its other end
   Secret<32> host_key_;
   crypto::KeyPlan plan_;
-  Hash32 members_hash_{};
+  Seal seal_;
   Bytes recovery_;
   std::optional<CeremonyMember> member_;
   Status result_;
@@ -285,8 +276,8 @@ class Part {
 
 }  // namespace
 
-Status take_part(const Settings& settings, std::optional<int> control_fd, EntropySource& entropy) {
-  return Part(settings, entropy).run(control_fd);
+Status take_part(const Settings& settings, const CeremonyOrder& order, EntropySource& entropy) {
+  return Part(settings, order, entropy).run();
 }
 
 }  // namespace roulette::signer

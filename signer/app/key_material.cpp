@@ -25,8 +25,6 @@
 namespace roulette::signer {
 namespace {
 
-constexpr std::size_t kMaxPassphraseBytes = 1024;
-
 Error preflight(const std::filesystem::path& file, const std::string& what) {
   return Error{ErrorKind::Preflight, file.string() + ": " + what};
 }
@@ -44,19 +42,10 @@ ssize_t read_up_to(int fd, std::uint8_t* out, std::size_t limit) {
   return static_cast<ssize_t>(have);
 }
 
-Result<Secret<32>> unseal_with_passphrase(const Bytes& sealed, const crypto::ShareLabel& label,
-                                          const Settings& settings,
-                                          std::optional<int> passphrase_fd) {
-  if (!passphrase_fd)
-    return preflight(settings.share, "the share wants a passphrase: give --passphrase-fd");
-  Secret<kMaxPassphraseBytes + 1> passphrase;
-  const ssize_t n = read_up_to(*passphrase_fd, passphrase.data(), passphrase.size());
-  ::close(*passphrase_fd);
-  if (n < 0 || n > static_cast<ssize_t>(kMaxPassphraseBytes))
-    return preflight(settings.share, "no passphrase of at most 1024 bytes could be read");
-  auto length = static_cast<std::size_t>(n);
-  if (length > 0 && passphrase.data()[length - 1] == '\n') length -= 1;
-  return crypto::unseal_with_passphrase(sealed, label, passphrase.span().first(length));
+Result<Bytes> read_sealed(const std::filesystem::path& file) {
+  auto sealed = runtime::read_whole_file(file, crypto::kSealedShareSize + 1);
+  if (!sealed) return preflight(file, "the sealed share: " + sealed.error().message);
+  return sealed;
 }
 
 // A token that signed so short a while ago need not be tried.
@@ -133,7 +122,16 @@ Result<crypto::KeySharePtr> token_share(const Settings& settings, const crypto::
 Result<crypto::KeySharePtr> sealed_share(const Settings& settings,
                                          const crypto::SigningGroup& group, SignerId id,
                                          std::optional<int> passphrase_fd) {
-  auto secret = open_share(settings, {id, group.id(), settings.share_epoch}, passphrase_fd);
+  std::optional<runtime::Passphrase> passphrase;
+  const auto protection = protection_of(settings.share);
+  if (passphrase_fd && protection && *protection == crypto::ShareProtection::Passphrase) {
+    auto read = runtime::read_passphrase(*passphrase_fd, settings.name.text(),
+                                         runtime::PassphraseUse::Opens);
+    if (!read) return preflight(settings.share, read.error().message);
+    passphrase.emplace(std::move(read).value());
+  }
+  auto secret = open_share(settings, {id, group.id(), settings.share_epoch},
+                           passphrase ? &*passphrase : nullptr);
   if (!secret) return secret.error();
   const auto* kind = crypto::scheme_by_name(group.scheme().facts().name);
   auto share = kind->share(id, std::move(secret).value());
@@ -143,17 +141,33 @@ Result<crypto::KeySharePtr> sealed_share(const Settings& settings,
 
 }  // namespace
 
+Result<crypto::ShareProtection> protection_of(const std::filesystem::path& file) {
+  const auto sealed = read_sealed(file);
+  if (!sealed) return sealed.error();
+  auto protection = crypto::sealed_protection(*sealed);
+  if (!protection) return protection.error().with_context(file.string());
+  return protection;
+}
+
 Result<Secret<32>> open_share(const Settings& settings, const crypto::ShareLabel& label,
-                              std::optional<int> passphrase_fd) {
+                              const runtime::Passphrase* passphrase) {
   if (settings.share.empty())
     return Error{ErrorKind::Usage, "share is missing: this scheme has one"};
-  const auto sealed = runtime::read_whole_file(settings.share, crypto::kSealedShareSize + 1);
-  if (!sealed) return preflight(settings.share, "the sealed share: " + sealed.error().message);
+  return open_sealed(settings, settings.share, label, passphrase);
+}
+
+Result<Secret<32>> open_sealed(const Settings& settings, const std::filesystem::path& file,
+                               const crypto::ShareLabel& label,
+                               const runtime::Passphrase* passphrase) {
+  const auto sealed = read_sealed(file);
+  if (!sealed) return sealed.error();
   const auto protection = crypto::sealed_protection(*sealed);
-  if (!protection) return protection.error().with_context(settings.share.string());
+  if (!protection) return protection.error().with_context(file.string());
   if (*protection == crypto::ShareProtection::Passphrase) {
-    auto share = unseal_with_passphrase(*sealed, label, settings, passphrase_fd);
-    if (!share) return share.error().with_context(settings.share.string());
+    if (passphrase == nullptr)
+      return preflight(file, "is sealed with a passphrase: give it with --passphrase-fd N");
+    auto share = crypto::unseal_with_passphrase(*sealed, label, passphrase->bytes());
+    if (!share) return share.error().with_context(file.string() + " (with the passphrase given)");
     return share;
   }
   if (*protection == crypto::ShareProtection::Token) {
@@ -162,7 +176,7 @@ Result<Secret<32>> open_share(const Settings& settings, const crypto::ShareLabel
     const auto token = Token::open(*settings.token);
     if (!token) return token.error();
     auto share = crypto::unseal_with_vault(*sealed, label, **token);
-    if (!share) return share.error().with_context(settings.share.string());
+    if (!share) return share.error().with_context(file.string());
     return share;
   }
   if (settings.share_key.empty())
@@ -170,7 +184,7 @@ Result<Secret<32>> open_share(const Settings& settings, const crypto::ShareLabel
   const auto key = read_key_file(settings.share_key, "share's key file");
   if (!key) return key.error();
   auto share = crypto::unseal_with_key_file(*sealed, label, *key);
-  if (!share) return share.error().with_context(settings.share.string());
+  if (!share) return share.error().with_context(file.string());
   return share;
 }
 
@@ -213,39 +227,6 @@ Result<crypto::PubKey33> make_token_key(const Settings& settings,
   const auto token = Token::open(*settings.token);
   if (!token) return token.error();
   return (*token)->ensure_signing_key(entropy);
-}
-
-Status seal_into_token(const Settings& settings, std::optional<int> passphrase_fd,
-                       const std::filesystem::path& so_pin_file, EntropySource& entropy) {
-  if (!settings.token) return Error{ErrorKind::Usage, "token is missing from the configuration"};
-  auto group = runtime::read_group_file(settings.group);
-  if (!group) return group.error();
-  const crypto::ShareLabel label{SignerId(settings.name.index), (*group)->id(),
-                                 settings.share_epoch};
-  // What opens now is what a signer would serve with; a share that the token holds already opens by
-  // it, and nothing is left to do.
-  const auto secret = open_share(settings, label, passphrase_fd);
-  if (!secret) return secret.error();
-  const auto now = runtime::read_whole_file(settings.share, crypto::kSealedShareSize + 1);
-  if (!now) return now.error();
-  const auto protection = crypto::sealed_protection(*now);
-  // Its old secret is thrown away behind this answer, so the new file must be there for good.
-  if (protection && *protection == crypto::ShareProtection::Token)
-    return runtime::settle_file(settings.share);
-  if (!so_pin_file.empty())
-    if (const Status made = Token::initialize(*settings.token, so_pin_file); !made) return made;
-  const auto token = Token::open(*settings.token);
-  if (!token) return token.error();
-  if (const Status made = (*token)->ensure_key(); !made) return made;
-  const auto sealed = crypto::seal_with_vault(*secret, label, **token, entropy);
-  if (!sealed) return sealed.error();
-  // The old file goes only for one that was seen to open to the same share.
-  const auto again = crypto::unseal_with_vault(*sealed, label, **token);
-  if (!again) return again.error().with_context("the share that was just sealed");
-  const auto before = crypto::public_key(*secret), after = crypto::public_key(*again);
-  if (!before || !after || *before != *after)
-    return Error{ErrorKind::Internal, "the token gives back another share than it got"};
-  return runtime::write_file_durably(settings.share, *sealed);
 }
 
 Result<SignerConfig> load_config(const Settings& settings,

@@ -13,6 +13,7 @@
 #include "common/base/result.h"
 #include "common/crypto/sealed_share.h"
 #include "common/runtime/daemon_command.h"
+#include "common/runtime/passphrase.h"
 #include "signer/app/settings.h"
 #include "signer/core/signer.h"
 
@@ -25,24 +26,24 @@ using KeyProbe = std::function<std::string()>;
 // 32 bytes that nobody else may read; `what` it is, for errors.
 [[nodiscard]] Result<Secret<32>> read_key_file(const std::filesystem::path& file, const char* what);
 
-// The share of these settings, whatever seals it.
+// What seals this file.
+[[nodiscard]] Result<crypto::ShareProtection> protection_of(const std::filesystem::path& file);
+
+// The secret in a sealed file, whatever seals it. `passphrase` is null if none was given.
+[[nodiscard]] Result<Secret<32>> open_sealed(const Settings& settings,
+                                             const std::filesystem::path& file,
+                                             const crypto::ShareLabel& label,
+                                             const runtime::Passphrase* passphrase);
+// The same for the share of these settings.
 [[nodiscard]] Result<Secret<32>> open_share(const Settings& settings,
                                             const crypto::ShareLabel& label,
-                                            std::optional<int> passphrase_fd);
+                                            const runtime::Passphrase* passphrase);
 
 // Every failure names the file. The passphrase's descriptor is read to its end when the share wants
 // one. Group and share are on the disk before this returns.
 [[nodiscard]] Result<SignerConfig> load_config(const Settings& settings,
                                                const runtime::DaemonArguments& arguments,
                                                EntropySource& entropy, KeyProbe& probe);
-
-// Puts a share that is sealed under a key file or a passphrase under the key in the token of the
-// configuration (made there if there is none), by one atomic rename: killed at any moment, the file
-// opens by the old secret or by the token, and a second run finishes or finds it done. With
-// `so_pin_file` the token itself is made, too. For hsm there is no share: see make_token_key().
-[[nodiscard]] Status seal_into_token(const Settings& settings, std::optional<int> passphrase_fd,
-                                     const std::filesystem::path& so_pin_file,
-                                     EntropySource& entropy);
 
 // `hsm`: the key in the token of the configuration, made there if there is none; with `so_pin_file`
 // the token itself, too. Where a group file names a wallet already, no key is made: the token must

@@ -10,7 +10,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
+#include <initializer_list>
 #include <optional>
 
 #include "common/base/mutants.h"
@@ -22,8 +24,10 @@
 #include "signer/app/journal_records.h"
 #include "signer/app/key_material.h"
 #include "signer/app/live_signer.h"
+#include "signer/app/members.h"
 #include "signer/app/own_secrets.h"
 #include "signer/app/provision.h"
+#include "signer/app/reseal.h"
 #include "signer/app/restore.h"
 #include "signer/app/vouch.h"
 #include "signer/token/bounded_calls.h"
@@ -36,7 +40,8 @@ constexpr runtime::DaemonProgram kProgram{
     .version = ROULETTE_VERSION,
     .exports = "the journal as NDJSON on stdout",
     .takes_passphrase = true,
-    .commands = "make-host-key, ceremony, restore, make-token-key, seal-into-token, reprovision",
+    .commands = "make-host-key, members, ceremony, restore, reprovision, make-token-key, "
+                "seal-with-passphrase, seal-into-token, seal-with-key-file",
 };
 
 // What a PKCS#11 module does at exit may wait for what hangs in it.
@@ -107,30 +112,35 @@ int reprovision(std::span<char* const> words) {
   return founded ? 0 : failed(founded.error());
 }
 
-// What both commands for a token are told.
-struct TokenWords {
-  std::string config, so_pin_file;
-  std::optional<int> passphrase_fd, control_fd;
+// The flags of the commands below.
+struct Words {
+  std::string config, so_pin_file, recovery;
+  std::optional<std::string> members_hash;
+  std::optional<int> passphrase_fd, new_passphrase_fd, control_fd;
 };
-std::optional<TokenWords> token_words(std::span<char* const> words, bool takes_passphrase,
-                                      bool takes_control = false) {
-  TokenWords told;
+// `takes`: the flags besides --config.
+std::optional<Words> parse_words(std::span<char* const> words,
+                                 std::initializer_list<std::string_view> takes) {
+  Words told;
   for (std::size_t i = 0; i + 1 < words.size(); i += 2) {
     const std::string_view flag = words[i];
+    const auto fd = read_whole_number<int>(words[i + 1], 0);
     if (flag == "--config") told.config = words[i + 1];
+    else if (std::find(takes.begin(), takes.end(), flag) == takes.end()) return std::nullopt;
     else if (flag == "--so-pin-file") told.so_pin_file = words[i + 1];
-    else if (flag == "--passphrase-fd" && takes_passphrase) {
-      const auto fd = read_whole_number<int>(words[i + 1], 0);
-      if (!fd) return std::nullopt;
-      told.passphrase_fd = *fd;
-    } else if (flag == "--control-fd" && takes_control) {
-      const auto fd = read_whole_number<int>(words[i + 1], 0);
-      if (!fd) return std::nullopt;
-      told.control_fd = *fd;
-    } else return std::nullopt;
+    else if (flag == "--recovery") told.recovery = words[i + 1];
+    else if (flag == "--members-hash") told.members_hash = words[i + 1];
+    else if (flag == "--passphrase-fd" && fd) told.passphrase_fd = *fd;
+    else if (flag == "--new-passphrase-fd" && fd) told.new_passphrase_fd = *fd;
+    else if (flag == "--control-fd" && fd) told.control_fd = *fd;
+    else return std::nullopt;
   }
   if (words.size() % 2 != 0 || told.config.empty()) return std::nullopt;
   return told;
+}
+
+int usage_is(const std::string& line) {
+  return failed(Error{ErrorKind::Usage, "usage: roulette-signer " + line});
 }
 
 // Runs `command(settings, entropy)` as the only process on the signer's folder. `serves`: of one
@@ -154,21 +164,52 @@ int with_folder(const std::string& config, Command&& command,
   return done ? 0 : end(done.error());
 }
 
-int seal_share(std::span<char* const> words) {
-  const auto told = token_words(words, true);
-  if (!told)
-    return failed(Error{ErrorKind::Usage, "usage: roulette-signer seal-into-token --config FILE "
-                                          "[--passphrase-fd N] [--so-pin-file FILE]"});
-  return with_folder(told->config, [&](const Settings& settings, EntropySource& entropy) {
-    return seal_into_token(settings, told->passphrase_fd, told->so_pin_file, entropy);
+// Runs `command(passphrase)` with what `fd` holds, or with null.
+template <class Command>
+Status with_passphrase(const Settings& settings, std::optional<int> fd, Command&& command,
+                       runtime::PassphraseUse use = runtime::PassphraseUse::Opens) {
+  if (!fd) return command(nullptr);
+  const auto passphrase = runtime::read_passphrase(*fd, settings.name.text(), use);
+  return passphrase ? command(&*passphrase) : Status(passphrase.error());
+}
+
+int seal_as(crypto::ShareProtection kind, const Words& told) {
+  return with_folder(told.config, [&](const Settings& settings, EntropySource& entropy) {
+    return with_passphrase(settings, told.passphrase_fd, [&](const runtime::Passphrase* current) {
+      const auto seal = [&](const runtime::Passphrase* next) {
+        return reseal(settings, {{kind, next}, current, told.so_pin_file}, entropy);
+      };
+      return with_passphrase(settings, told.new_passphrase_fd, seal, runtime::PassphraseUse::Seals);
+    });
   });
 }
 
-int make_key(std::span<char* const> words) {
-  const auto told = token_words(words, false);
+int seal_into_token(std::span<char* const> words) {
+  const auto told = parse_words(words, {"--passphrase-fd", "--so-pin-file"});
   if (!told)
-    return failed(Error{ErrorKind::Usage, "usage: roulette-signer make-token-key --config FILE "
-                                          "[--so-pin-file FILE]"});
+    return usage_is("seal-into-token --config FILE [--passphrase-fd N] [--so-pin-file FILE]");
+  return seal_as(crypto::ShareProtection::Token, *told);
+}
+
+int seal_with_passphrase(std::span<char* const> words) {
+  const auto told = parse_words(words, {"--passphrase-fd", "--new-passphrase-fd"});
+  if (!told || !told->new_passphrase_fd)
+    return usage_is("seal-with-passphrase --config FILE --new-passphrase-fd N [--passphrase-fd N]");
+  if (told->passphrase_fd == told->new_passphrase_fd && ::isatty(*told->passphrase_fd) != 1)
+    return failed(Error{ErrorKind::Usage, "--passphrase-fd and --new-passphrase-fd must be two "
+                                          "descriptors, or a terminal"});
+  return seal_as(crypto::ShareProtection::Passphrase, *told);
+}
+
+int seal_with_key_file(std::span<char* const> words) {
+  const auto told = parse_words(words, {"--passphrase-fd"});
+  if (!told) return usage_is("seal-with-key-file --config FILE [--passphrase-fd N]");
+  return seal_as(crypto::ShareProtection::KeyFile, *told);
+}
+
+int make_key(std::span<char* const> words) {
+  const auto told = parse_words(words, {"--so-pin-file"});
+  if (!told) return usage_is("make-token-key --config FILE [--so-pin-file FILE]");
   return with_folder(told->config, [&](const Settings& settings, EntropySource& entropy) -> Status {
     const auto key = make_token_key(settings, told->so_pin_file, entropy);
     if (!key) return key.error();
@@ -178,85 +219,94 @@ int make_key(std::span<char* const> words) {
   });
 }
 
-// What both commands for a key that nobody deals are told: the configuration alone.
-template <class Command>
-int with_config(const char* name, std::span<char* const> words, Command&& command,
-                bool takes_control = false) {
-  const auto told = token_words(words, false, takes_control);
-  if (!told || !told->so_pin_file.empty())
-    return failed(Error{ErrorKind::Usage, std::string("usage: roulette-signer ") + name +
-                                              " --config FILE"});
-  runtime::DaemonArguments serves;
-  serves.control_fd = told->control_fd;
-  return with_folder(told->config, std::forward<Command>(command), serves);
+int print_host_key(std::span<char* const> words) {
+  const auto told = parse_words(words, {"--passphrase-fd"});
+  if (!told) return usage_is("make-host-key --config FILE [--passphrase-fd N]");
+  const auto command = [&](const Settings& settings, EntropySource& entropy) {
+    const auto make = [&](const runtime::Passphrase* passphrase) -> Status {
+      const auto key = make_host_key(settings, passphrase, entropy);
+      if (!key) return key.error();
+      std::printf("{\"name\":\"%s\",\"host_key\":\"%s\"}\n", settings.name.text().c_str(),
+                  to_hex(*key).c_str());
+      if (std::fflush(stdout) == 0) return {};
+      return Error{ErrorKind::Io, "the host key cannot be printed"};
+    };
+    return with_passphrase(settings, told->passphrase_fd, make, runtime::PassphraseUse::Seals);
+  };
+  return with_folder(told->config, command, runtime::DaemonArguments());
 }
 
-int print_host_key(std::span<char* const> words) {
-  return with_config("make-host-key", words,
-                     [](const Settings& settings, EntropySource& entropy) -> Status {
-                       const auto key = make_host_key(settings, entropy);
-                       if (!key) return key.error();
-                       std::printf("{\"name\":\"%s\",\"host_key\":\"%s\"}\n",
-                                   settings.name.text().c_str(), to_hex(*key).c_str());
-                       if (std::fflush(stdout) == 0) return {};
-                       return Error{ErrorKind::Io, "the host key cannot be printed"};
-                     });
+int members(std::span<char* const> words) {
+  const auto told = parse_words(words, {"--passphrase-fd"});
+  if (!told) return usage_is("members --config FILE [--passphrase-fd N]");
+  // Without the folder's lock: it writes nothing, and may be asked while the ceremony waits.
+  const auto hygiene = runtime::harden_process({.lock_memory = true});
+  if (!hygiene) return failed(hygiene.error());
+  const auto settings = load_settings(told->config);
+  if (!settings) return failed(settings.error());
+  const Status printed =
+      with_passphrase(*settings, told->passphrase_fd, [&](const runtime::Passphrase* passphrase) {
+        return print_members(*settings, passphrase);
+      });
+  return printed ? 0 : failed(printed.error());
 }
 
 int ceremony(std::span<char* const> words) {
-  const auto told = token_words(words, false, true);
+  const auto told = parse_words(words, {"--members-hash", "--passphrase-fd", "--control-fd"});
+  if (!told) return usage_is("ceremony --config FILE --members-hash HASH [--passphrase-fd N]");
   const auto command = [&](const Settings& settings, EntropySource& entropy) {
-    return take_part(settings, told->control_fd, entropy);
+    return with_passphrase(settings, told->passphrase_fd, [&](const runtime::Passphrase* given) {
+      return take_part(settings, {told->members_hash, given, told->control_fd}, entropy);
+    });
   };
-  return with_config("ceremony", words, command, true);
+  runtime::DaemonArguments serves;
+  serves.control_fd = told->control_fd;
+  return with_folder(told->config, command, serves);
 }
 
 // For the tool that ran this signer: its usage stands in no list.
 int sign_records(std::span<char* const> words) {
-  const auto told = token_words(words, false, true);
-  if (!told || !told->control_fd)
-    return failed(Error{ErrorKind::Usage,
-                        "usage: roulette-signer vouch --config FILE --control-fd N"});
+  const auto told = parse_words(words, {"--control-fd"});
+  if (!told || !told->control_fd) return usage_is("vouch --config FILE --control-fd N");
   return with_folder(told->config, [&](const Settings& settings, EntropySource& entropy) {
     return vouch(settings, *told->control_fd, entropy);
   });
 }
 
 int restore(std::span<char* const> words) {
-  std::string config, recovery;
-  bool known = words.size() % 2 == 0;
-  for (std::size_t i = 0; known && i < words.size(); i += 2) {
-    const std::string_view flag = words[i];
-    known = flag == "--config" || flag == "--recovery";
-    (flag == "--config" ? config : recovery) = words[i + 1];
-  }
-  if (!known || config.empty())
-    return failed(Error{ErrorKind::Usage, "usage: roulette-signer restore --config FILE "
-                                          "[--recovery FILE]"});
-  return with_folder(config, [&](const Settings& settings, EntropySource& entropy) {
-    return restore_share(settings, recovery, entropy);
+  const auto told = parse_words(words, {"--recovery", "--passphrase-fd"});
+  if (!told) return usage_is("restore --config FILE [--recovery FILE] [--passphrase-fd N]");
+  return with_folder(told->config, [&](const Settings& settings, EntropySource& entropy) {
+    return with_passphrase(settings, told->passphrase_fd, [&](const runtime::Passphrase* given) {
+      return restore_share(settings, told->recovery, given, entropy);
+    });
   });
 }
+
+struct NamedCommand {
+  std::string_view name;
+  int (*run)(std::span<char* const> words);
+};
+constexpr NamedCommand kCommands[] = {
+    {"ceremony", ceremony},
+    {"make-host-key", print_host_key},
+    {"make-token-key", make_key},
+    {"members", members},
+    {"reprovision", reprovision},
+    {"restore", restore},
+    {"seal-into-token", seal_into_token},
+    {"seal-with-key-file", seal_with_key_file},
+    {"seal-with-passphrase", seal_with_passphrase},
+    {"vouch", sign_records},
+};
 
 }  // namespace
 }  // namespace roulette::signer
 
 int main(int argc, char** argv) {
   const std::span<char* const> words(argv, static_cast<std::size_t>(argc));
-  if (words.size() > 1 && std::string_view(words[1]) == "reprovision")
-    return roulette::signer::reprovision(words.subspan(2));
-  if (words.size() > 1 && std::string_view(words[1]) == "seal-into-token")
-    return roulette::signer::seal_share(words.subspan(2));
-  if (words.size() > 1 && std::string_view(words[1]) == "make-token-key")
-    return roulette::signer::make_key(words.subspan(2));
-  if (words.size() > 1 && std::string_view(words[1]) == "make-host-key")
-    return roulette::signer::print_host_key(words.subspan(2));
-  if (words.size() > 1 && std::string_view(words[1]) == "ceremony")
-    return roulette::signer::ceremony(words.subspan(2));
-  if (words.size() > 1 && std::string_view(words[1]) == "restore")
-    return roulette::signer::restore(words.subspan(2));
-  if (words.size() > 1 && std::string_view(words[1]) == "vouch")
-    return roulette::signer::sign_records(words.subspan(2));
+  for (const auto& command : roulette::signer::kCommands)
+    if (words.size() > 1 && words[1] == command.name) return command.run(words.subspan(2));
   return roulette::runtime::daemon_main(roulette::signer::kProgram, argc, argv,
                                         roulette::signer::run);
 }

@@ -27,9 +27,11 @@ Error refuse(const fs::path& file, const std::string& what) {
 
 class Restoring {
  public:
-  Restoring(const Settings& settings, fs::path recovery, EntropySource& entropy)
+  Restoring(const Settings& settings, fs::path recovery, const runtime::Passphrase* passphrase,
+            EntropySource& entropy)
       : settings_(settings),
         recovery_(recovery.empty() ? settings.folder / kRecoveryFile : std::move(recovery)),
+        passphrase_(passphrase),
         entropy_(entropy) {}
 
   Status run() {
@@ -60,7 +62,6 @@ class Restoring {
     if (settings_.host_key.empty()) return missing("host_key");
     if (settings_.members.empty()) return missing("members");
     if (settings_.share.empty()) return missing("share");
-    if (settings_.share_key.empty() && !settings_.token) return missing("share_key or token");
     return {};
   }
 
@@ -73,15 +74,18 @@ class Restoring {
                        ": the host key is missing: put it back, or have the others give this "
                        "signer a new share: `roulette renew RUN_DIR --lost " +
                        std::to_string(settings_.name.index) + "`"};
-    const auto host_key = read_host_key(settings_);
+    const auto host_key = read_host_key(settings_, passphrase_);
     if (!host_key) return host_key.error();
+    seal_ = host_key->seal;
+    if (const Status fits = check_seal(settings_, seal_, passphrase_ != nullptr); !fits)
+      return fits.error();
     const auto data = runtime::read_whole_file(recovery_, kMostRecoveryBytes);
     if (!data)
       return Error{ErrorKind::Preflight, "the recovery data: " + data.error().message +
                                              ": copy another member's, all have the same"};
     if (const Status read = read_journal(); !read) return read.error();
     auto found = find_share({SignerId(settings_.name.index), settings_.cluster_id, *plan},
-                            *host_key, *data, journal_);
+                            host_key->secret, *data, journal_);
     if (!found) return found.error().with_context(recovery_.string());
     const std::uint32_t epoch = plan->renews ? plan->renews->share_epoch : Settings().share_epoch;
     if (settings_.share_epoch == epoch) return found;
@@ -125,7 +129,7 @@ class Restoring {
     const auto sealed = runtime::read_if_there(settings_.share, crypto::kSealedShareSize + 1);
     if (!sealed) return sealed.error();
     if (sealed->empty()) return false;
-    const auto there = open_share(settings_, label_of(*found.group), std::nullopt);
+    const auto there = open_share(settings_, label_of(*found.group), passphrase_);
     const std::string remedy = ": move it away, and run this again";
     if (!there)
       return refuse(settings_.share,
@@ -140,8 +144,9 @@ class Restoring {
   }
 
   Status write_share(const FoundShare& found) {
-    if (const Status made = make_share_key(settings_, entropy_); !made) return made;
-    const auto sealed = seal_own_share(settings_, found.secret, label_of(*found.group), entropy_);
+    if (const Status made = make_share_key(settings_, seal_, entropy_); !made) return made;
+    const auto sealed =
+        seal_own_share(settings_, seal_, found.secret, label_of(*found.group), entropy_);
     if (!sealed) return sealed.error();
     return runtime::write_file_durably(settings_.share, *sealed);
   }
@@ -161,14 +166,17 @@ class Restoring {
 
   const Settings& settings_;
   const fs::path recovery_;
+  const runtime::Passphrase* passphrase_;
   EntropySource& entropy_;
+  Seal seal_;
   std::vector<Record> journal_;
 };
 
 }  // namespace
 
-Status restore_share(const Settings& settings, const fs::path& recovery, EntropySource& entropy) {
-  return Restoring(settings, recovery, entropy).run();
+Status restore_share(const Settings& settings, const fs::path& recovery,
+                     const runtime::Passphrase* passphrase, EntropySource& entropy) {
+  return Restoring(settings, recovery, passphrase, entropy).run();
 }
 
 }  // namespace roulette::signer

@@ -11,6 +11,7 @@
 
 #include "common/base/entropy.h"
 #include "common/base/result.h"
+#include "common/runtime/passphrase.h"
 #include "signer/app/settings.h"
 
 namespace roulette::signer {
@@ -20,8 +21,8 @@ inline constexpr char kRecoveryFile[] = "recovery.bin";
 inline constexpr std::size_t kMostRecoveryBytes = 64 * 1024;  // 128 members: 25 KB
 
 // `recovery`: empty for the one in the signer's folder. Prints one JSON object about the share that
-// is there, and whether it was before.
+// is there, and whether it was before. The share is sealed as the host key is.
 [[nodiscard]] Status restore_share(const Settings& settings, const std::filesystem::path& recovery,
-                                   EntropySource& entropy);
+                                   const runtime::Passphrase* passphrase, EntropySource& entropy);
 
 }  // namespace roulette::signer

@@ -80,7 +80,7 @@ Status vouch(const Settings& settings, int control, EntropySource& entropy) {
   const auto group = runtime::read_group_file(settings.group);
   if (!group) return group.error();
   const SignerId id(settings.name.index);
-  auto secret = open_share(settings, {id, (*group)->id(), settings.share_epoch}, std::nullopt);
+  auto secret = open_share(settings, {id, (*group)->id(), settings.share_epoch}, nullptr);
   if (!secret) return secret.error();
   const auto* kind = crypto::scheme_by_name((*group)->scheme().facts().name);
   const auto share = kind->share(id, std::move(secret).value());

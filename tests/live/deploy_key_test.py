@@ -24,9 +24,11 @@ PAYMENTS = 10
 class Member:
     """A command on a deployed process' own files."""
 
-    def __init__(self, process, log):
+    def __init__(self, process, log, members_hash):
         self.argv = [BIN / f"roulette-{process.role}", "ceremony", "--config",
                      process.folder / "config.json"]
+        if process.role == "signer":
+            self.argv += ["--members-hash", members_hash]
         self.log = log / f"{process.name}.ceremony.log"
 
     def start(self):
@@ -56,10 +58,10 @@ class DeployKey(unittest.TestCase):
             lines.append(done.stdout)
         return lines
 
-    def ceremony(self):
+    def ceremony(self, members_hash):
         """All but one begin; the carrier and a signer are killed and begin again."""
         processes = [*self.cluster.of("signer"), self.cluster.processes["coordinator-1"]]
-        members = [Member(process, self.work / "logs") for process in processes]
+        members = [Member(process, self.work / "logs", members_hash) for process in processes]
         last, first, carrier = members[0], members[1], members[-1]
         with contextlib.ExitStack() as running:
             for member in members[1:]:
@@ -101,9 +103,9 @@ class DeployKey(unittest.TestCase):
         told.write_text("".join(lines))
         members_hash = self.deploy("--host-keys", told).stderr.split("hash ")[1].split(".")[0]
 
-        said = self.ceremony()
+        said = self.ceremony(members_hash)
         for words in said[:-1]:
-            self.assertIn(members_hash, words, "every operator compares it")
+            self.assertIn(members_hash, words)
         state = self.cluster.processes["coordinator-1"].config()["folder"]
         proof = pathlib.Path(state) / "key-proof.json"
         self.refuses_half_a_proof(proof)

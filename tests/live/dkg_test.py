@@ -34,6 +34,10 @@ class Ceremony(contextlib.ExitStack):
                                   "coordinator-0": work / "coordinator-0/ceremony.json"}
         self.commands = {name: [BIN / f"roulette-{name.split('-')[0]}", "ceremony", "--config",
                                 config] for name, config in configs.items()}
+        shown = subprocess.run([BIN / "roulette-signer", "members", "--config",
+                                configs["signer-0"]], capture_output=True, check=True, timeout=60)
+        for name in (name for name in configs if name.startswith("signer-")):
+            self.commands[name] += ["--members-hash", json.loads(shown.stdout)["members_hash"]]
 
     def start(self, name, control=None):
         """`control`: a socket of the process' own end (docs/RECORDS.md, section 7)."""
