@@ -537,7 +537,7 @@ class Maker {
     processes.push_back({carrier.text(),
                          {binaries_.coordinator, "ceremony", "--config", file.string()},
                          out_.work / carrier.text() / "ceremony.log"});
-    if (const Status made = run_ceremony(processes); !made) return made;
+    if (const Status made = run_ceremony(processes, keys); !made) return made;
     const auto group = runtime::read_group_file(group_file());
     return group ? take_group(**group) : Status(group.error());
   }

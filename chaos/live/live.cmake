@@ -13,7 +13,7 @@ target_link_libraries(roulette_chaos_live
 # What is done to a cluster that stays, and who plays a coordinator in a matrix. No run needs it.
 add_library(roulette_chaos_upkeep STATIC live/deployed_key.cpp live/deployment.cpp
   live/new_member.cpp live/process_of_folder.cpp live/renewal.cpp live/reprovision.cpp
-  live/stranger.cpp)
-target_link_libraries(roulette_chaos_upkeep PUBLIC roulette_chaos_live
+  live/share_seal.cpp live/stranger.cpp)
+target_link_libraries(roulette_chaos_upkeep PUBLIC roulette_chaos_live roulette_passphrase
   PRIVATE roulette_crypto roulette_bitcoin roulette_wire nlohmann_json::nlohmann_json
   OpenSSL::Crypto)

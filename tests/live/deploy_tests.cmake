@@ -6,6 +6,24 @@ tool_test(NAME "an experiment passes on an etcd that the user runs" TIMEOUT 200
   COMMAND remote_etcd_test.py RemoteEtcd.test_run)
 tool_test(NAME "an etcd in which nothing can be written is refused with the remedy" TIMEOUT 120
   COMMAND remote_etcd_test.py RemoteEtcd.test_unfit)
+tool_test(NAME "an etcd with users works as documented, and a refused compaction is reported"
+  TIMEOUT 300 COMMAND etcd_users_test.py EtcdUsers.test_users)
+tool_test(NAME "an etcd with users is refused for an alarm, a missing right or a lost majority"
+  TIMEOUT 120 COMMAND etcd_users_test.py EtcdUsers.test_faults)
+tool_test(NAME "doctor, deploy and ledgers warn of an etcd that can serve stale reads" TIMEOUT 120
+  COMMAND etcd_users_test.py EtcdUsers.test_versions)
+tool_test(NAME "a renewal with substituted members gets nothing from a signer" TIMEOUT 90
+  COMMAND members_hash_test.py MembersHash.test_renewal)
+tool_test(NAME "a first key with substituted members gets nothing from a signer" TIMEOUT 90
+  COMMAND members_hash_test.py MembersHash.test_first_key)
+tool_test(NAME "shares are dealt under a passphrase, and a renewal by hand keeps it" TIMEOUT 120
+  COMMAND passphrase_test.py Passphrase.test_dealt)
+tool_test(NAME "signers make and restore shares under a passphrase" TIMEOUT 120
+  COMMAND passphrase_test.py Passphrase.test_made_by_signers)
+tool_test(NAME "share and host key move between passphrase, token and key file" TIMEOUT 120
+  COMMAND passphrase_test.py Passphrase.test_resealed)
+tool_test(NAME "renew and reprovision keep each signer's passphrase" TIMEOUT 200
+  COMMAND passphrase_test.py Passphrase.test_whole_group)
 tool_test(NAME "deploy gives each machine its own secrets and nobody else's" TIMEOUT 60
   COMMAND deploy_test.py Deploy.test_files)
 tool_test(NAME "signers on machines of their own make their key, and the wallet is founded on it"
