@@ -14,6 +14,7 @@
 #include <map>
 #include <mutex>
 #include <optional>
+#include <sstream>
 #include <thread>
 #include <utility>
 
@@ -23,16 +24,23 @@
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "chaos/power/descriptor.h"
+#include "chaos/power/durable_names.h"
 #include "chaos/power/unsynced_file.h"
 #include "common/base/assert.h"
 
 namespace roulette::chaos {
 namespace {
+
+using power::Descriptor;
+using power::DurableNames;
+using power::FileId;
 
 constexpr std::size_t kThreads = 3;  // two syncs at a time, and one that leads
 constexpr std::uint64_t kMostKeptBytes = 512ULL << 20;
@@ -41,25 +49,6 @@ constexpr std::size_t kMostPieces = 1024;  // IOV_MAX
 // Linux 6.6; not in older headers. The answer wakes the caller on this processor.
 constexpr unsigned long kSetFlags = SECCOMP_IOW(4, __u64);
 constexpr unsigned long kSyncWakeUp = 1;
-
-class Descriptor {
- public:
-  explicit Descriptor(int fd = -1) : fd_(fd) {}
-  Descriptor(Descriptor&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
-  Descriptor& operator=(Descriptor&& other) noexcept {
-    std::swap(fd_, other.fd_);
-    return *this;
-  }
-  ~Descriptor() {
-    if (fd_ >= 0) close(fd_);
-  }
-  [[nodiscard]] int get() const { return fd_; }
-  [[nodiscard]] int release() { return std::exchange(fd_, -1); }
-  explicit operator bool() const { return fd_ >= 0; }
-
- private:
-  int fd_;
-};
 
 // The kernel's records may be longer than this program's headers know them.
 template <class Record>
@@ -85,8 +74,6 @@ seccomp_notif_sizes kernel_sizes() {
 bool is_sync(int call) {
   return call == SYS_fsync || call == SYS_fdatasync || call == SYS_syncfs || call == SYS_sync;
 }
-
-using FileId = std::pair<dev_t, ino_t>;
 
 struct Target {
   Descriptor fd;  // a copy of the caller's: its position and flags are the caller's, too
@@ -114,6 +101,12 @@ struct PowerWatch::State {
     FileId file;
     std::uint64_t length = 0;
   };
+  // A file that is not followed. It matters if it is moved into the folder, or `confined` is set.
+  struct Other {
+    Descriptor fd;  // open, so that it keeps its id
+    bool unsynced = false;
+    bool mapped = false;  // for writing: no sync ends that
+  };
 
   DiskScope scope;
   Sync make_sync;
@@ -123,8 +116,10 @@ struct PowerWatch::State {
   std::mutex mutex;  // of everything below
   DiskTurn turn = 1;
   std::map<FileId, std::unique_ptr<UnsyncedFile>> files;  // with unsynced changes
-  std::map<FileId, Descriptor> others;    // files that are none of ours; open, so they keep the id
-  std::map<pid_t, Descriptor> callers;    // the process of each thread that called
+  DurableNames names{[this](const std::string& path) { return in_scope(path); }};
+  std::map<FileId, Other> others;
+  std::map<ino_t, Descriptor> read_only_mappings;  // shared ones, of files opened for writing
+  std::map<pid_t, Descriptor> callers;             // the process of each thread that called
   std::map<pid_t, Sequential> under_way;  // the last write of a thread, until it calls again
   PowerLoss seen;
 
@@ -149,6 +144,7 @@ struct PowerWatch::State {
       const long process = std::strtol(line.c_str() + 5, nullptr, 10);
       return Descriptor(static_cast<int>(syscall(SYS_pidfd_open, process, 0)));
     }
+    if (errno == ENOENT) errno = ESRCH;  // the thread was killed
     return Descriptor();
   }
 
@@ -193,21 +189,38 @@ struct PowerWatch::State {
 
   static std::string path_of(const Descriptor& fd) {
     std::array<char, 4096> path{};
-    const std::string link = "/proc/self/fd/" + std::to_string(fd.get());
-    const ssize_t length = readlink(link.c_str(), path.data(), path.size());
+    const ssize_t length = readlink(fd.link().c_str(), path.data(), path.size());
     return length <= 0 ? "" : std::string(path.data(), static_cast<std::size_t>(length));
   }
 
-  // SQLite makes its shared memory anew when nobody has it open any more, whatever it holds.
+  // SQLite makes a database's shared memory anew when nobody has it open, whatever it holds.
+  static bool is_sqlite_shm(const std::string& path) {
+    constexpr std::string_view kSuffix = "-shm";
+    if (!path.ends_with(kSuffix)) return false;
+    return access(path.substr(0, path.size() - kSuffix.size()).c_str(), F_OK) == 0;
+  }
+
+  bool in_folder(const std::string& path) const { return path.starts_with(scope.folder + "/"); }
+
   bool in_scope(const std::string& path) const {
-    if (!path.starts_with(scope.folder + "/") || path.ends_with("-shm")) return false;
+    if (!in_folder(path) || is_sqlite_shm(path)) return false;
     const std::string rest = path.substr(scope.folder.size() + 1);
     return std::find(scope.spared.begin(), scope.spared.end(), rest) == scope.spared.end();
   }
 
   static Descriptor open_again(const Descriptor& fd, int flags) {
-    return Descriptor(
-        open(("/proc/self/fd/" + std::to_string(fd.get())).c_str(), flags | O_CLOEXEC | O_NOCTTY));
+    return Descriptor(open(fd.link().c_str(), flags | O_CLOEXEC | O_NOCTTY));
+  }
+
+  // Without a name, only a file made with O_TMPFILE can get one.
+  static bool can_have_name(const Target& target) {
+    return target.facts.st_nlink > 0 || (fcntl(target.fd.get(), F_GETFL) & O_TMPFILE) == O_TMPFILE;
+  }
+
+  Other& other(const Target& target) {
+    Other& known = others[target.id()];
+    if (!known.fd) known.fd = open_again(target.fd, O_PATH);
+    return known;
   }
 
   // Null for a file that no power loss touches.
@@ -215,12 +228,8 @@ struct PowerWatch::State {
     if (const auto found = files.find(target.id()); found != files.end())
       return found->second.get();
     if (others.contains(target.id())) return nullptr;
-    if (target.facts.st_nlink == 0) return nullptr;  // it has no name to come back by
     const std::string path = path_of(target.fd);
-    if (!in_scope(path)) {
-      others.emplace(target.id(), open_again(target.fd, O_PATH));
-      return nullptr;
-    }
+    if (!in_scope(path)) return nullptr;
     // A description of its own: a copy would keep the caller's locks beyond its end.
     Descriptor own = open_again(target.fd, O_RDWR);
     if (!own) {
@@ -284,29 +293,50 @@ struct PowerWatch::State {
 
   static int written_descriptor(const seccomp_data& call) {
     const bool third = call.nr == SYS_copy_file_range || call.nr == SYS_splice;
-    if (call.nr == SYS_mmap) return static_cast<int>(call.args[4]);
     return static_cast<int>(call.args[third ? 2 : 0]);
   }
 
-  void follow(const seccomp_notif& note) {
+  // Returns the file of a write that is durable when it returns (O_SYNC); nothing is kept of it.
+  std::optional<FileId> follow(const seccomp_notif& note) {
     const std::lock_guard lock(mutex);
     const auto thread = static_cast<pid_t>(note.pid);
+    const seccomp_data& call = note.data;
     under_way.erase(thread);
-    const auto target = target_of(thread, written_descriptor(note.data));
-    if (!target) return;
-    if (note.data.nr == SYS_mmap) return follow_mapping(*target);
-    ++seen.writes_seen;
-    UnsyncedFile* file = followed(*target);
-    if (file == nullptr) return;
-    const auto change = change_by(thread, note.data);
-    if (!change) return could_not_follow("a write's arguments");
-    const int flags = fcntl(target->fd.get(), F_GETFL);
-    const bool synced = (flags & O_DSYNC) != 0 ||
-                        (note.data.nr == SYS_pwritev2 && (note.data.args[5] & RWF_DSYNC) != 0);
-    // It is durable when it returns. That the rest of the file is then as well is as legal.
-    if (synced) return (void)files.erase(target->id());
-    if (const Status kept = keep(*file, *target, *change, thread, (flags & O_APPEND) != 0); !kept)
-      doubt(path_of(target->fd) + ": " + kept.error().message);
+    if (call.nr == SYS_mprotect || call.nr == SYS_pkey_mprotect) {
+      follow_protection(thread, call.args[0], call.args[1]);
+    } else if (call.nr == SYS_mmap) {
+      if (const auto target = target_of(thread, static_cast<int>(call.args[4])))
+        follow_mapping(*target, (call.args[2] & PROT_WRITE) != 0);
+    } else if (const auto target = target_of(thread, written_descriptor(call))) {
+      ++seen.writes_seen;
+      if (can_have_name(*target) && follow_write(thread, call, *target)) return target->id();
+    }
+    return std::nullopt;
+  }
+
+  // True for a write that is durable when it returns.
+  bool follow_write(pid_t thread, const seccomp_data& call, const Target& target) {
+    const int flags = fcntl(target.fd.get(), F_GETFL);
+    const bool writes = call.nr != SYS_ftruncate && call.nr != SYS_fallocate;
+    const bool asked = call.nr == SYS_pwritev2 && (call.args[5] & (RWF_DSYNC | RWF_SYNC)) != 0;
+    const bool synchronous = writes && ((flags & O_DSYNC) != 0 || asked);
+    UnsyncedFile* file = followed(target);
+    if (file == nullptr) {
+      other(target).unsynced |= !synchronous;
+      return false;
+    }
+    if (synchronous) {
+      // It makes its own range durable, and the watcher cannot keep one range and drop another.
+      if (file->has_unsynced_writes())
+        doubt(path_of(target.fd) + " is written both with O_SYNC and without a sync");
+      return true;
+    }
+    const auto change = change_by(thread, call);
+    if (!change)
+      could_not_follow("a write's arguments");
+    else if (Status kept = keep(*file, target, *change, thread, (flags & O_APPEND) != 0); !kept)
+      doubt(path_of(target.fd) + ": " + kept.error().message);
+    return false;
   }
 
   Status keep(UnsyncedFile& file, const Target& target, const Change& change, pid_t thread,
@@ -332,10 +362,80 @@ struct PowerWatch::State {
   }
 
   // The process' own memory is the file: nobody sees what it writes there.
-  void follow_mapping(const Target& target) {
-    if (target.facts.st_nlink == 0) return;
+  void follow_mapping(const Target& target, bool writable) {
+    if (!can_have_name(target)) return;
+    if (!writable) {
+      if ((fcntl(target.fd.get(), F_GETFL) & O_ACCMODE) == O_RDWR)
+        read_only_mappings[target.facts.st_ino] = open_again(target.fd, O_PATH);
+      return;
+    }
     const std::string path = path_of(target.fd);
-    if (in_scope(path)) doubt(path + " is mapped for writing");
+    if (in_scope(path))
+      doubt(path + " is mapped for writing");
+    else
+      other(target).mapped = true;
+  }
+
+  // The range becomes writable. A line of the maps file is "from-to rw-s offset device inode path".
+  void follow_protection(pid_t thread, std::uint64_t address, std::uint64_t length) {
+    if (read_only_mappings.empty()) return;
+    std::ifstream maps("/proc/" + std::to_string(thread) + "/maps");
+    if (!maps && errno != ENOENT) could_not_follow("a change of a mapping");
+    for (std::string line; std::getline(maps, line);) {
+      std::istringstream fields(line);
+      std::uint64_t from = 0, to = 0;
+      ino_t inode = 0;
+      std::string mode, unused;
+      (fields >> std::hex >> from).ignore() >> to >> mode >> unused >> unused >> std::dec >> inode;
+      const auto mapped = read_only_mappings.find(inode);
+      if (to <= address || from >= address + length || !mode.ends_with('s')) continue;
+      if (mapped == read_only_mappings.end()) continue;
+      Target target;
+      target.fd = open_again(mapped->second, O_PATH);
+      if (fstat(target.fd.get(), &target.facts) == 0)
+        follow_mapping(target, true);
+      else
+        doubt(std::string("a change of a mapping could not be followed: ") + strerror(errno));
+    }
+  }
+
+  // Unsynced data that was never followed, and so cannot be taken back.
+  void doubt_others() {
+    std::erase_if(others,
+                  [](const auto& one) { return !one.second.unsynced && !one.second.mapped; });
+    if (others.empty()) return;
+    std::error_code error;
+    for (std::filesystem::recursive_directory_iterator i(scope.folder, error), last;
+         !error && i != last; i.increment(error)) {
+      struct stat facts {};
+      if (lstat(i->path().c_str(), &facts) == 0 && in_scope(i->path().string()) &&
+          others.contains({facts.st_dev, facts.st_ino}))
+        doubt(i->path().string() + " was written without a sync before it was moved there");
+    }
+    if (error) doubt(scope.folder + ": " + error.message());
+    for (const auto& [id, file] : others) {
+      const std::string path = path_of(file.fd);
+      if (scope.confined && !in_folder(path) && access(path.c_str(), F_OK) == 0)
+        doubt(path + " was written without a sync and is outside " + scope.folder);
+    }
+  }
+
+  // ---- names ----
+
+  DurableNames::Listings list_names(const std::string& folder, bool recursive) {
+    if (!scope.loses_names || !in_folder(folder + "/")) return {};
+    auto listed = names.list(folder, recursive, turn);
+    if (listed) return std::move(listed).value();
+    doubt("a folder could not be listed: " + listed.error().message);
+    return {};
+  }
+
+  // What the folder holds now is what the disk holds.
+  void start_over() {
+    files.clear();
+    others.clear();
+    names.forget();
+    names.synced(list_names(scope.folder, true));
   }
 
   // ---- syncs ----
@@ -344,16 +444,19 @@ struct PowerWatch::State {
   std::optional<int> sync(const seccomp_notif& note) {
     const int call = note.data.nr;
     const auto thread = static_cast<pid_t>(note.pid);
-    const bool all = call == SYS_sync || call == SYS_syncfs;
     Descriptor fd;
     FileId id{};
+    const auto covers = [&](const FileId& file) {
+      return call == SYS_sync || (call == SYS_syncfs ? file.first == id.first : file == id);
+    };
     DiskTurn began = 0;
+    DurableNames::Listings listings;
     {
       const std::lock_guard lock(mutex);
       under_way.erase(thread);
+      struct stat facts {};
       if (call != SYS_sync) {
         fd = copy_of(thread, static_cast<int>(note.data.args[0]));
-        struct stat facts {};
         if (!fd && errno == EBADF) return -EBADF;
         if (!fd || fstat(fd.get(), &facts) != 0) {
           could_not_follow("a sync");
@@ -363,16 +466,33 @@ struct PowerWatch::State {
       }
       began = ++turn;
       for (auto& [each, file] : files)
-        if (all || each == id) file->sync_begins();
+        if (covers(each)) file->sync_begins();
+      if (call == SYS_sync || call == SYS_syncfs)
+        listings = list_names(scope.folder, true);
+      else if (S_ISDIR(facts.st_mode))
+        listings = list_names(path_of(fd), false);
     }
-    const int result = make_sync(call, fd.get());
+    int result = scope.before_sync ? scope.before_sync() : 0;
+    if (result == 0) result = make_sync(call, fd.get());
     const std::lock_guard lock(mutex);
     ++seen.syncs_seen;
     if (result != 0) return result;
     for (auto& [each, file] : files)
-      if (all || each == id) file->synced(began);
+      if (covers(each)) file->synced(began);
     std::erase_if(files, [](const auto& entry) { return entry.second->clean(); });
+    std::erase_if(others, [&](const auto& one) { return covers(one.first) && !one.second.mapped; });
+    std::erase_if(listings, [&](const auto& listing) { return !covers(listing.first); });
+    names.synced(std::move(listings));
     return 0;
+  }
+
+  // Nothing: the process makes the write itself.
+  std::optional<int> write_synchronously(const FileId& file) {
+    if (const int refused = scope.before_sync ? scope.before_sync() : 0; refused != 0)
+      return refused;
+    const std::lock_guard lock(mutex);
+    files.erase(file);
+    return std::nullopt;
   }
 
   // ---- answering ----
@@ -403,15 +523,14 @@ struct PowerWatch::State {
       seccomp_notif_resp& answer = answered.clear();
       answer.id = note.id;
       answer.flags = SECCOMP_USER_NOTIF_FLAG_CONTINUE;
-      const bool syncs = is_sync(note.data.nr);
+      const auto synchronous = is_sync(note.data.nr) ? std::nullopt : follow(note);
+      const bool syncs = is_sync(note.data.nr) || synchronous;
       if (syncs) {
         lead.unlock();
-        if (const auto result = sync(note)) {
+        if (const auto result = synchronous ? write_synchronously(*synchronous) : sync(note)) {
           answer.flags = 0;
           answer.error = *result;
         }
-      } else {
-        follow(note);
       }
       // It fails when the caller was killed, or interrupted: then it calls again.
       [[maybe_unused]] const int sent =
@@ -422,7 +541,7 @@ struct PowerWatch::State {
 
   void begin(int listener) {
     ROULETTE_ASSERT(!now);
-    seen = {};
+    seen.writes_seen = seen.syncs_seen = 0;  // a doubt lasts until a power loss reports it
     now = std::make_unique<Life>();
     now->listener = Descriptor(listener);
     now->ended = Descriptor(eventfd(0, EFD_CLOEXEC));
@@ -442,11 +561,12 @@ struct PowerWatch::State {
     now.reset();
     callers.clear();
     under_way.clear();
-    others.clear();
+    read_only_mappings.clear();
   }
 
   PowerLoss lose() {
     end();
+    doubt_others();
     PowerLoss out = std::exchange(seen, {});
     for (auto& [id, file] : files) {
       const auto lost = file->take_back();
@@ -456,7 +576,12 @@ struct PowerWatch::State {
       out.writes += lost->writes;
       out.bytes += lost->bytes;
     }
-    files.clear();
+    if (scope.loses_names) {
+      const auto changed = names.take_back(scope.folder);
+      if (changed) out.files += *changed;
+      if (!changed && out.doubt.empty()) out.doubt = changed.error().message;
+    }
+    start_over();
     return out;
   }
 };
@@ -474,6 +599,7 @@ PowerWatch::PowerWatch(DiskScope scope, Sync sync) : state_(std::make_unique<Sta
   if (!missing) scope.folder = folder.string();
   state_->scope = std::move(scope);
   state_->make_sync = std::move(sync);
+  state_->start_over();
 }
 PowerWatch::~PowerWatch() {
   state_->end();
@@ -489,7 +615,7 @@ PowerLoss PowerWatch::lose() {
 }
 void PowerWatch::settle() {
   ROULETTE_ASSERT(!state_->now);
-  state_->files.clear();
+  state_->start_over();
 }
 
 }  // namespace roulette::chaos

@@ -1,10 +1,10 @@
 // What a process wrote and never synced, over all its lives, so that a power loss can take it back.
 //
 // Invariant: after lose() the files of its folder are what a disk may hold after a power cut
-// (unsynced_file.h); a sync counts only when it succeeded, which we know since we carry it out in
-// the process' place. Whatever could not be followed is told in `doubt`, never passed over. Names
-// are taken to be durable at once: a missing fsync of a folder does not show. Memory that is mapped
-// for writing is not followed; SQLite's -shm is the one kind that needs no care.
+// (unsynced_file.h, durable_names.h); a sync counts only when it succeeded, which we know since we
+// carry it out in the process' place. Whatever could not be followed, in any life since the last
+// power loss, is reported in `doubt`. Memory that is mapped for writing is not followed; SQLite's
+// -shm is the one kind that needs no care.
 #pragma once
 
 #include <cstdint>
@@ -21,11 +21,18 @@ namespace roulette::chaos {
 struct DiskScope {
   std::string folder;               // absolute, and there
   std::vector<std::string> spared;  // files, by their paths in it
+  // A name is durable only after an fsync of its folder. False: at once.
+  bool loses_names = false;
+  // An unsynced write outside the folder is a doubt: it could be the data that matters.
+  bool confined = false;
+  // Called on the watcher's threads before each sync and each O_SYNC write, and may block. Returns
+  // 0, or -errno to make that call fail.
+  std::function<int()> before_sync = {};
 };
 
 // What the fault's record says (docs/RECORDS.md).
 struct PowerLoss {
-  std::uint64_t files = 0, writes = 0, bytes = 0;  // taken back
+  std::uint64_t files = 0, writes = 0, bytes = 0;  // taken back; a changed name counts as a file
   std::uint64_t writes_seen = 0, syncs_seen = 0;   // of this life, to any file
   std::string doubt;  // why the files may not be what a disk would hold; empty: they are
 };

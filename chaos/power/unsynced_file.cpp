@@ -105,6 +105,10 @@ void UnsyncedFile::synced(DiskTurn turn) {
   std::erase_if(changes_, [&](const Changes& changes) { return changes.since < turn; });
 }
 
+bool UnsyncedFile::has_unsynced_writes() const {
+  return std::ranges::any_of(changes_, [](const Changes& one) { return one.written.writes > 0; });
+}
+
 std::uint64_t UnsyncedFile::kept_bytes() const {
   std::uint64_t sum = 0;
   for (const Changes& changes : changes_) sum += changes.kept;
@@ -116,7 +120,6 @@ Result<UnsyncedFile::Lost> UnsyncedFile::take_back() {
   Lost lost;
   struct stat facts {};
   if (fstat(fd_, &facts) != 0) return io("fstat");
-  if (facts.st_nlink == 0) return lost;  // deleted: nobody will look
   for (auto changes = changes_.rbegin(); changes != changes_.rend(); ++changes) {
     for (auto& [offset, bytes] : changes->before) {
       const std::uint64_t end = std::min(changes->length, offset + bytes.size());
@@ -128,7 +131,8 @@ Result<UnsyncedFile::Lost> UnsyncedFile::take_back() {
     lost.bytes += changes->written.bytes;
   }
   changes_.clear();
-  return lost;
+  // A deleted file is restored too, because its name may come back, but it counts as no loss.
+  return facts.st_nlink == 0 ? Lost{} : lost;
 }
 
 }  // namespace roulette::chaos

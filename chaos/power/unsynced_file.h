@@ -41,6 +41,7 @@ class UnsyncedFile {
   // One that began at `turn` succeeded. (One that failed covered nothing.)
   void synced(DiskTurn turn);
   [[nodiscard]] bool clean() const { return changes_.empty(); }
+  [[nodiscard]] bool has_unsynced_writes() const;  // and not only another length
   [[nodiscard]] std::uint64_t kept_bytes() const;
 
   // Nobody else may write any more.

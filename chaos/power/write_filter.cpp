@@ -7,7 +7,9 @@
 
 #include <linux/audit.h>
 #include <linux/filter.h>
+#include <linux/fs.h>
 #include <linux/seccomp.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
@@ -41,6 +43,7 @@ constexpr sock_filter if_equal(unsigned value, unsigned char skipped) {
   return BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, 0, skipped);
 }
 constexpr unsigned kNotThere = SECCOMP_RET_ERRNO | ENOSYS;
+constexpr unsigned kNotSupported = SECCOMP_RET_ERRNO | EOPNOTSUPP;
 constexpr unsigned kDoneAlready = SECCOMP_RET_ERRNO | 0;
 
 constexpr sock_filter kProgram[] = {
@@ -73,14 +76,27 @@ constexpr sock_filter kProgram[] = {
     answer(kNotThere),
     if_equal(SYS_io_setup, 1),
     answer(kNotThere),
+    if_equal(SYS_ioctl, 6),
+    load(low_half_of_argument(1)),
+    if_equal(FICLONE, 1),
+    answer(kNotSupported),
+    if_equal(FICLONERANGE, 1),
+    answer(kNotSupported),
+    answer(SECCOMP_RET_ALLOW),
 
-    // A file that is mapped to be written into.
-    if_equal(SYS_mmap, 7),
-    load(low_half_of_argument(2)),
-    BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, PROT_WRITE, 0, 4),
+    // A file whose memory is shared with it.
+    if_equal(SYS_mmap, 5),
     load(low_half_of_argument(3)),
     BPF_STMT(BPF_ALU | BPF_AND | BPF_K, MAP_SHARED | MAP_ANONYMOUS),
     if_equal(MAP_SHARED, 1),
+    answer(SECCOMP_RET_USER_NOTIF),
+    answer(SECCOMP_RET_ALLOW),
+
+    // A mapping that becomes writable later.
+    BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_pkey_mprotect, 1, 0),
+    if_equal(SYS_mprotect, 4),
+    load(low_half_of_argument(2)),
+    BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, PROT_WRITE, 0, 1),
     answer(SECCOMP_RET_USER_NOTIF),
     answer(SECCOMP_RET_ALLOW),
 

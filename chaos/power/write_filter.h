@@ -1,9 +1,10 @@
 // The seccomp filter under which a process that can lose its power runs: it shows us every call
 // that changes a file or makes one durable, before the kernel carries it out.
 //
-// Invariant: a watched process does nothing else than an unwatched one, with three exceptions that
+// Invariant: a watched process does nothing else than an unwatched one, with the exceptions that
 // keep it watchable: it stays readable for its own user (PR_SET_DUMPABLE 0 is answered with
-// success and not done), and io_uring and the kernel's AIO are "not there". Needs no privileges.
+// success and not done), io_uring and the kernel's AIO are "not there", and no file system
+// supports reflinks. Needs no privileges.
 #pragma once
 
 namespace roulette::chaos {

@@ -16,6 +16,8 @@
 #include <thread>
 
 #include <fcntl.h>
+#include <linux/fs.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/sendfile.h>
@@ -338,9 +340,123 @@ TEST_CASE("a file that is mapped for writing is told, SQLite's shared memory is 
     MUST(mmap(nullptr, 4096, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0) != MAP_FAILED);
   };
   Disk disk;
+  std::ofstream(disk / "journal.sqlite") << "a database";
   CHECK(disk.strike([&] { map(disk / "journal.sqlite-shm"); }).doubt.empty());
+  CHECK(!disk.strike([&] { map(disk / "no-database-shm"); }).doubt.empty());
   CHECK(disk.strike([&] { map(disk / "table"); }).doubt.find("table is mapped") !=
         std::string::npos);
+}
+
+TEST_CASE("a mapping is a doubt once it is made writable, and none while it is only read") {
+  const auto map = [](const std::filesystem::path& file) {
+    const int fd = made(file);
+    MUST(ftruncate(fd, 4096) == 0);
+    void* memory = mmap(nullptr, 4096, PROT_READ, MAP_SHARED, fd, 0);
+    void* heap = mmap(nullptr, 4096, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    MUST(memory != MAP_FAILED && mprotect(heap, 4096, PROT_READ | PROT_WRITE) == 0);
+    return memory;
+  };
+  Disk disk;
+  CHECK(disk.strike([&] { map(disk / "read"); }).doubt.empty());
+  const PowerLoss lost =
+      disk.strike([&] { MUST(mprotect(map(disk / "table"), 4096, PROT_READ | PROT_WRITE) == 0); });
+  CHECK_THAT(lost.doubt, Catch::Contains("table is mapped"));
+}
+
+TEST_CASE("a doubt of an earlier life is reported by the next power loss, once") {
+  Disk disk;
+  live(disk.watch, [&] {
+    MUST(mmap(nullptr, 4096, PROT_WRITE, MAP_SHARED, made(disk / "table"), 0) != MAP_FAILED);
+  });
+  disk.watch.end();
+  const auto harmless = [&] { put(made(disk / "other"), "x"); };
+  CHECK_THAT(disk.strike(harmless).doubt, Catch::Contains("table is mapped"));
+  CHECK(disk.strike(harmless).doubt.empty());
+}
+
+TEST_CASE("a file that gets its name after it was written loses its unsynced writes") {
+  Disk disk;
+  disk.strike([&] {
+    const int fd = open(disk.folder.path().c_str(), O_TMPFILE | O_RDWR, 0600);
+    put(fd, "unsynced");
+    const std::string self = "/proc/self/fd/" + std::to_string(fd);
+    MUST(linkat(AT_FDCWD, self.c_str(), AT_FDCWD, (disk / "a").c_str(), AT_SYMLINK_FOLLOW) == 0);
+  });
+  CHECK(std::filesystem::file_size(disk / "a") == 0);
+}
+
+TEST_CASE("a file that is moved or linked into the folder is a doubt unless it was synced") {
+  const bool synced = GENERATE(false, true);
+  const bool linked = GENERATE(false, true);
+  Disk disk;
+  runtime::test::TemporaryFolder elsewhere;
+  const PowerLoss lost = disk.strike([&] {
+    const int fd = made(elsewhere / "new");
+    put(fd, "records");
+    MUST(!synced || fsync(fd) == 0);
+    MUST((linked ? link : rename)((elsewhere / "new").c_str(), (disk / "journal").c_str()) == 0);
+  });
+  CHECK(lost.doubt.empty() == synced);
+}
+
+TEST_CASE("a confined process that leaves unsynced data elsewhere is a doubt") {
+  const bool synced = GENERATE(false, true);
+  runtime::test::TemporaryFolder folder, elsewhere;
+  PowerWatch watch({.folder = folder.path().string(), .spared = {"log"}, .confined = true});
+  live(watch, [&] {
+    put(made(folder / "log"), "spared");
+    const int fd = made(elsewhere / "journal");
+    put(fd, "records");
+    MUST(!synced || fsync(fd) == 0);
+  });
+  CHECK(watch.lose().doubt.empty() == synced);
+}
+
+TEST_CASE("a write with O_SYNC stays, and does not vouch for other writes to its file") {
+  Disk disk;
+  CHECK(disk.strike([&] { put(made(disk / "a", O_DSYNC), "kept"); }).doubt.empty());
+  CHECK(content(disk / "a") == "kept");
+  const PowerLoss lost = disk.strike([&] {
+    put_at(made(disk / "b"), "record", 8192);
+    put_at(made(disk / "b", O_DSYNC), "header", 0);
+  });
+  CHECK_THAT(lost.doubt, Catch::Contains("O_SYNC"));
+}
+
+TEST_CASE("names are as they were at the last sync of their folder") {
+  namespace fs = std::filesystem;
+  const bool synced = GENERATE(false, true);
+  runtime::test::TemporaryFolder folder;
+  std::ofstream(folder / "replaced") << "old";
+  std::ofstream(folder / "deleted") << "old";
+  fs::create_directory(folder / "moved");
+  std::ofstream(folder / "moved" / "file") << "old";
+  PowerWatch watch({.folder = folder.path().string(), .spared = {"log"}, .loses_names = true});
+  const auto create = [](const fs::path& file) {
+    const int fd = made(file);
+    put(fd, "new");
+    MUST(fsync(fd) == 0);
+  };
+  live(watch, [&] {
+    create(folder / "log");
+    create(folder / "created");
+    create(folder / "next");
+    fs::rename(folder / "next", folder / "replaced");
+    put(made(folder / "deleted"), "unsynced");
+    fs::remove(folder / "deleted");
+    fs::rename(folder / "moved", folder / "inner");
+    create(folder / "inner" / "unsynced-name");
+    MUST(!synced || fsync(open(folder.path().c_str(), O_RDONLY)) == 0);
+  });
+  watch.end();
+  live(watch, [] {});
+  CHECK(watch.lose().doubt.empty());
+  CHECK(content(folder / "log") == "new");
+  CHECK(fs::exists(folder / "created") == synced);
+  CHECK(content(folder / "replaced") == (synced ? "new" : "old"));
+  CHECK(content(folder / "deleted") == (synced ? "" : "old"));
+  CHECK(content(folder / (synced ? "inner" : "moved") / "file") == "old");
+  CHECK(!fs::exists(folder / "inner" / "unsynced-name"));
 }
 
 TEST_CASE("a watched process stays readable, and has no way around the filter") {
@@ -350,6 +466,7 @@ TEST_CASE("a watched process stays readable, and has no way around the filter") 
     MUST(prctl(PR_GET_DUMPABLE) == 1);
     char room[256] = {};
     MUST(syscall(SYS_io_uring_setup, 4, room) == -1 && errno == ENOSYS);
+    MUST(ioctl(made(disk / "copy"), FICLONE, -1) == -1 && errno == EOPNOTSUPP);
   });
 }
 
