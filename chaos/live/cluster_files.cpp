@@ -356,6 +356,7 @@ class Maker {
       return status;
     ProcessSpec spec = base_spec(name, guest_command(binaries_.guest_signer, "", file));
     spec.environment[0] = guest_path();
+    if (spec.disk) spec.disk->loses_names = spec.disk->confined = true;
     spec.control = true;
     out_.specs.push_back(std::move(spec));
     out_.exports.push_back({name, guest_command(binaries_.guest_signer, "export", file)});
