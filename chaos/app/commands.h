@@ -339,6 +339,7 @@ struct ConformOptions {
   std::string command;  // or one that starts it
   bool sealed = false;  // its configuration is roulette-signer's
   std::string scheme = "frost";
+  std::vector<std::string> rules;  // only these; empty: all
   bool json = false;
 };
 [[nodiscard]] int conform_command(const ConformOptions& options);

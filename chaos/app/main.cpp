@@ -495,6 +495,8 @@ void add_conform(CLI::App& app, ConformOptions& o) {
   signer->add_flag("--sealed", o.sealed,
                    "It takes roulette-signer's configuration, with a sealed share");
   signer->add_option("--scheme", o.scheme, "What it signs by")->capture_default_str();
+  signer->add_option("--rule", o.rules, "Try only this rule (repeatable); never exits with 0")
+      ->allow_extra_args(false);
   signer->add_flag("--json", o.json, "The findings as one JSON object on stdout");
 }
 
