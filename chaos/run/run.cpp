@@ -177,7 +177,10 @@ void Run::tick() {
   if (const auto why = stop_rules_.broken(*load_, now)) interrupt(*why);
   if (const auto why = kpis_ ? kpis_->broken(now) : std::nullopt; why && !stopped_) interrupt(*why);
   if (!load_->broken().empty()) interrupt(load_->broken());
-  if (stopped_ || now >= began_ + seconds(e_.workload.duration_s)) return folder_->loop().stop();
+  if (!faults_->settled()) faults_pending_at_ = now;
+  const bool waits = now < faults_pending_at_ + seconds(2);  // with some load after the last fault
+  const Instant end = began_ + seconds(e_.workload.duration_s + (waits ? settings_.overtime_s : 0));
+  if (stopped_ || now >= end) return folder_->loop().stop();
   tick_->arm(now + kTick);
 }
 

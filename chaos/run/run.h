@@ -28,6 +28,8 @@ struct RunSettings {
   std::string runs_dir = "runs";
   bool keep = false;                    // keeps work/
   std::optional<std::uint32_t> heal_s;  // for accepted withdrawals to settle; nothing: the usual
+  // The load goes on for at most this much longer while a fault has not fired or not recovered.
+  std::uint32_t overtime_s = 0;
   BinaryOptions binaries;
   std::optional<govern::Seat> seat;  // nothing: no rules but the experiment's own
 };
@@ -103,7 +105,7 @@ class Run {
   std::unique_ptr<KpiWatch> kpis_;  // where there are such rules, once all has started
   std::vector<std::string> problems_;
   check::RunFacts facts_;
-  Instant began_{};
+  Instant began_{}, faults_pending_at_{};
   std::int64_t started_s_ = std::time(nullptr);
   bool disturbed_ = false, load_over_ = false;
   bool stopped_ = false;
