@@ -1,4 +1,5 @@
 // `roulette conform signer`: whether somebody's signer keeps the rules. See commands.h.
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
@@ -25,6 +26,8 @@ const char* word(conform::Outcome outcome) {
       return "holds";
     case conform::Outcome::Broken:
       return "BROKEN";
+    case conform::Outcome::Inconclusive:
+      return "inconclusive";
     case conform::Outcome::NotTried:
       return "not tried";
   }
@@ -74,8 +77,12 @@ Result<conform::Files> files_for(const ConformOptions& options, const fs::path& 
 }
 
 // One that cannot be called says nothing about any rule.
-Status reached(runtime::EventLoop& loop, const conform::Files& files, const fs::path& folder) {
-  const auto talk = conform::SignerTalk::open(loop, files);
+Status reached(runtime::EventLoop& loop, const conform::Files& files, const fs::path& folder,
+               const conform::SignerProcess* process) {
+  const auto talk =
+      conform::SignerTalk::open(loop, files, files.coordinator(),
+                                process != nullptr ? conform::kStartTimeout : conform::kPatience,
+                                [process] { return process != nullptr && !process->runs(); });
   if (talk || talk.error().message.find("cannot be reached") == std::string::npos) return {};
   std::ifstream log(folder / "signer.log");
   std::string last;
@@ -102,12 +109,15 @@ int conform_command(const ConformOptions& options) {
         {ErrorKind::Usage, "ADDRESS:PORT is of a signer that runs: leave --command out"});
   if (!options.address.empty() && options.folder.empty())
     return report_error({ErrorKind::Usage, "--files FOLDER is missing: what the signer was given"});
+  if (const Status known = conform::check_rule_names(options.rules); !known)
+    return report_error(known.error());
   Scratch scratch{options.folder.empty() ? fs::path() : fs::absolute(options.folder), false};
   if (options.folder.empty()) {
     std::string name = (fs::temp_directory_path() / "roulette-conform-XXXXXX").string();
     if (::mkdtemp(name.data()) == nullptr)
       return report_error({ErrorKind::Io, name + ": no folder can be made there"});
-    scratch = {name, true};
+    scratch.path = name;
+    scratch.ours = true;
   }
   auto files = files_for(options, scratch.path);
   if (!files) return report_error(files.error());
@@ -124,25 +134,28 @@ int conform_command(const ConformOptions& options) {
     if (!made) return report_error(made.error());
     process = std::move(made).value();
     if (const Status started = process->start(); !started) return report_error(started.error());
-    if (!process->loses_power())
-      std::cerr << "this machine cannot take back what was not synced: a record that only the "
-                   "kernel has passes for durable\n";
   }
-  if (const Status there = reached(loop, *files, scratch.path); !there)
+  if (const Status there = reached(loop, *files, scratch.path, process.get()); !there)
     return report_error(there.error());
-  int broken = 0, untried = 0;
-  const auto findings =
-      conform::examine(loop, *files, process.get(), [&](const conform::Finding& finding) {
-        broken += finding.outcome == conform::Outcome::Broken ? 1 : 0;
-        untried += finding.outcome == conform::Outcome::NotTried ? 1 : 0;
+  const auto findings = conform::examine(
+      loop, *files, process.get(), options.rules, [&](const conform::Finding& finding) {
+        if (finding.outcome == conform::Outcome::NotTried && !options.rules.empty() &&
+            std::ranges::count(options.rules, finding.rule) == 0)
+          return;
         std::cerr << word(finding.outcome) << "\t" << finding.rule << ": " << finding.text
                   << (finding.why.empty() ? "" : "\n\t" + finding.why) << std::endl;
       });
-  const bool whole = untried == 0 && process && process->loses_power();
-  const int code = broken > 0 ? kExitFail : whole ? kExitPass : kExitInconclusive;
-  const std::string verdict = broken > 0 ? std::to_string(broken) + " rules broken"
-                              : whole    ? "it keeps every rule"
-                                         : "it keeps what was tried; not all could be";
+  const auto count = [&findings](conform::Outcome outcome) {
+    return std::ranges::count(findings, outcome, &conform::Finding::outcome);
+  };
+  const auto broken = count(conform::Outcome::Broken);
+  const auto doubted = count(conform::Outcome::Inconclusive);
+  const auto untried = count(conform::Outcome::NotTried);
+  const int code = broken > 0 ? kExitFail : doubted + untried == 0 ? kExitPass : kExitInconclusive;
+  const std::string verdict = broken > 0    ? std::to_string(broken) + " rules broken"
+                              : doubted > 0 ? "inconclusive: not every rule could be judged"
+                              : untried > 0 ? "it keeps what was tried; not all could be"
+                                            : "it keeps every rule";
   if (options.json) {
     json rows = json::array();
     for (const conform::Finding& finding : findings)
@@ -150,8 +163,10 @@ int conform_command(const ConformOptions& options) {
                       {"text", finding.text},
                       {"outcome", word(finding.outcome)},
                       {"why", finding.why}});
-    std::cout << json{{"rules", rows}, {"broken", broken}, {"not_tried", untried}}.dump()
-              << std::endl;
+    const json out{
+        {"rules", rows}, {"broken", broken}, {"inconclusive", doubted}, {"not_tried", untried}};
+    // A reason may quote a file name of the signer's, which need not be UTF-8.
+    std::cout << out.dump(-1, ' ', false, json::error_handler_t::replace) << std::endl;
   }
   std::cerr << verdict << std::endl;
   return code;

@@ -6,6 +6,7 @@
 #include "chaos/live/cluster_folder.h"
 #include "chaos/live/guest_signer.h"
 #include "common/base/whole_number.h"
+#include "common/bitcoin/address.h"
 #include "common/crypto/sealed_share.h"
 #include "common/runtime/certificates.h"
 #include "common/runtime/durable_file.h"
@@ -46,21 +47,28 @@ Status write_client(const fs::path& folder, EntropySource& entropy) {
   if (!pem) return pem.error();
   const Status written = runtime::write_file_durably(folder / kClientKeyFile, as_bytes(*pem), 0600);
   if (!written) return written;
-  return write_json(folder / "clients.json",
-                    {{"format", "roulette-clients"},
-                     {"version", 1},
-                     {"clients",
-                      {{{"name", kClientName},
-                        {"public_key", to_hex(key->public_key())},
-                        {"accounts", {kAccount}}}}},
-                     {"accounts", {{{"name", kAccount}, {"max_amount_sat", 4 * kMostAmountSat}}}}});
+  const auto allowed = bitcoin::address_from_script(payee(1));
+  if (!allowed) return allowed.error();
+  const json client{{"name", kClientName},
+                    {"public_key", to_hex(key->public_key())},
+                    {"accounts", json::array({kAccount, kRestrictedAccount})}};
+  json accounts = json::array();
+  for (const char* name : {kAccount, kForeignAccount})
+    accounts.push_back({{"name", name}, {"max_amount_sat", 4 * kMostAmountSat}});
+  accounts.push_back({{"name", kRestrictedAccount},
+                      {"max_amount_sat", kRestrictedMostSat},
+                      {"addresses", json::array({*allowed})}});
+  return write_json(folder / "clients.json", {{"format", "roulette-clients"},
+                                              {"version", 1},
+                                              {"clients", json::array({client})},
+                                              {"accounts", accounts}});
 }
 
 Status write_credentials(const fs::path& folder) {
   const auto authority = runtime::ClusterAuthority::create(kCluster);
   if (!authority) return authority.error();
   Status status = authority->write_certificate(folder);
-  for (const ProcessName& name : {kExamined, kCoordinator})
+  for (const ProcessName& name : {kExamined, kCoordinator, ProcessName{Role::Coordinator, 1}})
     if (status) status = authority->issue_into(folder, name);
   return status;
 }
@@ -76,9 +84,34 @@ Status write_group(const fs::path& folder, const crypto::SchemeKind& kind, Entro
 
 }  // namespace
 
-runtime::TlsIdentity Files::coordinator() const {
-  return {kCluster, kCoordinator, folder / "ca.pem", folder / "coordinator-0.pem",
-          folder / "coordinator-0.key"};
+runtime::TlsIdentity Files::identity(ProcessName name) const {
+  return {kCluster, name, folder / "ca.pem", folder / (name.text() + ".pem"),
+          folder / (name.text() + ".key")};
+}
+
+runtime::TlsIdentity Files::coordinator(std::uint16_t index) const {
+  const runtime::TlsIdentity wanted = identity({Role::Coordinator, index});
+  std::error_code unknown;
+  return fs::exists(wanted.certificate_file, unknown) ? wanted : identity(kCoordinator);
+}
+
+Bytes payee(std::uint8_t number) {
+  ByteArray<32> hash{};
+  hash[0] = number;
+  return bitcoin::p2wsh_script(hash);
+}
+
+Result<runtime::TlsIdentity> write_stranger(const Files& files) {
+  const auto authority = runtime::ClusterAuthority::create(kCluster);
+  if (!authority) return authority.error();
+  Files other;
+  other.folder = files.folder / "stranger";
+  Status status = runtime::create_folder_durably(other.folder);
+  if (status) status = authority->issue_into(other.folder, kCoordinator);
+  if (!status) return status.error();
+  runtime::TlsIdentity stranger = other.coordinator();
+  stranger.authority_file = files.coordinator().authority_file;
+  return stranger;
 }
 
 Result<Files> write_files(const fs::path& folder, const std::string& scheme,
@@ -104,7 +137,7 @@ Result<Files> write_files(const fs::path& folder, const std::string& scheme,
               {"share_epoch", 1},
               {"policy",
                {{"max_fee_sat", kMostFeeSat},
-                {"max_fee_rate_sat_per_vb", 50},
+                {"max_fee_rate_sat_per_vb", kMostFeeRate},
                 {"max_amount_sat", kMostAmountSat}}}};
   make_guest_config(config, folder, kExamined);
   if (status = write_json(folder / "signer.json", config); !status) return status.error();

@@ -15,18 +15,23 @@
 
 namespace roulette::chaos::conform {
 
-enum class Outcome : std::uint8_t { Holds, Broken, NotTried };
+enum class Outcome : std::uint8_t { Holds, Broken, Inconclusive, NotTried };
 
 struct Finding {
   std::string rule;  // "record-before-share"
   std::string text;  // what it asks for
   Outcome outcome = Outcome::NotTried;
-  std::string why;  // it is broken, or was not tried
+  std::string why;  // unless it holds
 };
 
-// `process`: null where the signer was started by somebody else. `told` gets each finding at once.
+// Usage: one of them is not the name of a rule.
+[[nodiscard]] Status check_rule_names(const std::vector<std::string>& names);
+
+// `process`: null where the signer was started by somebody else. `only`: the rules to try; empty:
+// all. `told` gets each finding as soon as it is final.
 [[nodiscard]] std::vector<Finding> examine(runtime::EventLoop& loop, const Files& files,
                                            SignerProcess* process,
+                                           const std::vector<std::string>& only,
                                            const std::function<void(const Finding&)>& told);
 
 }  // namespace roulette::chaos::conform

@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "chaos/conform/conform_files.h"
 #include "common/runtime/event_loop.h"
@@ -15,13 +16,15 @@
 namespace roulette::chaos::conform {
 
 inline constexpr Duration kPatience = seconds(10);
+inline constexpr Duration kStartTimeout = seconds(30);
 
 class SignerTalk {
  public:
   // Connects and greets, until the signer's first status is there. Preflight: it is not.
-  [[nodiscard]] static Result<std::unique_ptr<SignerTalk>> open(runtime::EventLoop& loop,
-                                                                const Files& files,
-                                                                Duration patience = kPatience);
+  // It stops waiting when `give_up` says so.
+  [[nodiscard]] static Result<std::unique_ptr<SignerTalk>> open(
+      runtime::EventLoop& loop, const Files& files, const runtime::TlsIdentity& caller,
+      Duration patience = kPatience, const std::function<bool()>& give_up = {});
   ~SignerTalk();
 
   void send(const wire::Message& message);
@@ -39,6 +42,7 @@ class SignerTalk {
   [[nodiscard]] const wire::Hello& greeting() const;
   [[nodiscard]] const wire::SignerStatus& status() const;  // the first one
   [[nodiscard]] bool lost() const;
+  [[nodiscard]] bool answered() const;  // answer() would not wait
   // Called the moment a message is there, before anybody waits for it.
   void on_message(std::function<void(const wire::Message&)> heard);
 
@@ -47,5 +51,11 @@ class SignerTalk {
   explicit SignerTalk(std::unique_ptr<State> state);
   std::unique_ptr<State> state_;
 };
+
+// Connects as `caller` and sends `frames` and a ping. True when the signer closes the connection
+// without answering the ping. Preflight: no handshake was completed, so nothing was sent.
+[[nodiscard]] Result<bool> closes_connection(runtime::EventLoop& loop, const Files& files,
+                                             const runtime::TlsIdentity& caller,
+                                             const std::vector<Bytes>& frames);
 
 }  // namespace roulette::chaos::conform

@@ -4,6 +4,7 @@ Invariant: who breaks a rule is our signer under a library that breaks it: all e
 """
 import json
 import pathlib
+import shlex
 import subprocess
 import tempfile
 import unittest
@@ -13,7 +14,8 @@ from ports import free_ports
 
 HERE = pathlib.Path(__file__).resolve().parent
 SIGNER = pathlib.Path(run_tool.TOOL).resolve().parent / "roulette-signer"
-TRIED_ONLY_BY_WHO_STARTS_IT = {"record-before-share", "new-epoch", "drains"}
+TRIED_ONLY_BY_WHO_STARTS_IT = {"record-before-share", "bindings-survive", "new-epoch", "drains",
+                               "stops-without-journal"}
 
 
 def conform(*words):
@@ -26,10 +28,23 @@ class Conform(unittest.TestCase):
         return {row["rule"]: row["outcome"] for row in told["rules"]}
 
     def test_ours(self):
-        done, told = conform()
+        self.keeps_every_rule()
+
+    def test_javascript(self):
+        main = shlex.quote(str(HERE.parent / "npm/signer/signer.mjs"))
+        self.keeps_every_rule("--scheme", "frost-tr", "--command", f"node {main}")
+
+    def keeps_every_rule(self, *words):
+        done, told = conform(*words)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual(set(self.outcomes(told).values()), {"holds"})
-        self.assertGreaterEqual(len(told["rules"]), 14)
+        self.assertGreaterEqual(len(told["rules"]), 21)
+
+    def test_one_rule_is_no_pass(self):
+        done, told = conform("--rule", "own-group")
+        self.assertEqual(done.returncode, 2, done.stderr)
+        tried = {r: outcome for r, outcome in self.outcomes(told).items() if outcome != "not tried"}
+        self.assertEqual(tried, {"own-group": "holds"})
 
     def test_unsynced(self):
         with tempfile.TemporaryDirectory() as folder:
@@ -61,12 +76,14 @@ class Conform(unittest.TestCase):
             self.assertEqual(done.returncode, 2, done.stderr)
             untried = {r for r, outcome in self.outcomes(told).items() if outcome == "not tried"}
             self.assertEqual(untried, TRIED_ONLY_BY_WHO_STARTS_IT)
+            self.assertEqual(self.outcomes(told)["fresh-nonces"], "inconclusive")
             self.assertEqual(told["broken"], 0)
 
     def test_refused(self):
         for words, code, why in ((["127.0.0.1:1"], 64, "--files"),
                                  (["nowhere", "--files", "x"], 64, "ADDRESS:PORT"),
                                  (["--scheme", "single"], 64, "two of three sign"),
+                                 (["--rule", "greting"], 64, "the rules are greeting, "),
                                  (["--command", "echo no disk"], 2, "last words: no disk")):
             done, _ = conform(*words)
             self.assertEqual(done.returncode, code, (words, done.stderr))

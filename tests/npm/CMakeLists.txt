@@ -33,3 +33,21 @@ add_test(NAME ${evidence_test}
   COMMAND ${ROULETTE_NODE} --test ${CMAKE_CURRENT_SOURCE_DIR}/evidence_test.mjs)
 set_tests_properties(${evidence_test} PROPERTIES LABELS unit TIMEOUT 120
   ENVIRONMENT SMALL_BUNDLE=$<TARGET_FILE:small_bundle>)
+
+# `roulette conform signer` on that signer, and on a sample of its defective copies.
+function(conform_test words script)
+  add_test(NAME "live: ${words}" COMMAND ${ROULETTE_PYTHON} -B ${script} ${ARGN}
+    WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+  set_tests_properties("live: ${words}" PROPERTIES LABELS live TIMEOUT 600 COST 120
+    ENVIRONMENT ROULETTE=$<TARGET_FILE:roulette>)
+endfunction()
+conform_test("the JavaScript signer keeps every rule" tests/live/conform_test.py
+  Conform.test_javascript)
+conform_test("a signer that keeps the one rule that was asked for is no pass"
+  tests/live/conform_test.py Conform.test_one_rule_is_no_pass)
+conform_test("signers whose journal may not survive a power loss never keep every rule"
+  tests/npm/signer_defects_test.py mapped:first-one renamed-without-folder-sync:first-one
+  status-before-sync:first-one journal-elsewhere)
+conform_test("signers that break a rule only after a restart or with several inputs are caught"
+  tests/npm/signer_defects_test.py nonces-repeat-each-start:first-any
+  nonce-for-two-inputs:later-several first-coin-replayed fee-unlimited:first-several)
