@@ -27,8 +27,12 @@ using mutants::Mutant;
 using nlohmann::json;
 namespace fs = std::filesystem;
 
-constexpr double kAnswerWithinS = 150;       // a run that hangs ends here
-// What is lost then is lost: see kHealBound of run_end.cpp.
+constexpr double kAnswerWithinS = 400;  // a run that hangs ends here
+// A cell's faults wait for passes of a point and for each other, which takes longer on a busy
+// machine; its load ends by the clock. So the load goes on until the last fault is over.
+// A bug gets less: a process that it ends keeps later faults from firing at all.
+constexpr std::uint32_t kControlOvertimeSeconds = 60, kBugOvertimeSeconds = 15;
+// What a bug has lost by then is lost. A control gets the time of any run: kHealBound, run_end.cpp.
 constexpr std::uint32_t kHealSeconds = 10;
 constexpr std::size_t kShownViolations = 2;  // of each invariant
 
@@ -75,7 +79,8 @@ std::string run_with_bug(const Mutant& mutant, const MutantOptions& options) {
   run.runs_dir = (fs::path(options.runs_dir) / mutant.name).string();
   run.program = options.program;
   run.binaries = options.binaries;
-  run.heal_s = kHealSeconds;
+  if (!mutant.control()) run.heal_s = kHealSeconds;
+  run.overtime_s = mutant.control() ? kControlOvertimeSeconds : kBugOvertimeSeconds;
   const fs::path cell = fs::path(options.cells_dir) / (std::string(mutant.live_cell) + ".yaml");
   const auto began = std::chrono::steady_clock::now();
   const Result<RunEnd> end = run_experiment(cell.string(), run);

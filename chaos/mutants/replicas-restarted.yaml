@@ -16,7 +16,8 @@ extensions:
       - {target: {role: ledger, index: [0]}, trigger: {point: ledger.persist.tables.after, occurrence: 3}, signal: SIGKILL, recover: {how: restart, after_ms: 300}}
       - {target: {role: ledger, index: [1]}, trigger: {point: ledger.persist.tables.after, occurrence: 3}, signal: SIGKILL, recover: {how: restart, after_ms: 300}}
       - {target: {role: ledger, index: [0]}, trigger: {at_ms: 6000}, signal: SIGSTOP, recover: {how: continue, after_ms: 800}}
-      - {target: {role: ledger, index: [2]}, trigger: {point: ledger.persist.tables.after, occurrence: 3}, signal: SIGKILL, recover: {how: restart, after_ms: 300}}
+      # This one fires after duration_s on any machine: the hunt keeps the load going for it.
+      - {target: {role: ledger, index: [2]}, trigger: {point: ledger.persist.tables.after, occurrence: 20}, signal: SIGKILL, recover: {how: restart, after_ms: 300}}
       - {target: {role: ledger, index: [0]}, trigger: {at_ms: 10000}, signal: SIGSTOP, recover: {how: continue, after_ms: 800}}
     floor: {settled: 20, kills: 5, points: 1}
     require: [no-duplicate-payment, no-lost-withdrawal, no-partial-transaction, idempotency-key-respected,

@@ -10,6 +10,7 @@ import argparse
 import json
 import os
 import pathlib
+import re
 import shlex
 import shutil
 import subprocess
@@ -22,6 +23,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 TOOL = os.environ.get("ROULETTE", str(ROOT / "build/release/bin/roulette"))
 EXIT_CODES = {"BROKEN": 1, "inconclusive": 2}
+CRASH = r"^    at |^signer: (?!the journal cannot be written: EIO)"  # in the signer's output
 HOOKS = [(MAIN, "import { randomBytes }", "import '../signer_defect.mjs';\nimport { randomBytes }"),
          (ANSWERS, "let digest =",
           "globalThis.inputsAsked = request.signers[0].nonces.length; let digest =")]
@@ -61,7 +63,7 @@ def caught(defect, variant):
         said = log.read_text() if log.exists() else ""
     rows = json.loads(done.stdout)["rules"] if done.stdout else []
     row = next((row for row in rows if row["rule"] == defect.rule), {"why": done.stderr})
-    crashed = "\n    at " in said or "\nsigner: " in "\n" + said
+    crashed = re.search(CRASH, said, re.MULTILINE)
     good = (row.get("outcome") == defect.outcome and not crashed and
             done.returncode == EXIT_CODES[defect.outcome])
     print(f"{'caught' if good else 'MISSED'}  {defect.name}:{variant}  "

@@ -39,14 +39,19 @@ sim_command_test("a schedule becomes an experiment, and what cannot is named" te
 sim_command_test("wrong schedule files and flags are refused" test_refusals)
 include(matrix.cmake)
 
-# Planted bugs in the suite: what holds one is compiled a second time, into this program alone, and
+# Planted bugs in the suite: what holds one is compiled a second time, for test programs alone, and
 # stands before the archives' members of the same names, which are then never linked. A few bugs and
-# a negative control are hunted, all by tools/mutants; mutant_names_test.py compares the list.
-set(with_planted_bugs
-  common/base/mutants.cpp
+# negative controls are hunted, all by tools/mutants; mutant_names_test.py compares the list.
+set(simulator_with_bugs
   chaos/sim/mutant_hunt.cpp
   chaos/sim/world_faults.cpp
   chaos/sim/world_log.cpp
+)
+set(ledger_with_bugs
+  ledger/log/etcd_messages.cpp
+)
+set(cores_with_bugs
+  common/base/mutants.cpp
   common/crypto/ecdsa.cpp
   common/crypto/musig2_scheme.cpp
   common/crypto/renewal.cpp
@@ -78,9 +83,56 @@ set(with_planted_bugs
   signer/core/signer.cpp
   signer/core/signing.cpp
 )
-list(TRANSFORM with_planted_bugs PREPEND ${CMAKE_SOURCE_DIR}/)
-set_property(GLOBAL PROPERTY ROULETTE_WITH_PLANTED_BUGS ${with_planted_bugs})
+foreach(list simulator_with_bugs ledger_with_bugs cores_with_bugs)
+  list(TRANSFORM ${list} PREPEND ${CMAKE_SOURCE_DIR}/)
+  set_property(GLOBAL APPEND PROPERTY ROULETTE_WITH_PLANTED_BUGS ${${list}})
+endforeach()
+# Only its objects are used: from an archive the linker would take some and not others.
+add_library(planted_cores STATIC ${cores_with_bugs})
+target_link_libraries(planted_cores PUBLIC roulette_signer_core roulette_coordinator_core
+  roulette_ledger_core secp256k1)
+target_compile_definitions(planted_cores PUBLIC ROULETTE_MUTANTS)
+target_compile_options(planted_cores PRIVATE $<$<CONFIG:Release>:-O1>)  # built sooner
+set(planted_objects $<TARGET_OBJECTS:planted_cores>)
 roulette_test(NAME test_mutants TIER sim TIMEOUT 300
-  SOURCES mutants_test.cpp ${with_planted_bugs}
-  LINK roulette_chaos_sim secp256k1)
-target_compile_definitions(test_mutants PRIVATE ROULETTE_MUTANTS)
+  SOURCES mutants_test.cpp ${simulator_with_bugs}
+  LINK ${planted_objects} planted_cores roulette_chaos_sim)
+
+# The live hunt: each released daemon's own objects with the planted ones, in a folder that nothing
+# installs. The hunt starts the daemons that lie beside it.
+set(planted_folder ${CMAKE_BINARY_DIR}/tests/planted-bugs)
+add_executable(planted-hunt planted_hunt.cpp ${CMAKE_SOURCE_DIR}/chaos/app/mutants_live.cpp
+  ${CMAKE_SOURCE_DIR}/chaos/app/fan_out.cpp ${CMAKE_SOURCE_DIR}/common/base/mutants.cpp)
+target_link_libraries(planted-hunt PRIVATE roulette_one_run roulette_chaos_system
+  nlohmann_json::nlohmann_json)
+target_compile_definitions(planted-hunt PRIVATE ROULETTE_MUTANTS)
+target_compile_options(planted-hunt PRIVATE $<$<CONFIG:Release>:-O1>)
+set_target_properties(planted-hunt PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${planted_folder})
+set(planted_daemons)
+foreach(role signer coordinator ledger)
+  add_executable(planted-${role} planted_daemon.cpp ${${role}_with_bugs})
+  get_target_property(libraries roulette-${role} LINK_LIBRARIES)
+  list(FILTER libraries EXCLUDE REGEX "^::@")  # CMake's notes of where a name is looked up
+  target_link_libraries(planted-${role} PRIVATE $<TARGET_OBJECTS:roulette-${role}>
+    ${planted_objects} planted_cores ${libraries})
+  target_link_options(planted-${role} PRIVATE LINKER:--wrap=main)
+  set_target_properties(planted-${role} PROPERTIES OUTPUT_NAME roulette-${role}
+    RUNTIME_OUTPUT_DIRECTORY ${planted_folder})
+  add_dependencies(planted-${role} roulette-${role})
+  add_dependencies(planted-hunt planted-${role})
+  list(APPEND planted_daemons $<TARGET_FILE:planted-${role}>)
+endforeach()
+
+set(name "sim: daemons with planted bugs refuse to serve without one, and are not installed")
+add_test(NAME ${name} COMMAND ${ROULETTE_PYTHON} -B
+  ${CMAKE_CURRENT_SOURCE_DIR}/planted_daemons_test.py ${CMAKE_BINARY_DIR} ${planted_daemons})
+set_tests_properties(${name} PROPERTIES LABELS sim TIMEOUT 120)
+function(live_hunt_test words bug)
+  add_test(NAME "live: ${words}" COMMAND planted-hunt ${CMAKE_BINARY_DIR}/live-runs/planted ${bug}
+    WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+  set_tests_properties("live: ${words}" PROPERTIES LABELS live TIMEOUT 500 COST 100)
+endfunction()
+live_hunt_test("real signers that release a share before its record is durable are found"
+  share-before-durable)
+live_hunt_test("real replicas that append without comparing the head are found" head-not-compared)
+live_hunt_test("a harmless change stays green while real replicas are killed" control-heartbeat)
