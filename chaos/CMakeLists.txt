@@ -15,6 +15,7 @@ add_library(roulette_chaos_plan STATIC plan/cluster_shape.cpp plan/compare.cpp
   plan/matrix_report.cpp plan/schedule.cpp
   plan/run_rules.cpp plan/schema.cpp plan/system_plan.cpp plan/system_sense.cpp plan/variables.cpp
   plan/victim.cpp plan/xml_text.cpp plan/yaml_tree.cpp)
+target_sources(roulette_chaos_plan PRIVATE plan/desktop_files.cpp plan/secret_text.cpp)
 target_include_directories(roulette_chaos_plan PRIVATE ${CMAKE_BINARY_DIR}/generated)
 target_include_directories(roulette_chaos_plan SYSTEM PRIVATE ${VALIJSON_INCLUDE_DIR})
 target_link_libraries(roulette_chaos_plan

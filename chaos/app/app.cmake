@@ -1,6 +1,6 @@
 # One run to its verdict, which tools/run builds before the rest of the tool.
 add_library(roulette_one_run STATIC app/governed.cpp app/one_run.cpp app/payment_story.cpp
-  app/progress.cpp app/told.cpp)
+  app/progress.cpp app/terminal_text.cpp app/told.cpp)
 target_link_libraries(roulette_one_run PUBLIC roulette_chaos_run
   PRIVATE nlohmann_json::nlohmann_json)
 add_executable(roulette-first-run app/first_run.cpp)
