@@ -217,6 +217,16 @@ std::string remedy(const json* wanted, const json& value) {
   return digits.size() > 18 ? "" : "write " + digits + ", without quotes or separators";
 }
 
+// Headers, bodies and commands hold secrets, and so does a text with a user, a query or settings.
+bool may_be_secret(const std::string& pointer, const json& value) {
+  for (const std::string& key : keys_of(pointer)) {
+    for (const char* holder : {"headers", "body", "command", "start", "cookie"}) {
+      if (key == holder) return true;
+    }
+  }
+  return value.is_string() && value.get<std::string>().find_first_of("@?=") != std::string::npos;
+}
+
 SchemaViolation in_plain_words(const std::string& pointer, const std::string& description,
                                const json& schema, const json& document) {
   const bool unknown = description.find("could not be validated using") != std::string::npos;
@@ -234,7 +244,10 @@ SchemaViolation in_plain_words(const std::string& pointer, const std::string& de
   const std::string name_of_place = place.empty() ? "the file" : "'" + place.back() + "'";
   if (document.contains(place) && document.at(place).is_primitive()) {
     const std::string write = remedy(schema_of(schema, place), document.at(place));
-    return {pointer, name_of_place + " may not be " + document.at(place).dump() + ": " +
+    const std::string value = may_be_secret(pointer, document.at(place))
+                                  ? "this value (not shown, it may hold a secret)"
+                                  : document.at(place).dump();
+    return {pointer, name_of_place + " may not be " + value + ": " +
                          (wanted.empty() ? description : wanted + " is wanted") +
                          (write.empty() ? "" : "; " + write)};
   }

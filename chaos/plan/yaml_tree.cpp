@@ -3,8 +3,11 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <charconv>
 #include <cmath>
+#include <cstring>
+#include <fstream>
 #include <limits>
 #include <optional>
 #include <sstream>
@@ -15,6 +18,8 @@
 #include <yaml-cpp/parser.h>
 #include <nlohmann/json.hpp>
 
+#include "chaos/plan/secret_text.h"
+#include "chaos/plan/yaml_input.h"
 #include "common/base/utf8.h"
 #include "common/base/whole_number.h"
 
@@ -25,6 +30,7 @@ using nlohmann::json;
 
 inline constexpr std::size_t kMaxDepth = 64;
 inline constexpr std::size_t kMaxTextBytes = 1 << 20;
+inline constexpr std::size_t kMaxDocuments = 1000;
 
 struct Problem {
   int line = 0;
@@ -36,6 +42,7 @@ bool all_digits(std::string_view text) {
 }
 
 std::optional<json> integer(std::string_view text, int base) {
+  if (text.starts_with('-')) return std::nullopt;
   std::int64_t value = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value, base);
   if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
@@ -148,9 +155,58 @@ std::string escape_pointer(const std::string& key) {
   return out;
 }
 
+// JSON escapes a character beyond U+FFFF as a surrogate pair, which the parser refuses. Only the
+// parser knows whether a pair stands between double quotes. So each pair is replaced by an escaped
+// noncharacter and its eight digits, and a scalar shows whether the parser decoded that mark.
+constexpr std::string_view kPairMark = "\\uFDD0", kDecodedPairMark = "\xef\xb7\x90";
+
+std::optional<std::uint32_t> paired_code_point(std::string_view digits) {
+  const auto both = digits.size() == 8 ? integer(digits, 16) : std::nullopt;
+  const auto bits = both ? both->get<std::uint32_t>() : 0;
+  if ((bits & 0xfc00fc00) != 0xd800dc00) return std::nullopt;
+  return 0x10000 + ((bits >> 16 & 0x3ff) << 10) + (bits & 0x3ff);
+}
+
+std::string with_pairs_marked(const std::string& text) {
+  std::string out;
+  std::size_t done = 0;
+  for (std::size_t at = 0; (at = text.find("\\u", at)) != std::string::npos; ++at) {
+    if (at < done || at + 12 > text.size() || text.compare(at + 6, 2, "\\u") != 0) continue;
+    const std::string digits = text.substr(at + 2, 4) + text.substr(at + 8, 4);
+    if (!paired_code_point(digits)) continue;
+    out.append(text, done, at - done).append(kPairMark).append(digits);
+    done = at + 12;
+  }
+  return out.append(text, done);
+}
+
+std::string with_pairs_restored(std::string_view text) {
+  std::string out;
+  while (!text.empty()) {
+    const bool decoded = text.starts_with(kDecodedPairMark);
+    const std::string_view mark = decoded ? kDecodedPairMark : kPairMark;
+    const std::string_view digits = text.starts_with(mark) ? text.substr(mark.size(), 8) : "";
+    const auto c = paired_code_point(digits);
+    if (!c) {
+      out += text.front();
+      text.remove_prefix(1);
+      continue;
+    }
+    if (decoded) {
+      out += static_cast<char>(0xf0 | *c >> 18);
+      for (const int shift : {12, 6, 0}) out += static_cast<char>(0x80 | (*c >> shift & 0x3f));
+    } else {
+      out.append("\\u").append(digits.substr(0, 4)).append("\\u").append(digits.substr(4));
+    }
+    text.remove_prefix(mark.size() + digits.size());
+  }
+  return out;
+}
+
 // Builds the tree bottom-up; throws Problem, which parse_yaml turns into an Error.
 class TreeBuilder final : public YAML::EventHandler {
  public:
+  explicit TreeBuilder(bool strict) : strict_(strict) {}
   void OnDocumentStart(const YAML::Mark&) override {}
   void OnDocumentEnd() override {}
   void OnNull(const YAML::Mark& mark, YAML::anchor_t) override {
@@ -161,20 +217,30 @@ class TreeBuilder final : public YAML::EventHandler {
     throw Problem{mark.line + 1, "aliases are not supported: write the value out"};
   }
   void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t,
-                const std::string& text) override {
-    if (expecting_key()) return key(mark, text);
+                const std::string& marked) override {
+    const std::string text = with_pairs_restored(marked);
+    if (first_not_utf8(text) != text.size())
+      throw Problem{mark.line + 1, "the escapes \\N and \\_ are not supported: write \\u00a0"};
+    if (strict_ && text.find('\0') != std::string::npos)
+      throw Problem{mark.line + 1, "an escaped NUL would cut a path or a command short: remove it"};
+    if (expecting_key()) {
+      refuse_tag(mark, tag, "str");
+      return key(mark, text);
+    }
     if (tag == "?" || tag.empty()) return value(mark, resolve_plain(text));
     if (tag == "!" || tag == "tag:yaml.org,2002:str") return value(mark, text);
-    throw Problem{mark.line + 1, "tag " + tag + " is not supported"};
+    throw Problem{mark.line + 1, kNoTags};
   }
-  void OnSequenceStart(const YAML::Mark& mark, const std::string&, YAML::anchor_t,
+  void OnSequenceStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t,
                        YAML::EmitterStyle::value) override {
+    refuse_tag(mark, tag, "seq");
     must_be_text(mark);
     open(mark, json::array());
   }
   void OnSequenceEnd() override { close(); }
-  void OnMapStart(const YAML::Mark& mark, const std::string&, YAML::anchor_t,
+  void OnMapStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t,
                   YAML::EmitterStyle::value) override {
+    refuse_tag(mark, tag, "map");
     must_be_text(mark);
     open(mark, json::object());
   }
@@ -182,15 +248,23 @@ class TreeBuilder final : public YAML::EventHandler {
 
   json root;
   LineMap lines;
-  bool any = false;
+  std::map<std::string, int> offsets;
 
  private:
+  // The tag is not named: a password that begins with '!' is read as one.
+  static constexpr const char* kNoTags =
+      "a tag is not supported: put a value that begins with '!' in quotes";
+
   struct Level {
     json node;
     std::string pointer;
     std::optional<std::string> key;
   };
 
+  void refuse_tag(const YAML::Mark& mark, const std::string& tag, const std::string& usual) const {
+    if (strict_ && tag.size() > 1 && tag != "tag:yaml.org,2002:" + usual)
+      throw Problem{mark.line + 1, kNoTags};
+  }
   [[nodiscard]] bool expecting_key() const {
     return !levels_.empty() && levels_.back().node.is_object() && !levels_.back().key;
   }
@@ -211,6 +285,7 @@ class TreeBuilder final : public YAML::EventHandler {
     if (top.node.contains(text)) throw Problem{mark.line + 1, "key '" + text + "' occurs twice"};
     top.key = text;
     lines[next_pointer()] = mark.line + 1;
+    offsets[next_pointer()] = mark.pos;
   }
   void value(const YAML::Mark& mark, json v) {
     lines.emplace(next_pointer(), mark.line + 1);
@@ -228,7 +303,6 @@ class TreeBuilder final : public YAML::EventHandler {
     attach(std::move(done));
   }
   void attach(json v) {
-    any = true;
     if (levels_.empty()) {
       root = std::move(v);
       return;
@@ -242,13 +316,40 @@ class TreeBuilder final : public YAML::EventHandler {
     top.key.reset();
   }
 
+  bool strict_;
   std::vector<Level> levels_;
 };
+
+std::vector<YamlDocument> documents_of(const std::string& text, bool strict) {
+  std::istringstream input(text);
+  YAML::Parser parser(input);
+  std::vector<YamlDocument> out;
+  while (true) {
+    TreeBuilder builder(strict);
+    if (!parser.HandleNextDocument(builder)) return out;
+    // The parser returns empty documents without end for a stray comma.
+    if (out.size() == kMaxDocuments)
+      throw Problem{builder.lines[""], "a stray comma, or more than 1000 documents"};
+    out.push_back({std::move(builder.root), std::move(builder.lines), std::move(builder.offsets)});
+  }
+}
+
+// The parser lets an unclosed quote take the rest of the file if the file ends with a line end.
+void refuse_open_quote(const std::string& text, const std::vector<YamlDocument>& read) {
+  try {
+    documents_of(text.substr(0, text.find_last_not_of(" \t\r\n") + 1), true);
+  } catch (const YAML::Exception& error) {
+    if (error.msg != YAML::ErrorMsg::EOF_IN_SCALAR || read.empty()) return;
+    int last = 1;
+    for (const auto& [pointer, line] : read.back().lines) last = std::max(last, line);
+    throw Problem{last, "a quote is not closed"};
+  }
+}
 
 }  // namespace
 
 Error error_at(const std::string& name, int line, const std::string& what) {
-  return Error{ErrorKind::Usage, name + ":" + std::to_string(line) + ": " + what};
+  return Error{ErrorKind::Usage, name + ":" + std::to_string(line) + ": " + without_secrets(what)};
 }
 
 std::string odd_character(std::string_view text) {
@@ -280,7 +381,10 @@ std::string odd_character(std::string_view text) {
   return "";
 }
 
-Result<LineMap> parse_yaml(const std::string& text, const std::string& name, json& out) {
+namespace {
+
+Result<std::vector<YamlDocument>> read_documents(const std::string& text, const std::string& name,
+                                                 bool strict) {
   if (text.size() > kMaxTextBytes) return error_at(name, 1, "larger than 1 MiB");
   if (const std::size_t bad = first_not_utf8(text); bad != text.size())
     return error_at(name, line_of(text, bad), "a byte that is no UTF-8; save the file as UTF-8");
@@ -297,24 +401,56 @@ Result<LineMap> parse_yaml(const std::string& text, const std::string& name, jso
                         : "a comment with a separator that looks like a line's end (U+0085, U+2028 "
                           "or U+2029); write a plain one");
   try {
-    std::istringstream input(text);
-    YAML::Parser parser(input);
-    TreeBuilder builder;
-    if (!parser.HandleNextDocument(builder) || !builder.any)
-      return error_at(name, 1, "the file is empty");
-    TreeBuilder second;
-    if (parser.HandleNextDocument(second) && second.any) {
-      return error_at(name, 1, "more than one document in the file");
-    }
-    out = std::move(builder.root);
-    return std::move(builder.lines);
+    const std::string marked = with_pairs_marked(text);
+    std::vector<YamlDocument> out = documents_of(marked, strict);
+    if (strict) refuse_open_quote(marked, out);
+    return out;
   } catch (const Problem& problem) {
     return error_at(name, problem.line, problem.what);
   } catch (const YAML::Exception& error) {
-    const Problem cause =
-        stumbled(text, error.mark.is_null() ? 1 : error.mark.line + 1, error.msg);
+    // After a colon the parser quotes the input, which may be a secret.
+    const Problem cause = stumbled(text, error.mark.is_null() ? 1 : error.mark.line + 1,
+                                   error.msg.substr(0, error.msg.find(": ")));
     return error_at(name, cause.line, cause.what);
   }
+}
+
+Result<YamlDocument> only_document(Result<std::vector<YamlDocument>> all, const std::string& name) {
+  if (!all) return all.error();
+  if (all->empty()) return error_at(name, 1, "the file is empty");
+  if (all->size() > 1) return error_at(name, 1, "more than one document in the file");
+  return std::move(all->front());
+}
+
+}  // namespace
+
+Result<LineMap> parse_yaml(const std::string& text, const std::string& name, json& out) {
+  Result<YamlDocument> document = only_document(read_documents(text, name, false), name);
+  if (!document) return document.error();
+  out = std::move(document->tree);
+  return std::move(document->lines);
+}
+
+Result<YamlDocument> parse_yaml_input(const std::string& text, const std::string& name) {
+  return only_document(read_documents(text, name, true), name);
+}
+
+Result<std::vector<YamlDocument>> parse_yaml_documents(const std::string& text,
+                                                       const std::string& name) {
+  Result<std::vector<YamlDocument>> all = read_documents(text, name, true);
+  if (all) std::erase_if(*all, [](const YamlDocument& one) { return one.tree.is_null(); });
+  return all;
+}
+
+Result<std::string> read_input_file(const std::string& path) {
+  std::ifstream in(path, std::ios::binary);
+  if (!in) return Error{ErrorKind::Usage, path + ": cannot be read: no such file, or not readable"};
+  std::string text(kMaxTextBytes + 1, '\0');
+  in.read(text.data(), static_cast<std::streamsize>(text.size()));
+  if (in.bad()) return Error{ErrorKind::Usage, path + ": cannot be read: " + std::strerror(errno)};
+  text.resize(static_cast<std::size_t>(in.gcount()));
+  if (text.size() > kMaxTextBytes) return error_at(path, 1, "larger than 1 MiB");
+  return text;
 }
 
 }  // namespace roulette::chaos

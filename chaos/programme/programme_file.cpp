@@ -9,7 +9,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/plan/yaml_tree.h"
+#include "chaos/plan/yaml_input.h"
+#include "chaos/programme/person_name.h"
 #include "common/base/whole_number.h"
 
 namespace roulette::programme {
@@ -58,8 +59,7 @@ class Fields {
   }
   [[nodiscard]] std::string text(const char* key, const char* example) const {
     const json& value = at(key, example);
-    if (!value.is_string() ||
-        value.get<std::string>().find_first_not_of(" \t\n") == std::string::npos)
+    if (!value.is_string() || is_blank_name(value.get<std::string>()))
       refuse(key, std::string(key) + " wants a text, such as " + example);
     return value.get<std::string>();
   }
@@ -69,7 +69,7 @@ class Fields {
     if (value.is_string()) return {text(key, example)};
     std::vector<std::string> out;
     for (const json& one : value.is_array() ? value : json::array({nullptr})) {
-      if (!one.is_string() || one.get<std::string>().empty())
+      if (!one.is_string() || is_blank_name(one.get<std::string>()))
         refuse(key, std::string(key) + " wants a text or a list of them, such as " + example);
       out.push_back(one.get<std::string>());
     }
@@ -241,11 +241,10 @@ std::string day_text(Day day) {
 }
 
 Result<ProgrammeFile> parse_programme(const std::string& text, const std::string& name) {
-  json tree;
-  const auto lines = chaos::parse_yaml(text, name, tree);
-  if (!lines) return lines.error();
+  const auto document = chaos::parse_yaml_input(text, name);
+  if (!document) return document.error();
   try {
-    return read_root(Fields(tree, "", *lines, name));
+    return read_root(Fields(document->tree, "", document->lines, name));
   } catch (const Refused& refused) {
     return refused.error;
   }
