@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <array>
 #include <cstdio>
-#include <cstdlib>
 #include <filesystem>
 #include <iostream>
 #include <map>
@@ -15,22 +14,23 @@
 #include "chaos/app/commands.h"
 #include "chaos/app/container_names.h"
 #include "chaos/app/running_here.h"
-#include "chaos/app/shell_word.h"
+#include "chaos/app/safe_command.h"
 #include "chaos/app/system_draft.h"
+#include "common/runtime/environment.h"
 
 namespace roulette::chaos {
 namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::size_t kMostUnits = 200, kMostShown = 100;
+constexpr std::size_t kMostUnits = 200;
 
 // Where an engine may listen, in the order in which its own clients look.
 std::vector<std::string> engines(const DiscoverOptions& options) {
   if (!options.engine.empty()) return {options.engine};
   std::vector<std::string> out{"/var/run/docker.sock", "/run/podman/podman.sock"};
-  if (const char* runtime = std::getenv("XDG_RUNTIME_DIR"))
-    out.push_back(std::string(runtime) + "/podman/podman.sock");
+  if (const auto folder = runtime::environment_folder("XDG_RUNTIME_DIR"))
+    out.push_back(*folder / "podman/podman.sock");
   return out;
 }
 
@@ -76,16 +76,9 @@ std::string joined(const std::vector<std::string>& words, const std::string& bet
 
 std::string program_of(const RunningProcess& process) {
   if (!process.executable.empty()) return process.executable;
-  return process.words.empty() ? "a program that may not be seen" : process.words.front();
-}
-
-// A comment is one line, whatever a command line holds.
-std::string one_line(std::string text) {
-  for (char& c : text) {
-    if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) c = ' ';
-  }
-  if (text.size() > kMostShown) text = text.substr(0, kMostShown) + "...";
-  return text;
+  if (process.words.empty()) return "a program that may not be seen";
+  // A process may overwrite its command line with one text, arguments included.
+  return process.words.front().substr(0, process.words.front().find_first_of(" :=@"));
 }
 
 std::string described(const RunningProcess& process, const std::string& container) {
@@ -95,7 +88,7 @@ std::string described(const RunningProcess& process, const std::string& containe
     out += ", container " + container;
   else if (!process.unit.empty())
     out += ", unit " + process.unit;
-  return one_line(out);
+  return out;
 }
 
 DraftPart part_of(const RunningProcess& process, const std::string& container) {
@@ -109,13 +102,18 @@ DraftPart part_of(const RunningProcess& process, const std::string& container) {
     out.lines = {"systemd: " + yaml_text(process.unit)};
   } else {
     out.name = part_name(fs::path(program_of(process)).filename().string());
+    const SafeCommand command = safe_command(process);
     std::string start;
-    for (const std::string& word : process.words)
+    for (const std::string& word : command.words)
       start += (start.empty() ? "" : ", ") + yaml_text(word);
     out.notes.push_back("of no unit: let it write its process number to a file, and name that");
     out.lines = {"pid_file: " + yaml_text("/run/" + out.name + ".pid"),
                  "executable: " + yaml_text(program_of(process))};
-    if (!start.empty()) out.lines.push_back("start: [" + start + "]");
+    if (!command.complete)
+      out.lines.emplace_back(
+          "# *** may be a secret. This file goes into bundles: name a script that supplies it.");
+    if (!start.empty())
+      out.lines.push_back((command.complete ? "start: [" : "# start: [") + start + "]");
   }
   out.lines.push_back("ready: {tcp: " + yaml_text(process.listens.front()) + "}");
   return out;
@@ -132,16 +130,24 @@ std::string container_of(const RunningProcess& process,
   return found == names.end() ? process.container : found->second;
 }
 
-void add_node(const std::vector<BitcoinNode>& nodes, SystemDraft& draft) {
+void add_node(const std::vector<BitcoinNode>& nodes, SystemDraft& draft,
+              std::vector<std::string>& told) {
   const BitcoinNode* chosen = nullptr;
   for (const BitcoinNode& node : nodes) {
+    const std::string process = "process " + std::to_string(node.pid);
+    if (!node.doubt.empty()) {
+      told.push_back("Bitcoin node, " + process + ": " + node.doubt);
+      draft.chain_notes.push_back(told.back());
+    }
     if (!node.regtest)
-      draft.chain_notes.push_back("process " + std::to_string(node.pid) +
-                                  " is a node on another network than regtest: never used");
+      draft.chain_notes.push_back(process +
+                                  (node.doubt.empty() ? " is a node on another network than regtest"
+                                                      : " is not known to be on regtest") +
+                                  ": never used");
     else if (chosen == nullptr)
       chosen = &node;
     else
-      draft.chain_notes.push_back("another one: " + one_line(node.rpc + ", " + node.cookie));
+      draft.chain_notes.push_back("another one: " + node.rpc + ", " + node.cookie);
   }
   if (chosen == nullptr) {
     draft.chain_notes.push_back("none was found here: `roulette node FOLDER` starts one");
@@ -150,6 +156,10 @@ void add_node(const std::vector<BitcoinNode>& nodes, SystemDraft& draft) {
   draft.rpc = chosen->rpc;
   draft.cookie = chosen->cookie;
   draft.chain_notes.push_back("found: process " + std::to_string(chosen->pid));
+  if (!draft.cookie.empty()) return;
+  draft.cookie = "rpc-credentials";
+  told.emplace_back("the node writes no cookie: put USER:PASSWORD into the file rpc-credentials");
+  draft.chain_notes.push_back(told.back());
 }
 
 // Who talks to the node is likely to be who pays.
@@ -182,18 +192,18 @@ int discover_command(const DiscoverOptions& options) {
   for (const RunningProcess& process : here->listeners)
     draft.notes.push_back("  " + described(process, container_of(process, names)));
   if (!here->nobodys.empty())
-    draft.notes.push_back("  " + one_line(joined(here->nobodys, ", ")) +
+    draft.notes.push_back("  " + joined(here->nobodys, ", ") +
                           "  of others' processes: ask as root to see whose");
   if (const auto running = units(); !running.empty()) {
     draft.notes.push_back("Running units:");
-    for (const std::string& unit : running) draft.notes.push_back("  " + one_line(unit));
+    for (const std::string& unit : running) draft.notes.push_back("  " + unit);
   }
   if (!names.empty()) draft.notes.push_back("Running containers:");
-  for (const auto& [id, name] : names) draft.notes.push_back("  " + one_line(name));
-  for (const std::string& line : told) draft.notes.push_back(one_line(line));
+  for (const auto& [id, name] : names) draft.notes.push_back("  " + name);
+  for (const std::string& line : told) draft.notes.push_back(line);
 
   const std::vector<BitcoinNode> nodes = bitcoin_nodes(*here);
-  add_node(nodes, draft);
+  add_node(nodes, draft, told);
   for (const RunningProcess* process : likeliest(*here, draft, nodes)) {
     DraftPart part = part_of(*process, container_of(*process, names));
     const auto same = std::find_if(draft.parts.begin(), draft.parts.end(),

@@ -1,6 +1,7 @@
 // Command lines that kill containers and units: see foreign_plan.h.
 //
-// Invariant: a flag that is in no table is refused; what a table sets aside changes nobody's death.
+// Invariant: a flag that is in no table is refused, and nothing after it is read or quoted, for the
+// next word may be its value. What a table sets aside changes no fault.
 #include <algorithm>
 #include <filesystem>
 #include <initializer_list>
@@ -8,16 +9,17 @@
 #include <utility>
 
 #include "chaos/app/foreign_plan.h"
+#include "common/base/whole_number.h"
 
 namespace roulette::chaos {
 namespace {
 
-constexpr const char* kNeverPlain = "it cannot be done here";
+constexpr std::string_view kDockerSocket = "/var/run/docker.sock";
 
 struct Flag {
   std::string_view names;  // "--signal -s"
   bool takes_value = false;
-  std::string_view aside;  // why it means nothing here; empty: it is read
+  std::string_view aside;  // why it has no effect here; empty: it is read
 };
 using Table = std::initializer_list<Flag>;
 
@@ -26,92 +28,117 @@ constexpr std::string_view kPumbasOwn = "how Pumba itself runs and reports";
 const Table kPumba{
     {"--interval -i", true, ""},
     {"--random -r", false, ""},
+    {"--dry-run", false, ""},
+    {"--label", true, ""},
     {"--runtime", true, ""},
-    {"--log-level -l", true, kPumbasOwn},
-    {"--json -j", false, kPumbasOwn},
-    {"--output -o", true, kPumbasOwn},
-    {"--run-id", true, kPumbasOwn},
-    {"--debug", false, kPumbasOwn},
-    {"--slackhook", true, kPumbasOwn},
-    {"--slackchannel", true, kPumbasOwn},
+    {"--host -H", true, ""},
+    {"--podman-socket", true, ""},
+    {"--log-level -l --output -o --run-id --slackhook --slackchannel", true, kPumbasOwn},
+    {"--json -j --debug", false, kPumbasOwn},
     {"--skip-error", false, "a fault that fails makes the run inconclusive"},
-    {"--podman-socket", true, "the engine is found by its usual socket"},
 };
 const Table kPumbaKill{{"--signal -s", true, ""}, {"--limit -l", true, ""}};
 const Table kPumbaPause{{"--duration -d", true, ""}, {"--limit -l", true, ""}};
+const Table kEngine{{"--host -H --url", true, ""}};
 const Table kEngineKill{{"--signal -s", true, ""}};
+const Table kEngineRun{
+    {"--detach -d -dit -itd -dt -di -td -id", false, ""},
+    {"--volume -v", true, ""},
+    {"--env -e", true, ""},
+    {"--name --network --net --pid --user -u --cap-add --pull --platform", true, kPumbasOwn},
+    {"--rm -i -t -it -ti --interactive --tty --privileged --init", false, kPumbasOwn},
+};
 const Table kUnitKill{{"--signal -s", true, ""},
-                      {"--kill-who --kill-whom", true, ""},
-                      {"--no-ask-password --no-pager", false, "nobody is asked here"}};
+                      {"--kill-whom --kill-who", true, ""},
+                      {"--system --no-ask-password --no-pager --quiet -q", false, "has no effect"}};
 
-// The words of one command, read from the front.
+// The words of one command, read from the front. Only its first defect is reported.
 class Words {
  public:
   Words(std::vector<std::string> words, int line, ForeignPlan& out)
       : words_(std::move(words)), line_(line), out_(out) {}
 
   void refuse(const std::string& why) {
+    if (!refused_) out_.refused.push_back({line_, why});
     refused_ = true;
-    out_.refused.push_back({line_, why});
   }
   [[nodiscard]] bool refused() const { return refused_; }
   [[nodiscard]] int line() const { return line_; }
   [[nodiscard]] bool empty() const { return next_ >= words_.size(); }
   std::string next() { return empty() ? "" : words_[next_++]; }
+  bool skip(const std::string& word) {
+    if (empty() || words_[next_] != word) return false;
+    ++next_;
+    return true;
+  }
+  ForeignPlan& plan() { return out_; }
 
   // Flags up to the first word that is none; `everywhere`: also those between other words, which
-  // come back.
+  // are returned.
   std::vector<std::string> read(const Table& table, bool everywhere) {
     std::vector<std::string> plain;
-    while (!empty()) {
+    bool flags = true;
+    while (!empty() && !refused_) {
       const std::string word = words_[next_];
-      if (!word.starts_with('-') || word == "-") {
-        if (!everywhere) return plain;
-        plain.push_back(next());
-        continue;
-      }
+      const bool flag = flags && word.starts_with('-') && word != "-";
+      if (!flag && !everywhere) break;
       ++next_;
-      read_flag(word, table);
+      if (!flag)
+        plain.push_back(word);
+      else if (word == "--")
+        flags = false;
+      else
+        read_flag(word, table);
     }
     return plain;
   }
+  // By a flag's first name. If a flag is repeated, all of these programs take its last value.
   [[nodiscard]] std::string value(const std::string& flag, const std::string& otherwise) const {
-    const auto found = values_.find(flag);
-    return found == values_.end() ? otherwise : found->second;
+    return has(flag) ? values_.at(flag).back() : otherwise;
+  }
+  [[nodiscard]] std::vector<std::string> values(const std::string& flag) const {
+    return has(flag) ? values_.at(flag) : std::vector<std::string>{};
   }
   [[nodiscard]] bool has(const std::string& flag) const { return values_.contains(flag); }
+  void forget_flags() { values_.clear(); }
 
  private:
   void read_flag(const std::string& word, const Table& table) {
     const std::size_t equals = word.find('=');
     const std::string name = word.substr(0, equals);
-    for (const Flag& flag : table) {
-      const std::string names = " " + std::string(flag.names) + " ";
-      if (names.find(" " + name + " ") == std::string::npos) continue;
-      std::string value = equals == std::string::npos ? "" : word.substr(equals + 1);
-      if (flag.takes_value && equals == std::string::npos) {
-        if (empty()) return refuse(name + ": its value is missing");
-        value = next();
-      }
-      if (!flag.takes_value && value == "false") return;
-      if (flag.aside.empty())
-        values_[std::string(flag.names.substr(0, flag.names.find(' ')))] = value;
-      else
-        out_.aside.push_back({line_, name + ": " + std::string(flag.aside)});
-      return;
+    const auto flag = std::ranges::find_if(table, [&](const Flag& one) {
+      return (" " + std::string(one.names) + " ").find(" " + name + " ") != std::string::npos;
+    });
+    // A short flag's value may be attached to it.
+    if (flag == table.end())
+      return refuse((name.starts_with("--") ? name : name.substr(0, 2)) +
+                    ": this flag is unknown or cannot be imported");
+    const std::string key(flag->names.substr(0, flag->names.find(' ')));
+    std::string value = equals == std::string::npos ? "" : word.substr(equals + 1);
+    if (flag->takes_value && equals == std::string::npos) {
+      if (empty()) return refuse(name + ": its value is missing");
+      value = next();
     }
-    refuse("'" + word + "': " + kNeverPlain);
+    const auto on = flag->takes_value || equals == std::string::npos ? std::optional(true)
+                                                                     : read_go_boolean(value);
+    if (!on) return refuse(name + ": write true or false");
+    if (!flag->aside.empty())
+      out_.aside.push_back({line_, name + ": " + std::string(flag->aside)});
+    else if (*on)
+      values_[key].push_back(value);
+    else
+      values_.erase(key);
   }
 
   std::vector<std::string> words_;
   int line_;
   ForeignPlan& out_;
   std::size_t next_ = 0;
-  std::map<std::string, std::string> values_;
+  std::map<std::string, std::vector<std::string>> values_;
   bool refused_ = false;
 };
 
-// Whether it is SIGTERM; others than that and SIGKILL are refused.
+// Whether it is SIGTERM; signals other than that and SIGKILL are refused.
 bool asks_only(Words& words, const std::string& otherwise) {
   std::string signal = words.value("--signal", otherwise);
   std::transform(signal.begin(), signal.end(), signal.begin(),
@@ -119,127 +146,202 @@ bool asks_only(Words& words, const std::string& otherwise) {
   if (signal.starts_with("SIG")) signal.erase(0, 3);
   if (signal == "TERM" || signal == "15") return true;
   if (signal != "KILL" && signal != "9")
-    words.refuse("signal " + signal + ": a part is struck by SIGKILL or by SIGTERM");
+    words.refuse("signal " + signal + ": only SIGKILL and SIGTERM can be imported");
   return false;
 }
 
-// "re2:^payout$" is one name; other patterns are as many as there are containers.
-std::string exact_name(std::string name) {
-  constexpr std::string_view kPattern = "re2:";
-  if (!name.starts_with(kPattern)) return name;
-  name.erase(0, kPattern.size());
-  if (name.size() < 3 || !name.starts_with('^') || !name.ends_with('$')) return "";
-  name = name.substr(1, name.size() - 2);
-  return name.find_first_of("^$.*+?()[]{}|\\") == std::string::npos ? name : "";
+// The socket that `flag` names, if it is given.
+void read_engine(Words& words, const std::string& flag, ForeignKill& kill) {
+  constexpr std::string_view kUnix = "unix://";
+  if (!words.has(flag)) return;
+  std::string socket = words.value(flag, "");
+  if (socket.starts_with(kUnix)) socket.erase(0, kUnix.size());
+  if (!socket.starts_with('/'))
+    words.refuse(flag + ": only an engine on this machine can be used (unix:///PATH)");
+  kill.engine = socket;
 }
 
-void strike(Words& words, const std::vector<std::string>& names, ForeignKill kill,
-            ForeignPlan& out) {
-  if (names.empty()) words.refuse("it names nobody");
+// "re2:^payout$" is one name. Pumba reads a pattern only if it is the only argument.
+void resolve_pattern(Words& words, std::vector<std::string>& names) {
+  constexpr std::string_view kAnchored = "re2:^";
+  if (names.size() != 1 || !names[0].starts_with("re2:")) return;
+  std::string name = names[0].starts_with(kAnchored) && names[0].ends_with('$')
+                         ? names[0].substr(kAnchored.size(), names[0].size() - kAnchored.size() - 1)
+                         : "";
+  bool exact = !name.empty();
+  for (std::size_t i = 0; exact && i < name.size(); ++i) {
+    if (name.compare(i, 2, "\\.") == 0 || name.compare(i, 2, "\\-") == 0)
+      name.erase(i, 1);
+    else
+      exact = std::string_view("^$.*+?()[]{}|\\").find(name[i]) == std::string_view::npos;
+  }
+  if (!exact) words.refuse("'" + names[0] + "' is a pattern: name each container");
+  names[0] = name;
+}
+
+void add_kills(Words& words, const std::vector<std::string>& names, ForeignKill kill) {
+  if (names.empty()) words.refuse("it names no target");
   std::vector<ForeignKill> kills;
+  kill.line = words.line();
   for (const std::string& name : names) {
-    kill.name = kill.unit ? name : exact_name(name);
-    kill.line = words.line();
-    if (kill.name.empty())
-      words.refuse("'" + name +
-                   "' is a pattern: name each container, for what a run strikes is "
-                   "known before it begins");
-    else if (!can_be_name(kill.name, kill.unit))
-      words.refuse("'" + name + "' can be nobody's name here");
-    kills.push_back(kill);
+    kill.name = name.substr(!kill.unit && name.starts_with('/') ? 1 : 0);
+    if (!can_be_name(kill.name, kill.unit))
+      words.refuse("'" + name + "' is not a valid name of a " +
+                   (kill.unit ? "service unit" : "container"));
+    if (std::ranges::find(kills, kill.name, &ForeignKill::name) == kills.end())
+      kills.push_back(kill);
   }
-  if (!words.refused()) out.kills.insert(out.kills.end(), kills.begin(), kills.end());
+  if (!words.refused())
+    words.plan().kills.insert(words.plan().kills.end(), kills.begin(), kills.end());
 }
 
-void read_pumba(Words& words, std::uint32_t now_ms, ForeignPlan& out) {
+void read_pumba_flags(Words& words, ForeignKill& kill) {
   words.read(kPumba, false);
-  ForeignKill kill;
-  kill.first_ms = now_ms;
-  if (words.has("--interval")) {
-    const auto every = read_duration_ms(words.value("--interval", ""));
-    if (!every || *every == 0) words.refuse("--interval: no time between 1 ms and an hour");
-    kill.every_ms = every.value_or(0);
-  }
+  const auto every = read_duration_ms(words.value("--interval", "0"));
+  if (!every) words.refuse("--interval: write a time with its unit, such as 30s, up to 1h");
+  kill.every_ms = every.value_or(0);
+  if (words.has("--dry-run")) words.refuse("--dry-run: Pumba injects no fault with this flag");
+  if (words.has("--label")) words.refuse("--label: name each container instead");
   const std::string runtime = words.value("--runtime", "docker");
   if (runtime != "docker" && runtime != "podman")
-    words.refuse("--runtime " + runtime + ": only Docker's and Podman's containers are found here");
-  const std::string command = words.next();
-  if (command != "kill" && command != "pause")
-    return words.refuse("pumba " + command + ": only `kill` and `pause` can be done here");
-  const std::vector<std::string> names =
-      words.read(command == "kill" ? kPumbaKill : kPumbaPause, true);
-  if (command == "kill") {
-    kill.asks = asks_only(words, "SIGKILL");
-  } else {
-    kill.pause_ms = read_duration_ms(words.value("--duration", "")).value_or(0);
-    if (kill.pause_ms == 0) words.refuse("pumba pause: write --duration, of at most an hour");
-  }
-  if (words.has("--random") && names.size() > 1)
-    words.refuse("--random: write down whom of " + std::to_string(names.size()) +
-                 " it shall strike, or leave it out and strike them all");
-  const std::string limit = words.value("--limit", "0");
-  if (limit != "0" && limit != std::to_string(names.size()))
-    words.refuse("--limit " + limit + ": name only those who shall be struck");
-  strike(words, names, kill, out);
+    words.refuse("--runtime " + runtime + ": only docker and podman can be imported");
+  read_engine(words, runtime == "podman" ? "--podman-socket" : "--host", kill);
 }
 
-void read_kill(Words& words, const std::string& program, std::uint32_t now_ms, ForeignPlan& out) {
+// `mounts`: of Pumba's own container, from the path inside it to the path on this machine.
+void read_pumba(Words& words, const std::map<std::string, std::string>& mounts,
+                CommandClock& clock) {
   ForeignKill kill;
-  kill.first_ms = now_ms;
-  kill.unit = program == "systemctl";
-  std::string command = words.next();
-  if (!kill.unit && command == "container") command = words.next();
-  if (command != "kill")
-    return words.refuse(program + " " + command + ": only `" + program + " kill` can be done here");
-  std::vector<std::string> names = words.read(kill.unit ? kUnitKill : kEngineKill, true);
-  kill.asks = asks_only(words, kill.unit ? "SIGTERM" : "SIGKILL");
-  if (words.value("--kill-who", "all") != "all")
-    words.refuse("--kill-who: a unit is struck with all its processes");
-  for (std::string& name : names) {
-    if (kill.unit && name.find('.') == std::string::npos) name += ".service";
-  }
-  strike(words, names, kill, out);
+  kill.at_ms = clock.now_ms;
+  read_pumba_flags(words, kill);
+  const auto mount = mounts.find(kill.engine.empty() ? std::string(kDockerSocket) : kill.engine);
+  if (mount != mounts.end() && mount->first != mount->second) kill.engine = mount->second;
+  if (!kill.engine.empty() && !kill.engine.starts_with('/'))
+    words.refuse("--volume: write the absolute path of the engine's socket");
+  const bool pauses = words.skip("pause");
+  if (!pauses && !words.skip("kill"))
+    words.refuse("pumba " + words.next() + ": only `kill` and `pause` can be imported");
+  std::vector<std::string> names = words.read(pauses ? kPumbaPause : kPumbaKill, true);
+  resolve_pattern(words, names);
+  kill.asks = asks_only(words, "SIGKILL");
+  if (pauses) kill.pause_ms = read_duration_ms(words.value("--duration", "")).value_or(0);
+  if (pauses && kill.pause_ms == 0)
+    words.refuse("--duration: write a time with its unit, such as 30s, up to 1h");
+  if (kill.every_ms > 0 && kill.pause_ms >= kill.every_ms)
+    words.refuse("--duration: it must be shorter than --interval");
+  if (words.has("--random") && names.size() > 1)
+    words.refuse("--random: name one container, or remove the flag to target them all");
+  const auto limit = read_whole_number<std::size_t>(words.value("--limit", "0"));
+  if (!limit || (*limit != 0 && *limit < names.size()))
+    words.refuse("--limit: Pumba would choose at random; name only the containers to target");
+  add_kills(words, names, kill);
+  clock.now_ms += kill.pause_ms;
+  if (kill.every_ms > 0) clock.endless_line = words.line();
 }
 
-// "gaiaadm/pumba:1.0" behind "docker run ...": the same as pumba itself.
-bool is_pumba(const std::string& word) {
-  const std::string last = word.substr(word.rfind('/') + 1);
-  return last == "pumba" || last.starts_with("pumba:") || last.starts_with("pumba@");
+// `docker run ... gaiaadm/pumba ...`: the same as Pumba itself.
+void read_pumba_container(Words& words, CommandClock& clock) {
+  words.read(kEngineRun, false);
+  const std::string image = words.next();
+  const std::string last = image.substr(image.rfind('/') + 1);
+  if (last != "pumba" && !last.starts_with("pumba:") && !last.starts_with("pumba@"))
+    words.refuse("run: only Pumba's image can be imported");
+  words.skip("pumba");  // older images had no entry point
+  for (const std::string& variable : words.values("--env")) {
+    const std::string name = variable.substr(0, variable.find('='));
+    if (name != "LOG_LEVEL" && name != "LOG_JSON" && name != "TZ")
+      words.refuse("--env " + name + ": give Pumba its settings as flags");
+  }
+  std::map<std::string, std::string> mounts;
+  for (const std::string& volume : words.values("--volume")) {
+    const std::size_t inside = volume.find(':') + 1;
+    if (inside != 0)
+      mounts[volume.substr(inside, volume.find(':', inside) - inside)] =
+          volume.substr(0, inside - 1);
+  }
+  words.plan().aside.push_back({words.line(), "run: Pumba's own container is not needed"});
+  CommandClock detached = clock;
+  CommandClock& used = words.has("--detach") ? detached : clock;
+  words.forget_flags();
+  read_pumba(words, mounts, used);
+}
+
+void read_engine_command(Words& words, const std::string& program, CommandClock& clock) {
+  ForeignKill kill;
+  kill.at_ms = clock.now_ms;
+  words.read(kEngine, false);
+  read_engine(words, "--host", kill);
+  words.skip("container");
+  if (!words.has("--host") && words.skip("run")) return read_pumba_container(words, clock);
+  if (!words.skip("kill"))
+    words.refuse(program + " " + words.next() + ": only `" + program + " kill` can be imported");
+  const std::vector<std::string> names = words.read(kEngineKill, true);
+  kill.asks = asks_only(words, "SIGKILL");
+  add_kills(words, names, kill);
+}
+
+// systemctl(1): a name without the suffix of a unit type is a service's.
+std::string unit_name(const std::string& name) {
+  for (const char* type : {".service", ".socket", ".target", ".device", ".mount", ".automount",
+                           ".swap", ".timer", ".path", ".slice", ".scope"}) {
+    if (name.ends_with(type)) return name;
+  }
+  return name + ".service";
+}
+
+void read_systemctl(Words& words, const CommandClock& clock) {
+  ForeignKill kill;
+  kill.at_ms = clock.now_ms;
+  kill.unit = true;
+  words.read(kUnitKill, false);
+  if (!words.skip("kill"))
+    words.refuse("systemctl " + words.next() + ": only `systemctl kill` can be imported");
+  std::vector<std::string> names = words.read(kUnitKill, true);
+  kill.asks = asks_only(words, "SIGTERM");
+  if (words.value("--kill-whom", "all") != "all")
+    words.refuse("--kill-whom: a fault reaches all processes of a unit");
+  std::ranges::transform(names, names.begin(), unit_name);
+  add_kills(words, names, kill);
+}
+
+// sleep(1): the sum of numbers, each in seconds or with one of the suffixes s, m and h.
+void read_sleep(Words& words, CommandClock& clock) {
+  do {
+    const std::string word = words.next();
+    const bool suffix = !word.empty() && word.find_first_of("smh") == word.size() - 1;
+    const auto time = suffix ? read_duration_ms(word) : read_seconds_ms(word);
+    if (!time) words.refuse("sleep: write a time such as 30, 0.5 or 2m, up to 1h");
+    clock.now_ms += time.value_or(0);
+  } while (!words.empty());
 }
 
 }  // namespace
 
-void read_command(std::vector<std::string> words, int line, std::uint32_t& now_ms,
-                  ForeignPlan& out) {
-  if (!words.empty() && words.front() == "sudo") words.erase(words.begin());
-  const std::string program =
-      words.empty() ? "" : std::filesystem::path(words.front()).filename().string();
-  const bool runs = words.size() > 1 && words[1] == "run";
-  const auto pumba = std::find_if(words.begin(), words.end(), is_pumba);
-  if (program == "pumba" || (runs && pumba != words.end())) {
-    if (runs && program != "pumba")
-      out.aside.push_back({line, program + " run: Pumba's own container is not needed"});
-    Words rest({std::next(pumba), words.end()}, line, out);
-    return read_pumba(rest, now_ms, out);
-  }
-  Words rest({words.begin() + (words.empty() ? 0 : 1), words.end()}, line, out);
-  if (program == "docker" || program == "podman" || program == "systemctl")
-    return read_kill(rest, program, now_ms, out);
-  if (program == "sleep" && words.size() == 2) {
-    const auto pause = read_duration_ms(words[1]);
-    if (pause && now_ms + *pause <= 3'600'000)
-      now_ms += *pause;
-    else
-      rest.refuse("sleep " + words[1] + ": a run's faults lie within an hour");
-    return;
-  }
-  if (program == "kill" || program == "pkill" || program == "killall")
-    return rest.refuse(program +
-                       ": a number or a program's name may be somebody else's: write a "
-                       "part with a pid_file (docs/YOUR_SYSTEM.md)");
-  rest.refuse("'" + program +
-              "': of commands only pumba, docker kill, podman kill, systemctl kill "
-              "and sleep are read");
+void read_command(std::vector<std::string> given, int line, CommandClock& clock, ForeignPlan& out) {
+  Words words(std::move(given), line, out);
+  words.skip("sudo");
+  const std::string first = words.next();
+  const std::string program = std::filesystem::path(first).filename().string();
+  if (clock.endless_line != 0)
+    words.refuse("this never runs: the command in line " + std::to_string(clock.endless_line) +
+                 " repeats without end. Run that one in the background");
+  else if (first.find('=') != std::string::npos)
+    words.refuse(first.substr(0, first.find('=')) + ": variables cannot be imported");
+  else if (program == "pumba")
+    read_pumba(words, {}, clock);
+  else if (program == "docker" || program == "podman")
+    read_engine_command(words, program, clock);
+  else if (program == "systemctl")
+    read_systemctl(words, clock);
+  else if (program == "sleep")
+    read_sleep(words, clock);
+  else if (program == "kill" || program == "pkill" || program == "killall")
+    words.refuse(program +
+                 ": a number or a name may match another process: write a part with a pid_file "
+                 "(docs/YOUR_SYSTEM.md)");
+  else  // a single word may be the content of a password file that was named by mistake
+    words.refuse((words.empty() || !can_be_name(program, false) ? "" : "'" + program + "': ") +
+                 "only pumba, docker kill, podman kill, systemctl kill and sleep can be imported");
 }
 
 }  // namespace roulette::chaos

@@ -1,112 +1,140 @@
 // `roulette import`: the kills of another chaos tool's file as an experiment on a system. See
-// commands.h.
+// commands.h and docs/IMPORTING.md.
 //
-// Invariant: nothing is written while a field is refused, unless that was asked for; then what is
-// missing stands in the new file as well.
+// Invariant: nothing is written while a field is refused, unless --partly was given. Every remark
+// is printed and also kept as a comment in the new file.
 #include <algorithm>
-#include <fstream>
 #include <iostream>
-#include <iterator>
 #include <map>
+#include <tuple>
 
 #include "chaos/app/commands.h"
 #include "chaos/app/foreign_plan.h"
 #include "chaos/app/system_draft.h"
+#include "chaos/app/terminal_text.h"
+#include "chaos/plan/secret_text.h"
 
 namespace roulette::chaos {
 namespace {
 
-constexpr std::uint32_t kUndisturbedMs = 5000;   // as the draft has it
-constexpr std::uint32_t kAfterwardsMs = 25'000;  // for the last one to come back and pay
-constexpr std::uint32_t kForEver = 3;            // kills of one that never ends there
-constexpr std::size_t kMostFaults = 1000;        // of a file, by its schema
-constexpr std::uint32_t kLatestMs = 3'600'000;
+constexpr std::int64_t kUndisturbedMs = 5000;   // as the draft has it
+constexpr std::int64_t kAfterwardsMs = 25'000;  // for the last target to come back and pay
+constexpr int kEndlessRounds = 3;
 
-std::string comment_of(const std::string& file, const Remark& remark) {
-  std::string out = file + ":" + std::to_string(remark.line) + ": " + remark.what;
-  std::replace_if(
-      out.begin(), out.end(), [](char c) { return static_cast<unsigned char>(c) < 0x20; }, ' ');
-  return out;
-}
-
-std::vector<std::uint32_t> moments(const ForeignKill& kill) {
-  std::vector<std::uint32_t> out;
-  const std::uint32_t first = kUndisturbedMs + kill.first_ms;
-  for (std::uint32_t at = first; at <= kLatestMs && out.size() <= kMostFaults;
-       at += kill.every_ms) {
-    if (kill.until_ms && at >= kUndisturbedMs + *kill.until_ms) break;
-    if (!kill.until_ms && out.size() == kForEver) break;
-    out.push_back(at);
-    if (kill.every_ms == 0) break;
+// One entry for each fault, at its time in the run.
+std::vector<ForeignKill> unrolled(ForeignPlan& plan) {
+  // A file of schedules alone is idle until the first of them fires.
+  std::int64_t idle_ms = kForeignHourMs;
+  for (const ForeignKill& kill : plan.kills)
+    idle_ms = std::min(idle_ms, kill.scheduled ? kill.at_ms : 0);
+  std::vector<ForeignKill> out;
+  for (ForeignKill kill : plan.kills) {
+    kill.at_ms += kUndisturbedMs - idle_ms;
+    int rounds = 0;
+    for (; rounds < (kill.every_ms > 0 ? kEndlessRounds : 1) && kill.at_ms <= kForeignHourMs;
+         ++rounds, kill.at_ms += kill.every_ms)
+      out.push_back(kill);
+    if (rounds == 0)
+      plan.refused.push_back({kill.line, "this fault comes too late: a run ends within an hour"});
+    else if (kill.every_ms > 0)
+      plan.differs.push_back({kill.line, "this repeats without end; the run has its first " +
+                                             std::to_string(rounds) + " rounds"});
   }
+  std::ranges::stable_sort(out, {}, &ForeignKill::at_ms);
   return out;
 }
 
-std::string blow_of(const ForeignKill& kill) {
+// Removes and refuses the faults that a part could not receive.
+void refuse_clashes(std::vector<ForeignKill>& kills, ForeignPlan& plan) {
+  std::map<std::pair<bool, std::string>, ForeignKill> latest;
+  std::vector<ForeignKill> kept;
+  for (const ForeignKill& kill : kills) {
+    const auto [entry, first] = latest.try_emplace({kill.unit, kill.name}, kill);
+    const ForeignKill& before = entry->second;
+    const std::string both = "'" + kill.name + "' of line " + std::to_string(before.line);
+    const bool elsewhere =
+        !before.space.empty() && !kill.space.empty() && before.space != kill.space;
+    if (elsewhere || before.engine != kill.engine) {
+      plan.refused.push_back({kill.line, both + " is in another namespace or engine"});
+    } else if (!first && kill.at_ms < before.at_ms + std::max<std::int64_t>(1, before.pause_ms)) {
+      plan.refused.push_back({kill.line, both + " is still down at this time: add a delay"});
+    } else {
+      kept.push_back(entry->second = kill);
+    }
+  }
+  kills = std::move(kept);
+}
+
+std::string signal_of(const ForeignKill& kill) {
   if (kill.pause_ms == 0) return kill.asks ? "SIGTERM" : "SIGKILL";
   return "SIGSTOP, recover: {how: continue, after_ms: " + std::to_string(kill.pause_ms) + "}";
 }
 
-// By the moment, as they will come.
-std::multimap<std::uint32_t, std::string> faults_of(const ForeignPlan& plan, SystemDraft& draft) {
-  std::multimap<std::uint32_t, std::string> out;
-  std::map<std::pair<bool, std::string>, std::string> names;  // kind and name there -> part here
-  for (const ForeignKill& kill : plan.kills) {
-    auto [known, fresh] = names.try_emplace({kill.unit, kill.name});
+void add_faults(const std::vector<ForeignKill>& kills, SystemDraft& draft) {
+  std::map<std::pair<bool, std::string>, std::string> parts;  // by kind and name in the file
+  std::int64_t end_ms = 0;
+  for (const ForeignKill& kill : kills) {
+    const auto [part, fresh] = parts.try_emplace({kill.unit, kill.name});
     if (fresh) {
-      known->second = part_name(kill.unit ? kill.name.substr(0, kill.name.rfind('.')) : kill.name);
-      while (std::any_of(draft.parts.begin(), draft.parts.end(),
-                         [&](const DraftPart& part) { return part.name == known->second; }))
-        known->second = part_name("x-" + known->second);
+      part->second = unused_part_name(
+          kill.unit ? kill.name.substr(0, kill.name.rfind('.')) : kill.name, draft);
       draft.parts.push_back(
-          {known->second, {}, {(kill.unit ? "systemd: " : "container: ") + yaml_text(kill.name)}});
+          {part->second, {}, {(kill.unit ? "systemd: " : "container: ") + yaml_text(kill.name)}});
+      if (!kill.engine.empty())
+        draft.parts.back().lines.push_back("engine: " + yaml_text(kill.engine));
     }
-    for (const std::uint32_t at : moments(kill))
-      out.emplace(at, "{target: {part: " + known->second +
-                          "}, trigger: {at_ms: " + std::to_string(at) +
-                          "}, signal: " + blow_of(kill) + "}  # line " + std::to_string(kill.line));
+    draft.faults.push_back(
+        "{target: {part: " + part->second + "}, trigger: {at_ms: " + std::to_string(kill.at_ms) +
+        "}, signal: " + signal_of(kill) + "}  # line " + std::to_string(kill.line));
+    end_ms = std::max(end_ms, kill.at_ms + kill.pause_ms);
   }
-  return out;
+  draft.duration_s = static_cast<std::uint32_t>((end_ms + kAfterwardsMs) / 1000);
+}
+
+void report_remarks(const std::string& file, const ForeignPlan& plan, SystemDraft& draft) {
+  for (const auto& [remarks, shown, written] :
+       {std::tuple(&plan.aside, "left aside  ", "left aside: "),
+        std::tuple(&plan.differs, "differs     ", "DIFFERS: "),
+        std::tuple(&plan.refused, "refused     ", "REFUSED: ")}) {
+    std::set<std::pair<int, std::string>> by_line;
+    for (const Remark& remark : *remarks) by_line.emplace(remark.line, remark.what);
+    for (const auto& [line, what] : by_line) {
+      const std::string text =
+          visible_line(file + ":" + std::to_string(line) + ": " + without_secrets(what));
+      std::cerr << shown << text << "\n";
+      draft.notes.push_back(written + text);
+    }
+  }
 }
 
 }  // namespace
 
 int import_command(const ImportOptions& options) {
-  std::ifstream in(options.file, std::ios::binary);
-  const std::string text(std::istreambuf_iterator<char>(in), {});
-  if (!in) return report_error({ErrorKind::Usage, options.file + ": cannot be read"});
-  const Result<ForeignPlan> plan = read_foreign_plan(text, options.file);
+  const Result<std::string> text = read_input_file(options.file);
+  if (!text) return report_error(text.error());
+  Result<ForeignPlan> plan = read_foreign_plan(*text, options.file);
   if (!plan) return report_error(plan.error());
+  std::vector<ForeignKill> kills = unrolled(*plan);
+  if (kills.size() > kMostForeignKills)
+    return report_error({ErrorKind::Usage, options.file + ": a run has at most " +
+                                               std::to_string(kMostForeignKills) +
+                                               " faults, and this file has more: split it"});
+  refuse_clashes(kills, *plan);
   SystemDraft draft;
-  if (!plan->title.empty()) draft.title = plan->title;
-  draft.notes = {"",
-                 "Imported; its moments are counted from the first five seconds on, which pass "
-                 "without a fault.",
+  if (!plan->title.empty()) draft.title = without_secrets(plan->title);
+  draft.notes = {"", "Imported. All times are 5 s later than in the original: see undisturbed_s.",
                  "A kill at a message of your service finds more: trigger: {point: "
                  "node-rpc.sendrawtransaction.answer.before}"};
-  for (const Remark& remark : plan->aside) {
-    std::cerr << "left aside  " << comment_of(options.file, remark) << "\n";
-    draft.notes.push_back("left aside: " + comment_of(options.file, remark));
-  }
-  for (const Remark& remark : plan->refused) {
-    std::cerr << "refused     " << comment_of(options.file, remark) << "\n";
-    draft.notes.push_back("REFUSED: " + comment_of(options.file, remark));
-  }
-  if (!plan->refused.empty() && (!options.partly || plan->kills.empty()))
+  report_remarks(options.file, *plan, draft);
+  if (!plan->refused.empty() && (!options.partly || kills.empty()))
     return report_error(
-        {ErrorKind::Usage, "nothing was written: mend these lines" +
-                               std::string(plan->kills.empty() ? ""
-                                                               : ", or go on without them by "
-                                                                 "--partly")});
-  const auto faults = faults_of(*plan, draft);
-  if (faults.empty() || faults.size() > kMostFaults)
-    return report_error({ErrorKind::Usage, options.file + ": " + std::to_string(faults.size()) +
-                                               " kills; a run has 1 to " +
-                                               std::to_string(kMostFaults)});
-  for (const auto& [at, fault] : faults) draft.faults.push_back(fault);
-  draft.duration_s = (faults.rbegin()->first + kAfterwardsMs) / 1000;
+        {ErrorKind::Usage, std::string("nothing was written: fix these lines") +
+                               (kills.empty() ? "" : ", or skip them with --partly")});
+  if (!plan->refused.empty())
+    draft.notes.emplace_back("Faults after a refused step may come earlier than in the original.");
+  add_faults(kills, draft);
   return write_begun_file("import", options.program, options.out, system_file(draft),
-                          std::to_string(faults.size()) + " kills of " +
+                          std::to_string(kills.size()) + " kills of " +
                               std::to_string(draft.parts.size()) +
                               " parts; say there how payments are asked for");
 }

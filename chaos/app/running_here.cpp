@@ -5,7 +5,6 @@
 #include <array>
 #include <charconv>
 #include <fstream>
-#include <iterator>
 #include <map>
 #include <optional>
 #include <set>
@@ -15,20 +14,21 @@
 #include <pwd.h>
 #include <sys/stat.h>
 
+#include "chaos/app/bitcoind_settings.h"
+
 namespace roulette::chaos {
 namespace {
 
 namespace fs = std::filesystem;
 
 constexpr std::string_view kListens = "0A", kConnected = "01";  // TCP states of proc(5)
-constexpr std::size_t kMaxText = 1 << 20;                       // of one file of /proc
 constexpr std::size_t kIdLength = 64;                           // of a container, in hex
 
+// Empty if the process has ended or may not be read.
 std::string read_text(const fs::path& path) {
-  std::ifstream in(path, std::ios::binary);
-  std::string out(std::istreambuf_iterator<char>(in), {});
-  if (out.size() > kMaxText) out.resize(kMaxText);
-  return out;
+  std::ostringstream text;
+  text << std::ifstream(path, std::ios::binary).rdbuf();
+  return text.str();
 }
 
 struct Socket {
@@ -110,7 +110,9 @@ std::string link_of(const fs::path& path) {
 
 std::string shown_place(const Socket& socket) {
   const bool any = socket.address == "0.0.0.0" || socket.address == "::";
-  const std::string host = any || socket.address == "::1" ? "127.0.0.1" : socket.address;
+  constexpr std::string_view kMapped = "::ffff:";  // IPv4 on an IPv6 socket, as Java binds
+  std::string host = any ? "127.0.0.1" : socket.address == "::1" ? "localhost" : socket.address;
+  if (host.starts_with(kMapped)) host.erase(0, kMapped.size());
   return (host.find(':') == std::string::npos ? host : "[" + host + "]") + ":" +
          std::to_string(socket.port);
 }
@@ -130,17 +132,27 @@ std::optional<RunningProcess> read_process(const fs::path& folder,
     const auto found = sockets.find(inode);
     if (found == sockets.end()) continue;
     owned.insert(inode);
-    if (found->second.listens)
-      places[found->second.port] = shown_place(found->second);
-    else if (found->second.local)
+    if (found->second.listens) {
+      std::string& place = places[found->second.port];
+      if (!place.starts_with("127.")) place = shown_place(found->second);
+    } else if (found->second.local) {
       out.talks_to.push_back(found->second.far_port);
+    }
   }
   if (places.empty()) return std::nullopt;
   for (const auto& [port, place] : places) out.listens.push_back(place);
   struct stat owner {};
   if (::stat(folder.c_str(), &owner) == 0) out.uid = owner.st_uid;
   out.executable = link_of(folder / "exe");
+  constexpr std::string_view kReplaced = " (deleted)";  // after an upgrade
+  if (out.executable.ends_with(kReplaced))
+    out.executable.resize(out.executable.size() - kReplaced.size());
   out.folder = link_of(folder / "cwd");
+  out.root = fs::exists(folder / "root", error) ? folder / "root" : "/";
+  if (const passwd* user = ::getpwuid(out.uid)) out.home = user->pw_dir;
+  for (const std::string& variable : split(read_text(folder / "environ"), '\0')) {
+    if (variable.starts_with("HOME=")) out.home = variable.substr(5);
+  }
   out.words = split(read_text(folder / "cmdline"), '\0');
   read_cgroup(read_text(folder / "cgroup"), out);
   return out;
@@ -148,62 +160,36 @@ std::optional<RunningProcess> read_process(const fs::path& folder,
 
 // ---- bitcoind ----
 
-// As bitcoind reads it: "-name=value" before the file, and there a section before what stands
-// above all of them.
-struct NodeSettings {
-  std::map<std::string, std::string> given;
-  [[nodiscard]] std::string get(const std::string& name, const std::string& otherwise) const {
-    const auto found = given.find(name);
-    return found == given.end() ? otherwise : found->second;
-  }
-  void add(const std::string& text) {
-    const std::size_t equals = text.find('=');
-    given.emplace(text.substr(0, equals),
-                  equals == std::string::npos ? "1" : text.substr(equals + 1));
-  }
-};
-
-void read_configuration(const fs::path& file, NodeSettings& out) {
-  std::vector<std::string> above, section;
-  std::string name;
-  for (std::string line : split(read_text(file), '\n')) {
-    line = line.substr(0, line.find('#'));
-    std::erase_if(line, [](char c) { return c == ' ' || c == '\t' || c == '\r'; });
-    if (line.starts_with('['))
-      name = line;
-    else if (!line.empty() && name.empty())
-      above.push_back(line);
-    else if (!line.empty() && name == "[regtest]")
-      section.push_back(line);
-  }
-  for (const std::string& line : section) out.add(line);
-  for (const std::string& line : above) out.add(line);
+bool is_bitcoind(const std::string& program) {
+  const fs::path name = fs::path(program).filename();
+  return name == "bitcoind" || name == "bitcoin-qt" || name == "bitcoin-node";
 }
 
 std::optional<BitcoinNode> as_node(const RunningProcess& process) {
-  const auto named = [](const std::string& word) {
-    return fs::path(word).filename() == "bitcoind";
-  };
-  const auto program = std::find_if(process.words.begin(), process.words.end(), named);
-  if (program == process.words.end() && !named(process.executable)) return std::nullopt;
-  NodeSettings settings;
-  for (const std::string& word : process.words) {
-    if (!word.starts_with('-')) continue;
-    settings.add(word.substr(std::min(word.find_first_not_of('-'), word.size())));
-  }
-  fs::path data = settings.get("datadir", "");
-  const passwd* owner = ::getpwuid(process.uid);
-  if (data.empty())
-    data = fs::path(owner == nullptr ? "" : owner->pw_dir) / ".bitcoin";
-  else if (data.is_relative())
-    data = fs::path(process.folder) / data;
-  read_configuration(data / settings.get("conf", "bitcoin.conf"), settings);
+  // Started through the dynamic loader, the program is one of the arguments.
+  const bool loader = fs::path(process.executable).filename().string().starts_with("ld-");
+  auto program = process.words.begin();
+  if (loader) program = std::ranges::find_if(process.words, is_bitcoind);
+  if (program == process.words.end()) return std::nullopt;
+  if (!is_bitcoind(*program) && !is_bitcoind(process.executable)) return std::nullopt;
   BitcoinNode out;
   out.pid = process.pid;
-  out.regtest = settings.get("regtest", "0") != "0" || settings.get("chain", "") == "regtest";
-  out.rpc = "127.0.0.1:" + settings.get("rpcport", "18443");
-  const fs::path cookie = settings.get("rpccookiefile", ".cookie");
-  out.cookie = (cookie.is_absolute() ? cookie : data / "regtest" / cookie).string();
+  const Result<BitcoindRpc> rpc = bitcoind_rpc(
+      {{std::next(program), process.words.end()}, process.folder, process.home, process.root});
+  if (!rpc) out.doubt = rpc.error().message;
+  if (!rpc || !rpc->regtest) return out;
+  const std::string port = ":" + std::to_string(rpc->port);
+  const auto place = std::ranges::find_if(
+      process.listens, [&](const std::string& one) { return one.ends_with(port); });
+  if (place == process.listens.end()) {
+    out.doubt =
+        "its configuration names a port at which it does not listen (" + port.substr(1) + ")";
+    return out;
+  }
+  out.regtest = true;
+  out.rpc = *place;
+  out.cookie = rpc->cookie;
+  if (!process.container.empty()) out.doubt = "the cookie's path is the one inside its container";
   return out;
 }
 

@@ -21,6 +21,8 @@ struct RunningProcess {
   std::string executable;               // empty: it may not be read
   std::vector<std::string> words;       // its command line
   std::string folder;                   // that it works in
+  std::filesystem::path root;           // where its "/" is seen from here
+  std::string home;                     // its HOME; no other variable is kept
   std::string unit;                     // of systemd: "payout.service"; empty: none of its own
   std::string container;                // 64 hex digits; empty: none
   std::vector<std::string> listens;     // "127.0.0.1:8080", in the order of the ports
@@ -39,7 +41,8 @@ struct BitcoinNode {
   pid_t pid = 0;
   bool regtest = false;
   std::string rpc;     // "127.0.0.1:18443"
-  std::string cookie;  // where it would lie
+  std::string cookie;  // empty: it writes none
+  std::string doubt;   // why these fields are unknown or may be wrong
 };
 // Of those that run bitcoind, by their command lines and their bitcoin.conf.
 [[nodiscard]] std::vector<BitcoinNode> bitcoin_nodes(const RunningHere& here);

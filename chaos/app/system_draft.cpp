@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cctype>
 #include <cerrno>
 #include <cstring>
@@ -13,6 +14,7 @@
 
 #include "chaos/app/commands.h"
 #include "chaos/app/shell_word.h"
+#include "chaos/app/terminal_text.h"
 
 namespace roulette::chaos {
 namespace {
@@ -70,7 +72,8 @@ constexpr std::string_view kExampleFault =
 
 std::string comments(const std::vector<std::string>& notes, const std::string& indent) {
   std::string out;
-  for (const std::string& note : notes) out += indent + (note.empty() ? "#" : "# ") + note + "\n";
+  for (const std::string& note : notes)
+    out += indent + (note.empty() ? "#" : "# ") + visible_line(note) + "\n";
   return out;
 }
 
@@ -141,8 +144,20 @@ std::string part_name(std::string_view text) {
   return out;
 }
 
+std::string unused_part_name(std::string_view text, const SystemDraft& draft) {
+  std::string name = part_name(text);
+  const std::string stem = name.substr(0, kNameLimit - 5) + "-";
+  for (int number = 2; std::ranges::count(draft.parts, name, &DraftPart::name) != 0; ++number)
+    name = stem + std::to_string(number);
+  return name;
+}
+
 std::string yaml_text(const std::string& text) {
-  return nlohmann::json(text).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  std::string out = visible_line(
+      nlohmann::json(text).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+  for (std::size_t at = 0; (at = out.find("${", at)) != std::string::npos;)
+    out.replace(at, 1, "\\u0024");  // not a variable
+  return out;
 }
 
 int write_begun_file(const std::string& command, const std::string& program,
@@ -158,7 +173,10 @@ int write_begun_file(const std::string& command, const std::string& program,
   const ssize_t written = ::write(fd, text.data(), text.size());
   const bool whole = written == static_cast<ssize_t>(text.size()) && ::fsync(fd) == 0;
   const int why = errno;
-  if (::close(fd) != 0 || !whole) return failed(ErrorKind::Io, ::strerror(why));
+  if (::close(fd) != 0 || !whole) {
+    ::unlink(file.c_str());  // a file that is cut short may be valid, with fewer faults
+    return failed(ErrorKind::Io, ::strerror(why));
+  }
   std::cout << file << ": " << what << "\n"
             << "next: " << shell_word(program) << " run " << shell_word(file) << " --dry-run\n";
   return 0;

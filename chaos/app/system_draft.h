@@ -33,6 +33,9 @@ struct SystemDraft {
 // What a part may be called, nearest to `text`: "payout_db.1" is payout-db-1.
 [[nodiscard]] std::string part_name(std::string_view text);
 
+// The same, with a number appended if a part of `draft` has that name.
+[[nodiscard]] std::string unused_part_name(std::string_view text, const SystemDraft& draft);
+
 // Text as a YAML value that means just this text.
 [[nodiscard]] std::string yaml_text(const std::string& text);
 

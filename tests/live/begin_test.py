@@ -117,8 +117,8 @@ class Begin(unittest.TestCase):
                 ("docker run --rm -v /var/run/docker.sock:/var/run/docker.sock gaiaadm/pumba kill a"
                  " b", [("a", 5000), ("b", 5000)], 'container: "b"'),
                 ("\ufeff" + POD_CHAOS, [("payout", 5000)], 'container: "payout"'),
-                (POD_CHAOS + "---\n" + SCHEDULE, [("payout", 5000), ("payout-db", 5000),
-                                                  ("payout-db", 25000), ("payout-db", 45000)],
+                (POD_CHAOS + "---\n" + SCHEDULE, [("payout", 5000), ("payout-db", 25000),
+                                                  ("payout-db", 45000), ("payout-db", 65000)],
                  'container: "payout-db"'),
                 (POD_CHAOS.replace("gracePeriod: 0", "gracePeriod: 30"),
                  [("payout", 5000, "SIGTERM")], 'container: "payout"'),
@@ -139,7 +139,7 @@ class Begin(unittest.TestCase):
         probes = dict(TOOLKIT, **{"steady-state-hypothesis": {"title": "up", "probes": []}})
         for text, line, named in (
                 ("pumba kill x\npumba kill --signal SIGHUP payout", 2, "HUP"),
-                ("pumba kill x\npumba kill 'Beë'", 2, "nobody's name"),
+                ("pumba kill x\npumba kill 'Beë'", 2, "not a valid name"),
                 ("pumba kill x\npumba kill 're2:^pay'", 2, "re2:^pay"),
                 ("pumba kill x\npumba --random kill a b", 2, "--random"),
                 ("pumba kill x\npumba netem --duration 5m delay x", 2, "netem"),

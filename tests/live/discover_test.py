@@ -1,0 +1,103 @@
+"""`roulette discover` keeps secrets out of its file, and reads a node's settings as bitcoind does.
+
+Invariant: it looks at a /proc that is made here, never at this machine's.
+"""
+import os
+import subprocess
+import unittest
+
+from run_tool import PATIENCE, TOOL, fresh_runs, main
+
+SECRET = "Sesame99"
+
+
+class Discover(unittest.TestCase):
+    def discover(self, words, port, files=(), executable=None):
+        """The written file and all output, for one process that listens on `port`."""
+        folder = self.folder = fresh_runs("discover-" + self.id().rsplit(".", 1)[-1])
+        made = {"proc/net/tcp": f"names\n0: 0100007F:{port:04X} 00000000:0000 0A 0 0 0 0 0 7\n",
+                "proc/42/cmdline": "".join(word + "\0" for word in words),
+                "proc/42/environ": f"TOKEN={SECRET}\0HOME={folder}/home\0",
+                "bin/systemctl": "#!/bin/sh\nexit 1\n", **dict(files)}
+        for name, text in made.items():
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
+            (folder / name).write_text(text.replace("HERE", str(folder)))
+        (folder / "bin/systemctl").chmod(0o755)
+        (folder / "proc/42/fd").mkdir()
+        (folder / "proc/42/fd/3").symlink_to("socket:[7]")
+        (folder / "proc/42/cwd").symlink_to(folder)
+        if executable != "":
+            (folder / "proc/42/exe").symlink_to(executable or words[0])
+        done = subprocess.run(
+            [TOOL, "discover", "ours.yaml", "--proc", "proc", "--engine", "none"], cwd=folder,
+            env=dict(os.environ, PATH=f"{folder}/bin:{os.environ['PATH']}"), text=True,
+            capture_output=True, timeout=30 * PATIENCE)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return (folder / "ours.yaml").read_text() + done.stdout + done.stderr
+
+    def test_secrets(self):
+        for words in ([f"--rpcpassword={SECRET}"], ["--password", SECRET], [f"-p{SECRET}"],
+                      ["-a", SECRET], [SECRET], [f"-p{SECRET.lower()[:6]}"], ["--pin", "8080"],
+                      [f"--host=me:{SECRET}@db"], [f"https://node.example/{SECRET}"],
+                      [f"--config=user=me password={SECRET}"], [f"-Ddb.password={SECRET}"],
+                      ["--token", "--" + SECRET.lower()[:6]], [f"KEY={SECRET}"]):
+            with self.subTest(words):
+                text = self.discover(["/usr/bin/payout", "--all", *words], 8080)
+                self.assertNotIn(SECRET.lower()[:6], text.lower())
+                self.assertNotIn('"8080"', text)
+                self.assertIn('# start: ["/usr/bin/payout", "--all", ', text)
+        self.assertNotIn(SECRET, self.discover([f"payout --password {SECRET}"], 8080, (), ""))
+        text = self.discover(["/usr/bin/node", "server", "-p", "8080", "--config=/etc/p.toml"],
+                             8080, {"server": ""})
+        self.assertIn('  start: ["/usr/bin/node", "server", "-p", "8080", "--config=/etc/p.toml"]',
+                      text)
+
+    def test_bitcoin_conf(self):
+        usual = "d/regtest/.cookie"
+        for arguments, files, port, cookie in (
+                ("", {"home/.bitcoin/bitcoin.conf": "chain=regtest"}, 18443,
+                 "home/.bitcoin/regtest/.cookie"),
+                ("-datadir=d", "regtest=1\nregtest.rpcport=20001\nmain.rpcport=1", 20001, usual),
+                ("-datadir=d", "regtest = 1 # yes\r\n[regtest]\r\nrpcport=20001\r\nrpcport=2",
+                 20001, usual),
+                ("-datadir=x --datadir=d -regtest -rpcport=2 -rpcport=20001",
+                 "rpcport=3\n[regtest]\nrpcport=4", 20001, usual),
+                ("-datadir=d", "regtest=0\nregtest=1\nrpccookiefile=my cookie", 18443,
+                 "d/regtest/my cookie"),
+                ("-datadir=d", {"d/bitcoin.conf": "includeconf=more.conf\n[main]\nrpcport=2",
+                                "d/more.conf": "regtest=1\n[regtest]\nrpcport=20001"},
+                 20001, usual),
+                ("-datadir=d -regtest -noincludeconf", "includeconf=gone.conf", 18443, usual),
+                ("-datadir=d -regtest -noconf", "regtest.rpcport=2", 18443, usual),
+                ("", {"home/.bitcoin/bitcoin.conf": "regtest=1\ndatadir=HERE/d"}, 18443, usual),
+                ("-datadir=d -regtest", "rpcallowip=127.0.0.1\nregtest.rpcbind=127.0.0.1:20001",
+                 20001, usual),
+                ("-datadir=d -regtest", {"d/regtest/settings.json": '{"rpcport": 20001}'},
+                 20001, usual),
+                ("-datadir=d -regtest", f"rpcuser=me\nrpcpassword={SECRET}", 18443, None),
+                ("-datadir=d -regtest -norpccookiefile", f"rpcauth=me:{SECRET}", 18443, None)):
+            with self.subTest(arguments=arguments, files=files):
+                text = self.node(arguments, files, port)
+                self.assertIn("# found: process 42", text)
+                self.assertIn(f'rpc: "http://127.0.0.1:{port}"', text)
+                path = self.folder / cookie if cookie else "rpc-credentials"
+                self.assertIn(f'cookie: "{path}"', text)
+                self.assertNotIn(SECRET, text)
+        for arguments, files, why in (("-datadir=d", "[regtest]\nregtest=1", "another network"),
+                                      ("-datadir=d -regtest=true", "", "another network"),
+                                      ("-datadir=d -regtest=0", "regtest=1", "another network"),
+                                      ("-regtest -conf=/nonexistent", "", "cannot be read"),
+                                      ("-regtest -rpcport=20001", "", "does not listen")):
+            with self.subTest(arguments=arguments, files=files):
+                text = self.node(arguments, files, 18443)
+                self.assertNotIn("# found: process", text)
+                self.assertIn(why, text)
+        self.assertIn("0 Bitcoin nodes", self.discover(["payout", "--backend", "bitcoind"], 8080))
+
+    def node(self, arguments, files, port):
+        return self.discover(["/usr/bin/bitcoind", *arguments.split()], port,
+                             files if isinstance(files, dict) else {"d/bitcoin.conf": files})
+
+
+if __name__ == "__main__":
+    main()
