@@ -34,5 +34,7 @@ target_link_libraries(roulette PRIVATE ${ROULETTE_ALLOCATOR})
 if(ROULETTE_MUTANTS)
   target_sources(roulette PRIVATE app/mutants_live.cpp)
 endif()
+target_sources(roulette PRIVATE app/bitcoind_settings.cpp app/foreign_script.cpp
+  app/safe_command.cpp)
 include(app/matrix.cmake)
 include(app/several_runs.cmake)
