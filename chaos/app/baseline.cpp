@@ -8,6 +8,7 @@
 
 #include "chaos/app/commands.h"
 #include "chaos/evidence/operator_key.h"
+#include "chaos/plan/desktop_files.h"
 #include "chaos/programme/regression.h"
 #include "common/runtime/durable_file.h"
 
@@ -43,6 +44,7 @@ std::optional<std::vector<std::string>> inside(const std::string& path) {
     return std::nullopt;
   std::vector<std::string> out;
   for (fs::directory_iterator i(path, error), end; !error && i != end; i.increment(error)) {
+    if (is_desktop_file(i->path().filename().string())) continue;
     std::error_code none;
     if (i->path().extension() == ".tar" || fs::exists(i->path() / kJournal, none))
       out.push_back(i->path().string());

@@ -5,6 +5,7 @@
 #include <iostream>
 
 #include "chaos/app/commands.h"
+#include "chaos/plan/desktop_files.h"
 #include "chaos/programme/programme.h"
 #include "common/runtime/durable_file.h"
 
@@ -34,7 +35,8 @@ Result<std::vector<std::string>> bundles_in(const fs::path& folder) {
   std::vector<std::string> out;
   std::error_code error;
   for (fs::directory_iterator i(folder, error), end; !error && i != end; i.increment(error))
-    if (i->path().extension() == ".tar") out.push_back(i->path().filename().string());
+    if (i->path().extension() == ".tar" && !is_desktop_file(i->path().filename().string()))
+      out.push_back(i->path().filename().string());
   if (error) return Error{ErrorKind::Usage, folder.string() + ": " + error.message()};
   if (out.size() > kMostBundles)
     return Error{ErrorKind::Usage, folder.string() + " holds more than " +

@@ -7,6 +7,7 @@
 #include "chaos/app/baseline.h"
 #include "chaos/app/one_run.h"
 #include "chaos/evidence/operator_key.h"
+#include "chaos/plan/desktop_files.h"
 #include "chaos/plan/schedule.h"
 #include "chaos/system/system_subject.h"
 
@@ -28,6 +29,7 @@ Result<std::vector<std::string>> experiment_files(const std::vector<std::string>
     }
     std::vector<std::string> inside;
     for (const auto& entry : fs::directory_iterator(path)) {
+      if (is_desktop_file(entry.path().filename().string())) continue;
       const std::string extension = entry.path().extension().string();
       if (extension != ".yaml" && extension != ".yml" && extension != ".json") continue;
       if (entry.path().filename().string().starts_with(kForCompare)) ++left_out;

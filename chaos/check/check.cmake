@@ -2,7 +2,6 @@ add_library(roulette_chaos_check STATIC
   check/books.cpp
   check/continuity.cpp
   check/coverage.cpp
-  check/droppings.cpp
   check/findings.cpp
   check/history.cpp
   check/history_client.cpp

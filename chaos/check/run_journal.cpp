@@ -9,10 +9,10 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/check/droppings.h"
 #include "chaos/check/judged_run.h"
 #include "chaos/check/system_verdict.h"
 #include "chaos/check/whole_records.h"
+#include "chaos/plan/desktop_files.h"
 #include "common/base/base64.h"
 #include "common/base/bytes.h"
 #include "common/crypto/hash.h"
@@ -53,7 +53,7 @@ Result<std::map<std::string, std::string>> digests(const std::string& run_dir) {
   for (fs::directory_iterator i(fs::path(run_dir) / "state", error), end; !error && i != end;
        i.increment(error)) {
     const std::string name = i->path().filename().string();
-    if (i->is_regular_file() && !is_dropping(name)) names.push_back("state/" + name);
+    if (i->is_regular_file() && !chaos::is_desktop_file(name)) names.push_back("state/" + name);
   }
   std::map<std::string, std::string> out;
   for (const std::string& name : names) {
@@ -87,7 +87,7 @@ JournalFile parse_journal(const json& j) {
   out.records = j.at("records").get<std::map<std::string, std::string>>();
   // Written before droppings were left out.
   std::erase_if(out.records, [](const auto& record) {
-    return is_dropping(record.first.substr(record.first.rfind('/') + 1));
+    return chaos::is_desktop_file(record.first.substr(record.first.rfind('/') + 1));
   });
   return out;
 }

@@ -9,7 +9,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/check/droppings.h"
+#include "chaos/plan/desktop_files.h"
 
 namespace roulette::check {
 namespace {
@@ -60,7 +60,7 @@ void weigh_wholeness(const std::string& run_dir, const History& history, const R
        i.increment(error)) {
     const std::string name = i->path().filename().string();
     // What a fault took from a signer that never came back is read by nobody.
-    if (is_dropping(name) || name.find(".before-") != std::string::npos) continue;
+    if (chaos::is_desktop_file(name) || name.find(".before-") != std::string::npos) continue;
     if (!read(history, "state/" + name))
       say("state/" + name + " is a record of no process that the experiment has");
   }

@@ -8,13 +8,13 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/check/droppings.h"
 #include "chaos/check/judged_run.h"
 #include "chaos/check/run_journal.h"
 #include "chaos/evidence/attached.h"
 #include "chaos/evidence/event_chain.h"
 #include "chaos/evidence/run_identity.h"
 #include "chaos/evidence/views.h"
+#include "chaos/plan/desktop_files.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/durable_file.h"
 
@@ -92,7 +92,7 @@ Result<RunFiles> RunFiles::read(const std::string& run_dir) {
   for (fs::directory_iterator i(folder / "state", error), end; !error && i != end;
        i.increment(error)) {
     const std::string file = i->path().filename().string();
-    if (!check::is_dropping(file) && is_record(std::string(kStateFolder) + file))
+    if (!chaos::is_desktop_file(file) && is_record(std::string(kStateFolder) + file))
       names.push_back(std::string(kStateFolder) + file);
   }
   std::map<std::string, std::string> files;

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "chaos/live/cluster_folder.h"
+#include "chaos/plan/desktop_files.h"
 #include "common/bitcoin/address.h"
 #include "common/crypto/schemes.h"
 #include "common/runtime/config_file.h"
@@ -55,10 +56,12 @@ Result<Wish> read_wish(const fs::path& deployment) {
 Result<std::vector<fs::path>> folders_of(const fs::path& deployment, std::string_view role) {
   std::vector<fs::path> out;
   std::error_code failed;
-  for (const auto& host : fs::directory_iterator(deployment / "hosts", failed))
+  for (const auto& host : fs::directory_iterator(deployment / "hosts", failed)) {
+    if (is_desktop_file(host.path().filename().string())) continue;
     for (const auto& process : fs::directory_iterator(host.path(), failed))
       if (process.path().filename().string().starts_with(std::string(role) + "-"))
         out.push_back(process.path());
+  }
   if (failed || out.empty())
     return Error{ErrorKind::Preflight,
                  (deployment / "hosts").string() + ": no folder of a " + std::string(role)};

@@ -1,6 +1,7 @@
 // Requests, the page's files and who may come in: see console.h. What is done: console_work.cpp.
 #include "chaos/serve/console.h"
 
+#include "chaos/plan/desktop_files.h"
 #include "chaos/serve/answers.h"
 #include "chaos/serve/limits.h"
 #include "common/runtime/durable_file.h"
@@ -66,6 +67,7 @@ Status Console::read_page() {
   for (fs::directory_iterator at(options_.web_dir, failed), end; !failed && at != end;
        at.increment(failed)) {
     std::error_code unused;
+    if (chaos::is_desktop_file(at->path().filename().string())) continue;
     const char* type = type_of(at->path());
     if (type == nullptr || !at->is_regular_file(unused) || page_.size() >= kMaxPageFiles) continue;
     const auto content = runtime::read_whole_file(at->path(), kMaxPageFileBytes);

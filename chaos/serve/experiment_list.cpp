@@ -1,6 +1,7 @@
 // See experiment_list.h.
 #include "chaos/serve/experiment_list.h"
 
+#include "chaos/plan/desktop_files.h"
 #include "chaos/plan/experiment.h"
 #include "chaos/serve/limits.h"
 #include "common/runtime/durable_file.h"
@@ -60,7 +61,8 @@ void ExperimentList::look_into(const fs::path& folder, const std::string& prefix
     std::error_code unused;
     const std::string name = at->path().filename().string();
     if (found.size() >= kMaxExperimentsListed || !at->is_regular_file(unused) ||
-        !has_its_ending(at->path()) || name.starts_with(kForCompare))
+        !has_its_ending(at->path()) || name.starts_with(kForCompare) ||
+        chaos::is_desktop_file(name))
       continue;
     const auto changed = at->last_write_time(unused);
     const auto known = files_.find(prefix + name);
