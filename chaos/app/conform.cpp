@@ -11,6 +11,7 @@
 #include "chaos/conform/signer_talk.h"
 #include "chaos/live/own_files.h"
 #include "common/base/whole_number.h"
+#include "common/runtime/environment.h"
 #include "common/runtime/ports.h"
 
 namespace roulette::chaos {
@@ -104,7 +105,7 @@ int conform_command(const ConformOptions& options) {
     return report_error({ErrorKind::Usage, "--files FOLDER is missing: what the signer was given"});
   Scratch scratch{options.folder.empty() ? fs::path() : fs::absolute(options.folder), false};
   if (options.folder.empty()) {
-    std::string name = (fs::temp_directory_path() / "roulette-conform-XXXXXX").string();
+    std::string name = (runtime::temporary_folder() / "roulette-conform-XXXXXX").string();
     if (::mkdtemp(name.data()) == nullptr)
       return report_error({ErrorKind::Io, name + ": no folder can be made there"});
     scratch = {name, true};

@@ -7,6 +7,7 @@
 
 #include "chaos/evidence/operator_key.h"
 #include "chaos/govern/audit_log.h"
+#include "common/runtime/environment.h"
 
 namespace roulette::chaos {
 namespace {
@@ -18,9 +19,7 @@ using nlohmann::json;
 
 std::optional<std::string> folder_in_force(const std::string& flag) {
   if (!flag.empty()) return flag;
-  const char* variable = std::getenv(kGovernVariable);
-  return variable == nullptr || *variable == '\0' ? std::nullopt
-                                                  : std::optional<std::string>(variable);
+  return runtime::environment_value(kGovernVariable);
 }
 
 Result<std::optional<govern::Seat>> seat_in_force(const std::string& folder,

@@ -13,6 +13,7 @@
 
 #include "common/base/freed_by.h"
 #include "common/runtime/durable_file.h"
+#include "common/runtime/environment.h"
 
 namespace roulette::evidence {
 namespace {
@@ -69,11 +70,11 @@ Status place_new_file(const fs::path& path, const fs::path& own, ByteSpan conten
 }  // namespace
 
 Result<fs::path> default_key_path() {
-  const char* config = std::getenv("XDG_CONFIG_HOME");
-  const char* home = std::getenv("HOME");
+  const auto config = runtime::environment_folder("XDG_CONFIG_HOME");
+  const auto home = runtime::environment_folder("HOME");
   fs::path base;
-  if (config != nullptr && *config == '/') base = config;
-  else if (home != nullptr && *home == '/') base = fs::path(home) / ".config";
+  if (config) base = *config;
+  else if (home) base = *home / ".config";
   else
     return Error{ErrorKind::Preflight,
                  "neither HOME nor XDG_CONFIG_HOME is set: name the key's file with --key"};

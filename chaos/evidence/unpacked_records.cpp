@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "chaos/evidence/bundle_files.h"
+#include "common/runtime/environment.h"
 
 namespace roulette::evidence {
 
@@ -13,13 +14,11 @@ namespace fs = std::filesystem;
 
 Result<UnpackedRecords> UnpackedRecords::make(const std::map<std::string, std::string>& files) {
   std::error_code error;
-  const fs::path parent = fs::temp_directory_path(error);
+  const fs::path parent = runtime::temporary_folder();
   std::string pattern = (parent / "roulette-verify-XXXXXX").string();
-  if (error || ::mkdtemp(pattern.data()) == nullptr) {
-    const char* named = std::getenv("TMPDIR");
-    return Error{ErrorKind::Preflight, "no folder for the records can be made in " +
-                                           (named == nullptr ? parent.string() : named) +
-                                           " (TMPDIR)"};
+  if (::mkdtemp(pattern.data()) == nullptr) {
+    return Error{ErrorKind::Preflight,
+                 "no folder for the records can be made in " + parent.string() + " (TMPDIR)"};
   }
   UnpackedRecords out{fs::path(pattern)};
   fs::create_directory(out.path_ / "state", error);

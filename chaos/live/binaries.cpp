@@ -13,6 +13,7 @@
 #include "chaos/live/own_files.h"
 #include "chaos/live/remote_etcd.h"
 #include "common/crypto/schemes.h"
+#include "common/runtime/environment.h"
 
 namespace roulette::chaos {
 namespace {
@@ -27,8 +28,7 @@ bool runnable(const fs::path& path) {
 }  // namespace
 
 std::optional<fs::path> find_on_path(const std::string& program) {
-  const char* path = std::getenv("PATH");
-  std::string rest = path == nullptr ? "" : path;
+  std::string rest = runtime::environment_value("PATH").value_or("");
   while (!rest.empty()) {
     const auto colon = rest.find(':');
     const fs::path candidate = fs::path(rest.substr(0, colon)) / program;

@@ -6,6 +6,7 @@
 #include "common/base/bytes.h"
 #include "common/crypto/schemes.h"
 #include "common/runtime/durable_file.h"
+#include "common/runtime/environment.h"
 
 namespace roulette::chaos {
 
@@ -51,8 +52,7 @@ std::vector<std::string> guest_command(const std::string& command, const std::st
 }
 
 std::string guest_path() {
-  const char* path = std::getenv("PATH");
-  return std::string("PATH=") + (path == nullptr ? "/usr/bin:/bin" : path);
+  return "PATH=" + runtime::environment_value("PATH").value_or("/usr/bin:/bin");
 }
 
 }  // namespace roulette::chaos

@@ -5,6 +5,8 @@
 
 #include <unistd.h>
 
+#include "common/runtime/environment.h"
+
 namespace roulette::chaos {
 namespace {
 
@@ -19,11 +21,11 @@ bool there(const fs::path& path) {
 }
 
 std::optional<fs::path> user_deps() {
-  const char* data = std::getenv("XDG_DATA_HOME");
-  if (data != nullptr && *data == '/') return fs::path(data) / "quorum-roulette/deps";
-  const char* home = std::getenv("HOME");
-  if (home == nullptr || *home != '/') return std::nullopt;
-  return fs::path(home) / ".local/share/quorum-roulette/deps";
+  const auto data = runtime::environment_folder("XDG_DATA_HOME");
+  if (data) return *data / "quorum-roulette/deps";
+  const auto home = runtime::environment_folder("HOME");
+  if (!home) return std::nullopt;
+  return *home / ".local/share/quorum-roulette/deps";
 }
 
 }  // namespace

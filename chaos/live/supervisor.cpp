@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "chaos/live/spawner.h"
+#include "common/runtime/environment.h"
 
 namespace roulette::chaos {
 namespace {
@@ -373,7 +374,7 @@ Result<PowerLoss> lose_power_once(const std::filesystem::path& folder) {
 }  // namespace
 
 Status Supervisor::check_power_loss() {
-  std::string name = (std::filesystem::temp_directory_path() / "roulette-power-XXXXXX").string();
+  std::string name = (runtime::temporary_folder() / "roulette-power-XXXXXX").string();
   if (mkdtemp(name.data()) == nullptr)
     return Error{ErrorKind::Preflight, name + ": " + strerror(errno)};
   const Result<PowerLoss> lost = lose_power_once(name);

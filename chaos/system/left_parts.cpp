@@ -14,6 +14,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/system/keeper.h"
+#include "common/runtime/environment.h"
 
 namespace roulette::system {
 namespace {
@@ -74,8 +75,7 @@ std::string told(const json& note) {
 }  // namespace
 
 Result<std::string> private_folder(const std::string& name) {
-  const char* runtime = std::getenv("XDG_RUNTIME_DIR");
-  const fs::path base = runtime != nullptr && *runtime == '/' ? runtime : "/tmp";
+  const fs::path base = runtime::environment_folder("XDG_RUNTIME_DIR").value_or("/tmp");
   const std::string folder = base / (name + "-" + std::to_string(::getuid()));
   if (::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST)
     return Error{ErrorKind::Preflight, folder + ": " + std::strerror(errno)};

@@ -11,6 +11,7 @@
 
 #include "common/base/base64.h"
 #include "common/runtime/durable_file.h"
+#include "common/runtime/environment.h"
 
 namespace roulette::system {
 namespace {
@@ -52,9 +53,10 @@ Result<std::string> secret(const HeaderValue& value, const std::string& header) 
   };
   std::string text;
   if (value.from == HeaderValue::From::Environment) {
-    const char* found = std::getenv(value.value.c_str());
-    if (found == nullptr) return missing("the environment has no variable " + value.value);
-    text = found;
+    const auto found = runtime::environment_value(value.value);
+    if (!found)
+      return missing("the environment has no variable " + value.value + ", or it is empty");
+    text = *found;
   } else {
     const Result<Bytes> content = runtime::read_whole_file(value.value, kMaxSecretBytes);
     if (!content) return missing(content.error().message);

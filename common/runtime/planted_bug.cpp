@@ -6,12 +6,12 @@
 #include <cstdlib>
 
 #include "common/base/mutants.h"
+#include "common/runtime/environment.h"
 
 namespace roulette::runtime {
 
 std::string planted_bug_wanted() {
-  const char* name = std::getenv(kPlantedBugVariable);
-  return name == nullptr ? "" : name;
+  return environment_value(kPlantedBugVariable).value_or("");
 }
 
 Status choose_planted_bug() {
