@@ -2,10 +2,11 @@
 #include "chaos/programme/programme.h"
 
 #include <algorithm>
-#include <cctype>
 #include <cstdio>
 #include <map>
 #include <set>
+
+#include "chaos/programme/person_name.h"
 
 namespace roulette::programme {
 namespace {
@@ -16,25 +17,11 @@ std::string seconds_text(double ms) {
   return text;
 }
 
-// "Ana  Example" and "ana example" are one person.
-std::string folded(const std::string& name) {
-  std::string out;
-  for (const char c : name) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (std::isspace(byte) == 0)
-      out += static_cast<char>(byte < 0x80 ? std::tolower(byte) : byte);
-    else if (!out.empty() && out.back() != ' ')
-      out += ' ';
-  }
-  if (!out.empty() && out.back() == ' ') out.pop_back();
-  return out;
-}
-
 std::optional<std::string> same_person(const std::vector<std::string>& a,
                                        const std::vector<std::string>& b) {
   for (const std::string& one : a)
     for (const std::string& other : b)
-      if (folded(one) == folded(other)) return one;
+      if (share_a_person(one, other)) return one;
   return std::nullopt;
 }
 

@@ -116,6 +116,28 @@ TEST_CASE("whoever operates a service and tests it is a finding, however the nam
   expect(year, Gravity::Finding, "who operates the service");
 }
 
+TEST_CASE("names are compared after Unicode normalisation and case folding") {
+  const auto same = [](const std::string& operated_by, const std::string& tested_by) {
+    Year year;
+    year.replace("operated_by: Ana Example", "operated_by: \"" + operated_by + "\"");
+    year.replace("tested_by: [Ben Example]", "tested_by: \"" + tested_by + "\"");
+    return !year.made().concerns.empty();
+  };
+  CHECK(same("\u00c9mile M\u00fcller", "\u00c9MILE M\u00dcLLER"));
+  CHECK(same("Zo\u00eb Example", "Zoe\u0308 Example"));
+  CHECK(same("Jan Wei\u00df", "JAN WEISS"));
+  CHECK(same("\u0130pek I\u015f\u0131k", "ipek I\u015eIK"));
+  CHECK(same("Ana Example", "\uff21na\u00a0Exam\u200bple"));
+  CHECK(same("Sean O'Neil-Example", "Sean O\u2019Neil Example"));
+  CHECK(same("\u5c71\u7530\u592a\u90ce", "\u5c71\u7530\u3000\u592a\u90ce"));
+  CHECK(same("Ana Example", "Example, Ana"));
+  CHECK(same("Ana Example (SRE)", "Ana Example <ana@example.org>"));
+  CHECK(same("Ana Example, Cy Example", "Di Example and Cy Example"));
+  CHECK_FALSE(same("Ana Example (SRE)", "Cy Example (SRE)"));
+  CHECK_FALSE(same("Ana Example", "Anna Example"));
+  CHECK_FALSE(same("\u5c71\u7530", "\u5c71\u672c"));
+}
+
 TEST_CASE("a recovery beyond the objective is a finding, also when the run passed") {
   Year year;
   year.autumn.recoveries["payout"].ms.push_back(10'001);
@@ -258,6 +280,7 @@ TEST_CASE("a wrong programme.yaml is refused with its line and what to write") {
   refuse("recovery_objective_s: 10", "recovery_objective_s: soon", 9, "wants a number");
   refuse("recovery_objective_s: 10", "recovery_objectiv_s: 10", 9, "unknown key");
   refuse("    operated_by: Ana Example\n", "", 7, "operated_by is missing");
+  refuse("operated_by: Ana Example", "operated_by: \"\u200b\"", 8, "operated_by wants a text");
   refuse("bundle: autumn.tar, service: payouts", "bundle: autumn.tar, service: payout", 13,
          "no service 'payout'");
   refuse("bundle: autumn.tar", "bundle: spring.tar", 13, "stands here twice");
