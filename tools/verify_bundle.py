@@ -3731,12 +3731,26 @@ def main(arguments):
     return code
 
 
+class VisibleText:
+    """A stream that prints control and bidirectional characters as escapes, as `roulette` does."""
+    ACTIVE = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e"
+                        r"\u2066-\u2069]")
+
+    def __init__(self, stream):
+        self.stream = stream
+        self.flush = stream.flush
+
+    def write(self, text):
+        return self.stream.write(self.ACTIVE.sub(lambda found: "\\u%04x" % ord(found[0]), text))
+
+
 def run(arguments):
     """Whatever goes wrong in here says nothing of the bundle, so it is never 1."""
     try:
         for stream in (sys.stdout, sys.stderr):
             if stream is not None:
                 stream.reconfigure(errors="backslashreplace")
+        sys.stdout, sys.stderr = (one and VisibleText(one) for one in (sys.stdout, sys.stderr))
         return main(arguments)
     except Exception:  # pylint: disable=broad-except
         try:

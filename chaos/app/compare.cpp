@@ -4,7 +4,6 @@
 #include <filesystem>
 #include <fstream>
 #include <iostream>
-#include <sstream>
 
 #include <nlohmann/json.hpp>
 
@@ -14,6 +13,7 @@
 #include "chaos/check/requirements.h"
 #include "chaos/live/environment.h"
 #include "chaos/plan/compare.h"
+#include "chaos/plan/experiment_input.h"
 #include "chaos/plan/schedule.h"
 #include "chaos/run/session.h"
 #include "common/base/bytes.h"
@@ -23,14 +23,6 @@ namespace roulette::chaos {
 namespace {
 
 namespace fs = std::filesystem;
-
-Result<std::string> text_of(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  std::ostringstream text;
-  if (!file || !(text << file.rdbuf()))
-    return Error{ErrorKind::Usage, path + ": cannot be read: no such file, or not readable"};
-  return text.str();
-}
 
 class Compare {
  public:
@@ -184,7 +176,7 @@ void print_plan(const ComparePlan& plan) {
 }  // namespace
 
 int compare_command(const CompareOptions& options) {
-  const Result<std::string> text = text_of(options.path);
+  const Result<std::string> text = read_experiment_input(options.path);
   if (!text) return report_error(text.error());
   Result<ComparePlan> plan =
       plan_compare(*text, options.path, {options.schemes, options.seed, options.duration_s});

@@ -16,6 +16,7 @@
 #include "chaos/escalation/objectives.h"
 #include "chaos/evidence/bundle.h"
 #include "chaos/evidence/operator_key.h"
+#include "chaos/plan/experiment_input.h"
 #include "chaos/programme/evidence_run.h"
 #include "common/runtime/durable_file.h"
 
@@ -218,7 +219,7 @@ Status can_sign(const Staircase& stairs, const EscalateOptions& options) {
 }  // namespace
 
 int escalate_command(const EscalateOptions& options) {
-  Result<Experiment> experiment = load_experiment(options.path);
+  Result<Experiment> experiment = load_experiment_input(options.path);
   if (!experiment) return report_error(experiment.error());
   if (options.seed) experiment->seed = *options.seed;
   Result<Staircase> stairs = staircase_of(*experiment);

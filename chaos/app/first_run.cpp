@@ -10,7 +10,9 @@
 #include <sys/prctl.h>
 
 #include "chaos/app/one_run.h"
+#include "chaos/app/terminal_text.h"
 #include "chaos/system/system_subject.h"
+#include "common/runtime/environment.h"
 
 namespace roulette::system {
 
@@ -27,6 +29,7 @@ Result<std::unique_ptr<chaos::Subject>> make_subject(runtime::EventLoop&,
 }  // namespace roulette::system
 
 int main(int argc, char** argv) {
+  roulette::chaos::filter_terminal_output();
   using namespace roulette::chaos;
   if (argc != 3) {
     std::cerr << "usage: roulette-first-run EXPERIMENT PROGRAM (which its last words name)\n";
@@ -37,8 +40,8 @@ int main(int argc, char** argv) {
   try {
     RunOptions options;
     options.program = argv[2];
-    if (const char* runs = std::getenv("ROULETTE_RUNS"); runs != nullptr && *runs != '\0')
-      options.runs_dir = runs;
+    options.runs_dir =
+        roulette::runtime::environment_value("ROULETTE_RUNS").value_or(options.runs_dir);
     auto experiment = experiment_of(argv[1], options);
     return told(experiment ? run_to_verdict(std::move(experiment).value(), options).code
                            : report_error(experiment.error()));

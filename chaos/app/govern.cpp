@@ -6,11 +6,13 @@
 
 #include "chaos/app/governed.h"
 #include "chaos/app/planned.h"
+#include "chaos/app/terminal_text.h"
 #include "chaos/evidence/operator_key.h"
 #include "chaos/govern/acts.h"
 #include "chaos/govern/audit_log.h"
 #include "chaos/govern/lever.h"
 #include "chaos/govern/people_change.h"
+#include "chaos/plan/experiment_input.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/durable_file.h"
 
@@ -90,7 +92,7 @@ Result<govern::Person> person_of(const std::string& text) {
 }
 
 void print_plan(std::uint64_t number, const json& plan) {
-  std::cout << "plan " << number << ": " << plan.at("name").get<std::string>() << ", "
+  std::cout << "plan " << number << ": " << visible_line(plan.at("name").get<std::string>()) << ", "
             << plan.at("strikes") << " strikes in " << plan.at("duration_s") << " s, seed "
             << plan.at("seed") << "\n";
   for (const json& target : plan.at("targets"))
@@ -98,7 +100,7 @@ void print_plan(std::uint64_t number, const json& plan) {
   for (const auto& [group, most] : plan.at("blast_radius").items())
     std::cout << "  at once of " << group << ": " << most << "\n";
   if (const std::string place = plan.at("place"); !place.empty())
-    std::cout << "  from " << place << "\n";
+    std::cout << "  from " << visible_line(place) << "\n";
   std::cout << "  from " << time_text(plan.at("from")) << " until " << time_text(plan.at("until"))
             << "\n  experiment SHA-256 " << plan.at("experiment").get<std::string>() << "\n";
 }
@@ -110,7 +112,7 @@ std::string words_of(const govern::Entry& entry) {
   for (const auto& [key, value] : entry.facts.items())
     if (!value.is_structured() && value != "")
       out += "  " + key + "=" + (value.is_string() ? value.get<std::string>() : value.dump());
-  return out;
+  return visible_line(out);
 }
 
 void print_people(const govern::People& people, const std::set<std::string>& changed) {
@@ -238,7 +240,7 @@ int govern_plan_command(const GovernOptions& options) {
   if (!until) return report_error(until.error());
   // A search writes out what each of its steps requires.
   Result<Experiment> experiment = options.search
-                                      ? load_experiment(options.run.paths.front())
+                                      ? load_experiment_input(options.run.paths.front())
                                       : complete_experiment(options.run.paths.front(), options.run);
   if (experiment && options.search && options.run.seed) experiment->seed = *options.run.seed;
   if (!experiment) return report_error(experiment.error());

@@ -18,6 +18,7 @@
 #include "chaos/app/governed.h"
 #include "chaos/app/manual.h"
 #include "chaos/app/nearest.h"
+#include "chaos/app/terminal_text.h"
 #include "chaos/govern/acts.h"
 #include "chaos/sim/schedule.h"
 #include "common/base/whole_number.h"
@@ -819,6 +820,31 @@ int refuse_words(const CLI::App& app, const CLI::ParseError& error) {
   return kExitUsage;
 }
 
+// An unset shell variable must not select a default (`--trust ""`), nor make the next flag the
+// value (`--runs --keep`). A --reason is free text: the emergency stop takes any.
+void refuse_missing_values(CLI::App& command) {
+  const auto check = [&command](std::string& text) -> std::string {
+    if (text.starts_with("--") && command.get_option_no_throw(text.substr(0, text.find('='))))
+      return "its value is missing: is a variable not set?";
+    return kNotEmpty(text);
+  };
+  for (CLI::Option* option : command.get_options())
+    if (option->get_items_expected_max() > 0 && !option->check_lname("reason"))
+      option->check(CLI::Validator(check, ""));
+  for (CLI::App* inner : command.get_subcommands([](CLI::App*) { return true; }))
+    refuse_missing_values(*inner);
+}
+
+// CLI11 reads `--out= FILE` as `--out FILE`, and `--yes=` as `--yes`.
+Status refuse_empty_assignments(int argc, char** argv) {
+  for (int i = 1; i < argc && std::string(argv[i]) != "--"; ++i) {
+    const std::string word = argv[i];
+    if (word.starts_with("--") && word.find('=') == word.size() - 1 && word != "--reason=")
+      return Error{ErrorKind::Usage, word + ": it is empty: is a variable not set?"};
+  }
+  return {};
+}
+
 int print_manual(const CLI::App& app, bool completion) {
   std::vector<ManualCommand> commands;
   collect(app, "", commands);
@@ -930,6 +956,9 @@ int dispatch(int argc, char** argv) {
       ->require_subcommand(1)
       ->add_subcommand("bash", "eval \"$(roulette completion bash)\"");
   app.add_subcommand("man", "Print the man page (| man -l -)");
+  refuse_missing_values(app);
+  if (const Status given = refuse_empty_assignments(argc, argv); !given)
+    return report_error(given.error());
   try {
     app.parse(argc, argv);
   } catch (const CLI::Success& help) {
@@ -1009,6 +1038,7 @@ int dispatch(int argc, char** argv) {
 }  // namespace roulette::chaos
 
 int main(int argc, char** argv) {
+  roulette::chaos::filter_terminal_output();
   try {
     return roulette::chaos::told(roulette::chaos::dispatch(argc, argv));
   } catch (const std::exception& error) {

@@ -13,6 +13,7 @@
 #include "chaos/evidence/operator_key.h"
 #include "chaos/live/own_files.h"
 #include "chaos/live/remote_etcd.h"
+#include "chaos/plan/experiment_input.h"
 #include "chaos/plan/variables.h"
 
 namespace roulette::chaos {
@@ -69,7 +70,7 @@ void set_environment() {
 Result<Experiment> experiment_of(const std::string& path, const RunOptions& options) {
   const Result<Variables> variables = parse_variables(options.variables);
   if (!variables) return variables.error();
-  Result<Experiment> experiment = load_experiment(path, *variables);
+  Result<Experiment> experiment = load_experiment_input(path, *variables);
   if (!experiment) return experiment;
   if (names_members(options.binaries)) experiment = on_remote_etcd(*experiment);
   if (!experiment) return experiment;

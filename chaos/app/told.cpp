@@ -3,11 +3,12 @@
 #include <iostream>
 
 #include "chaos/app/commands.h"
+#include "chaos/plan/secret_text.h"
 
 namespace roulette::chaos {
 
 int report_error(const Error& error) {
-  std::cerr << "error: " << error.message << std::endl;
+  std::cerr << "error: " << without_url_secrets(error.message) << std::endl;
   return exit_code(error.kind);
 }
 
