@@ -44,7 +44,12 @@ std::vector<ForeignKill> unrolled(ForeignPlan& plan) {
   return out;
 }
 
-// Removes and refuses the faults that a part could not receive.
+std::string signal_of(const ForeignKill& kill) {
+  if (kill.pause_ms == 0) return kill.asks ? "SIGTERM" : "SIGKILL";
+  return "SIGSTOP, recover: {how: continue, after_ms: " + std::to_string(kill.pause_ms) + "}";
+}
+
+// Removes the faults that a part could not receive, and reports them.
 void refuse_clashes(std::vector<ForeignKill>& kills, ForeignPlan& plan) {
   std::map<std::pair<bool, std::string>, ForeignKill> latest;
   std::vector<ForeignKill> kept;
@@ -56,6 +61,8 @@ void refuse_clashes(std::vector<ForeignKill>& kills, ForeignPlan& plan) {
         !before.space.empty() && !kill.space.empty() && before.space != kill.space;
     if (elsewhere || before.engine != kill.engine) {
       plan.refused.push_back({kill.line, both + " is in another namespace or engine"});
+    } else if (!first && kill.at_ms == before.at_ms && signal_of(kill) == signal_of(before)) {
+      plan.differs.push_back({kill.line, both + " gets this fault at the same time: it is one"});
     } else if (!first && kill.at_ms < before.at_ms + std::max<std::int64_t>(1, before.pause_ms)) {
       plan.refused.push_back({kill.line, both + " is still down at this time: add a delay"});
     } else {
@@ -63,11 +70,6 @@ void refuse_clashes(std::vector<ForeignKill>& kills, ForeignPlan& plan) {
     }
   }
   kills = std::move(kept);
-}
-
-std::string signal_of(const ForeignKill& kill) {
-  if (kill.pause_ms == 0) return kill.asks ? "SIGTERM" : "SIGKILL";
-  return "SIGSTOP, recover: {how: continue, after_ms: " + std::to_string(kill.pause_ms) + "}";
 }
 
 void add_faults(const std::vector<ForeignKill>& kills, SystemDraft& draft) {

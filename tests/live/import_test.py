@@ -143,6 +143,7 @@ class Import(unittest.TestCase):
         two = {"pods": {"shop": ["a", "b"]}}
         self.check_mapped(
             (mesh(mode="all", selector=two), "a@0 b@0"),
+            (POD_CHAOS + "---\n" + POD_CHAOS, "payout@0", "at the same time"),
             (mesh(selector=dict(PAYOUT, pods={"shop": ["a"]})), "a@0"),
             (mesh(action="container-kill", gracePeriod=30, containerNames=["a", "b"],
                   selector=PAYOUT), "a@0 b@0"),

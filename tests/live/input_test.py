@@ -17,7 +17,7 @@ from run_tool import PATIENCE, ROOT, TOOL, fresh_runs, main
 SECRET = "Sesame99"
 SYSTEM = """title: t
 description: d
-configuration: {port: 1, account: "007", my_seed: 5, seed: 6}
+configuration: {port: 1, account: "007", seed: 6}
 extensions:
   - name: quorum-roulette
     version: 1
@@ -60,6 +60,7 @@ class Input(unittest.TestCase):
         done = self.dry_run(SYSTEM + '# "${unknown}"\n', "--var", "port=2")
         self.assertEqual(done.returncode, 2, done.stderr)
         self.assertIn("http://127.0.0.1:2", done.stdout + done.stderr)
+        self.assertIn('may not be "007"', self.refused('"${seed}"', '"${account}"', 7))
         for old, new, line in (('"${account}"', '"Bearer ${TOKEN}"', 17),
                                ('"${account}"', "'${acount}'", 17),
                                ('id: "{id}"', 'id: "{id}", n: "x${N:-1}"', 16),
