@@ -1024,7 +1024,7 @@ EVENTS = EVENTS_KEPT | {
     "started", "ready", "not_ready", "shutdown_started", "stopped", "refused", "journal_opened",
     "journal_checked", "request_received", "blamed", "took_over", "quorum", "cell",
     "signer_refused", "signing_given_up", "node_chosen", "tokens_changed", "tokens_refused",
-    "restart_failed", "control_line_not_sent",
+    "restart_failed", "control_line_not_sent", "health",
     "control_line_not_understood", "limits", "checkpoint", "block_applied", "end_of_run_applied",
     "snapshot_ordered", "trim_ordered", "snapshot_stored", "log_trimmed", "snapshot_loaded",
     "snapshot_failed", "diverged", "spawned", "down", "traffic", "usage", "phase", "renewal"}
@@ -3068,7 +3068,8 @@ class System(Run):
                 return "no tap recorded the message that it was struck at"
             relation = fault.get("sender_relation")
             if self.recorded_under > FIRST_RULES and not loses and not (
-                    relation in ("other-program", "other-instance-intended") or
+                    relation == "other-program" or
+                    relation == "other-instance-intended" and self.terms.get("other_instance") or
                     relation == "victim" and fault.get("sender") == fault["victim"]):
                 return "it may have missed the instance that sent the message"
         return "" if fault["proven"] is True else "the tool itself does not call it proven"
@@ -3932,12 +3933,26 @@ def main(arguments):
     return code
 
 
+class VisibleText:
+    """A stream that prints control and bidirectional characters as escapes, as `roulette` does."""
+    ACTIVE = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e"
+                        r"\u2066-\u2069]")
+
+    def __init__(self, stream):
+        self.stream = stream
+        self.flush = stream.flush
+
+    def write(self, text):
+        return self.stream.write(self.ACTIVE.sub(lambda found: "\\u%04x" % ord(found[0]), text))
+
+
 def run(arguments):
     """Whatever goes wrong in here says nothing of the bundle, so it is never 1."""
     try:
         for stream in (sys.stdout, sys.stderr):
             if stream is not None:
                 stream.reconfigure(errors="backslashreplace")
+        sys.stdout, sys.stderr = (one and VisibleText(one) for one in (sys.stdout, sys.stderr))
         return main(arguments)
     except Exception:  # pylint: disable=broad-except
         try:

@@ -1,6 +1,6 @@
 # One run to its verdict, which tools/run builds before the rest of the tool.
 add_library(roulette_one_run STATIC app/governed.cpp app/one_run.cpp app/payment_story.cpp
-  app/progress.cpp app/told.cpp)
+  app/progress.cpp app/terminal_text.cpp app/told.cpp)
 target_link_libraries(roulette_one_run PUBLIC roulette_chaos_run
   PRIVATE nlohmann_json::nlohmann_json)
 add_executable(roulette-first-run app/first_run.cpp)
@@ -20,7 +20,7 @@ target_sources(roulette PRIVATE app/bench.cpp app/bench_service.cpp app/carry.cp
   app/client_signature.cpp app/clean.cpp app/deploy.cpp app/deploy_key.cpp app/explain.cpp
   app/container_names.cpp app/discover.cpp app/foreign_commands.cpp app/foreign_plan.cpp
   app/foreign_pods.cpp app/foreign_toolkit.cpp app/import.cpp
-  app/govern.cpp app/lever.cpp app/planned.cpp
+  app/govern.cpp app/lever.cpp app/planned.cpp app/dry_run.cpp
   app/init.cpp app/manual.cpp app/nearest.cpp app/node.cpp app/pay.cpp
   app/running_cluster.cpp app/running_here.cpp app/serve.cpp app/setup.cpp app/system_draft.cpp
   app/trace.cpp app/up_status.cpp bench/cpu.cpp
@@ -34,5 +34,7 @@ target_link_libraries(roulette PRIVATE ${ROULETTE_ALLOCATOR})
 if(ROULETTE_MUTANTS)
   target_sources(roulette PRIVATE app/mutants_live.cpp)
 endif()
+target_sources(roulette PRIVATE app/bitcoind_settings.cpp app/foreign_script.cpp
+  app/safe_command.cpp)
 include(app/matrix.cmake)
 include(app/several_runs.cmake)

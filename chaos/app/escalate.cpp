@@ -12,10 +12,13 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/app/commands.h"
+#include "chaos/app/dry_run.h"
 #include "chaos/app/planned.h"
 #include "chaos/escalation/objectives.h"
 #include "chaos/evidence/bundle.h"
 #include "chaos/evidence/operator_key.h"
+#include "chaos/plan/experiment_input.h"
+#include "chaos/plan/request_checks.h"
 #include "chaos/programme/evidence_run.h"
 #include "common/runtime/durable_file.h"
 
@@ -218,8 +221,10 @@ Status can_sign(const Staircase& stairs, const EscalateOptions& options) {
 }  // namespace
 
 int escalate_command(const EscalateOptions& options) {
-  Result<Experiment> experiment = load_experiment(options.path);
+  Result<Experiment> experiment = load_experiment_input(options.path);
   if (!experiment) return report_error(experiment.error());
+  if (const Status sendable = check_requests(*experiment); !sendable)
+    return report_error(sendable.error());
   if (options.seed) experiment->seed = *options.seed;
   Result<Staircase> stairs = staircase_of(*experiment);
   if (!stairs) return report_error(stairs.error());
@@ -235,7 +240,8 @@ int escalate_command(const EscalateOptions& options) {
   }
   if (options.dry_run) {
     for (const Disturbance& step : stairs->steps) std::cout << describe(step) << "\n";
-    return kExitPass;
+    const Status found = dry_run_subject(*experiment, options.binaries, options.runs_dir);
+    return found ? kExitPass : report_error(found.error());
   }
   if (const Status able = can_sign(*stairs, options); !able) return report_error(able.error());
   return Escalation(std::move(experiment).value(), std::move(stairs).value(), options).execute();

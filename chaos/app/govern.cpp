@@ -6,11 +6,14 @@
 
 #include "chaos/app/governed.h"
 #include "chaos/app/planned.h"
+#include "chaos/app/terminal_text.h"
 #include "chaos/evidence/operator_key.h"
 #include "chaos/govern/acts.h"
 #include "chaos/govern/audit_log.h"
 #include "chaos/govern/lever.h"
 #include "chaos/govern/people_change.h"
+#include "chaos/govern/requirement.h"
+#include "chaos/plan/experiment_input.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/durable_file.h"
 
@@ -48,12 +51,9 @@ Result<std::int64_t> read_time(const std::string& flag, const std::string& text,
 }
 
 Result<govern::Seat> seat_of(const GovernOptions& options) {
-  auto seat = seat_in_force(options.folder, options.key);
-  if (!seat) return seat.error();
-  if (!*seat)
-    return Error{ErrorKind::Usage,
-                 std::string("which governance folder? --govern FOLDER, or ") + kGovernVariable};
-  return std::move(**seat);
+  const auto folder = folder_to_manage(options.folder);
+  if (!folder) return folder.error();
+  return seat_in(*folder, options.key);
 }
 
 // "ada:operator:KEY", the key as 64 digits or a file.
@@ -90,7 +90,7 @@ Result<govern::Person> person_of(const std::string& text) {
 }
 
 void print_plan(std::uint64_t number, const json& plan) {
-  std::cout << "plan " << number << ": " << plan.at("name").get<std::string>() << ", "
+  std::cout << "plan " << number << ": " << visible_line(plan.at("name").get<std::string>()) << ", "
             << plan.at("strikes") << " strikes in " << plan.at("duration_s") << " s, seed "
             << plan.at("seed") << "\n";
   for (const json& target : plan.at("targets"))
@@ -98,7 +98,7 @@ void print_plan(std::uint64_t number, const json& plan) {
   for (const auto& [group, most] : plan.at("blast_radius").items())
     std::cout << "  at once of " << group << ": " << most << "\n";
   if (const std::string place = plan.at("place"); !place.empty())
-    std::cout << "  from " << place << "\n";
+    std::cout << "  from " << visible_line(place) << "\n";
   std::cout << "  from " << time_text(plan.at("from")) << " until " << time_text(plan.at("until"))
             << "\n  experiment SHA-256 " << plan.at("experiment").get<std::string>() << "\n";
 }
@@ -110,7 +110,7 @@ std::string words_of(const govern::Entry& entry) {
   for (const auto& [key, value] : entry.facts.items())
     if (!value.is_structured() && value != "")
       out += "  " + key + "=" + (value.is_string() ? value.get<std::string>() : value.dump());
-  return out;
+  return visible_line(out);
 }
 
 void print_people(const govern::People& people, const std::set<std::string>& changed) {
@@ -180,13 +180,15 @@ int govern_init_command(const GovernOptions& options) {
   std::cerr
       << "founded. Auditors keep this fingerprint: `roulette verify BUNDLE --governance` asks "
          "for it. Obeyed by whoever has "
-      << kGovernVariable << "=" << fs::absolute(seat->folder).string() << "\n";
+      << kGovernVariable << "=" << fs::absolute(seat->folder).string()
+      << ", and by everybody on this machine once " << govern::kMachineDirectory << "/"
+      << govern::kMachineFile << " names it\n";
   return kExitPass;
 }
 
 int govern_status_command(const GovernOptions& options) {
-  const auto folder = folder_in_force(options.folder);
-  if (!folder) return report_error({ErrorKind::Usage, "which governance folder? --govern FOLDER"});
+  const auto folder = folder_to_manage(options.folder);
+  if (!folder) return report_error(folder.error());
   const auto text = govern::log_text(*folder);
   if (!text) return report_error(text.error());
   const govern::Reading log = govern::read_log(*text);
@@ -198,12 +200,7 @@ int govern_status_command(const GovernOptions& options) {
     std::cout << person.name << ": " << govern::role_word(person.role) << "\n";
   std::cout << "approvals needed: " << log.standing.people().approvals_needed << ", for runs on "
             << (log.standing.people().clusters_too ? "systems and clusters" : "systems") << "\n";
-  const auto says = govern::lever_says(*folder);
-  const auto& lever = log.standing.lever();
-  std::cout << "lever: "
-            << (says    ? "engaged: " + *says
-                : lever ? "engaged by " + lever->who + ": " + lever->reason
-                        : "released")
+  std::cout << "lever: " << govern::describe_lever(*folder, log.standing).value_or("released")
             << "\n";
   for (const auto& [number, proposal] : log.standing.proposals()) tell_change(log.standing, number);
   const std::int64_t now = std::time(nullptr);
@@ -218,8 +215,8 @@ int govern_status_command(const GovernOptions& options) {
 }
 
 int govern_log_command(const GovernOptions& options) {
-  const auto folder = folder_in_force(options.folder);
-  if (!folder) return report_error({ErrorKind::Usage, "which governance folder? --govern FOLDER"});
+  const auto folder = folder_to_manage(options.folder);
+  if (!folder) return report_error(folder.error());
   const auto text = govern::log_text(*folder);
   if (!text) return report_error(text.error());
   const govern::Reading log = govern::read_log(*text);
@@ -238,7 +235,7 @@ int govern_plan_command(const GovernOptions& options) {
   if (!until) return report_error(until.error());
   // A search writes out what each of its steps requires.
   Result<Experiment> experiment = options.search
-                                      ? load_experiment(options.run.paths.front())
+                                      ? load_experiment_input(options.run.paths.front())
                                       : complete_experiment(options.run.paths.front(), options.run);
   if (experiment && options.search && options.run.seed) experiment->seed = *options.run.seed;
   if (!experiment) return report_error(experiment.error());

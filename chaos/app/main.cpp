@@ -18,6 +18,7 @@
 #include "chaos/app/governed.h"
 #include "chaos/app/manual.h"
 #include "chaos/app/nearest.h"
+#include "chaos/app/terminal_text.h"
 #include "chaos/govern/acts.h"
 #include "chaos/sim/schedule.h"
 #include "common/base/whole_number.h"
@@ -130,7 +131,7 @@ void add_guest_signer(CLI::App& command, BinaryOptions& binaries) {
 void add_seat(CLI::App& command, std::string& folder, std::string& key) {
   command
       .add_option("--govern", folder,
-                  "A governance folder whose rules are obeyed (ROULETTE_GOVERN); none: no rules")
+                  "Obey this governance folder (ROULETTE_GOVERN, or the one the machine requires)")
       ->check(kNotEmpty);
   command.add_option("--key", key, "Who acts (operator.pem in the configuration folder)")
       ->check(kNotEmpty);
@@ -376,6 +377,9 @@ void add_deploy(CLI::App& app, DeployOptions& o, DeployKeyOptions& key) {
   deploy->add_option("--key-proof", key.key_proof, "dkg, last: the coordinator's key-proof.json")
       ->excludes(hosts)
       ->excludes(host_keys);
+  add_number(*deploy, "--passphrase-fd", o.passphrase_fd,
+             "Seal the shares with passphrases from this descriptor: one line, or one per signer")
+      ->needs(hosts);
   add_number(*deploy, "--signers", o.signers, "How many signers (5)");
   add_number(*deploy, "--threshold", o.threshold, "How many of them sign: more than half (3)");
   o.plan.coordinators = 3;
@@ -473,6 +477,8 @@ void add_reprovision(CLI::App& app, ReprovisionOptions& o) {
       "reprovision", "Provision signers that lost their journals, under a new share epoch");
   again->add_option("RUN_DIR", o.run_dir, "Folder of the stopped cluster")->required();
   add_number(*again, "--signer", o.signers, "Number of a signer that lost its journal");
+  add_number(*again, "--passphrase-fd", o.passphrase_fd,
+             "Read the shares' passphrases from this descriptor: one line, or one per signer");
   again->add_flag("--without-ledger", o.without_ledger,
                   "Go on though no replica's tables can be read: a journal that went back and is "
                   "not named is trusted");
@@ -495,6 +501,8 @@ void add_conform(CLI::App& app, ConformOptions& o) {
   signer->add_flag("--sealed", o.sealed,
                    "It takes roulette-signer's configuration, with a sealed share");
   signer->add_option("--scheme", o.scheme, "What it signs by")->capture_default_str();
+  signer->add_option("--rule", o.rules, "Try only this rule (repeatable); never exits with 0")
+      ->allow_extra_args(false);
   signer->add_flag("--json", o.json, "The findings as one JSON object on stdout");
 }
 
@@ -506,6 +514,8 @@ void add_renew(CLI::App& app, RenewOptions& o) {
   add_number(*renew, "--replace", o.replaced, "Number of a signer that goes, for another one");
   add_number(*renew, "--signers", o.signers, "So many from now on: new ones join", 1, 128);
   add_number(*renew, "--threshold", o.threshold, "So many sign from now on", 1, 128);
+  add_number(*renew, "--passphrase-fd", o.passphrase_fd,
+             "Read the shares' passphrases from this descriptor: one line, or one per signer");
   add_number(*renew, "--control-fd", o.control_fd, "")->group("");  // `roulette run` has it
   renew->add_flag("--json", o.json, "The report as one JSON object on stdout");
 }
@@ -678,8 +688,9 @@ void add_lever(CLI::App& app, LeverOptions& o) {
         lever->add_subcommand("release", "As another person than who engaged it"),
         lever->add_subcommand("status", "Whether it is engaged (1), and by whom")}) {
     add_seat(*one, o.folder, o.key);
-    if (one->get_name() != "status")
-      one->add_option("--reason", o.reason, "For those who ask later")->capture_default_str();
+    if (one->get_name() == "status") continue;
+    one->add_option("--reason", o.reason, "Record why; any text, also an empty one");
+    one->add_option("WORDS", o.words, "More words of the reason");
   }
 }
 
@@ -760,7 +771,7 @@ void add_doctor(CLI::App& app, DoctorOptions& o) {
   doctor->add_option("--runs", o.runs_dir, "Where run folders would be made")
       ->capture_default_str()
       ->envname("ROULETTE_RUNS");
-  add_binaries(*doctor, o.binaries);
+  add_remote_etcd(*doctor, o.binaries);
 }
 
 ManualOption as_data(const CLI::Option& option) {
@@ -822,6 +833,31 @@ int refuse_words(const CLI::App& app, const CLI::ParseError& error) {
     return report_error(Error{ErrorKind::Usage, *unknown});
   app.exit(error);
   return kExitUsage;
+}
+
+// An unset shell variable must not select a default (`--trust ""`), nor make the next flag the
+// value (`--runs --keep`). A --reason is free text: the emergency stop takes any.
+void refuse_missing_values(CLI::App& command) {
+  const auto check = [&command](std::string& text) -> std::string {
+    if (text.starts_with("--") && command.get_option_no_throw(text.substr(0, text.find('='))))
+      return "its value is missing: is a variable not set?";
+    return kNotEmpty(text);
+  };
+  for (CLI::Option* option : command.get_options())
+    if (option->get_items_expected_max() > 0 && !option->check_lname("reason"))
+      option->check(CLI::Validator(check, ""));
+  for (CLI::App* inner : command.get_subcommands([](CLI::App*) { return true; }))
+    refuse_missing_values(*inner);
+}
+
+// CLI11 reads `--out= FILE` as `--out FILE`, and `--yes=` as `--yes`.
+Status refuse_empty_assignments(int argc, char** argv) {
+  for (int i = 1; i < argc && std::string(argv[i]) != "--"; ++i) {
+    const std::string word = argv[i];
+    if (word.starts_with("--") && word.find('=') == word.size() - 1 && word != "--reason=")
+      return Error{ErrorKind::Usage, word + ": it is empty: is a variable not set?"};
+  }
+  return {};
 }
 
 int print_manual(const CLI::App& app, bool completion) {
@@ -935,6 +971,9 @@ int dispatch(int argc, char** argv) {
       ->require_subcommand(1)
       ->add_subcommand("bash", "eval \"$(roulette completion bash)\"");
   app.add_subcommand("man", "Print the man page (| man -l -)");
+  refuse_missing_values(app);
+  if (const Status given = refuse_empty_assignments(argc, argv); !given)
+    return report_error(given.error());
   try {
     app.parse(argc, argv);
   } catch (const CLI::Success& help) {
@@ -997,7 +1036,12 @@ int dispatch(int argc, char** argv) {
   if (app.got_subcommand("reprovision"))
     return run_logged(govern::acts::kProvisioned, "reprovision", reprovision.run_dir,
                       [&] { return reprovision_command(reprovision); });
-  if (app.got_subcommand("conform")) return conform_command(conform);
+  if (app.got_subcommand("conform")) {
+    const Status allowed = refuse_if_required_or_stopped("conform");
+    return allowed ? conform_command(conform) : report_error(allowed.error());
+  }
+  // A run starts this one as a step of its own, and has its own entries in the audit log.
+  if (app.got_subcommand("renew") && renew.control_fd) return renew_command(renew);
   if (app.got_subcommand("renew"))
     return run_logged(govern::acts::kProvisioned, "renew", renew.run_dir,
                       [&] { return renew_command(renew); });
@@ -1014,6 +1058,7 @@ int dispatch(int argc, char** argv) {
 }  // namespace roulette::chaos
 
 int main(int argc, char** argv) {
+  roulette::chaos::filter_terminal_output();
   try {
     return roulette::chaos::told(roulette::chaos::dispatch(argc, argv));
   } catch (const std::exception& error) {

@@ -13,6 +13,8 @@
 #include "chaos/evidence/operator_key.h"
 #include "chaos/live/own_files.h"
 #include "chaos/live/remote_etcd.h"
+#include "chaos/plan/experiment_input.h"
+#include "chaos/plan/request_checks.h"
 #include "chaos/plan/variables.h"
 
 namespace roulette::chaos {
@@ -69,10 +71,13 @@ void set_environment() {
 Result<Experiment> experiment_of(const std::string& path, const RunOptions& options) {
   const Result<Variables> variables = parse_variables(options.variables);
   if (!variables) return variables.error();
-  Result<Experiment> experiment = load_experiment(path, *variables);
+  Result<Experiment> experiment = load_experiment_input(path, *variables);
   if (!experiment) return experiment;
   if (names_members(options.binaries)) experiment = on_remote_etcd(*experiment);
   if (!experiment) return experiment;
+  if (const Status sendable = check_requests(*experiment); !sendable) return sendable.error();
+  if (const std::string secret = secret_in_file(*experiment); !secret.empty())
+    std::cerr << "warning: " << path << ", " << secret << ". The run cannot be bundled\n";
   if (options.seed) experiment->seed = *options.seed;
   if (options.duration_s) experiment->workload.duration_s = *options.duration_s;
   if (experiment->workload.duration_s <= experiment->workload.undisturbed_s) {
@@ -109,7 +114,7 @@ Result<RunEnd> run_experiment(const std::string& path, const RunOptions& options
 Result<RunEnd> run_experiment(Experiment experiment, const RunOptions& options) {
   Result<Experiment> complete = check::with_requirements(experiment);
   if (!complete) return complete.error();
-  auto seat = seat_in_force(options.govern, options.key);
+  auto seat = seat_for_run(*complete, options);
   if (!seat) return seat.error();
   RunSettings settings = options;
   settings.seat = std::move(seat).value();

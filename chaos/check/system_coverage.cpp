@@ -98,9 +98,8 @@ std::vector<Stall> stalls_of(const Payments& payments) {
 // The longest stall between the fault and the first order that was accepted after its recovery.
 std::int64_t outage_us(const FaultRecord& fault, const Payments& payments,
                        const std::vector<Stall>& stalls) {
-  const std::int64_t until_us =
-      first_acceptance(payments, fault.ready_us.value_or(payments.end_us))
-          .value_or(payments.end_us);
+  const std::int64_t until_us = first_acceptance(payments, fault.ready_us.value_or(payments.end_us))
+                                    .value_or(payments.end_us);
   std::int64_t longest = 0;
   for (const Stall& stall : stalls) {
     if (stall.from_us < until_us)

@@ -44,7 +44,10 @@ class Teller {
       : history_(history), payments_(payments), finding_(finding) {}
 
   PaymentStory tell() {
-    PaymentStory out{system::wrong_name(finding_.rule), finding_.order, title_of(finding_.rule), {},
+    PaymentStory out{system::wrong_name(finding_.rule),
+                     finding_.order,
+                     title_of(finding_.rule),
+                     {},
                      remedy_of(finding_.stated)};
     if (finding_.rule == Wrong::NotBackInTime) {
       out.subject = finding_.part;

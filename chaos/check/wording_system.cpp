@@ -58,12 +58,15 @@ std::span<const Wording> system_wording() {
        "order {order} was refused after a request without an answer, and not paid: by that one it "
        "still may be"},
       {"never-answered",
-       "order {order} was never answered and not paid: it still may be[; last error: {error}]"},
+       "order {order} was never answered and not paid: it still may be[; last error: {error}]",
+       "add `status`, or the HTTP statuses that are missing in `accepted` and `refused`"},
       {"unpaid-without-deadline",
-       "order {order} was accepted and not paid; without paid_within_s it still may be"},
+       "order {order} was accepted and not paid; without paid_within_s it still may be",
+       "say in the file by when a payment must be in a block: payment: {paid_within_s: 30}"},
       {"unpaid-before-deadline",
        "order {order} was accepted and not paid, and the run ended {left_ms} ms before its time "
-       "was over"},
+       "was over",
+       "the run ended before the service had to pay: run it again and let it end"},
       {"orders-still-open",
        "orders that `status` reported as neither paid nor failed when the run ended: {count}, "
        "{order} among them. The service may still pay them, or pay them again",
@@ -72,13 +75,16 @@ std::span<const Wording> system_wording() {
       {"status-never-final",
        "status: it said neither paid nor failed of any of the {count} payments in blocks: are its "
        "url, headers and JSON pointers right?"},
-      {"nothing-accepted", "the service accepted no request (`accepted` says what counts): {causes}"},
+      {"nothing-accepted",
+       "the service accepted no request (`accepted` says what counts): {causes}"},
       {"answers-with-status", "HTTP {status}, {count} times[: \"{error}\"]"},
       {"no-answers", "no answer, {count} times[: {error}]"},
       {"nothing-paid", "no payment reached this chain",
        "check that the service pays on the node of chain.rpc and that its wallet has coins"},
       {"nothing-paid-after-fault",
-       "payments asked for and made after the last fault: {count}, wanted {wanted}"},
+       "payments asked for and made after the last fault: {count}, wanted {wanted}",
+       "see in the service's log why it does not pay after the fault, or use a longer "
+       "`duration_s`"},
       {"floor-paid", "floor: {count} payments in blocks, at least {wanted} wanted"},
 
       // ---- the chain
@@ -102,11 +108,11 @@ std::span<const Wording> system_wording() {
       {"fault-did-not-happen", "{signal} to {victim} at {point} did not happen: {causes}"},
       {"reason-recorded", "{why}"},
       {"reason-not-recorded", "no reason is recorded"},
-      {"point-never-occurred",
-       "{point} never occurred[; these points did: {observed}]",
+      {"point-never-occurred", "{point} never occurred[; these points did: {observed}]",
        "name one of the points that occurred, or point the service at the tap's `listen` address"},
-      {"point-too-rare", "{point} occurred {count} times in the run; fault {fault} waited for "
-                         "occurrence {occurrence}, counted from its start",
+      {"point-too-rare",
+       "{point} occurred {count} times in the run; fault {fault} waited for "
+       "occurrence {occurrence}, counted from its start",
        "use a longer `duration_s` or a smaller `occurrence`"},
       {"victim-not-paused", "its victim did not stand still and go on"},
       {"victim-not-gone", "its victim was not seen to be gone"},

@@ -356,6 +356,7 @@ class Maker {
       return status;
     ProcessSpec spec = base_spec(name, guest_command(binaries_.guest_signer, "", file));
     spec.environment[0] = guest_path();
+    if (spec.disk) spec.disk->loses_names = spec.disk->confined = true;
     spec.control = true;
     out_.specs.push_back(std::move(spec));
     out_.exports.push_back({name, guest_command(binaries_.guest_signer, "export", file)});
@@ -537,7 +538,7 @@ class Maker {
     processes.push_back({carrier.text(),
                          {binaries_.coordinator, "ceremony", "--config", file.string()},
                          out_.work / carrier.text() / "ceremony.log"});
-    if (const Status made = run_ceremony(processes); !made) return made;
+    if (const Status made = run_ceremony(processes, keys); !made) return made;
     const auto group = runtime::read_group_file(group_file());
     return group ? take_group(**group) : Status(group.error());
   }

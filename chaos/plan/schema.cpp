@@ -49,6 +49,11 @@ const json* schema_of(const json& schema, const json::json_pointer& place) {
     if (node->contains("$ref"))
       node = &schema.at(json::json_pointer(node->at("$ref").get<std::string>().substr(1)));
     if (keys.empty()) return node;
+    if (node->contains("patternProperties")) {  // parts and taps, under names of the user's
+      node = &node->at("patternProperties").front();
+      keys.pop_back();
+      continue;
+    }
     const bool list = node->contains("items");
     if (!list && !(node->contains("properties") && node->at("properties").contains(keys.back())))
       return nullptr;
@@ -180,6 +185,9 @@ std::string unknown_key(const json& schema, const std::string& pointer, const st
   if (!key.empty() && key.find_first_not_of("0123456789") == std::string::npos)
     return what + ": a comma ends a value here; write numbers without one, 0.5 and 1000";
   const json* node = schema_of(schema, json::json_pointer(pointer));
+  if (node != nullptr && node->contains("patternProperties"))
+    return "'" + key + "' is not a valid name: use at most 40 lower-case letters, digits and " +
+           "hyphens, and begin with a letter";
   std::vector<std::string> known;
   if (node != nullptr && node->contains("properties")) {
     for (const auto& [name, inner] : node->at("properties").items()) known.push_back(name);
@@ -193,7 +201,9 @@ std::string unknown_key(const json& schema, const std::string& pointer, const st
 
 // What to write for a value that is of no use as it stands; empty when nothing is known.
 std::string remedy(const json* wanted, const json& value) {
-  if (wanted == nullptr || !value.is_string()) return "";
+  if (wanted == nullptr) return "";
+  if (!value.is_string())
+    return !value.is_null() && wanted->value("type", json()) == "string" ? "put it in quotes" : "";
   const std::string text = value.get<std::string>();
   if (const std::string odd = odd_character(text); !odd.empty()) return "it has " + odd;
   if (wanted->contains("enum")) {
@@ -217,6 +227,16 @@ std::string remedy(const json* wanted, const json& value) {
   return digits.size() > 18 ? "" : "write " + digits + ", without quotes or separators";
 }
 
+// Headers, bodies and commands hold secrets, and so does a text with a user, a query or settings.
+bool may_be_secret(const std::string& pointer, const json& value) {
+  for (const std::string& key : keys_of(pointer)) {
+    for (const char* holder : {"headers", "body", "command", "start", "cookie"}) {
+      if (key == holder) return true;
+    }
+  }
+  return value.is_string() && value.get<std::string>().find_first_of("@?=") != std::string::npos;
+}
+
 SchemaViolation in_plain_words(const std::string& pointer, const std::string& description,
                                const json& schema, const json& document) {
   const bool unknown = description.find("could not be validated using") != std::string::npos;
@@ -234,7 +254,10 @@ SchemaViolation in_plain_words(const std::string& pointer, const std::string& de
   const std::string name_of_place = place.empty() ? "the file" : "'" + place.back() + "'";
   if (document.contains(place) && document.at(place).is_primitive()) {
     const std::string write = remedy(schema_of(schema, place), document.at(place));
-    return {pointer, name_of_place + " may not be " + document.at(place).dump() + ": " +
+    const std::string value = may_be_secret(pointer, document.at(place))
+                                  ? "this value (not shown, it may hold a secret)"
+                                  : document.at(place).dump();
+    return {pointer, name_of_place + " may not be " + value + ": " +
                          (wanted.empty() ? description : wanted + " is wanted") +
                          (write.empty() ? "" : "; " + write)};
   }

@@ -17,25 +17,18 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+#include "chaos/plan/part_plan.h"
+#include "chaos/plan/request_template.h"
+
 namespace roulette::chaos {
 
-// A secret is named, never written down.
-struct HeaderValue {
-  enum class From : std::uint8_t { Text, Environment, File, UserAndPassword };
-  From from = From::Text;
-  std::string value;  // the text, the variable's name, the path of a file
-};
-
-// `{id}`, `{address}`, `{amount_btc}` and `{amount_sat}` stand for the payment's own, in the URL,
-// in headers and in texts of the body; a text of the body that is `{amount_sat|number}` or
-// `{amount_btc|number}` becomes a number.
-struct RequestTemplate {
-  std::string method = "POST";
-  std::string url;  // "http://127.0.0.1:8080/payouts/{id}"
-  std::vector<std::pair<std::string, HeaderValue>> headers;
-  std::string body;  // JSON in one line; empty: none
-  // Whether the service can know a repeated request as the same one.
-  [[nodiscard]] bool names_payment() const;
+// One entry of `accepted` or `refused`.
+struct AnswerRule {
+  bool accepts = false;
+  int status = 0;                           // HTTP
+  std::map<std::string, std::string> body;  // JSON pointer -> the JSON value there; all must be so
+  std::vector<std::string> has;             // JSON pointers to values that are there and not null
+  [[nodiscard]] bool tests_body() const { return !body.empty() || !has.empty(); }
 };
 
 struct StatusTemplate {
@@ -46,25 +39,13 @@ struct StatusTemplate {
 
 struct PaymentPlan {
   RequestTemplate request;
-  std::set<int> accepted, refused;  // HTTP statuses; any other says neither
+  std::vector<AnswerRule> answer_rules;  // a response that fits none says neither
+  std::set<int> accepted, refused;       // their HTTP statuses; with tests of the body they overlap
+  std::string node_cookie;               // of ChainPlan: the service's errors can quote it
   std::optional<StatusTemplate> status;
   std::optional<std::uint32_t> paid_within_s;
   std::uint32_t wait_for_open_s = 120;   // after the load, for orders that are still open
   std::int64_t fee_from_amount_sat = 0;  // most that the service may keep back
-};
-
-struct PartPlan {
-  std::string name;
-  // Either a process that others keep, and how it is started where nobody else brings it back;
-  std::string pid_file, executable;
-  std::vector<std::string> start;
-  // or what systemd or a container's engine keeps: "payout.service"; a container's name, and the
-  // engine's socket;
-  std::string unit, container, engine = "/var/run/docker.sock";
-  // or one that the run starts itself.
-  std::vector<std::string> command;
-  std::string ready;  // "127.0.0.1:8080": takes connections when the part serves; may be empty
-  std::optional<std::uint32_t> returns_within_ms;
 };
 
 struct TapPlan {
@@ -76,6 +57,7 @@ inline constexpr std::uint32_t kDefaultHoldBlocksS = 10;
 struct ChainPlan {
   std::string rpc;     // "http://127.0.0.1:18443"
   std::string cookie;  // path of a file that holds "user:password"; read for every call
+  TlsFiles tls;
   std::uint32_t mine_every_ms = 500;
   std::uint32_t confirmations = 1;
   std::uint32_t hold_blocks_s = kDefaultHoldBlocksS;  // after recovery from a fault; 0: no holds
@@ -86,6 +68,7 @@ struct SystemPlan {
   std::vector<PartPlan> parts;
   std::vector<TapPlan> taps;
   PaymentPlan payment;
+  bool other_instance = false;  // some fault may hit another instance than a message's sender
 };
 
 // "node-rpc.sendrawtransaction.answer.before": a message that passes a tap.

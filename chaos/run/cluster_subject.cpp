@@ -27,14 +27,6 @@ std::uint64_t coins_for(const WorkloadPlan& workload) {
 Result<std::unique_ptr<Subject>> ClusterSubject::create(RunFolder& folder,
                                                         const Experiment& experiment,
                                                         const Binaries& binaries, bool keep) {
-  const bool drill =
-      std::any_of(experiment.faults.begin(), experiment.faults.end(),
-                  [](const FaultRule& rule) { return rule.recover.how == RecoverHow::Renewed; });
-  if (drill && !binaries.guest_signer.empty())
-    return Error{ErrorKind::Usage, experiment.path +
-                                       ": no signer comes back `renewed` where one "
-                                       "is somebody else's program (--signer), "
-                                       "which makes no new share"};
   std::unique_ptr<ClusterSubject> subject(
       new ClusterSubject(folder, experiment.cluster, binaries.signer));
   const Status made =
@@ -68,12 +60,15 @@ void ClusterSubject::cancel_start() {
 
 void ClusterSubject::begin() {
   session_.cluster->start_mining(plan_.block_interval_ms);
+  health_ = std::make_unique<HealthWatch>(session_.loop, session_.log, *session_.supervisor,
+                                          *session_.cluster);
 }
 
 Standing ClusterSubject::standing() const {
   Standing out{"signers", 0, plan_.signers, plan_.threshold};
   for (const ProcessName& name : session_.supervisor->all()) {
-    if (name.role == Role::Signer && session_.supervisor->serving(name)) ++out.up;
+    if (name.role != Role::Signer) continue;
+    if (health_ ? health_->usable(name) : session_.supervisor->serving(name)) ++out.up;
   }
   return out;
 }
@@ -88,6 +83,7 @@ void ClusterSubject::ask_settled(std::function<void(Result<bool>)> done) {
 }
 
 Status ClusterSubject::finish(const std::function<Status()>& last_questions, const Say& say) {
+  health_.reset();
   session_.victims->give_up();
   return session_.cluster->finish(last_questions, say);
 }

@@ -123,9 +123,9 @@ Status Run::start() {
   if (!up) return up;
   if (Status written = folder_->write("environment.json", subject_->environment_json()); !written)
     return written;
-  auto load = Load::create(folder_->loop(), e_.workload, load_seed(e_, folder_->path()),
-                           subject_->payer(), folder_->path() + "/history.ndjson",
-                           subject_->longest_retry());
+  auto load =
+      Load::create(folder_->loop(), e_.workload, load_seed(e_, folder_->path()), subject_->payer(),
+                   folder_->path() + "/history.ndjson", subject_->longest_retry());
   if (!load) return load.error();
   load_ = std::move(load).value();
   load_->limit_orders([this] { return subject_->admit_order(); },
@@ -181,7 +181,10 @@ void Run::tick() {
   if (const auto why = kpis_ ? kpis_->broken(now) : std::nullopt; why && !stopped_) interrupt(*why);
   if (!load_->broken().empty()) interrupt(load_->broken());
   stop_if_hopeless();
-  if (stopped_ || load_time(now) >= seconds(e_.workload.duration_s)) return folder_->loop().stop();
+  if (!faults_->settled()) faults_pending_at_ = now;
+  const bool waits = now < faults_pending_at_ + seconds(2);  // with some load after the last fault
+  const Duration length = seconds(e_.workload.duration_s + (waits ? settings_.overtime_s : 0));
+  if (stopped_ || load_time(now) >= length) return folder_->loop().stop();
   tick_->arm(now + kTick);
 }
 

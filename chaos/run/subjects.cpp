@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "chaos/run/cluster_subject.h"
+#include "chaos/run/preflight.h"
 #include "chaos/system/system_subject.h"
 
 namespace roulette::chaos {
@@ -20,12 +21,13 @@ Result<MakeSubject> find_subject(const Experiment& experiment, const BinaryOptio
     Duration delay{};
     for (const FaultRule& rule : experiment.faults)
       delay = std::max(delay, milliseconds(rule.recover.after_ms));
-    return MakeSubject([plan = *experiment.system, program, delay](RunFolder& folder) {
+    return MakeSubject([plan = with_part_signals(experiment), program, delay](RunFolder& folder) {
       return system::make_subject(folder.loop(), plan, {folder.path(), program, delay});
     });
   }
   const Result<Binaries> found = Session::preflight(experiment.cluster, binaries);
   if (!found) return found.error();
+  if (const Status needs = check_cluster_needs(experiment, *found); !needs) return needs.error();
   return MakeSubject([experiment, found = *found, keep](RunFolder& folder) {
     return ClusterSubject::create(folder, experiment, found, keep);
   });

@@ -14,11 +14,11 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/plan/secret_text.h"
 #include "chaos/system/node_rpc.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/chain_facts.h"
 #include "common/runtime/event_loop.h"
-#include "common/runtime/http_url.h"
 
 namespace roulette::system {
 namespace {
@@ -52,15 +52,14 @@ struct RegtestChain::State {
     std::string txid, hex;
     int given = 0;
   };
-  std::vector<Payment> payments;  // in the order they were seen: parents first
-  std::set<std::string> known, mined;
+  std::vector<Payment> payments;       // in the order they were seen: parents first
+  std::set<std::string> known, mined;  // `mined` changes under `shared`
   Instant mine_at{};
 
   mutable std::mutex shared;
   std::map<Bytes, std::int64_t> arrived;
   std::string trouble;
   std::int64_t kept_blocks = 0;
-  std::set<std::string> newest;  // the txids of the last kept block
   bool held = false, mining = false, mine_at_once = false;
   std::uint64_t seen = 0;  // the newest wish that a whole look came behind
   std::condition_variable looked_again;
@@ -99,10 +98,8 @@ struct RegtestChain::State {
   void count(const Kept& kept, bool there) {
     const std::lock_guard lock(shared);
     kept_blocks += there ? 1 : -1;
-    newest.clear();
     for (std::size_t i = 0; i < kept.block.transactions.size(); ++i) {
       const std::string txid = bitcoin::txid_to_hex(kept.block.txids[i]);
-      if (there) newest.insert(txid);
       there ? static_cast<void>(mined.insert(txid)) : static_cast<void>(mined.erase(txid));
       for (const bitcoin::TxOut& output : kept.block.transactions[i].outputs)
         arrived[output.script] += there ? output.amount_sat : -output.amount_sat;
@@ -269,27 +266,21 @@ RegtestChain::~RegtestChain() = default;
 
 Result<std::unique_ptr<RegtestChain>> RegtestChain::open(const chaos::ChainPlan& plan,
                                                          Duration limit) {
-  const Result<runtime::HttpUrl> url = runtime::parse_http_url(plan.rpc);
-  if (!url) return url.error().with_context("chain/rpc");
-  const Result<std::string> address = runtime::resolve_ipv4(url->host);
-  if (!address) return address.error();
   auto state = std::make_unique<State>();
   state->plan = plan;
-  state->node.emplace(state->loop, *address, url->port, plan.cookie);
+  state->node.emplace(state->loop, plan);
   const Instant deadline = state->loop.now() + limit;
   Result<json> info = state->ask("getblockchaininfo");
   while (!info && state->loop.now() < deadline) {
     state->pause(kLook);
     info = state->ask("getblockchaininfo");
   }
-  if (!info) {
-    return Error{ErrorKind::Preflight,
-                 "the node at " + plan.rpc + " does not answer: " + info.error().message};
-  }
+  const std::string node = "the node at " + chaos::without_secrets(plan.rpc);
+  if (!info) return Error{ErrorKind::Preflight, node + " does not answer: " + info.error().message};
   const std::string network = info->value("chain", "none");
   if (network != "regtest") {
-    return Error{ErrorKind::Refused, "the node at " + plan.rpc + " is on the network '" + network +
-                                         "': only a regtest node is ever used"};
+    return Error{ErrorKind::Refused,
+                 node + " is on the network '" + network + "': only a regtest node is ever used"};
   }
   const auto hash = bitcoin::txid_from_hex(info->value("bestblockhash", ""));
   if (!hash) return Error{ErrorKind::Network, "getblockchaininfo names no bestblockhash"};
@@ -317,9 +308,9 @@ std::int64_t RegtestChain::height() const {
   return state_->start.height + state_->kept_blocks;
 }
 
-bool RegtestChain::in_newest_block(const std::string& txid) const {
+bool RegtestChain::in_block(const std::string& txid) const {
   const std::lock_guard lock(state_->shared);
-  return state_->newest.contains(txid);
+  return state_->mined.contains(txid);
 }
 
 void RegtestChain::hold(Duration limit, const std::function<void()>& meanwhile) {

@@ -33,9 +33,9 @@ class RegtestChain {
   void mine_steadily();
   // What stands in blocks for this address, in satoshi. Any thread.
   [[nodiscard]] std::int64_t arrived(const std::string& address) const;
-  // The newest block that was seen, and whether it has this transaction. Any thread.
+  // The newest block that was seen, and whether any has this transaction. Any thread.
   [[nodiscard]] std::int64_t height() const;
-  [[nodiscard]] bool in_newest_block(const std::string& txid) const;
+  [[nodiscard]] bool in_block(const std::string& txid) const;
   // No block is mined until resume(). Waits up to `limit` for one that is being mined, calling
   // `meanwhile` ten times a second.
   void hold(Duration limit, const std::function<void()>& meanwhile);

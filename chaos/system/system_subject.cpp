@@ -14,6 +14,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/plan/secret_text.h"
 #include "chaos/system/block_hold.h"
 #include "chaos/system/http_payer.h"
 #include "chaos/system/left_parts.h"
@@ -22,6 +23,7 @@
 #include "chaos/system/recorder.h"
 #include "chaos/system/regtest_chain.h"
 #include "chaos/system/standing_taps.h"
+#include "chaos/system/tap_address.h"
 #include "chaos/system/tap_holder.h"
 #include "chaos/system/which_node.h"
 #include "common/base/assert.h"
@@ -40,11 +42,10 @@ constexpr Duration kEndLimit = seconds(30);
 constexpr Duration kStatesLimit = seconds(60);
 constexpr Duration kChainLimit = seconds(60);
 constexpr Duration kLook = milliseconds(100);
-constexpr Duration kStands = seconds(5);     // for a part that is on its way back by itself
-constexpr Duration kAskAgain = seconds(1);   // about orders that are still open
+constexpr Duration kStands = seconds(5);    // for a part that is on its way back by itself
+constexpr Duration kAskAgain = seconds(1);  // about orders that are still open
 constexpr Duration kLongestRetry = milliseconds(250);  // the resolution of a measured outage
-constexpr int kMaxConfirmedHits = 3;  // of one fault, let through because their block came first
-constexpr Duration kSeenLimit = seconds(8);  // for the node to tell what it holds
+constexpr Duration kSeenLimit = seconds(8);            // for the node to tell what it holds
 
 Victim victim_of(const std::string& name) {
   return {name, name};
@@ -53,21 +54,14 @@ Victim victim_of(const std::string& name) {
 // Whether what listens there is started and ended by the run.
 bool is_ours(const chaos::SystemPlan& plan, const std::string& place) {
   return std::any_of(plan.parts.begin(), plan.parts.end(), [&](const chaos::PartPlan& part) {
-    return !part.command.empty() && part.ready == place;
+    return !part.command.empty() && chaos::same_address(part.ready, place);
   });
 }
 
-bool starts_anything(const chaos::SystemPlan& plan) {
-  return std::any_of(plan.parts.begin(), plan.parts.end(),
-                     [](const chaos::PartPlan& part) { return !part.command.empty(); });
-}
-
-std::string described(const ProcessFacts& facts, const std::string& terms) {
-  return "process " + std::to_string(facts.pid) + " of user " + std::to_string(facts.uid) + ", " +
-         facts.executable + (terms.empty() ? "" : "; " + terms);
-}
-
-class SystemSubject final : public chaos::Subject, public chaos::Victims, public chaos::Points {
+class SystemSubject final : public chaos::Subject,
+                            public chaos::Victims,
+                            public chaos::Points,
+                            public chaos::Senders {
  public:
   SystemSubject(runtime::EventLoop& loop, chaos::SystemPlan plan, SystemPlace place)
       : loop_(loop),
@@ -129,6 +123,14 @@ class SystemSubject final : public chaos::Subject, public chaos::Victims, public
     return {};
   }
 
+  // ---- Senders
+  chaos::Sender sender(const std::string& victim) const override {
+    return trace_->relative_to(victim);
+  }
+  std::string blind_spots(const std::string& tap) const override {
+    return taps_.at(tap)->blind_spots();
+  }
+
  private:
   struct Member {
     Member(runtime::EventLoop& loop, const chaos::PartPlan& plan, const std::string& log)
@@ -155,8 +157,8 @@ class SystemSubject final : public chaos::Subject, public chaos::Victims, public
   void look_for_payment();
   void send(std::int64_t number);
   bool kills_server_of(const std::string& tap) const;
-  void on_outlived();
-  void on_hit(std::int64_t number, const TapMessage& message);
+  void on_hit(std::int64_t number, TapMessage message);
+  void trace_sender(TapMessage& message);
   int pause(const std::string& name);
   void on_guarded(pid_t pid);
   void on_paused(const std::string& name, const Status& paused);
@@ -179,8 +181,8 @@ class SystemSubject final : public chaos::Subject, public chaos::Victims, public
   std::unique_ptr<RegtestChain> chain_;
   std::unique_ptr<HttpPayer> payer_;
   std::map<std::string, std::unique_ptr<TapHolder>> taps_;
-  std::set<std::string> heard_;  // taps that saw a message
-  std::set<std::string> begun_;  // places of taps that no earlier run left
+  std::unique_ptr<SenderTrace> trace_;  // of the message that was held last
+  std::set<std::string> begun_;         // places of taps that no earlier run left
   std::map<std::int64_t, Waiting> waiting_;
   std::int64_t armed_ = 0;
   struct Released {
@@ -190,10 +192,9 @@ class SystemSubject final : public chaos::Subject, public chaos::Victims, public
   };
   std::vector<Released> released_;  // once nobody is dying
   runtime::Timer gate_;
-  bool open_ = false;  // somebody may be struck
+  bool open_ = false;              // somebody may be struck
   std::optional<BlockHold> hold_;  // these two exist once it has started
   std::optional<OpenOrders> orders_;
-  std::map<std::uint32_t, int> confirmed_hits_;  // by fault
   Instant next_question_;
   bool asking_ = false, asked_all_ = false, recorded_ = false;
   bool cancelled_ = false;
@@ -213,10 +214,7 @@ Status SystemSubject::start_taps(const Say& say) {
     if (*started) begun_.insert(tap.listen);
     Result<std::unique_ptr<TapHolder>> held = TapHolder::hold(
         loop_, tap.name, *control,
-        {[this](const TapMessage& message) {
-           heard_.insert(message.tap);
-           recorder_->message(message);
-         },
+        {[this](const TapMessage& message) { recorder_->message(message); },
          [this](std::int64_t number, const TapMessage& message) { on_hit(number, message); },
          [this](std::int64_t, const TapMessage& message) {
            recorder_->message(message);
@@ -224,7 +222,7 @@ Status SystemSubject::start_taps(const Say& say) {
            ends_->ended(victim_of(message.tap), {Instant{message.at_us}, {}, {}, {}});
          },
          [this](const std::string& why) { trouble(why); }, [this](pid_t pid) { on_guarded(pid); },
-         [this](std::int64_t) { on_outlived(); }});
+         [this](const std::string& what) { trouble(what); }});
     if (!held) return held.error();
     taps_[tap.name] = std::move(held).value();
     say("tap " + tap.name + ": " + tap.listen + " to " + tap.to +
@@ -234,27 +232,15 @@ Status SystemSubject::start_taps(const Say& say) {
 }
 
 Status SystemSubject::start_parts(const Say& say) {
+  std::vector<Part*> parts;
+  for (auto& [name, member] : members_) parts.push_back(&member.part);
+  if (Status up = start_all(loop_, parts, kStartLimit, [this] { return cancelled_; }); !up)
+    return up;
   for (auto& [name, member] : members_) {
-    if (const Status started = member.part.ensure_started(); !started) return started;
-  }
-  const Instant deadline = loop_.now() + kStartLimit;
-  for (auto& [name, member] : members_) {
-    while (!member.part.serves()) {
-      if (cancelled_) return Error{ErrorKind::Preflight, "interrupted"};
-      const Result<ProcessFacts> found = member.part.find();
-      if (loop_.now() >= deadline) {
-        return found ? Error{ErrorKind::Preflight, "part " + name +
-                                                       ": nothing takes connections "
-                                                       "at " +
-                                                       member.part.plan().ready}
-                     : found.error();
-      }
-      [[maybe_unused]] const bool early = loop_.run_until([this] { return cancelled_; }, kLook);
-    }
     member.up = true;
-    const Result<ProcessFacts> found = member.part.find();
+    const Result<std::string> found = member.part.description();
     if (!found) return found.error();
-    say("part " + name + ": " + described(*found, member.part.terms()));
+    say("part " + name + ": " + *found);
   }
   return {};
 }
@@ -269,7 +255,8 @@ Status SystemSubject::start(const Say& say) {
   Result<std::unique_ptr<RegtestChain>> chain = RegtestChain::open(plan_.chain, kStartLimit);
   if (!chain) return chain.error();
   chain_ = std::move(chain).value();
-  say("chain: regtest at " + plan_.chain.rpc + ", block " + std::to_string(chain_->start().height));
+  say("chain: regtest at " + chaos::without_secrets(plan_.chain.rpc) + ", block " +
+      std::to_string(chain_->start().height));
   // Only now: a request may need the node's cookie, which it writes after it has opened its port.
   Result<std::unique_ptr<HttpPayer>> payer = HttpPayer::create(loop_, plan_.payment);
   if (!payer) return payer.error();
@@ -304,18 +291,19 @@ void SystemSubject::keep_taps() {
 
 void SystemSubject::watch_orders() {
   const auto is_down = [](const auto& one) { return !one.second.up; };
-  hold_.emplace(loop_, seconds(plan_.chain.hold_blocks_s),
-                place_.longest_recovery_delay + return_limit() + kEndLimit,
-                BlockHold::Hooks{[this] { chain_->hold(kSeenLimit, [this] { keep_taps(); }); },
-                                 [this] { chain_->resume(); }, [this] { return chain_->height(); },
-                                 [this, is_down] { return std::ranges::any_of(members_, is_down); }});
+  hold_.emplace(
+      loop_, seconds(plan_.chain.hold_blocks_s),
+      place_.longest_recovery_delay + return_limit() + kEndLimit,
+      BlockHold::Hooks{[this] { chain_->hold(kSeenLimit, [this] { keep_taps(); }); },
+                       [this] { chain_->resume(); }, [this] { return chain_->height(); },
+                       [this, is_down] { return std::ranges::any_of(members_, is_down); }});
   orders_.emplace(
-      plan_, OpenOrders::View{
-                 [this] { return loop_.now(); },
-                 [this](Instant since) { return held_since(since); },
-                 [this]() -> const std::vector<Order>& { return payer_->asked(); },
-                 [this]() -> const std::vector<Order>& { return payer_->accepted(); },
-                 [this](const Order& order) { return chain_->arrived(order.address) > 0; }});
+      plan_,
+      OpenOrders::View{[this] { return loop_.now(); },
+                       [this](Instant since) { return held_since(since); },
+                       [this]() -> const std::vector<Order>& { return payer_->asked(); },
+                       [this]() -> const std::vector<Order>& { return payer_->accepted(); },
+                       [this](const Order& order) { return chain_->arrived(order.address) > 0; }});
 }
 
 void SystemSubject::ask_settled(std::function<void(Result<bool>)> done) {
@@ -344,7 +332,7 @@ void SystemSubject::ask_open(const std::vector<Order>& open) {
 std::string SystemSubject::environment_json() const {
   json out{{"format", "roulette-environment"},
            {"version", 1},
-           {"chain", plan_.chain.rpc},
+           {"chain", chaos::without_secrets(plan_.chain.rpc)},
            {"parts", json::object()},
            {"taps", json::object()}};
   utsname kernel{};
@@ -389,6 +377,7 @@ bool SystemSubject::is_node(const Part& part) const {
 int SystemSubject::strike(const Victim& victim, chaos::Signal how) {
   if (!open_) return -EAGAIN;
   hold_->begin();
+  keep_taps();
   if (how == chaos::Signal::Pause) return pause(victim.name);
   if (how != chaos::Signal::Kill && how != chaos::Signal::Term) return -EOPNOTSUPP;
   Member& member = members_.at(victim.name);
@@ -509,7 +498,7 @@ void SystemSubject::look_for_payment() {
   const bool paid = std::any_of(accepted.begin(), accepted.end(), [this](const Order& order) {
     return chain_->arrived(order.address) > 0;
   });
-  if (!paid || heard_.size() < taps_.size()) return gate_.arm(loop_.now() + kLook);
+  if (!paid) return gate_.arm(loop_.now() + kLook);
   open_ = true;
   for (const auto& [number, waiting] : waiting_) send(number);
 }
@@ -536,25 +525,38 @@ void SystemSubject::disarm(const Victim& by, std::uint32_t arm_id) {
   });
 }
 
-void SystemSubject::on_hit(std::int64_t number, const TapMessage& message) {
+void SystemSubject::on_hit(std::int64_t number, TapMessage message) {
+  const bool stops_mining = hold_->enabled() && !hold_->active();
+  if (stops_mining) chain_->hold(kSeenLimit, [this] { keep_taps(); });
+  trace_sender(message);
   recorder_->message(message);
-  const auto found = waiting_.find(number);
-  if (found == waiting_.end()) return taps_.at(message.tap)->release(number);
-  const Waiting waiting = found->second;
-  waiting_.erase(found);
-  const bool first = hold_->enabled() && !hold_->active();
-  if (first) chain_->hold(kSeenLimit, [this] { keep_taps(); });
-  // A block that was mined while the node's answer was on its way has confirmed the very
-  // transaction that the hold is for. The fault then waits for the next message.
-  if (first && chain_->in_newest_block(message.txid) &&
-      ++confirmed_hits_[waiting.arm.id] <= kMaxConfirmedHits) {
-    arm(victim_of(waiting.tap), {waiting.arm.id, waiting.arm.point, 1});
+  const auto waiting = waiting_.extract(number);
+  if (!waiting) {
+    taps_.at(message.tap)->release(number);
+  } else if (const chaos::Arm& armed = waiting.mapped().arm;
+             hold_->enabled() && chain_->in_block(message.txid)) {
+    // A block that was mined while the node's answer was on its way has confirmed the very
+    // transaction that the hold is for. The fault waits for the next message.
+    arm(victim_of(message.tap), {armed.id, armed.point, 1});
     taps_.at(message.tap)->release(number);
   } else {
-    hits_->hit(victim_of(waiting.tap), {waiting.arm.id, waiting.arm.point, waiting.arm.passes,
+    hits_->hit(victim_of(message.tap), {armed.id, armed.point, armed.passes,
                                         static_cast<std::uint64_t>(number), loop_.now()});
   }
-  if (first && !hold_->active()) chain_->resume();  // no fault was injected
+  if (stops_mining && !hold_->active()) chain_->resume();  // no fault was injected
+}
+
+// Reading /proc keeps the loop from running, for long on a busy machine.
+void SystemSubject::trace_sender(TapMessage& message) {
+  keep_taps();
+  std::vector<RunningPart> running;
+  for (const auto& [name, member] : members_) {
+    if (const Result<ProcessFacts> found = member.part.find())
+      running.push_back({name, found->pid, is_place_of(plan_.chain, member.part.plan().ready)});
+  }
+  trace_ = std::make_unique<SenderTrace>(taps_.at(message.tap)->route(), std::move(running));
+  message.sender = trace_->part();
+  keep_taps();
 }
 
 // Whoever would have sent the answer a moment later is being killed.
@@ -564,21 +566,10 @@ bool SystemSubject::kills_server_of(const std::string& tap) const {
   const bool to_node = is_place_of(plan_.chain, plan->to);
   return std::any_of(members_.begin(), members_.end(), [&](const auto& one) {
     const Member& member = one.second;
-    const bool serves = member.part.plan().ready == plan->to || (to_node && member.is_node);
+    const bool serves =
+        chaos::same_address(member.part.plan().ready, plan->to) || (to_node && member.is_node);
     return serves && member.dying && member.killed && member.paused == 0;
   });
-}
-
-// Somebody's database may well be killed at a message of their service. With one part alone it is
-// more likely that another process pays than the one that was named.
-void SystemSubject::on_outlived() {
-  const auto services = std::count_if(members_.begin(), members_.end(), [this](const auto& one) {
-    return !is_node(one.second.part);
-  });
-  if (services == 1)
-    trouble(
-        "whoever sent the message at which a part was killed lives on: if that is another "
-        "process of your service, name it under `parts`, too, and strike it");
 }
 
 void SystemSubject::release(const Victim& by, const chaos::Hit& hit) {
@@ -638,9 +629,9 @@ Status SystemSubject::end_parts() {
 }
 
 Status SystemSubject::finish(const std::function<Status()>& last_questions, const Say& say) {
-  if (!open_) {
-    trouble(heard_.size() < taps_.size() ? "a tap saw no traffic: is your program pointed at it?"
-                                         : "no payment reached this chain");
+  if (!open_) trouble("no payment reached this chain");
+  for (const auto& [name, tap] : taps_) {
+    if (const std::string unseen = tap->blind_spots(); !unseen.empty()) say(unseen);
   }
   start_struck();
   if (const Status asked = last_questions(); !asked) trouble(asked.error().message);
@@ -655,7 +646,7 @@ Status SystemSubject::finish(const std::function<Status()>& last_questions, cons
   if (!loop_.run_until([told] { return *told; }, kStatesLimit))
     trouble("the service did not tell the state of every payment");
   for (auto& [name, member] : members_) {
-    const Instant until = loop_.now() + kStands;
+    const Instant until = loop_.now() + kStands + member.part.probe_time();
     while (member.up && !member.part.serves() && loop_.now() < until) {
       [[maybe_unused]] const bool early = loop_.run_until([] { return false; }, kLook);
     }
@@ -690,51 +681,6 @@ Result<std::unique_ptr<chaos::Subject>> make_subject(runtime::EventLoop& loop,
                                                      const chaos::SystemPlan& plan,
                                                      const SystemPlace& place) {
   return std::unique_ptr<chaos::Subject>(std::make_unique<SystemSubject>(loop, plan, place));
-}
-
-Status describe_system(const chaos::SystemPlan& plan, const chaos::Subject::Say& say) {
-  runtime::EventLoop loop;
-  std::string missing;
-  const auto tell = [&](const std::string& name, const std::string& what, bool good) {
-    const std::string line = what.starts_with(name + ": ") ? what : name + ": " + what;
-    say(line);
-    if (!good) missing += (missing.empty() ? "" : "; ") + line;
-  };
-  for (const chaos::PartPlan& wanted : plan.parts) {
-    if (!wanted.command.empty()) {
-      tell("part " + wanted.name, "would be started: " + wanted.command.front(), true);
-      continue;
-    }
-    const Part part(loop, wanted, "/dev/null");
-    const Result<ProcessFacts> found = part.find();
-    tell("part " + wanted.name, found ? described(*found, part.terms()) : found.error().message,
-         found.ok());
-  }
-  for (const chaos::TapPlan& tap : plan.taps)
-    tell("tap " + tap.name, tap.listen + " to " + tap.to, true);
-  const auto payer = HttpPayer::create(loop, plan.payment);
-  if (payer) {
-    tell("payments", "asked for at " + plan.payment.request.url, true);
-  } else if (payer.error().kind != ErrorKind::Preflight || !starts_anything(plan)) {
-    tell("payments", payer.error().message, false);
-  } else {  // a secret may be written by a part at its start
-    tell("payments", payer.error().message + ", unless a part of the run makes it", true);
-  }
-  const auto starts_node = [&](const chaos::PartPlan& part) {
-    return !part.command.empty() && is_place_of(plan.chain, part.ready);
-  };
-  if (std::ranges::any_of(plan.parts, starts_node)) {
-    tell("chain", plan.chain.rpc + ", of a part that would be started", true);
-  } else {
-    const auto chain = RegtestChain::open(plan.chain, {});
-    tell("chain",
-         chain ? "regtest at " + plan.chain.rpc + ", block " +
-                     std::to_string((*chain)->start().height)
-               : chain.error().message,
-         chain.ok());
-  }
-  if (missing.empty()) return {};
-  return Error{ErrorKind::Preflight, "not all is there: " + missing};
 }
 
 }  // namespace roulette::system

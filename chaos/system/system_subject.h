@@ -2,7 +2,7 @@
 // its taps are the points, its own API is asked for payments, and the chain says who was paid.
 //
 // Invariants: nobody is struck, and no message held, before a first payment stood on the judged
-// chain and its tap saw traffic: the file's chain may not be the one that the service uses. A
+// chain: the file's chain may not be the one that the service uses. A
 // message that was held for somebody's death goes on when the kernel has told that death. The end
 // of a run leaves nothing dead that it killed, and ends only what it started.
 #pragma once
@@ -18,7 +18,7 @@ namespace roulette::system {
 
 struct SystemPlace {
   std::string run_dir;
-  std::string program;  // this tool: taps are processes of it
+  std::string program;                // this tool: taps are processes of it
   Duration longest_recovery_delay{};  // that the run itself waits before it brings a part back
 };
 
@@ -26,9 +26,5 @@ struct SystemPlace {
 [[nodiscard]] Result<std::unique_ptr<chaos::Subject>> make_subject(runtime::EventLoop& loop,
                                                                    const chaos::SystemPlan& plan,
                                                                    const SystemPlace& place);
-
-// Each part, tap and the chain as they are found now, a line each; touches nothing. Preflight where
-// something is missing, after all lines.
-[[nodiscard]] Status describe_system(const chaos::SystemPlan& plan, const chaos::Subject::Say& say);
 
 }  // namespace roulette::system

@@ -4,17 +4,10 @@
 #include <filesystem>
 #include <fstream>
 
-#include "common/runtime/http_url.h"
-
 namespace roulette::system {
 
 bool is_place_of(const chaos::ChainPlan& chain, const std::string& place) {
-  const auto numeric = [](const std::string& host) {
-    return host == "localhost" ? "127.0.0.1" : host;
-  };
-  const Result<runtime::HttpUrl> node = runtime::parse_http_url(chain.rpc);
-  const Result<runtime::HttpUrl> other = runtime::parse_http_url("http://" + place);
-  return node && other && node->port == other->port && numeric(node->host) == numeric(other->host);
+  return chaos::same_address(chaos::address_of_url(chain.rpc), place);
 }
 
 bool runs_bitcoin(const ProcessFacts& process) {

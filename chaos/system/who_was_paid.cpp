@@ -30,9 +30,9 @@ Blocks read_chain(const Chain& chain, const std::set<Bytes>& wanted) {
     ++height;
     const Result<bitcoin::Block> block = bitcoin::parse_block(raw);
     if (!block) {
-      return {{},
-              Doubt("exported-block-damaged", {{"height", height}})
-                  .with_detail(block.error().message)};
+      return {
+          {},
+          Doubt("exported-block-damaged", {{"height", height}}).with_detail(block.error().message)};
     }
     if (block->prev != last) return {{}, Doubt("exported-block-unlinked", {{"height", height}})};
     last = block->hash;
@@ -285,7 +285,7 @@ class Judge {
   std::map<std::string, Word> words_;
   std::int64_t last_fault_us_ = -1, last_return_us_ = 0;
   std::vector<std::string> open_;  // by their status, though the chain or a refusal settles them
-  bool status_speaks_ = false;  // of payments that were made
+  bool status_speaks_ = false;     // of payments that were made
   Judgement out_;
 };
 

@@ -93,7 +93,7 @@ struct Payments {
   std::vector<Absence> absences;
   std::vector<Fault> faults;
   Chain chain;
-  std::int64_t end_us = 0;           // when the chain was exported
+  std::int64_t end_us = 0;              // when the chain was exported
   std::vector<check::Finding> defects;  // of the records that all this was read from
 };
 
@@ -128,7 +128,7 @@ struct Finding {
 enum class Ruling : std::uint8_t { Pass, Fail, Inconclusive };
 struct Judgement {
   Ruling ruling = Ruling::Inconclusive;
-  std::vector<Finding> findings;    // each makes it fail
+  std::vector<Finding> findings;       // each makes it fail
   std::vector<check::Finding> doubts;  // each makes it inconclusive where nothing was found
   std::uint64_t orders = 0, paid = 0, refused = 0, failed = 0, unresolved = 0;
   std::uint64_t paid_after_faults = 0;

@@ -14,7 +14,8 @@ target_link_libraries(small_bundle PRIVATE roulette_flags Catch2::Catch2 roulett
 set_target_properties(small_bundle PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 function(python_test name)
   add_test(NAME ${name} COMMAND ${ROULETTE_PYTHON} -B ${ARGN})
-  set_tests_properties(${name} PROPERTIES LABELS unit TIMEOUT 300)
+  set_tests_properties(${name} PROPERTIES LABELS unit TIMEOUT 300
+    SKIP_REGULAR_EXPRESSION "${ROULETTE_PYTHON_SKIPPED}")
 endfunction()
 python_test("unit: Python alone verifies a bundle and finds every forgery"
   ${CMAKE_CURRENT_SOURCE_DIR}/verify_bundle_test.py $<TARGET_FILE:small_bundle>)
@@ -31,3 +32,11 @@ python_test("unit: JUnit files of a run and of a matrix are valid by a schema"
   ${CMAKE_CURRENT_SOURCE_DIR}/junit_test.py $<TARGET_FILE:small_bundle> $<TARGET_FILE:roulette>)
 python_test("unit: a bundle's views are what the Chaos Toolkit and OSCAL document"
   ${CMAKE_CURRENT_SOURCE_DIR}/evidence_views_test.py $<TARGET_FILE:small_bundle>)
+set(rules_test ${CMAKE_CURRENT_SOURCE_DIR}/verify_rules_test.py $<TARGET_FILE:small_bundle>
+  $<TARGET_FILE:roulette>)
+python_test("unit: nobody gains in either verifier by claiming other rules or wording"
+  ${rules_test} Rules)
+python_test("unit: both verifiers name an unparsable line appended to any record file"
+  ${rules_test} AppendedLines)
+python_test("unit: both verifiers reject Ed25519 points of small order"
+  ${rules_test} Ed25519 KeyOfNobody)

@@ -85,7 +85,8 @@ TEST_CASE("a second transaction to an order's address is paid twice, and both ar
   REQUIRE(finding.arrivals.size() == 2);
   for (const auto& tx : {first, second})
     CHECK(says(text_of(finding.stated), bitcoin::txid_to_hex(bitcoin::txid(tx))));
-  for (const Arrival& arrival : finding.arrivals) CHECK(says(text_of(finding.stated), arrival.block));
+  for (const Arrival& arrival : finding.arrivals)
+    CHECK(says(text_of(finding.stated), arrival.block));
   CHECK(says(text_of(finding.stated), twice.order.address));
   CHECK(says(text_of(finding.stated), "block 102"));
 }

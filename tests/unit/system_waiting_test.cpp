@@ -20,14 +20,13 @@ struct Waiting {
   std::set<std::string> in_block{"a"};
 
   OpenOrders orders() {
-    return {plan,
-            {[this] { return now; },
-             [this](Instant since) {
-               return std::max(Duration{}, std::min(now, held_until) - since);
-             },
-             [this]() -> const std::vector<Order>& { return asked; },
-             [this]() -> const std::vector<Order>& { return accepted; },
-             [this](const Order& order) { return in_block.contains(order.id); }}};
+    return {
+        plan,
+        {[this] { return now; },
+         [this](Instant since) { return std::max(Duration{}, std::min(now, held_until) - since); },
+         [this]() -> const std::vector<Order>& { return asked; },
+         [this]() -> const std::vector<Order>& { return accepted; },
+         [this](const Order& order) { return in_block.contains(order.id); }}};
   }
   // Seconds until the run may end, at most `most`.
   int wait(OpenOrders& open, int most = 5000) {

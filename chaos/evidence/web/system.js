@@ -57,7 +57,8 @@ function described(data, {escape, code, table}) {
   const within = (ms) => ms === null ? "no objective" : `${ms} ms`;
   return `<p>A service of its user's own, asked by ${code(`${payment.method} ${payment.url}`)}; HTTP ${
       escape(payment.accepted.join(", "))} is a promise${payment.refused.length === 0 ? "" :
-          `, ${escape(payment.refused.join(", "))} a refusal`}, anything else neither. Its chain: regtest at ${
+          `, ${escape(payment.refused.join(", "))} a refusal`} (unless the body reports an error, or the file
+      tests it), anything else neither. Its chain: regtest at ${
       code(chain.rpc)}, a block each ${escape(chain.mine_every_ms)} ms; a payment needs ${
       many(chain.confirmations, "confirmation")}${payment.paid_within_s === null ? "" :
           ` and is lost when it has none ${escape(payment.paid_within_s)} s after its promise`}.</p>` +

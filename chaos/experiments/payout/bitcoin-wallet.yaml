@@ -1,5 +1,5 @@
 # Bitcoin Core's own wallet as the payout service, as many pay from it: this run ends in `fail`.
-#   roulette run FILE        half a minute; needs nothing but the bitcoind that runs use
+#   roulette run FILE        under a minute; needs nothing but the bitcoind that runs use
 # Its `sendtoaddress` knows no id, so whoever asks again after a lost answer pays again. Record what was signed before
 # it is broadcast (careful.yaml), or look the payment up by its comment before you ask again.
 title: The node's own wallet is asked for payments, dies before it answers, and pays twice

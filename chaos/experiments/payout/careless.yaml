@@ -1,5 +1,5 @@
 # A payout service that broadcasts a payment and then writes its books: this run ends in `fail`.
-#   roulette run FILE        half a minute; needs nothing but python3 and the bitcoind that runs use
+#   roulette run FILE        under a minute; needs nothing but python3 and the bitcoind that runs use
 # What it writes lies below runs/payout. Every key: docs/YOUR_SYSTEM.md.
 title: A payout service dies between its broadcast and its books, and pays twice
 description: >-

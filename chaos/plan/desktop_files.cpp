@@ -1,5 +1,5 @@
-// See droppings.h. tools/verify_bundle.py has the same list.
-#include "chaos/check/droppings.h"
+// See desktop_files.h. tools/verify_bundle.py has the same list.
+#include "chaos/plan/desktop_files.h"
 
 #include <algorithm>
 #include <array>
@@ -7,26 +7,26 @@
 
 #include "chaos/plan/cluster_shape.h"
 
-namespace roulette::check {
+namespace roulette::chaos {
 namespace {
 
-constexpr std::array<std::string_view, 16> kDroppings{
+constexpr std::array<std::string_view, 16> kDesktopFiles{
     ".ds_store",    "._*",  // macOS; the second also beside each file it copies
     "thumbs.db",    "ehthumbs.db",   "desktop.ini",         // Windows
     ".directory",                                           // KDE
     "*~",           ".*.sw*",        "#*#",         ".#*",  // editors: copies, swap files, locks
-    ".nfs*",        ".fuse_hidden*",                        // deleted while somebody had it open
+    ".nfs*",        ".fuse_hidden*",                        // deleted while still open
     ".syncthing.*", "~syncthing~*",  ".stfolder*",  ".stignore"};
 
 }  // namespace
 
-bool is_dropping(std::string_view name) {
+bool is_desktop_file(std::string_view name) {
   std::string lower(name);
   std::transform(lower.begin(), lower.end(), lower.begin(), [](char c) {
     return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
   });
-  return std::any_of(kDroppings.begin(), kDroppings.end(),
-                     [&](std::string_view pattern) { return chaos::glob_match(pattern, lower); });
+  return std::any_of(kDesktopFiles.begin(), kDesktopFiles.end(),
+                     [&](std::string_view pattern) { return glob_match(pattern, lower); });
 }
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos
