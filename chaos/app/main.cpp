@@ -609,11 +609,9 @@ void add_evidence(CLI::App& app, KeyOptions& k, BundleOptions& b, VerifyOptions&
   verify->add_option("--governance", v.governance,
                      "The audit log that must have allowed the run: its fingerprint, as `govern "
                      "init` printed it");
-  verify
-      ->add_option(
-          "--min-rules", v.min_rules,
-          "Refuse a verdict that was judged under an older version of the rules (default 1)")
-      ->check(CLI::Range(1, 1'000'000));
+  add_number(*verify, "--min-rules", v.min_rules,
+             "Refuse a verdict that was judged under an older version of the rules (default 1)", 1,
+             1'000'000);
   verify->add_flag("--json", v.json, "The findings as JSON on stdout");
 }
 

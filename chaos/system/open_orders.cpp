@@ -12,6 +12,7 @@ namespace {
 constexpr Duration kLateWork = seconds(10);
 constexpr Duration kLastBlocks = seconds(10);  // for what was paid at the last moment
 constexpr Duration kLeastFirstPayment = seconds(45);
+constexpr std::size_t kRecentOrders = 64;
 constexpr Duration kOnlyRejections = seconds(10);
 constexpr Duration kOnlyOutage = seconds(45);  // the service may be starting behind a proxy
 
@@ -54,6 +55,17 @@ Duration OpenOrders::longest_wait() const {
 bool OpenOrders::heard(const StatusAnswer& answer) {
   const auto [known, first] = told_.try_emplace(answer.order, answer.told);
   return std::exchange(known->second, answer.told) != answer.told || first;
+}
+
+std::vector<Order> OpenOrders::recent() const {
+  const std::vector<Order>& accepted = view_.accepted();
+  std::vector<Order> out;
+  for (std::size_t i = accepted.size() - std::min(accepted.size(), kRecentOrders);
+       i < accepted.size(); ++i) {
+    const auto known = told_.find(accepted[i].id);
+    if (known == told_.end() || known->second == Told::Open) out.push_back(accepted[i]);
+  }
+  return out;
 }
 
 bool OpenOrders::anything_paid() {

@@ -34,6 +34,9 @@ class OpenOrders {
   // True when the answer differs from the last one for its order, and so should be recorded.
   [[nodiscard]] bool heard(const StatusAnswer& answer);
 
+  // The newest accepted orders that the service has not reported as paid or failed.
+  [[nodiscard]] std::vector<Order> recent() const;
+
   struct Look {
     std::vector<Order> open;
     bool over = false;    // the run may end

@@ -60,6 +60,7 @@ struct RegtestChain::State {
   std::map<Bytes, std::int64_t> arrived;
   std::string trouble;
   std::int64_t kept_blocks = 0;
+  std::map<std::string, std::vector<Bytes>> scripts;  // of each transaction that was seen
   bool held = false, mining = false, mine_at_once = false;
   std::uint64_t seen = 0;  // the newest wish that a whole look came behind
   std::condition_variable looked_again;
@@ -83,6 +84,17 @@ struct RegtestChain::State {
     [[maybe_unused]] const bool early = loop.run_until([this] { return ending.load(); }, time);
   }
 
+  // For the steady thread. `done` is called with `shared` locked.
+  bool wait(const std::function<bool()>& done, Duration limit,
+            const std::function<void()>& meanwhile) {
+    for (Duration waited{}; waited < limit; waited = waited + kLook) {
+      meanwhile();
+      std::unique_lock lock(shared);
+      if (looked_again.wait_for(lock, std::chrono::microseconds(kLook.us), done)) return true;
+    }
+    return false;
+  }
+
   std::string tip() const {
     return blocks.empty() ? bitcoin::txid_to_hex(start.hash) : blocks.back().hash;
   }
@@ -95,6 +107,13 @@ struct RegtestChain::State {
     return hash == bitcoin::txid_to_hex(start.hash) ? std::optional<std::size_t>(0) : std::nullopt;
   }
 
+  // With `shared` locked.
+  void keep_scripts(const std::string& txid, const bitcoin::Transaction& transaction) {
+    const auto [kept, is_new] = scripts.try_emplace(txid);
+    if (!is_new) return;
+    for (const bitcoin::TxOut& output : transaction.outputs) kept->second.push_back(output.script);
+  }
+
   void count(const Kept& kept, bool there) {
     const std::lock_guard lock(shared);
     kept_blocks += there ? 1 : -1;
@@ -103,11 +122,16 @@ struct RegtestChain::State {
       there ? static_cast<void>(mined.insert(txid)) : static_cast<void>(mined.erase(txid));
       for (const bitcoin::TxOut& output : kept.block.transactions[i].outputs)
         arrived[output.script] += there ? output.amount_sat : -output.amount_sat;
+      keep_scripts(txid, kept.block.transactions[i]);
     }
   }
 
   void keep_payment(const std::string& txid, const std::string& hex) {
-    if (known.insert(txid).second) payments.push_back({txid, hex});
+    if (!known.insert(txid).second) return;
+    payments.push_back({txid, hex});
+    const auto transaction = bitcoin::parse_transaction(from_hex(hex).value_or(Bytes{}));
+    const std::lock_guard lock(shared);
+    if (transaction) keep_scripts(txid, *transaction);
   }
 
   Status take_branch(std::size_t fork, std::vector<Kept> branch) {
@@ -313,16 +337,20 @@ bool RegtestChain::in_block(const std::string& txid) const {
   return state_->mined.contains(txid);
 }
 
+std::vector<Bytes> RegtestChain::scripts_paid_by(const std::string& txid, Duration limit,
+                                                 const std::function<void()>& meanwhile) {
+  if (!state_->wait([&] { return state_->scripts.contains(txid); }, limit, meanwhile)) return {};
+  const std::lock_guard lock(state_->shared);
+  return state_->scripts.at(txid);
+}
+
 void RegtestChain::hold(Duration limit, const std::function<void()>& meanwhile) {
-  for (Duration waited{}; waited < limit; waited = waited + kLook) {
-    std::unique_lock lock(state_->shared);
+  {
+    const std::lock_guard lock(state_->shared);
     state_->held = true;
-    if (state_->looked_again.wait_for(lock, std::chrono::microseconds(kLook.us),
-                                      [&] { return !state_->mining; }))
-      return;
-    lock.unlock();
-    meanwhile();
   }
+  // A block that comes later than this shows in the hold's record.
+  state_->wait([&] { return !state_->mining; }, limit, meanwhile);
 }
 
 void RegtestChain::resume() {
@@ -334,14 +362,7 @@ void RegtestChain::resume() {
 bool RegtestChain::see_all(Duration limit, const std::function<void()>& meanwhile) {
   state_->before_kill = true;
   const std::uint64_t wish = ++state_->wishes;
-  for (Duration waited{}; waited < limit; waited = waited + kLook) {
-    meanwhile();
-    std::unique_lock lock(state_->shared);
-    if (state_->looked_again.wait_for(lock, std::chrono::microseconds(kLook.us),
-                                      [&] { return state_->seen >= wish; }))
-      return true;
-  }
-  return false;
+  return state_->wait([&] { return state_->seen >= wish; }, limit, meanwhile);
 }
 
 void RegtestChain::mine_on() {

@@ -11,6 +11,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "chaos/plan/system_plan.h"
 #include "chaos/system/who_was_paid.h"
@@ -36,6 +37,10 @@ class RegtestChain {
   // The newest block that was seen, and whether any has this transaction. Any thread.
   [[nodiscard]] std::int64_t height() const;
   [[nodiscard]] bool in_block(const std::string& txid) const;
+  // The output scripts of a transaction. Waits up to `limit` for the node to show it, calling
+  // `meanwhile` ten times a second; empty if it does not.
+  [[nodiscard]] std::vector<Bytes> scripts_paid_by(const std::string& txid, Duration limit,
+                                                   const std::function<void()>& meanwhile);
   // No block is mined until resume(). Waits up to `limit` for one that is being mined, calling
   // `meanwhile` ten times a second.
   void hold(Duration limit, const std::function<void()>& meanwhile);

@@ -19,7 +19,7 @@ target_link_libraries(roulette_requests PUBLIC roulette_curl_client roulette_cha
 target_compile_options(roulette_requests PRIVATE $<$<CONFIG:Release>:-O1>)
 
 add_library(roulette_chaos_system STATIC
-  system/block_hold.cpp system/open_orders.cpp
+  system/block_hold.cpp system/open_orders.cpp system/payment_messages.cpp
   system/container_keeper.cpp system/http_framer.cpp system/http_payer.cpp
   system/left_parts.cpp system/node_rpc.cpp system/part.cpp
   system/recorder.cpp system/regtest_chain.cpp system/rpc_message.cpp system/standing_taps.cpp

@@ -20,6 +20,7 @@
 #include "chaos/system/left_parts.h"
 #include "chaos/system/open_orders.h"
 #include "chaos/system/part.h"
+#include "chaos/system/payment_messages.h"
 #include "chaos/system/recorder.h"
 #include "chaos/system/regtest_chain.h"
 #include "chaos/system/standing_taps.h"
@@ -118,7 +119,7 @@ class SystemSubject final : public chaos::Subject,
   void disarm(const Victim& by, std::uint32_t arm_id) override;
   void release(const Victim& by, const chaos::Hit& hit) override;
   Status lose(const Victim& by, const chaos::Hit& hit) override {
-    hold_->begin();
+    before_fault();
     taps_.at(by.name)->lose(static_cast<std::int64_t>(hit.sequence));
     return {};
   }
@@ -167,7 +168,9 @@ class SystemSubject final : public chaos::Subject,
   void on_back(const std::string& name, const Result<ProcessFacts>& back);
   void keep_taps();
   void watch_orders();
-  void ask_open(const std::vector<Order>& open);
+  void before_fault();
+  void follow_recent_orders();
+  bool ask_open(const std::vector<Order>& open);
   void start_struck();
   void go_on();
   Status end_parts();
@@ -195,6 +198,9 @@ class SystemSubject final : public chaos::Subject,
   bool open_ = false;              // somebody may be struck
   std::optional<BlockHold> hold_;  // these two exist once it has started
   std::optional<OpenOrders> orders_;
+  PaymentMessages messages_;
+  std::uint64_t faults_ = 0;
+  runtime::Timer recent_{loop_, [this] { follow_recent_orders(); }};
   Instant next_question_;
   bool asking_ = false, asked_all_ = false, recorded_ = false;
   bool cancelled_ = false;
@@ -214,7 +220,10 @@ Status SystemSubject::start_taps(const Say& say) {
     if (*started) begun_.insert(tap.listen);
     Result<std::unique_ptr<TapHolder>> held = TapHolder::hold(
         loop_, tap.name, *control,
-        {[this](const TapMessage& message) { recorder_->message(message); },
+        {[this](const TapMessage& message) {
+           messages_.delivered(message.txid);
+           recorder_->message(message);
+         },
          [this](std::int64_t number, const TapMessage& message) { on_hit(number, message); },
          [this](std::int64_t, const TapMessage& message) {
            recorder_->message(message);
@@ -306,18 +315,31 @@ void SystemSubject::watch_orders() {
                        [this](const Order& order) { return chain_->arrived(order.address) > 0; }});
 }
 
+void SystemSubject::before_fault() {
+  hold_->begin();
+  if (++faults_ == 1) recent_.arm(loop_.now() + kLook);
+}
+
+// A service may report an order as failed for a while after a crash, and pay it all the same.
+void SystemSubject::follow_recent_orders() {
+  ask_open(orders_->recent());
+  recent_.arm(loop_.now() + kLook);
+}
+
 void SystemSubject::ask_settled(std::function<void(Result<bool>)> done) {
+  recent_.cancel();
   OpenOrders::Look look = orders_->look();
   if (!look.gave_up.empty()) trouble(look.gave_up);
   // The first round asks about every order: one without an answer may be open at the service.
-  if (!look.over) ask_open(asked_all_ ? look.open : payer_->asked());
+  if (!look.over && ask_open(asked_all_ ? look.open : payer_->asked())) asked_all_ = true;
   const bool over = look.over && !hold_->active();
   loop_.post([over, done = std::move(done)] { done(over); });
 }
 
-void SystemSubject::ask_open(const std::vector<Order>& open) {
-  if (open.empty() || asking_ || loop_.now() < next_question_) return;
-  asking_ = asked_all_ = true;
+// False where it is too early for the next round.
+bool SystemSubject::ask_open(const std::vector<Order>& open) {
+  if (open.empty() || asking_ || loop_.now() < next_question_) return false;
+  asking_ = true;
   payer_->ask_states(
       open,
       [this](const StatusAnswer& answer) {
@@ -327,6 +349,7 @@ void SystemSubject::ask_open(const std::vector<Order>& open) {
         asking_ = false;
         next_question_ = loop_.now() + kAskAgain;
       });
+  return true;
 }
 
 std::string SystemSubject::environment_json() const {
@@ -376,7 +399,7 @@ bool SystemSubject::is_node(const Part& part) const {
 
 int SystemSubject::strike(const Victim& victim, chaos::Signal how) {
   if (!open_) return -EAGAIN;
-  hold_->begin();
+  before_fault();
   keep_taps();
   if (how == chaos::Signal::Pause) return pause(victim.name);
   if (how != chaos::Signal::Kill && how != chaos::Signal::Term) return -EOPNOTSUPP;
@@ -528,21 +551,22 @@ void SystemSubject::disarm(const Victim& by, std::uint32_t arm_id) {
 void SystemSubject::on_hit(std::int64_t number, TapMessage message) {
   const bool stops_mining = hold_->enabled() && !hold_->active();
   if (stops_mining) chain_->hold(kSeenLimit, [this] { keep_taps(); });
+  const std::uint64_t faults_before = faults_;
   trace_sender(message);
   recorder_->message(message);
   const auto waiting = waiting_.extract(number);
   if (!waiting) {
     taps_.at(message.tap)->release(number);
   } else if (const chaos::Arm& armed = waiting.mapped().arm;
-             hold_->enabled() && chain_->in_block(message.txid)) {
-    // A block that was mined while the node's answer was on its way has confirmed the very
-    // transaction that the hold is for. The fault waits for the next message.
+             !messages_.is_worth_a_fault(message.txid, payer_->asked(), *chain_, hold_->enabled(),
+                                         [this] { keep_taps(); })) {
     arm(victim_of(message.tap), {armed.id, armed.point, 1});
     taps_.at(message.tap)->release(number);
   } else {
     hits_->hit(victim_of(message.tap), {armed.id, armed.point, armed.passes,
                                         static_cast<std::uint64_t>(number), loop_.now()});
   }
+  if (faults_ == faults_before) messages_.delivered(message.txid);
   if (stops_mining && !hold_->active()) chain_->resume();  // no fault was injected
 }
 
@@ -615,6 +639,7 @@ void SystemSubject::start_struck() {
 
 Status SystemSubject::end_parts() {
   gate_.cancel();
+  recent_.cancel();
   start_struck();
   taps_.clear();
   for (auto& [name, member] : members_) {

@@ -129,6 +129,19 @@ class Unconfirmed(Service):
         self.assertEqual(first["from_height"], first["until_height"])
         self.assertGreater(second["from_height"], first["until_height"])
 
+    def test_rebroadcasts(self):
+        """Of any three broadcasts, two are no new payment of the run."""
+        self.split_coin(100)
+        point = "node-rpc.sendrawtransaction.answer.before"
+        kills = [{"target": {"part": "payout"}, "signal": "SIGKILL",
+                  "trigger": {"point": point, "occurrence": n}} for n in (1, 8, 15)]
+        slow = [SHORT_HOLD, ("duration_s: 10", "duration_s: 15")]
+        done, verdict = self.verdict_of(self.prepare("rebroadcasts", slow, kills))
+        self.assertEqual(verdict["verdict"], "fail", done.stderr)
+        extra = sum(one["arguments"]["times"] - 1 for one in verdict["findings"]
+                    if one["code"] == "paid-twice")
+        self.assertEqual(extra, verdict["faults"]["proven"], done.stderr)
+
     def test_other_miner(self):
         self.split_coin(50)
         path = self.prepare("plain", [SHORT_HOLD])
@@ -148,6 +161,12 @@ class Open(Service):
         self.split_coin(50)
         wait = ("paid_within_s: 10", "wait_for_open_s: 3")
         self.is_inconclusive(self.prepare("never-closes", [SHORT_HOLD, wait]), "orders-still-open")
+
+    def test_fails_for_a_while(self):
+        self.split_coin(50)
+        done, verdict = self.verdict_of(self.prepare("fails-for-a-while"))
+        self.assertEqual({one["code"] for one in verdict["findings"] if one["kind"] == "violation"},
+                         {"paid-but-told-failed"}, done.stderr)
 
     def test_without_status(self):
         self.split_coin(50)

@@ -13,6 +13,10 @@ hidden_bug_test(Unconfirmed.test_confirmed_only
 hidden_bug_test(Unconfirmed.test_single_coin
   "a wallet with a single coin passes, and blocks are mined between two holds")
 hidden_bug_test(Unconfirmed.test_other_miner "blocks of another miner during a hold are no pass")
+hidden_bug_test(Unconfirmed.test_rebroadcasts
+  "a fault is not spent on a rebroadcast or on a stranger's payment")
+hidden_bug_test(Open.test_fails_for_a_while
+  "a paid order that is reported as failed for a while fails")
 hidden_bug_test(Open.test_never_closes "orders that stay open make a run inconclusive")
 hidden_bug_test(Open.test_without_status
   "without a status the headline says that later retries were not observed")

@@ -2,8 +2,9 @@
 
   wallet_services.py KIND <the other arguments of payout_service.py>
 
-Two have a bug that fast blocks hide; the others are correct and must bear blocks being held.
+Some have a bug that a run could miss; the others are correct and must bear blocks being held.
 """
+import os
 import sys
 import threading
 import time
@@ -94,20 +95,42 @@ class ConfirmedCoinsOnly(payout_service.Payouts):
         return self.node.call("signrawtransactionwithwallet", funded)["hex"]
 
 
+class Rebroadcasts(payout_service.Payouts):
+    """Careless. Before each payment it sends the previous one again, and pays a stranger."""
+
+    def __init__(self, careful, *given):
+        super().__init__(False, *given)
+        self.last = None
+
+    def signed(self, address, btc):
+        if self.last:
+            self.send(self.last)
+        self.send(super().signed(self.node.call("getnewaddress"), btc))
+        self.last = super().signed(address, btc)
+        return self.last
+
+
 class Handler(payout_service.Handler):
-    """The kind `never-closes` reports its first order as open for ever."""
+    """`never-closes` reports its first order as open for ever. `fails-for-a-while` reports every
+    order as failed during the first seconds after a restart."""
+    began = time.monotonic()
+    restarted = os.path.exists("books.sqlite")
 
     def answer(self, status, body):
         if self.command == "GET" and sys.orig_argv[2] == "never-closes":
             first = self.payouts.books.execute("SELECT id FROM payouts ORDER BY rowid").fetchone()
             body = {"state": "open"} if self.path.endswith(first[0]) else body
+        if self.command == "GET" and sys.orig_argv[2] == "fails-for-a-while" and \
+                self.restarted and time.monotonic() - self.began < 8:
+            body = {"state": "failed"}
         super().answer(status, body)
 
 
 KINDS = {"ignores-mempool": IgnoresMempool, "reads-mempool": ReadsMempool,
          "pays-stuck-again": PaysStuckAgain, "bumps-fees": BumpsFees,
          "confirmed-only": ConfirmedCoinsOnly, "plain": payout_service.Payouts,
-         "never-closes": payout_service.Payouts}
+         "never-closes": payout_service.Payouts, "fails-for-a-while": payout_service.Payouts,
+         "rebroadcasts": Rebroadcasts}
 
 if __name__ == "__main__":
     payout_service.Payouts, payout_service.Handler = KINDS[sys.argv[1]], Handler
