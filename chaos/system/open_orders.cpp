@@ -11,7 +11,7 @@ namespace {
 // A service that has just recovered, or has just closed an order, may still send a transaction.
 constexpr Duration kLateWork = seconds(10);
 constexpr Duration kLastBlocks = seconds(10);  // for what was paid at the last moment
-constexpr Duration kLeastFirstPayment = seconds(45);
+constexpr Duration kLeastPaymentWait = seconds(45);
 constexpr std::size_t kRecentOrders = 64;
 constexpr Duration kOnlyRejections = seconds(10);
 constexpr Duration kOnlyOutage = seconds(45);  // the service may be starting behind a proxy
@@ -38,9 +38,9 @@ Duration OpenOrders::open_limit() const {
   return paid_within_ ? std::max(wait_for_open_, *paid_within_ + kLastBlocks) : wait_for_open_;
 }
 
-Duration OpenOrders::first_payment_limit() const {
+Duration OpenOrders::payment_limit() const {
   const Duration promised =
-      paid_within_ ? std::max(kLeastFirstPayment, *paid_within_ + kLastBlocks) : wait_for_open_;
+      paid_within_ ? std::max(kLeastPaymentWait, *paid_within_ + kLastBlocks) : wait_for_open_;
   return promised + block_interval_;
 }
 
@@ -102,8 +102,11 @@ OpenOrders::Look OpenOrders::look() {
     out.over = !has_status_ || running_since(last_closed_.value_or(now)) >= kLateWork;
     return out;
   }
+  // An order that is unpaid after its deadline is lost: waiting longer would hide that.
+  const bool overdue =
+      paid_within_ && !std::all_of(out.open.begin(), out.open.end(), view_.in_block);
   const Duration limit =
-      anything_paid() ? open_limit() : std::min(open_limit(), first_payment_limit());
+      overdue || !anything_paid() ? std::min(open_limit(), payment_limit()) : open_limit();
   out.over = running_since(first_look_.value_or(now)) >= limit;
   if (out.over) {
     out.gave_up = "orders still open " + whole_seconds(limit) +
@@ -121,8 +124,8 @@ std::optional<std::string> OpenOrders::hopeless(bool rejecting) {
     return "the service accepted no order in " + whole_seconds(now - *began_);
   }
   if (!first_accepted_) first_accepted_ = now;
-  if (now - *first_accepted_ < first_payment_limit() || anything_paid()) return std::nullopt;
-  return "no payment reached this chain within " + whole_seconds(first_payment_limit()) +
+  if (now - *first_accepted_ < payment_limit() || anything_paid()) return std::nullopt;
+  return "no payment reached this chain within " + whole_seconds(payment_limit()) +
          " of the first accepted order: check that the service pays on the node of chain.rpc and "
          "that its wallet has coins";
 }

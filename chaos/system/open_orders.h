@@ -56,7 +56,7 @@ class OpenOrders {
   [[nodiscard]] std::vector<Order> open_now() const;
   [[nodiscard]] bool anything_paid();
   [[nodiscard]] Duration open_limit() const;
-  [[nodiscard]] Duration first_payment_limit() const;
+  [[nodiscard]] Duration payment_limit() const;
   [[nodiscard]] Duration watch_after_recovery() const;
 
   View view_;

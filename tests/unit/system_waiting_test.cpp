@@ -78,6 +78,22 @@ TEST_CASE("a run waits for an unpaid order that the service accepted or knows, a
   CHECK(open.look().open.empty());
 }
 
+TEST_CASE("an order that is unpaid after paid_within_s is not waited for like an open one") {
+  Waiting run;
+  run.asked.push_back({"b", "", 1});
+  run.accepted = run.asked;
+  run.plan.chain.mine_every_ms = 1000;
+  const auto waited = [&] {
+    OpenOrders open = run.orders();
+    return run.wait(open);
+  };
+  CHECK(waited() == 120);
+  run.plan.payment.paid_within_s = 10;
+  CHECK(waited() == 46);
+  run.plan.payment.paid_within_s = 600;
+  CHECK(waited() == 610);
+}
+
 TEST_CASE("a run is hopeless when no order is accepted, or none is paid") {
   Waiting run;
   run.accepted.clear();
