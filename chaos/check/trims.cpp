@@ -61,7 +61,7 @@ void check_trims(const History& history, Findings& out) {
     out.checked();
     if (spoken_for(voices, e.index, replicas)) continue;
     out.violation(e.at,
-                  {"snapshot-without-majority", {{"process", e.process}, {"index", e.index}}});
+                  {"snapshot-lacks-majority", {{"process", e.process}, {"index", e.index}}});
   }
   for (const Trimmed& trim : history.events.trim_orders) {
     if (trim.up_to >= trim.newest) {

@@ -121,7 +121,7 @@ std::span<const Wording> cluster_wording() {
       // trims.cpp
       {"trim-not-ordered", "{process} told a trim that it never told to have ordered"},
       {"snapshot-not-ordered", "{process} told a snapshot that it never told to have ordered"},
-      {"snapshot-without-majority",
+      {"snapshot-lacks-majority",
        "{process} completed snapshot {index}, whose digest no majority of replicas had reported"},
       {"trimmed-to-newest-snapshot", "{process} trimmed the log up to its newest snapshot"},
       {"trim-without-majority",

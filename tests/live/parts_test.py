@@ -160,7 +160,7 @@ class Commands(Stage):
             done = self.tool("run", self.write({"command": ["start"], **ready}))
             child = int((self.folder / "child").read_text())
             self.check(done, 2, f"left process {child} in the background", "foreground")
-            self.assertIn((stat_of(child) or "Z")[0], "Z", "the child is ended")
+            self.assertEqual((stat_of(child) or (0, "Z"))[1], "Z", "the child is ended")
 
     def test_exits(self):
         self.script("start", 'echo "no login as u with $2"; echo "at pg://u:Hunter22@db"; exit 3')
@@ -168,7 +168,7 @@ class Commands(Stage):
         exits = {"command": ["start", "--password", PASSWORD]}
         done = self.tool("run", self.write(None, system={"parts": {"a": waits, "web": exits}}))
         self.check(done, 2, "part web: its command exited with status 3; its log ends: no login "
-                   "as u with *** | at pg://u:***@db")
+                   "as u with *** | at pg://***@db")
 
 
 class Input(Stage):

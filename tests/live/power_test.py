@@ -84,7 +84,7 @@ class Power(unittest.TestCase):
         self.assertEqual(done.returncode, 2, done.stdout + done.stderr)
         self.assertIn("signal: power-loss does not work here", done.stderr)
         self.assertIn("seccomp", done.stderr)
-        self.assertFalse(list(run_folder(runs).rglob("stderr.log")), "something was started")
+        self.assertFalse(list(runs.rglob("stderr.log")), "something was started")
 
 
 if __name__ == "__main__":

@@ -39,6 +39,7 @@ function(conform_test words script)
   add_test(NAME "live: ${words}" COMMAND ${ROULETTE_PYTHON} -B ${script} ${ARGN}
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties("live: ${words}" PROPERTIES LABELS live TIMEOUT 600 COST 120
+    SKIP_REGULAR_EXPRESSION "${ROULETTE_PYTHON_SKIPPED}"
     ENVIRONMENT ROULETTE=$<TARGET_FILE:roulette>)
 endfunction()
 conform_test("the JavaScript signer keeps every rule" tests/live/conform_test.py

@@ -126,7 +126,8 @@ endforeach()
 set(name "sim: daemons with planted bugs refuse to serve without one, and are not installed")
 add_test(NAME ${name} COMMAND ${ROULETTE_PYTHON} -B
   ${CMAKE_CURRENT_SOURCE_DIR}/planted_daemons_test.py ${CMAKE_BINARY_DIR} ${planted_daemons})
-set_tests_properties(${name} PROPERTIES LABELS sim TIMEOUT 120)
+set_tests_properties(${name} PROPERTIES LABELS sim TIMEOUT 120
+  SKIP_REGULAR_EXPRESSION "${ROULETTE_PYTHON_SKIPPED}")
 function(live_hunt_test words bug)
   add_test(NAME "live: ${words}" COMMAND planted-hunt ${CMAKE_BINARY_DIR}/live-runs/planted ${bug}
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})

@@ -26,7 +26,7 @@ TEST_CASE("a service that paid twice is told as a post-mortem and a runbook") {
   const std::string postmortem = postmortem_markdown(*incident);
   CHECK(holds(postmortem, "1 PAID TWICE"));
   CHECK(holds(postmortem, "| asks again, under the same id | history.ndjson"));
-  CHECK(holds(postmortem, "Likely remedy: Write the signed transaction down"));
+  CHECK(holds(postmortem, "Likely remedy: Store the signed transaction"));
   CHECK(holds(postmortem, "`exact-amounts` held"));
   CHECK(holds(postmortem, "found\\_in") == false);
   CHECK(holds(postmortem, "    found_in: \""));

@@ -72,7 +72,7 @@ TEST_CASE("secrets are read from the environment and from files when a request i
                      {"X-Token", {HeaderValue::From::File, path}}};
   ::unsetenv("SYSTEM_TEST_TOKEN");
   CHECK(render(request, kOrder).error().message ==
-        "header Authorization: the environment has no variable SYSTEM_TEST_TOKEN");
+        "header Authorization: the environment has no variable SYSTEM_TEST_TOKEN, or it is empty");
   ::setenv("SYSTEM_TEST_TOKEN", "Bearer one", 1);
   CHECK_FALSE(render(request, kOrder).ok());
   std::ofstream(path) << "two\n";
