@@ -288,7 +288,7 @@ function scenario(data) {
   const {points_observed: observed, points_tested: tested} = data.verdict.coverage;
   const untested = Object.entries(observed).filter(([point]) => !Object.hasOwn(tested, point))
       .map(([point, count]) => [code(point), escape(count)]);
-  return table("Where this run's faults struck", ["place", "#faults"], rows) +
+  return table("Where this run's faults were injected", ["place", "#faults"], rows) +
       (untested.length === 0 ? "" :
           table("Points that were observed and not tested", ["place", "#times"], untested));
 }
