@@ -88,7 +88,8 @@ std::string last_key(const std::string& pointer) {
 const json* Fields::find(const std::string& pointer) const {
   if (!document_.lines.contains(pointer)) return nullptr;
   const json& found = document_.tree.at(json::json_pointer(pointer));
-  return found.empty() || found == "" ? nullptr : &found;
+  const bool blank = found.is_string() ? found.get<std::string>().empty() : found.empty();
+  return blank ? nullptr : &found;
 }
 
 const json* Fields::take(const std::string& pointer) {

@@ -108,7 +108,7 @@ std::string words_of(const govern::Entry& entry) {
                     "  " + entry.act;
   if (entry.act == govern::acts::kFounded) return out;
   for (const auto& [key, value] : entry.facts.items())
-    if (!value.is_structured() && value != "")
+    if (!value.is_structured() && !(value.is_string() && value.get<std::string>().empty()))
       out += "  " + key + "=" + (value.is_string() ? value.get<std::string>() : value.dump());
   return visible_line(out);
 }

@@ -61,7 +61,9 @@ std::optional<Finding> untold_moment_of(const History& history, const FaultRecor
       {"restarted", fault.restarted_us},
       {pauses_victim(fault) ? "continued" : "ready", fault.ready_us}};
   const auto& moments = history.events.moments;
-  for (const auto& [name, t_us] : due) {
+  for (const auto& moment : due) {
+    const char* const name = moment.first;
+    const std::optional<std::int64_t> t_us = moment.second;
     if (loses_message(fault) && name == std::string("ready")) continue;  // it never was away
     if (!t_us || std::any_of(moments.begin(), moments.end(), [&](const FaultMoment& told) {
           return told.fault_id == fault.fault_id && told.name == fault.victim &&

@@ -30,7 +30,7 @@ struct SignerTalk::State {
       return transport->close(*open, why);
     }
     if (auto* hello = std::get_if<wire::Hello>(&*message)) {
-      greeting = std::move(*hello);
+      greeting = *hello;
       return;
     }
     if (heard) heard(*message);

@@ -415,8 +415,9 @@ class Renewer {
   // To a coordinator's signers, those that join.
   void introduce(json& signers) const {
     for (const auto& [name, config] : newcomers_) {
+      const std::string& wanted = name;  // clang 14 lets no lambda capture a binding
       const bool known = std::any_of(signers.begin(), signers.end(), [&](const json& one) {
-        return one.value("name", "") == name;
+        return one.value("name", "") == wanted;
       });
       if (!known) signers.push_back({{"name", name}, {"address", config.at("listen")}});
     }

@@ -86,9 +86,9 @@ Status DurableNames::list_into(Listings& out, const fs::path& folder, bool recur
 }
 
 void DurableNames::synced(Listings listings) {
-  for (auto& [id, listing] : listings) {
-    Listing& known = durable_[id];
-    if (known.turn <= listing.turn) known = std::move(listing);
+  for (auto& entry : listings) {
+    Listing& known = durable_[entry.first];
+    if (known.turn <= entry.second.turn) known = std::move(entry.second);
   }
 }
 
