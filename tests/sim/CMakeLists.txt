@@ -103,7 +103,7 @@ roulette_test(NAME test_mutants TIER sim TIMEOUT 300
 set(planted_folder ${CMAKE_BINARY_DIR}/tests/planted-bugs)
 add_executable(planted-hunt planted_hunt.cpp ${CMAKE_SOURCE_DIR}/chaos/app/mutants_live.cpp
   ${CMAKE_SOURCE_DIR}/chaos/app/fan_out.cpp ${CMAKE_SOURCE_DIR}/common/base/mutants.cpp)
-target_link_libraries(planted-hunt PRIVATE roulette_one_run roulette_chaos_system
+target_link_libraries(planted-hunt PRIVATE roulette_one_run roulette_chaos_run roulette_chaos_system
   nlohmann_json::nlohmann_json)
 target_compile_definitions(planted-hunt PRIVATE ROULETTE_MUTANTS)
 target_compile_options(planted-hunt PRIVATE $<$<CONFIG:Release>:-O1>)
