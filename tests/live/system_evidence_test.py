@@ -45,12 +45,16 @@ class Evidence(unittest.TestCase):
 
     def test_story(self):
         """Asked, sent, killed there, asked again, paid in two transactions; then what to change."""
-        order, (first, second) = self.wrong()
+        order, in_chain = self.wrong()
+        # After a hold both are in one block, in either order.
+        (first,) = [one["txid"] for one in records(self.run_dir / "state/taps.ndjson")
+                    if one.get("fate") == "held" and one.get("txid") in in_chain]
+        (second,) = set(in_chain) - {first}
         steps = ("client +asks for .* sat to bcrt1", f"transaction {first[:12]}.* is held back",
                  "payout +is killed .SIGKILL. at node-rpc.sendrawtransaction.answer.before",
                  "client +asks again, under the same id",
                  f"transaction {second[:12]}.* goes on", "client +is told yes",
-                 f"chain +pays .* in {first}", f"chain +pays .* in {second}",
+                 *(f"chain +pays .* in {txid}" for txid in in_chain),
                  "To mend it: .* before you broadcast it")
         for text in (self.tool("judge", self.copy, code=1).stderr,
                      self.tool("explain", self.copy).stdout):
