@@ -9,7 +9,7 @@
 #include <secp256k1_musig.h>
 #include <secp256k1_schnorrsig.h>
 
-#include "chaos/plan/prng.h"
+#include "chaos/experiment/prng.h"
 #include "common/base/assert.h"
 
 namespace roulette::chaos::bench {

@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-#include "chaos/check/verdict.h"
-#include "chaos/subject/victims.h"
+#include "chaos/judge/verdict.h"
+#include "chaos/target/victims.h"
 
 namespace roulette::chaos::bench {
 

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/live/cluster.h"
+#include "chaos/target/cluster/cluster.h"
 
 namespace roulette::chaos::bench {
 

@@ -13,7 +13,7 @@
 #include <benchmark/benchmark.h>
 
 #include "chaos/bench/module_peer.h"
-#include "chaos/plan/prng.h"
+#include "chaos/experiment/prng.h"
 #include "common/base/assert.h"
 #include "common/crypto/hash.h"
 #include "common/crypto/schemes.h"

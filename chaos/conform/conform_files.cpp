@@ -3,8 +3,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/live/cluster_folder.h"
-#include "chaos/live/guest_signer.h"
+#include "chaos/target/cluster/cluster_folder.h"
+#include "chaos/target/cluster/guest_signer.h"
 #include "common/base/whole_number.h"
 #include "common/bitcoin/address.h"
 #include "common/crypto/sealed_share.h"

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/live/request_signer.h"
+#include "chaos/target/cluster/request_signer.h"
 #include "common/crypto/schemes.h"
 #include "common/runtime/tls_transport.h"
 

@@ -12,8 +12,8 @@
 #include <utility>
 
 #include "chaos/conform/signer_talk.h"
-#include "chaos/live/guest_signer.h"
-#include "chaos/live/supervisor.h"
+#include "chaos/target/cluster/guest_signer.h"
+#include "chaos/target/cluster/supervisor.h"
 #include "common/runtime/event_log.h"
 
 namespace roulette::chaos::conform {

@@ -1,11 +1,11 @@
 // Making a bundle: see bundle.h.
 #include "chaos/evidence/bundle.h"
 
-#include "chaos/check/stated_verdict.h"
 #include "chaos/evidence/bundle_files.h"
 #include "chaos/evidence/event_chain.h"
 #include "chaos/evidence/statement.h"
 #include "chaos/evidence/views.h"
+#include "chaos/judge/stated_verdict.h"
 
 namespace roulette::evidence {
 

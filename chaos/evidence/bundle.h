@@ -20,10 +20,10 @@
 #include <string>
 #include <vector>
 
-#include "chaos/check/verdict.h"
-#include "chaos/evidence/dsse.h"
+#include "chaos/evidence/signing/dsse.h"
 #include "chaos/evidence/time_stamp.h"
 #include "chaos/govern/audited_run.h"
+#include "chaos/judge/verdict.h"
 
 namespace roulette::evidence {
 

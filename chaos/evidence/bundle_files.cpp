@@ -8,15 +8,15 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/check/judged_run.h"
-#include "chaos/check/run_journal.h"
-#include "chaos/check/stated_verdict.h"
 #include "chaos/evidence/attached.h"
 #include "chaos/evidence/event_chain.h"
-#include "chaos/evidence/run_identity.h"
+#include "chaos/evidence/signing/run_identity.h"
 #include "chaos/evidence/views.h"
-#include "chaos/plan/desktop_files.h"
-#include "chaos/plan/request_checks.h"
+#include "chaos/experiment/desktop_files.h"
+#include "chaos/experiment/request_checks.h"
+#include "chaos/judge/judged_run.h"
+#include "chaos/judge/run_journal.h"
+#include "chaos/judge/stated_verdict.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/durable_file.h"
 

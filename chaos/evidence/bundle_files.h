@@ -11,10 +11,10 @@
 #include <utility>
 #include <vector>
 
-#include "chaos/check/verdict.h"
-#include "chaos/evidence/operator_key.h"
+#include "chaos/evidence/signing/operator_key.h"
 #include "chaos/evidence/ustar.h"
 #include "chaos/govern/audited_run.h"
+#include "chaos/judge/verdict.h"
 #include "common/crypto/signature_form.h"
 
 namespace roulette::evidence {

@@ -6,7 +6,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "chaos/check/history.h"
+#include "chaos/judge/history.h"
 
 namespace roulette::evidence {
 

@@ -10,7 +10,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/check/system_records.h"
+#include "chaos/judge/system/system_records.h"
 
 namespace roulette::evidence {
 namespace {

@@ -6,9 +6,9 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "chaos/check/history.h"
-#include "chaos/check/verdict.h"
 #include "chaos/evidence/report_lanes.h"
+#include "chaos/judge/history.h"
+#include "chaos/judge/verdict.h"
 
 namespace roulette::evidence {
 

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "chaos/check/verdict.h"
 #include "chaos/evidence/ustar.h"
+#include "chaos/judge/verdict.h"
 
 namespace roulette::evidence {
 

@@ -4,14 +4,14 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/check/stated_verdict.h"
 #include "chaos/evidence/bundle.h"
 #include "chaos/evidence/bundle_files.h"
 #include "chaos/evidence/event_chain.h"
-#include "chaos/evidence/run_identity.h"
+#include "chaos/evidence/signing/run_identity.h"
 #include "chaos/evidence/statement.h"
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/views.h"
+#include "chaos/judge/stated_verdict.h"
 #include "common/crypto/hash.h"
 
 namespace roulette::evidence {

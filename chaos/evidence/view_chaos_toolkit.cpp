@@ -6,11 +6,11 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/check/system_records.h"
-#include "chaos/check/timelines.h"
-#include "chaos/check/verdict_summary.h"
 #include "chaos/evidence/view_times.h"
-#include "chaos/plan/yaml_tree.h"
+#include "chaos/experiment/yaml_tree.h"
+#include "chaos/judge/system/system_records.h"
+#include "chaos/judge/timelines.h"
+#include "chaos/judge/verdict_summary.h"
 
 namespace roulette::evidence {
 namespace {

@@ -1,10 +1,10 @@
 // JUnit XML: see views.h.
 #include <algorithm>
 
-#include "chaos/check/system_records.h"
-#include "chaos/check/verdict_summary.h"
 #include "chaos/evidence/views.h"
-#include "chaos/plan/xml_text.h"
+#include "chaos/judge/system/system_records.h"
+#include "chaos/judge/verdict_summary.h"
+#include "chaos/text/xml_text.h"
 
 namespace roulette::evidence {
 namespace {

@@ -10,9 +10,9 @@
 #include <nlohmann/json.hpp>
 #include <openssl/evp.h>
 
-#include "chaos/check/system_records.h"
-#include "chaos/check/verdict_summary.h"
 #include "chaos/evidence/view_times.h"
+#include "chaos/judge/system/system_records.h"
+#include "chaos/judge/verdict_summary.h"
 #include "common/base/assert.h"
 #include "common/crypto/hash.h"
 

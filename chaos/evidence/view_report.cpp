@@ -5,14 +5,14 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/check/latency.h"
-#include "chaos/check/system_records.h"
-#include "chaos/check/timelines.h"
-#include "chaos/check/verdict_summary.h"
 #include "chaos/evidence/controls.h"
 #include "chaos/evidence/report_lanes.h"
 #include "chaos/evidence/report_system.h"
 #include "chaos/evidence/views.h"
+#include "chaos/judge/latency.h"
+#include "chaos/judge/system/system_records.h"
+#include "chaos/judge/timelines.h"
+#include "chaos/judge/verdict_summary.h"
 
 namespace roulette::evidence {
 namespace {

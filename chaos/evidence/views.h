@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "chaos/check/history.h"
-#include "chaos/check/verdict.h"
-#include "chaos/check/wording.h"
 #include "chaos/evidence/attached.h"
+#include "chaos/judge/history.h"
+#include "chaos/judge/verdict.h"
+#include "chaos/judge/wording.h"
 
 namespace roulette::evidence {
 

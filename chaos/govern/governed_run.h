@@ -11,8 +11,8 @@
 #include <optional>
 #include <string>
 
+#include "chaos/experiment/schedule.h"
 #include "chaos/govern/seat.h"
-#include "chaos/plan/schedule.h"
 #include "common/base/result.h"
 
 namespace roulette::govern {

@@ -7,7 +7,7 @@
 #include <unistd.h>
 #include <nlohmann/json.hpp>
 
-#include "chaos/plan/sender_rules.h"
+#include "chaos/experiment/sender_rules.h"
 #include "common/crypto/hash.h"
 
 namespace roulette::govern {

@@ -8,7 +8,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "chaos/plan/schedule.h"
+#include "chaos/experiment/schedule.h"
 
 namespace roulette::govern {
 

@@ -5,8 +5,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/experiment/yaml_tree.h"
 #include "chaos/govern/audit_log.h"
-#include "chaos/plan/yaml_tree.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/environment.h"
 

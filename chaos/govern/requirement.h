@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/plan/experiment.h"
+#include "chaos/experiment/experiment.h"
 #include "common/base/result.h"
 
 namespace roulette::govern {

@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "chaos/check/latency.h"
-#include "chaos/check/verdict.h"
+#include "chaos/judge/latency.h"
+#include "chaos/judge/verdict.h"
 #include "common/base/result.h"
 
 namespace roulette::programme {

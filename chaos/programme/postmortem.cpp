@@ -5,9 +5,9 @@
 #include <ctime>
 #include <filesystem>
 
-#include "chaos/check/judged_run.h"
-#include "chaos/check/run_journal.h"
-#include "chaos/check/verdict_summary.h"
+#include "chaos/judge/judged_run.h"
+#include "chaos/judge/run_journal.h"
+#include "chaos/judge/verdict_summary.h"
 #include "chaos/programme/markdown.h"
 #include "chaos/programme/programme_file.h"
 

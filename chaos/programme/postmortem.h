@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/check/history.h"
+#include "chaos/judge/history.h"
 #include "chaos/programme/run_story.h"
 
 namespace roulette::programme {

@@ -6,7 +6,7 @@
 #include <map>
 #include <set>
 
-#include "chaos/check/verdict_summary.h"
+#include "chaos/judge/verdict_summary.h"
 #include "chaos/programme/person_name.h"
 
 namespace roulette::programme {

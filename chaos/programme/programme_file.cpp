@@ -9,7 +9,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/plan/yaml_input.h"
+#include "chaos/experiment/yaml_input.h"
 #include "chaos/programme/person_name.h"
 #include "common/base/whole_number.h"
 

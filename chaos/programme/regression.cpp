@@ -10,7 +10,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/plan/prng.h"
+#include "chaos/experiment/prng.h"
 
 namespace roulette::programme {
 namespace {

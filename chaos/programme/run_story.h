@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/check/verdict.h"
+#include "chaos/judge/verdict.h"
 
 namespace roulette::programme {
 

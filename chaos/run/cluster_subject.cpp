@@ -5,8 +5,8 @@
 #include <cstdio>
 #include <filesystem>
 
-#include "chaos/evidence/run_identity.h"
-#include "chaos/live/run_identity.h"
+#include "chaos/evidence/signing/run_identity.h"
+#include "chaos/target/cluster/run_identity.h"
 #include "common/crypto/hash.h"
 
 namespace roulette::chaos {

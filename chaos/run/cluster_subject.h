@@ -9,11 +9,11 @@
 #include <string>
 #include <utility>
 
-#include "chaos/live/vouching.h"
-#include "chaos/run/api_payer.h"
-#include "chaos/run/health_watch.h"
 #include "chaos/run/session.h"
-#include "chaos/subject/subject.h"
+#include "chaos/target/cluster/health_watch.h"
+#include "chaos/target/cluster/vouching.h"
+#include "chaos/target/subject.h"
+#include "chaos/workload/payments/api_payer.h"
 
 namespace roulette::chaos {
 

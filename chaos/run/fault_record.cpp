@@ -3,7 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/plan/sender_rules.h"
+#include "chaos/experiment/sender_rules.h"
 
 namespace roulette::chaos {
 namespace {

@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
-#include "chaos/plan/schedule.h"
-#include "chaos/subject/points.h"
-#include "chaos/subject/senders.h"
-#include "chaos/subject/victims.h"
+#include "chaos/experiment/schedule.h"
+#include "chaos/target/points.h"
+#include "chaos/target/senders.h"
+#include "chaos/target/victims.h"
 
 namespace roulette::chaos {
 

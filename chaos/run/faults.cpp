@@ -8,7 +8,7 @@
 #include <set>
 #include <utility>
 
-#include "chaos/plan/sender_rules.h"
+#include "chaos/experiment/sender_rules.h"
 #include "chaos/run/fault_record.h"
 #include "common/base/limits.h"
 

@@ -12,9 +12,9 @@
 #include <string>
 #include <vector>
 
-#include "chaos/plan/schedule.h"
-#include "chaos/subject/points.h"
-#include "chaos/subject/victims.h"
+#include "chaos/experiment/schedule.h"
+#include "chaos/target/points.h"
+#include "chaos/target/victims.h"
 #include "common/runtime/event_log.h"
 #include "common/runtime/event_loop.h"
 

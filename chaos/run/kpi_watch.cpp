@@ -11,10 +11,10 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/plan/secret_text.h"
-#include "chaos/system/payment_answer.h"
-#include "chaos/system/payment_request.h"
-#include "chaos/system/program_answer.h"
+#include "chaos/http/payment_request.h"
+#include "chaos/process/program_answer.h"
+#include "chaos/text/secret_text.h"
+#include "chaos/workload/payments/payment_answer.h"
 
 namespace roulette::chaos {
 namespace {

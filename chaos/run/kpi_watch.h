@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/plan/run_rules.h"
+#include "chaos/experiment/run_rules.h"
 #include "common/base/result.h"
 #include "common/base/time.h"
 

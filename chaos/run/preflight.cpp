@@ -6,10 +6,10 @@
 
 #include <sys/timex.h>
 
-#include "chaos/live/environment.h"
-#include "chaos/live/supervisor.h"
-#include "chaos/system/program_answer.h"
-#include "chaos/system/system_check.h"
+#include "chaos/process/program_answer.h"
+#include "chaos/target/cluster/environment.h"
+#include "chaos/target/cluster/supervisor.h"
+#include "chaos/target/system/system_check.h"
 
 namespace roulette::chaos {
 namespace {

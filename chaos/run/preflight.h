@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "chaos/live/cluster.h"
-#include "chaos/plan/run_rules.h"
+#include "chaos/experiment/run_rules.h"
+#include "chaos/target/cluster/cluster.h"
 
 namespace roulette::chaos {
 

@@ -1,6 +1,6 @@
 // One experiment from its file to its verdict: start, load, faults, healing, records, judgement.
 //
-// Invariants: what is under test is reached through its seams alone (chaos/subject); a run that
+// Invariants: what is under test is reached through its seams alone (chaos/target); a run that
 // ends for whatever reason has ended its subject; the verdict is written last, so where something
 // went wrong before it, there is none. Nothing is printed here: a watcher is told.
 #pragma once
@@ -11,15 +11,15 @@
 #include <string>
 #include <vector>
 
-#include "chaos/check/verdict.h"
+#include "chaos/experiment/schedule.h"
 #include "chaos/govern/governed_run.h"
-#include "chaos/plan/schedule.h"
+#include "chaos/judge/verdict.h"
 #include "chaos/run/faults.h"
 #include "chaos/run/kpi_watch.h"
-#include "chaos/run/load.h"
 #include "chaos/run/run_folder.h"
 #include "chaos/run/stop_rules.h"
 #include "chaos/run/subjects.h"
+#include "chaos/workload/payments/load.h"
 #include "common/runtime/process.h"
 
 namespace roulette::chaos {

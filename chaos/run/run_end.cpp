@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <memory>
 
-#include "chaos/check/run_journal.h"
-#include "chaos/evidence/run_identity.h"
+#include "chaos/evidence/signing/run_identity.h"
+#include "chaos/judge/run_journal.h"
 #include "chaos/run/run.h"
 
 namespace roulette::chaos {

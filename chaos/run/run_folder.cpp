@@ -4,7 +4,7 @@
 #include <ctime>
 #include <filesystem>
 
-#include "chaos/live/environment.h"
+#include "chaos/target/cluster/environment.h"
 #include "common/base/bytes.h"
 #include "common/base/utf8.h"
 #include "common/runtime/durable_file.h"

@@ -5,9 +5,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/live/guest_signer.h"
-#include "chaos/live/remote_etcd.h"
-#include "chaos/plan/cluster_shape.h"
+#include "chaos/experiment/cluster_shape.h"
+#include "chaos/target/cluster/guest_signer.h"
+#include "chaos/target/cluster/remote_etcd.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos {

@@ -8,10 +8,10 @@
 #include <memory>
 #include <string>
 
-#include "chaos/live/cluster.h"
-#include "chaos/live/cluster_victims.h"
-#include "chaos/live/supervisor.h"
 #include "chaos/run/run_folder.h"
+#include "chaos/target/cluster/cluster.h"
+#include "chaos/target/cluster/cluster_victims.h"
+#include "chaos/target/cluster/supervisor.h"
 #include "common/runtime/http_server.h"
 #include "common/runtime/process.h"
 

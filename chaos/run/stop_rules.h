@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "chaos/plan/experiment.h"
-#include "chaos/run/load.h"
+#include "chaos/experiment/experiment.h"
+#include "chaos/workload/payments/load.h"
 
 namespace roulette::chaos {
 

@@ -6,7 +6,7 @@
 
 #include "chaos/run/cluster_subject.h"
 #include "chaos/run/preflight.h"
-#include "chaos/system/system_subject.h"
+#include "chaos/target/system/system_subject.h"
 
 namespace roulette::chaos {
 

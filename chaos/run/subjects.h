@@ -7,10 +7,10 @@
 #include <functional>
 #include <memory>
 
-#include "chaos/live/cluster.h"
-#include "chaos/plan/experiment.h"
+#include "chaos/experiment/experiment.h"
 #include "chaos/run/run_folder.h"
-#include "chaos/subject/subject.h"
+#include "chaos/target/cluster/cluster.h"
+#include "chaos/target/subject.h"
 
 namespace roulette::chaos {
 

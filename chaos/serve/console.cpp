@@ -1,7 +1,7 @@
 // Requests, the page's files and who may come in: see console.h. What is done: console_work.cpp.
 #include "chaos/serve/console.h"
 
-#include "chaos/plan/desktop_files.h"
+#include "chaos/experiment/desktop_files.h"
 #include "chaos/serve/answers.h"
 #include "chaos/serve/limits.h"
 #include "common/runtime/durable_file.h"

@@ -1,8 +1,8 @@
 // See experiment_list.h.
 #include "chaos/serve/experiment_list.h"
 
-#include "chaos/plan/desktop_files.h"
-#include "chaos/plan/experiment.h"
+#include "chaos/experiment/desktop_files.h"
+#include "chaos/experiment/experiment.h"
 #include "chaos/serve/limits.h"
 #include "common/runtime/durable_file.h"
 

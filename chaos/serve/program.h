@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/live/spawner.h"
+#include "chaos/process/spawner.h"
 #include "common/base/result.h"
 #include "common/base/time.h"
 #include "common/runtime/event_loop.h"

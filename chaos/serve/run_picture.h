@@ -2,7 +2,7 @@
 //
 // Invariant: memory is bounded (limits.h), however long the run is; what was left out is counted.
 // Records may come from several files and out of order by a few seconds: a payment that the node
-// had before its client knew counts once. Nothing is judged here: verdicts are chaos/check's.
+// had before its client knew counts once. Nothing is judged here: verdicts are chaos/judge's.
 #pragma once
 
 #include <cstdint>
@@ -103,7 +103,7 @@ class RunPicture {
   [[nodiscard]] const Latencies& undisturbed() const { return undisturbed_; }
   [[nodiscard]] const Latencies& disturbed() const { return disturbed_; }
   [[nodiscard]] std::optional<double> usual_per_s(Step step) const;
-  // As the load's stop rules have them (chaos/run/load.h).
+  // As the load's stop rules have them (chaos/workload/payments/load.h).
   [[nodiscard]] double error_rate() const;
   [[nodiscard]] double p99_ms() const;
 

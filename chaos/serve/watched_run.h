@@ -14,7 +14,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "chaos/plan/experiment.h"
+#include "chaos/experiment/experiment.h"
 #include "chaos/serve/growing_file.h"
 #include "chaos/serve/run_picture.h"
 #include "common/base/time.h"

@@ -17,7 +17,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/live/spawner.h"
+#include "chaos/process/spawner.h"
 #include "chaos/serve/experiment_list.h"
 #include "chaos/serve/program.h"
 #include "common/base/result.h"

@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "chaos/plan/prng.h"
+#include "chaos/experiment/prng.h"
 #include "chaos/sim/judge.h"
 #include "chaos/sim/sim_entropy.h"
 #include "coordinator/core/ceremony.h"

@@ -6,7 +6,7 @@
 #include <optional>
 #include <set>
 
-#include "chaos/plan/cluster_shape.h"
+#include "chaos/experiment/cluster_shape.h"
 
 namespace roulette::sim {
 namespace {

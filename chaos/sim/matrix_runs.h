@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/plan/matrix_report.h"
+#include "chaos/matrix/matrix_report.h"
 #include "chaos/sim/story.h"
 
 namespace roulette::sim {

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "chaos/plan/prng.h"
+#include "chaos/experiment/prng.h"
 
 namespace roulette::sim {
 namespace {

@@ -4,7 +4,7 @@
 // For the simulator only; daemons never link it (a seeded nonce is a stolen key).
 #pragma once
 
-#include "chaos/plan/prng.h"
+#include "chaos/experiment/prng.h"
 #include "common/base/entropy.h"
 
 namespace roulette::sim {

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/plan/prng.h"
+#include "chaos/experiment/prng.h"
 #include "chaos/sim/agenda.h"
 #include "chaos/sim/probes.h"
 #include "chaos/sim/remembered_scheme.h"

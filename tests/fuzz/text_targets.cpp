@@ -1,7 +1,7 @@
 // Decoders of text and of files: see targets.h.
-#include "chaos/evidence/operator_key.h"
+#include "chaos/evidence/signing/operator_key.h"
 #include "chaos/evidence/ustar.h"
-#include "chaos/plan/experiment.h"
+#include "chaos/experiment/experiment.h"
 #include "chaos/sim/schedule_file.h"
 #include "common/base/assert.h"
 #include "common/bitcoin/address.h"

@@ -8,7 +8,7 @@ import re
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-TABLES = sorted((ROOT / "chaos/check").glob("wording_*.cpp"))
+TABLES = sorted((ROOT / "chaos/judge").glob("wording_*.cpp"))
 SOURCES = [path for path in sorted((ROOT / "chaos").rglob("*.cpp")) if path not in TABLES]
 STRING = r'"(?:[^"\\]|\\.)*"'
 # A literal code, where a Finding is constructed or where braces stand for one.

@@ -1,5 +1,5 @@
 """Slices of the live kill matrix: every point of a signer, one cell each, but for those of
-provisioning again, which no cluster of a matrix passes (chaos/plan/matrix.h); and some of them
+provisioning again, which no cluster of a matrix passes (chaos/matrix/matrix.h); and some of them
 where all signers sign, so that each is a refusal.
 
 Invariant: the matrix is judged by its own files (matrix.json, junit.xml, faults.ndjson), and every

@@ -8,7 +8,7 @@
 #include <functional>
 #include <thread>
 
-#include "chaos/live/reprovision.h"
+#include "chaos/provision/reprovision.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/sqlite.h"
 #include "tests/live/small_cluster.h"

@@ -14,7 +14,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/live/node.h"
+#include "chaos/target/cluster/node.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/script.h"
 #include "common/runtime/process.h"

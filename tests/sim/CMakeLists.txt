@@ -7,7 +7,7 @@ roulette_test(NAME test_sim TIER sim TIMEOUT 300
   LINK roulette_chaos_sim)
 target_compile_definitions(test_sim PRIVATE ROULETTE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 roulette_test(NAME test_fan_out TIER sim TIMEOUT 60
-  SOURCES fan_out_test.cpp ${CMAKE_SOURCE_DIR}/chaos/app/fan_out.cpp
+  SOURCES fan_out_test.cpp ${CMAKE_SOURCE_DIR}/chaos/process/fan_out.cpp
   LINK roulette_base)
 
 # The commands around it, as a user calls them.
@@ -101,8 +101,8 @@ roulette_test(NAME test_mutants TIER sim TIMEOUT 300
 # The live hunt: each released daemon's own objects with the planted ones, in a folder that nothing
 # installs. The hunt starts the daemons that lie beside it.
 set(planted_folder ${CMAKE_BINARY_DIR}/tests/planted-bugs)
-add_executable(planted-hunt planted_hunt.cpp ${CMAKE_SOURCE_DIR}/chaos/app/mutants_live.cpp
-  ${CMAKE_SOURCE_DIR}/chaos/app/fan_out.cpp ${CMAKE_SOURCE_DIR}/common/base/mutants.cpp)
+add_executable(planted-hunt planted_hunt.cpp ${CMAKE_SOURCE_DIR}/chaos/cli/mutants_live.cpp
+  ${CMAKE_SOURCE_DIR}/chaos/process/fan_out.cpp ${CMAKE_SOURCE_DIR}/common/base/mutants.cpp)
 target_link_libraries(planted-hunt PRIVATE roulette_one_run roulette_chaos_run roulette_chaos_system
   nlohmann_json::nlohmann_json)
 target_compile_definitions(planted-hunt PRIVATE ROULETTE_MUTANTS)

@@ -4,7 +4,7 @@
 #include <map>
 #include <set>
 
-#include "chaos/app/fan_out.h"
+#include "chaos/process/fan_out.h"
 
 namespace roulette::chaos {
 namespace {

@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-#include "chaos/app/mutants.h"
+#include "chaos/cli/mutants.h"
 
 int main(int argc, char** argv) {
   using namespace roulette;

@@ -3,7 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/check/comparison.h"
+#include "chaos/strategy/comparison.h"
 
 namespace roulette::check {
 namespace {

@@ -1,10 +1,10 @@
 // Findings as data, their wording, the coverage of a verdict, and requests that got no answer.
 #include <catch2/catch.hpp>
 
-#include "chaos/check/history.h"
-#include "chaos/check/latency.h"
-#include "chaos/check/stated_verdict.h"
-#include "chaos/check/verdict_summary.h"
+#include "chaos/judge/history.h"
+#include "chaos/judge/latency.h"
+#include "chaos/judge/stated_verdict.h"
+#include "chaos/judge/verdict_summary.h"
 #include "tests/unit/check_run.h"
 
 namespace roulette::check::test {

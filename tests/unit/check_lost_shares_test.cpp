@@ -3,8 +3,8 @@
 
 #include <utility>
 
-#include "chaos/check/lost_shares.h"
-#include "chaos/plan/schedule.h"
+#include "chaos/experiment/schedule.h"
+#include "chaos/judge/cluster/lost_shares.h"
 #include "tests/unit/check_run.h"
 
 namespace roulette::check {

@@ -1,8 +1,8 @@
 // What a fault's line must say for a power loss to count, and what the tool's log must say of it.
 #include <catch2/catch.hpp>
 
-#include "chaos/check/coverage.h"
-#include "chaos/check/power_losses.h"
+#include "chaos/judge/cluster/power_losses.h"
+#include "chaos/judge/coverage.h"
 #include "tests/unit/check_run.h"
 
 using namespace roulette::check;

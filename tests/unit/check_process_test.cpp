@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "chaos/check/told.h"
-#include "chaos/check/timelines.h"
-#include "chaos/check/token_faults.h"
+#include "chaos/judge/cluster/token_faults.h"
+#include "chaos/judge/cluster/told.h"
+#include "chaos/judge/timelines.h"
 #include "check_run.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/script.h"

@@ -5,8 +5,8 @@
 #include <filesystem>
 #include <fstream>
 
-#include "chaos/check/checkers.h"
-#include "chaos/check/requirements.h"
+#include "chaos/judge/checkers.h"
+#include "chaos/judge/requirements.h"
 
 namespace roulette::check {
 namespace {

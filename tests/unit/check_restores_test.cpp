@@ -1,8 +1,8 @@
 // A signer that lost everything: what shows that it is back, and what gives it away.
 #include <catch2/catch.hpp>
 
-#include "chaos/check/restores.h"
-#include "chaos/check/wording.h"
+#include "chaos/judge/cluster/restores.h"
+#include "chaos/judge/wording.h"
 
 namespace roulette::check {
 namespace {

@@ -9,9 +9,9 @@
 #include <unistd.h>
 #include <catch2/catch.hpp>
 
-#include "chaos/check/checkers.h"
-#include "chaos/check/journal_chain.h"
-#include "chaos/plan/schedule.h"
+#include "chaos/experiment/schedule.h"
+#include "chaos/judge/checkers.h"
+#include "chaos/judge/cluster/journal_chain.h"
 #include "chaos/sim/soft_ecdsa.h"
 #include "common/base/assert.h"
 #include "common/bitcoin/address.h"

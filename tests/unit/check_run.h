@@ -16,8 +16,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/check/verdict.h"
-#include "chaos/check/wording.h"
+#include "chaos/judge/verdict.h"
+#include "chaos/judge/wording.h"
 #include "common/bitcoin/transaction.h"
 #include "common/crypto/scheme.h"
 

@@ -1,7 +1,7 @@
 // Planted violations of the invariants about keys, signatures, nonces, shares and policy.
 #include <catch2/catch.hpp>
 
-#include "chaos/check/journal_chain.h"
+#include "chaos/judge/cluster/journal_chain.h"
 #include "check_run.h"
 #include "common/bitcoin/script.h"
 #include "common/crypto/hash.h"

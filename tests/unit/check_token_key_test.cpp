@@ -4,7 +4,7 @@
 // Invariant: which invariant (or, of a fault's proof, which reason) finds a lie stands in its test.
 #include <catch2/catch.hpp>
 
-#include "chaos/plan/schedule.h"
+#include "chaos/experiment/schedule.h"
 #include "chaos/sim/soft_ecdsa.h"
 #include "check_run.h"
 #include "common/bitcoin/script.h"

@@ -5,9 +5,9 @@
 #include <filesystem>
 #include <fstream>
 
-#include "chaos/check/coverage.h"
-#include "chaos/check/latency.h"
-#include "chaos/check/run_journal.h"
+#include "chaos/judge/coverage.h"
+#include "chaos/judge/latency.h"
+#include "chaos/judge/run_journal.h"
 #include "check_run.h"
 
 namespace roulette::check::test {

@@ -1,5 +1,5 @@
 // The libcurl client: one request for each call, and the response that belongs to it.
-#include "chaos/system/curl_client.h"
+#include "chaos/http/curl_client.h"
 
 #include <cstdlib>
 

@@ -6,7 +6,7 @@
 #include <fstream>
 
 #include "chaos/evidence/event_chain.h"
-#include "chaos/evidence/operator_key.h"
+#include "chaos/evidence/signing/operator_key.h"
 #include "chaos/evidence/ustar.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/process.h"

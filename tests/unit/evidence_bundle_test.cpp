@@ -5,15 +5,15 @@
 #include <filesystem>
 #include <fstream>
 
-#include "chaos/check/run_journal.h"
 #include "chaos/evidence/attached.h"
 #include "chaos/evidence/bundle.h"
 #include "chaos/evidence/bundle_files.h"
-#include "chaos/evidence/operator_key.h"
-#include "chaos/evidence/run_identity.h"
+#include "chaos/evidence/signing/operator_key.h"
+#include "chaos/evidence/signing/run_identity.h"
 #include "chaos/evidence/statement.h"
 #include "chaos/evidence/ustar.h"
 #include "chaos/evidence/views.h"
+#include "chaos/judge/run_journal.h"
 #include "common/crypto/hash.h"
 #include "tests/unit/finished_run.h"
 

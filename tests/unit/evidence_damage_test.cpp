@@ -15,14 +15,14 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/check/run_journal.h"
 #include "chaos/evidence/bundle.h"
 #include "chaos/evidence/bundle_files.h"
-#include "chaos/evidence/run_identity.h"
+#include "chaos/evidence/signing/run_identity.h"
 #include "chaos/evidence/statement.h"
 #include "chaos/evidence/views.h"
-#include "chaos/plan/cluster_shape.h"
-#include "chaos/plan/prng.h"
+#include "chaos/experiment/cluster_shape.h"
+#include "chaos/experiment/prng.h"
+#include "chaos/judge/run_journal.h"
 #include "common/base/whole_number.h"
 #include "common/crypto/hash.h"
 #include "tests/unit/finished_run.h"

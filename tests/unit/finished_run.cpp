@@ -7,8 +7,8 @@
 #include <sstream>
 #include <utility>
 
-#include "chaos/check/run_journal.h"
-#include "chaos/evidence/run_identity.h"
+#include "chaos/evidence/signing/run_identity.h"
+#include "chaos/judge/run_journal.h"
 #include "common/base/assert.h"
 #include "common/crypto/hash.h"
 

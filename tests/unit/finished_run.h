@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "chaos/evidence/dsse.h"
+#include "chaos/evidence/signing/dsse.h"
 #include "tests/unit/check_run.h"
 
 namespace roulette::check::test {

@@ -6,8 +6,8 @@
 #include <filesystem>
 #include <string>
 
+#include "chaos/experiment/experiment.h"
 #include "chaos/govern/audit_log.h"
-#include "chaos/plan/experiment.h"
 
 namespace roulette::govern::test {
 

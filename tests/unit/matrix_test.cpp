@@ -7,7 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/plan/matrix_report.h"
+#include "chaos/matrix/matrix_report.h"
 
 using namespace roulette;
 using namespace roulette::chaos;
@@ -52,12 +52,12 @@ MatrixReport report_with(const std::map<CellStatus, std::size_t>& counts) {
 
 TEST_CASE("every kill point has a way to be provoked, and every way its kill point") {
   for (const runtime::KillPointRow& row : runtime::kKillPointRows) {
-    INFO("add a row to kProvocations (chaos/plan/matrix.cpp) for "
+    INFO("add a row to kProvocations (chaos/matrix/matrix.cpp) for "
          << role_name(row.role) << "." << runtime::effect_name(row.effect) << "." << row.subject);
     CHECK(provocation_of(row.role, row.effect, row.subject).has_value());
   }
   for (const std::string& stale : provocations_without_point()) {
-    INFO("kProvocations (chaos/plan/matrix.cpp) has a row for " << stale
+    INFO("kProvocations (chaos/matrix/matrix.cpp) has a row for " << stale
                                                                 << ", which is no kill point");
     CHECK(false);
   }
@@ -67,7 +67,7 @@ TEST_CASE("every kill point, blow and set of victims has an expected outcome") {
   for (const runtime::KillPoint& point : runtime::list_kill_points()) {
     for (const CellBlow blow : kCellBlows) {
       for (const CellVictims victims : victims_of(point.role)) {
-        INFO("add a row to kExpectations (chaos/plan/matrix.cpp) for "
+        INFO("add a row to kExpectations (chaos/matrix/matrix.cpp) for "
              << point.point << "/" << blow_name(blow) << "/" << victims_name(victims));
         const auto expected = expectation_of(point, blow, victims);
         REQUIRE(expected.has_value());

@@ -1,10 +1,10 @@
 // What a service's response means, and its error text without secrets.
-#include "chaos/system/payment_answer.h"
+#include "chaos/workload/payments/payment_answer.h"
 
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
-#include "chaos/plan/secret_text.h"
+#include "chaos/text/secret_text.h"
 #include "common/base/utf8.h"
 
 using namespace roulette;

@@ -5,12 +5,12 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
-#include "chaos/plan/request_checks.h"
-#include "chaos/plan/web_address.h"
-#include "chaos/system/http_payer.h"
-#include "chaos/system/node_rpc.h"
-#include "chaos/system/payment_request.h"
-#include "chaos/system/which_node.h"
+#include "chaos/experiment/request_checks.h"
+#include "chaos/experiment/web_address.h"
+#include "chaos/http/payment_request.h"
+#include "chaos/target/system/which_node.h"
+#include "chaos/workload/payments/http_payer.h"
+#include "chaos/workload/payments/node_rpc.h"
 #include "tests/unit/runtime_fixture.h"
 #include "tests/unit/scripted_server.h"
 

@@ -2,9 +2,9 @@
 // a `compare:` section that is refused with its line.
 #include <catch2/catch.hpp>
 
-#include "chaos/plan/cluster_shape.h"
-#include "chaos/plan/compare.h"
-#include "chaos/plan/schedule.h"
+#include "chaos/experiment/cluster_shape.h"
+#include "chaos/experiment/schedule.h"
+#include "chaos/strategy/compare.h"
 #include "common/crypto/schemes.h"
 
 using namespace roulette;

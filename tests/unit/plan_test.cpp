@@ -1,15 +1,15 @@
-// Tests of chaos/plan: YAML by the core schema, experiment files refused with their line, schedules
+// Tests of chaos/experiment: YAML by the core schema, experiment files refused with their line, schedules
 // by seed.
 #include <catch2/catch.hpp>
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/plan/cluster_shape.h"
-#include "chaos/plan/experiment.h"
-#include "chaos/plan/prng.h"
-#include "chaos/plan/schedule.h"
-#include "chaos/plan/variables.h"
-#include "chaos/plan/yaml_tree.h"
+#include "chaos/experiment/cluster_shape.h"
+#include "chaos/experiment/experiment.h"
+#include "chaos/experiment/prng.h"
+#include "chaos/experiment/schedule.h"
+#include "chaos/experiment/variables.h"
+#include "chaos/experiment/yaml_tree.h"
 
 using namespace roulette;
 using namespace roulette::chaos;

@@ -27,8 +27,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "chaos/power/power_watch.h"
-#include "chaos/power/write_filter.h"
+#include "chaos/fault/power/power_watch.h"
+#include "chaos/fault/power/write_filter.h"
 #include "common/runtime/journal.h"
 #include "tests/unit/runtime_fixture.h"
 

@@ -1,8 +1,8 @@
 // The search for a breaking point, on services made of a number: the step from which they break.
 #include <catch2/catch.hpp>
 
-#include "chaos/escalation/objectives.h"
-#include "chaos/plan/prng.h"
+#include "chaos/experiment/prng.h"
+#include "chaos/strategy/objectives.h"
 
 namespace roulette::escalation {
 namespace {

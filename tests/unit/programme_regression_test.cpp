@@ -5,7 +5,7 @@
 #include <cmath>
 
 #include "chaos/evidence/bundle.h"
-#include "chaos/plan/prng.h"
+#include "chaos/experiment/prng.h"
 #include "chaos/programme/regression.h"
 #include "tests/unit/finished_run.h"
 

@@ -8,9 +8,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/plan/sender_rules.h"
+#include "chaos/experiment/sender_rules.h"
 #include "chaos/run/faults.h"
-#include "chaos/subject/senders.h"
+#include "chaos/target/senders.h"
 
 using namespace roulette;
 using namespace roulette::chaos;

@@ -7,8 +7,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/run/load.h"
 #include "chaos/run/stop_rules.h"
+#include "chaos/workload/payments/load.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;

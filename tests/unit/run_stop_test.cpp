@@ -3,7 +3,7 @@
 
 #include <fstream>
 
-#include "chaos/plan/experiment.h"
+#include "chaos/experiment/experiment.h"
 #include "chaos/run/kpi_watch.h"
 #include "chaos/run/preflight.h"
 #include "common/runtime/event_loop.h"

@@ -1,8 +1,8 @@
 // What the coordinators' answers mean for a cluster, and how the live page's picture takes that.
 #include <catch2/catch.hpp>
 
-#include "chaos/run/cluster_health.h"
 #include "chaos/serve/run_picture.h"
+#include "chaos/target/cluster/cluster_health.h"
 
 namespace roulette::chaos {
 namespace {

@@ -1,7 +1,7 @@
 // A SoftHSM token whose file a kill cut short, at the next start of whoever uses it.
 #include <catch2/catch.hpp>
 
-#include "chaos/live/soft_token.h"
+#include "chaos/target/cluster/soft_token.h"
 #include "tests/unit/soft_token.h"
 
 using namespace roulette;

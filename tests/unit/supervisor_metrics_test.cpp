@@ -3,8 +3,8 @@
 // Invariant: times are given, never taken from a clock.
 #include <catch2/catch.hpp>
 
-#include "chaos/live/reconciliation.h"
-#include "chaos/live/supervisor_metrics.h"
+#include "chaos/target/cluster/reconciliation.h"
+#include "chaos/target/cluster/supervisor_metrics.h"
 
 using namespace roulette;
 using namespace roulette::chaos;

@@ -7,7 +7,7 @@
 #include <fstream>
 #include <iterator>
 
-#include "chaos/live/supervisor.h"
+#include "chaos/target/cluster/supervisor.h"
 #include "common/runtime/process.h"
 #include "tests/unit/runtime_fixture.h"
 

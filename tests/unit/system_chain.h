@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/system/who_was_paid.h"
+#include "chaos/judge/system/who_was_paid.h"
 #include "common/bitcoin/transaction.h"
 
 namespace roulette::test {

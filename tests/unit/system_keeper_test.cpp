@@ -18,8 +18,8 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
-#include "chaos/system/keeper.h"
-#include "chaos/system/part.h"
+#include "chaos/target/system/keeper.h"
+#include "chaos/target/system/part.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;

@@ -9,7 +9,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "chaos/plan/prng.h"
+#include "chaos/experiment/prng.h"
 #include "tests/unit/system_chain.h"
 
 using namespace roulette;

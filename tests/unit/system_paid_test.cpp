@@ -5,7 +5,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "chaos/check/wording.h"
+#include "chaos/judge/wording.h"
 #include "tests/unit/system_chain.h"
 
 using namespace roulette;

@@ -11,10 +11,10 @@
 
 #include <catch2/catch.hpp>
 
-#include "chaos/system/held_process.h"
-#include "chaos/system/part.h"
-#include "chaos/system/program_answer.h"
-#include "chaos/system/quoted_output.h"
+#include "chaos/process/held_process.h"
+#include "chaos/process/program_answer.h"
+#include "chaos/target/system/part.h"
+#include "chaos/text/quoted_output.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;

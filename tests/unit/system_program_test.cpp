@@ -3,7 +3,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "chaos/system/program_identity.h"
+#include "chaos/process/program_identity.h"
 
 using namespace roulette::system;
 

@@ -7,8 +7,8 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
-#include "chaos/plan/system_plan.h"
-#include "chaos/system/payment_request.h"
+#include "chaos/experiment/system_plan.h"
+#include "chaos/http/payment_request.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;

@@ -11,8 +11,8 @@
 
 #include <catch2/catch.hpp>
 
-#include "chaos/system/tap_address.h"
-#include "chaos/system/tap_link.h"
+#include "chaos/tap/tap_address.h"
+#include "chaos/tap/tap_link.h"
 
 using namespace roulette::system;
 using namespace std::string_literals;

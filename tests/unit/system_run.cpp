@@ -7,11 +7,11 @@
 #include <sstream>
 #include <utility>
 
-#include "chaos/check/judged_run.h"
-#include "chaos/check/run_journal.h"
-#include "chaos/check/system_verdict.h"
-#include "chaos/plan/schedule.h"
-#include "chaos/system/recorder.h"
+#include "chaos/experiment/schedule.h"
+#include "chaos/judge/judged_run.h"
+#include "chaos/judge/run_journal.h"
+#include "chaos/judge/system/system_verdict.h"
+#include "chaos/target/system/recorder.h"
 #include "common/base/assert.h"
 
 namespace roulette::test {

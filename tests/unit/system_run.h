@@ -12,8 +12,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/check/verdict.h"
-#include "chaos/system/who_was_paid.h"
+#include "chaos/judge/system/who_was_paid.h"
+#include "chaos/judge/verdict.h"
 #include "tests/unit/system_chain.h"
 
 namespace roulette::test {

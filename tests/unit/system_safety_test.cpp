@@ -17,9 +17,9 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
-#include "chaos/system/left_parts.h"
-#include "chaos/system/system_subject.h"
-#include "chaos/system/which_node.h"
+#include "chaos/target/system/left_parts.h"
+#include "chaos/target/system/system_subject.h"
+#include "chaos/target/system/which_node.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_server.h"
 #include "tests/unit/runtime_fixture.h"

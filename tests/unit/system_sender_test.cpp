@@ -11,13 +11,13 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
+#include "chaos/experiment/schedule.h"
+#include "chaos/experiment/sender_rules.h"
 #include "chaos/govern/plan_facts.h"
-#include "chaos/plan/schedule.h"
-#include "chaos/plan/sender_rules.h"
-#include "chaos/system/held_process.h"
-#include "chaos/system/sender.h"
-#include "chaos/system/start_apart.h"
-#include "chaos/system/tap_address.h"
+#include "chaos/process/held_process.h"
+#include "chaos/process/start_apart.h"
+#include "chaos/tap/tap_address.h"
+#include "chaos/target/system/sender.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;

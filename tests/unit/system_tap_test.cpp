@@ -15,10 +15,10 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
-#include "chaos/plan/prng.h"
-#include "chaos/system/tap.h"
-#include "chaos/system/tap_holder.h"
-#include "chaos/system/tap_link.h"
+#include "chaos/experiment/prng.h"
+#include "chaos/tap/tap.h"
+#include "chaos/tap/tap_holder.h"
+#include "chaos/tap/tap_link.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_client.h"
 #include "common/runtime/http_server.h"

@@ -7,8 +7,8 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
-#include "chaos/check/system_verdict.h"
-#include "chaos/plan/schedule.h"
+#include "chaos/experiment/schedule.h"
+#include "chaos/judge/system/system_verdict.h"
 #include "tests/unit/system_run.h"
 
 using namespace roulette;

@@ -3,8 +3,8 @@
 
 #include <catch2/catch.hpp>
 
-#include "chaos/system/block_hold.h"
-#include "chaos/system/open_orders.h"
+#include "chaos/workload/payments/block_hold.h"
+#include "chaos/workload/payments/open_orders.h"
 
 using namespace roulette;
 using namespace roulette::system;

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Every run that the checkers' tests plant a lie in, judged by tools/verify_bundle.py as well.
 
-  verify_planted_test.py TEST_CHECK    (the test program of chaos/check)
+  verify_planted_test.py TEST_CHECK    (the test program of chaos/judge)
 
 Invariant: two implementations that share no code say the same of each money rule and each planted
 run: fail, pass, or cannot be judged; where they do not, the difference stands in KNOWN.

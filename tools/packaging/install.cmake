@@ -1,7 +1,7 @@
 # What `cmake --install` and the Debian package (`cpack`) hold, and where it lies below the prefix.
 #
 # Invariant: the tree may be moved as a whole: programs find one another, libsecp256k1 and what is
-# shipped from where they lie (chaos/live/own_files.h). One program is on PATH; the daemons are
+# shipped from where they lie (chaos/process/own_files.h). One program is on PATH; the daemons are
 # started by it, or by the units.
 
 set(programs lib/roulette)  # as docs/deploy/*.service have it

@@ -1,0 +1,91 @@
+// `roulette deploy`: the files of a cluster on several machines. See commands.h.
+#include <arpa/inet.h>
+
+#include <iostream>
+#include <set>
+
+#include "chaos/cli/commands.h"
+#include "chaos/experiment/cluster_shape.h"
+#include "chaos/provision/deployment.h"
+#include "common/etcd/version.h"
+#include "common/runtime/process.h"
+
+namespace roulette::chaos {
+namespace {
+
+constexpr std::size_t kMostHosts = 64;
+constexpr std::uint32_t kPortsAtMost = 2 * (128 + 8 + 7 + 7 + 2);
+
+bool numeric(const std::string& address) {
+  in_addr unused{};
+  return inet_pton(AF_INET, address.c_str(), &unused) == 1;
+}
+
+Status check(const DeployOptions& options, const ClusterPlan& plan) {
+  const auto refuse = [](const std::string& what) { return Error{ErrorKind::Usage, what}; };
+  if (options.hosts.size() < 2 || options.hosts.size() > kMostHosts)
+    return refuse("--hosts names 2 to " + std::to_string(kMostHosts) + " machines");
+  for (const std::string& host : options.hosts)
+    if (!numeric(host)) return refuse("--hosts: '" + host + "' is no numeric IPv4 address");
+  if (!options.operator_address.empty() && !numeric(options.operator_address))
+    return refuse("--operator: '" + options.operator_address + "' is no numeric IPv4 address");
+  if (std::set(options.hosts.begin(), options.hosts.end()).size() != options.hosts.size())
+    return refuse("--hosts names a machine twice");
+  if (key_in_token(plan))
+    return refuse("the key of " + plan.scheme +
+                  " is made in its token, on its own machine: docs/CONFIG.md says how");
+  if (const Status shape = check_shape(plan); !shape) return shape.error();
+  if (plan.signers > 128 || plan.coordinators < 1 || plan.coordinators > 8)
+    return refuse("--signers is at most 128, --coordinators 1 to 8");
+  if (options.first_port < 1024 || options.first_port + kPortsAtMost > 65535)
+    return refuse("--first-port is at least 1024 and leaves room for " +
+                  std::to_string(kPortsAtMost) + " more");
+  if (options.state_dir.empty() || options.state_dir.front() != '/')
+    return refuse("--state-dir is an absolute path");
+  if (options.passphrase_fd && plan.keys != "dealt")
+    return refuse(
+        "--passphrase-fd seals dealt shares; with --keys dkg each signer's operator gives it to "
+        "`roulette-signer make-host-key`");
+  return {};
+}
+
+Result<runtime::SignerPassphrases> read_passphrases(const DeployOptions& options,
+                                                    const ClusterPlan& plan) {
+  std::set<std::uint16_t> wanted;
+  for (std::uint16_t i = 0; options.passphrase_fd && i < plan.signers; ++i) wanted.insert(i);
+  return runtime::read_signer_passphrases(options.passphrase_fd, plan.signers, wanted,
+                                          runtime::PassphraseUse::Seals);
+}
+
+}  // namespace
+
+int deploy_command(const DeployOptions& options) {
+  ClusterPlan plan = options.plan;
+  set_shape(plan, options.signers, options.threshold);
+  if (const Status sense = check(options, plan); !sense) return report_error(sense.error());
+  Hosts hosts{options.hosts, options.first_port, options.operator_address, options.state_dir};
+  runtime::KernelEntropy entropy;
+  const auto passphrases = read_passphrases(options, plan);
+  if (!passphrases) return report_error(passphrases.error());
+  if (const Status made = write_deployment(plan, hosts, *passphrases, options.out, entropy); !made)
+    return report_error(made.error());
+  // A machine that holds n-t+1 signers ends the quorum with it.
+  const std::size_t n = options.hosts.size();
+  const std::size_t most = (plan.signers + n - 1) / n;
+  if (most > static_cast<std::size_t>(plan.signers - plan.threshold))
+    std::cerr << "note: one machine has " << most << " of " << plan.signers << " signers, and "
+              << plan.threshold << " must sign: without it nothing is signed" << std::endl;
+  std::cerr << "written: " << options.out << "/hosts/ADDRESS goes to each machine, authority/ and "
+            << "client/ to none of them (docs/DEPLOY.md)" << std::endl;
+  std::cerr << "install etcd " << etcd_api::kVersionsWithoutStaleReads
+            << " on the machines: older versions can serve stale reads" << std::endl;
+  if (options.passphrase_fd)
+    std::cerr << "start each signer with --passphrase-fd (docs/DEPLOY.md, \"Units\")" << std::endl;
+  if (plan.keys == "dkg")
+    std::cerr << "next: `roulette-signer make-host-key` on each signer's machine "
+                 "(docs/PROVISIONING.md)"
+              << std::endl;
+  return kExitPass;
+}
+
+}  // namespace roulette::chaos

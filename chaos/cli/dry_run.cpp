@@ -1,0 +1,202 @@
+// Checking an experiment without running it: see dry_run.h.
+#include "chaos/cli/dry_run.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <cstring>
+#include <ctime>
+#include <filesystem>
+#include <iostream>
+#include <thread>
+
+#include <unistd.h>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/cli/governed.h"
+#include "chaos/govern/audit_log.h"
+#include "chaos/govern/chosen_plan.h"
+#include "chaos/govern/lever.h"
+#include "chaos/govern/plan_facts.h"
+#include "chaos/judge/requirements.h"
+#include "chaos/process/program_answer.h"
+#include "chaos/run/kpi_watch.h"
+#include "chaos/run/preflight.h"
+#include "chaos/run/subjects.h"
+#include "chaos/target/cluster/environment.h"
+#include "chaos/target/cluster/node_version.h"
+#include "chaos/target/system/readiness.h"
+#include "chaos/target/system/system_check.h"
+#include "chaos/text/quoted_output.h"
+#include "common/base/utf8.h"
+
+namespace roulette::chaos {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::chrono::seconds kStopRuleLimit(10);
+
+// Several errors as one. A usage error outranks the others.
+class Problems {
+ public:
+  void add(const Status& found) {
+    if (found) return;
+    all_.message += (all_.message.empty() ? "" : "; ") + found.error().message;
+    if (found.error().kind == ErrorKind::Usage) all_.kind = ErrorKind::Usage;
+  }
+  [[nodiscard]] Status status() const { return all_.message.empty() ? Status{} : all_; }
+
+ private:
+  Error all_{ErrorKind::Preflight, ""};
+};
+
+void print_line(const std::string& line) {
+  std::cout << line << "\n";
+}
+
+// The runs folder if it exists, else the folder in which it would be made.
+Result<std::string> existing_runs_folder(const std::string& runs_dir) {
+  std::error_code error;
+  fs::path folder = fs::absolute(runs_dir, error);
+  // runs_folder() refuses these before it creates anything.
+  if (runs_dir.empty() || error || first_not_utf8(folder.string()) != folder.string().size())
+    return runs_folder(runs_dir);
+  while (!fs::exists(folder, error) && folder.has_relative_path()) folder = folder.parent_path();
+  const bool is_folder = fs::is_directory(folder, error);
+  if (is_folder && ::access(folder.c_str(), W_OK | X_OK) == 0) return runs_folder(folder.string());
+  const std::string why = std::strerror(is_folder ? errno : ENOTDIR);
+  return Error{ErrorKind::Preflight, "the run folder cannot be made: " + folder.string() + ": " +
+                                         why + "; name another folder with --runs"};
+}
+
+Status check_node_version(const Experiment& experiment, const BinaryOptions& options) {
+  if (experiment.cluster.chain != "bitcoind") return {};
+  const auto bitcoind = find_bitcoind(options.bitcoind);
+  if (!bitcoind) return bitcoind.error();
+  const auto version = read_node_version(version_line(*bitcoind));
+  if (version && *version >= kOldestNode) return {};
+  return Error{ErrorKind::Preflight, bitcoind->back() + " is not bitcoind " +
+                                         node_version_text(kOldestNode) +
+                                         " or later: `roulette setup` fetches one"};
+}
+
+Status check_subject(const Experiment& experiment, const BinaryOptions& binaries,
+                     const Subject::Say& say) {
+  if (const auto found = find_subject(experiment, binaries, false); !found) return found.error();
+  if (experiment.system) return system::describe_system(with_part_signals(experiment), say);
+  return check_node_version(experiment, binaries);
+}
+
+Status check_command(const std::string& name, const std::vector<std::string>& command) {
+  const Result<std::string> program = system::find_program(command.front());
+  if (!program) return program.error().with_context(name);
+  print_line(name + ": " + *program + " was not executed");
+  return {};
+}
+
+Status check_preflight(const Experiment& experiment, const std::vector<PreflightCheck>& checks,
+                       const Result<std::string>& runs) {
+  Problems problems;
+  std::vector<PreflightCheck> built_in;
+  for (const PreflightCheck& check : checks) {
+    if (!check.command.empty())
+      problems.add(check_command("preflight " + check.name, check.command));
+    else if (check.name != "targets" && (runs || check.name != "disk"))  // else reported already
+      built_in.push_back(check);
+  }
+  problems.add(preflight(experiment, built_in, runs ? *runs : "", print_line));
+  return problems.status();
+}
+
+KpiReading ask_once(const KpiRule& rule) {
+  const KpiWatch watch({rule});
+  const auto until = std::chrono::steady_clock::now() + kStopRuleLimit;
+  while (!watch.latest(0).asked && std::chrono::steady_clock::now() < until)
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  return watch.latest(0).asked ? watch.latest(0) : KpiReading{true, {}, "no answer"};
+}
+
+// Whether a rule that has no value now may have one when the run has started its processes.
+bool may_answer_later(const Experiment& experiment, const KpiRule& rule) {
+  const bool starts_parts =
+      experiment.system && std::ranges::any_of(experiment.system->parts, [](const PartPlan& part) {
+        return !part.command.empty();
+      });
+  if (experiment.system && !starts_parts) return false;
+  const std::string& url = rule.http.empty() ? rule.prometheus : rule.http;
+  if (url.find('@') != std::string::npos) return false;  // credentials are refused later, too
+  const Status open = system::probe_tcp(address_of_url(url), seconds(2));
+  if (!open) return starts_parts && open.error().kind == ErrorKind::Preflight;
+  if (rule.prometheus.empty()) return false;
+  // A valid query may lack its series so far. absent() has a value for exactly those.
+  KpiRule absent = rule;
+  absent.query = "absent(" + rule.query + ")";
+  return ask_once(absent).value.has_value();
+}
+
+Status check_stop_rules(const Experiment& experiment, const std::vector<KpiRule>& rules) {
+  Problems problems;
+  for (const KpiRule& rule : rules) {
+    if (!rule.command.empty()) {
+      problems.add(check_command("stop rule", rule.command));
+      continue;
+    }
+    const std::string name = "stop rule " + system::quoted_command({rule.figure()});
+    const KpiReading now = ask_once(rule);
+    if (now.value)
+      print_line(name + ": answers");
+    else if (may_answer_later(experiment, rule))
+      print_line(name + ": " + now.why + ", unless the run's own processes change that");
+    else
+      problems.add(Error{ErrorKind::Preflight, name + " would see nothing: " + now.why});
+  }
+  return problems.status();
+}
+
+// The lever and the approvals. Who may run it is checked by the run, which signs as that person.
+Status check_governance(const Experiment& experiment, const RunOptions& options) {
+  const auto obeyed = folder_to_obey(options.govern, &experiment);
+  if (!obeyed) return obeyed.error();
+  const std::optional<std::string>& folder = *obeyed;
+  if (!folder) return {};
+  const Result<std::string> text = govern::log_text(*folder);
+  if (!text) return text.error();
+  const govern::Reading log = govern::read_log(*text);
+  const std::optional<std::string> lever = govern::lever_says(*folder);
+  const std::int64_t now = std::max<std::int64_t>(std::time(nullptr), log.standing.last_at());
+  const nlohmann::json facts = govern::plan_facts(experiment, draw_schedule(experiment));
+  std::string why = govern::run_defect(log.standing, facts, now);
+  if (!log.findings.empty()) why = log.findings.front();
+  if (lever) why = "the lever is engaged: " + *lever;
+  if (why.empty()) return {};
+  return Error{ErrorKind::Preflight, "it would be refused by " + *folder + ": " + why};
+}
+
+}  // namespace
+
+Status dry_run(const Experiment& experiment, const RunOptions& options) {
+  const Result<Experiment> complete = check::with_requirements(experiment);
+  if (!complete) return complete.error();
+  const Result<RunRules> rules = run_rules(*complete);
+  if (!rules) return rules.error();
+  Problems problems;
+  problems.add(check_subject(*complete, options.binaries, print_line));
+  const Result<std::string> runs = existing_runs_folder(options.runs_dir);
+  if (!runs) problems.add(runs.error());
+  problems.add(check_preflight(*complete, rules->preflight, runs));
+  problems.add(check_stop_rules(*complete, rules->kpis));
+  problems.add(check_governance(*complete, options));
+  return problems.status();
+}
+
+Status dry_run_subject(const Experiment& experiment, const BinaryOptions& binaries,
+                       const std::string& runs_dir) {
+  Problems problems;
+  problems.add(check_subject(experiment, binaries, [](const std::string&) {}));
+  if (const auto runs = existing_runs_folder(runs_dir); !runs) problems.add(runs.error());
+  return problems.status();
+}
+
+}  // namespace roulette::chaos

@@ -1,0 +1,108 @@
+// `roulette explain RUN`: why a run has its verdict, and the first violation as a story across
+// processes. See commands.h.
+//
+// Judges nothing: the verdict is the checkers', the story stands in the records (run_story.h).
+#include <cstdio>
+#include <filesystem>
+#include <iostream>
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/cli/commands.h"
+#include "chaos/judge/run_journal.h"
+#include "chaos/judge/verdict_summary.h"
+#include "chaos/judge/wording.h"
+#include "chaos/programme/run_story.h"
+
+namespace roulette::chaos {
+namespace {
+
+using nlohmann::json;
+namespace fs = std::filesystem;
+using programme::Moment;
+constexpr std::size_t kMostLines = 80;
+
+// Of `verdict.reasons[index]`.
+const check::Finding& finding_of_reason(const check::Verdict& verdict, std::size_t index) {
+  const std::vector<check::Finding>& fail = verdict.findings.fail;
+  return index < fail.size() ? fail[index] : verdict.findings.inconclusive.at(index - fail.size());
+}
+
+void print_story(const std::vector<Moment>& story) {
+  const std::int64_t began = story.front().t_us;
+  for (std::size_t i = 0; i < story.size() && i < kMostLines; ++i) {
+    const Moment& m = story[i];
+    char when[32] = "";  // a block has no time of this clock
+    if (m.t_us != 0)
+      std::snprintf(when, sizeof when, "+%9.3f ms", static_cast<double>(m.t_us - began) / 1000);
+    std::printf("  %13s  %-14s %s   [%s]\n", when, m.process.c_str(), m.text.c_str(),
+                m.where.c_str());
+  }
+  if (story.size() > kMostLines)
+    std::printf("  ... and %zu more: --json has all of it\n", story.size() - kMostLines);
+}
+
+void print_text(const check::Verdict& verdict, const std::string& run_dir,
+                const std::string& violation, const std::vector<Moment>& story) {
+  std::printf("%s\n", verdict.headline.c_str());
+  std::printf("%s: %s (%llu of %llu faults fired, %llu payments settled)\n", run_dir.c_str(),
+              check::verdict_name(verdict.verdict),
+              static_cast<unsigned long long>(verdict.faults_fired),
+              static_cast<unsigned long long>(verdict.faults_requested),
+              static_cast<unsigned long long>(verdict.load_settled));
+  if (verdict.reasons.empty())
+    std::printf("Nothing speaks against it: every required invariant was checked and holds.\n");
+  for (std::size_t i = 0; i < verdict.reasons.size(); ++i) {
+    std::printf("- %s\n", verdict.reasons[i].c_str());
+    if (const std::string advice = check::remedy_of(finding_of_reason(verdict, i)); !advice.empty())
+      std::printf("    %s\n", advice.c_str());
+  }
+  for (const std::string& id : check::not_applicable(verdict))
+    std::printf("Did not apply: %s\n", id.c_str());
+  for (const std::string& line : check::other_result_lines(verdict))
+    std::printf("%s\n", line.c_str());
+  for (const std::string& line : check::coverage_lines(verdict))
+    std::printf("Coverage: %s\n", line.c_str());
+  if (violation.empty()) return;
+  std::printf("\nThe first violation, as the records tell it:\n  %s\n", violation.c_str());
+  if (!story.empty()) print_story(story);
+  if (!verdict.stories.empty())
+    std::printf("\nTo mend it: %s\n", verdict.stories.front().remedy.c_str());
+  if (!story.empty()) return;
+  std::printf("  (it names no withdrawal: docs/INVARIANTS.md says what is compared)\n");
+}
+
+}  // namespace
+
+int explain_command(const ExplainOptions& options) {
+  const std::string run_dir = fs::path(options.run_dir).lexically_normal().string();
+  const Result<check::Verdict> verdict = check::judge_finished(run_dir);
+  if (!verdict) return report_error(verdict.error());
+  const std::string violation = programme::first_violation(*verdict);
+  const std::vector<Moment> story = programme::story_of(run_dir, *verdict);
+  if (!options.json) {
+    print_text(*verdict, run_dir, violation, story);
+    return kExitPass;
+  }
+  json out{{"verdict", check::verdict_name(verdict->verdict)},
+           {"rules", verdict->rules},
+           {"headline", verdict->headline},
+           {"reasons", json::array()},
+           {"violation", violation},
+           {"story", json::array()}};
+  for (std::size_t i = 0; i < verdict->reasons.size(); ++i) {
+    const check::Finding& finding = finding_of_reason(*verdict, i);
+    out["reasons"].push_back({{"text", verdict->reasons[i]},
+                              {"code", finding.code},
+                              {"remedy", check::remedy_of(finding)}});
+  }
+  for (const Moment& m : story)
+    out["story"].push_back(
+        {{"t_us", m.t_us == 0 ? json(nullptr) : json(m.t_us)},
+         {"process", m.process}, {"text", m.text}, {"record", m.where}});
+  std::cout << out.dump(2, ' ', false, json::error_handler_t::replace) << std::endl;
+  return kExitPass;
+}
+
+}  // namespace roulette::chaos

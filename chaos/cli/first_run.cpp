@@ -1,0 +1,53 @@
+// `roulette run EXPERIMENT` by itself, which `tools/run` builds first: a new checkout has its
+// verdict before the other commands are compiled. Never installed, and for the tool's own cluster
+// only: what runs a system of the user's is not compiled for it.
+#include <csignal>
+#include <cstdlib>
+#include <exception>
+#include <iostream>
+#include <utility>
+
+#include <sys/prctl.h>
+
+#include "chaos/cli/one_run.h"
+#include "chaos/target/system/system_check.h"
+#include "chaos/target/system/system_subject.h"
+#include "chaos/text/terminal_text.h"
+#include "common/runtime/environment.h"
+
+namespace roulette::system {
+
+Status describe_system(const chaos::SystemPlan&, const chaos::Subject::Say&) {
+  return Error{ErrorKind::Usage, "a system of your own (`system:`) is run by `roulette run`"};
+}
+
+Result<std::unique_ptr<chaos::Subject>> make_subject(runtime::EventLoop&,
+                                                     const chaos::SystemPlan& plan,
+                                                     const SystemPlace&) {
+  return describe_system(plan, {}).error();
+}
+
+}  // namespace roulette::system
+
+int main(int argc, char** argv) {
+  roulette::chaos::filter_terminal_output();
+  using namespace roulette::chaos;
+  if (argc != 3) {
+    std::cerr << "usage: roulette-first-run EXPERIMENT PROGRAM (which its last words name)\n";
+    return kExitUsage;
+  }
+  // Whoever kills the script leaves no cluster behind.
+  if (::prctl(PR_SET_PDEATHSIG, SIGTERM) != 0) return kExitInternal;
+  try {
+    RunOptions options;
+    options.program = argv[2];
+    options.runs_dir =
+        roulette::runtime::environment_value("ROULETTE_RUNS").value_or(options.runs_dir);
+    auto experiment = experiment_of(argv[1], options);
+    return told(experiment ? run_to_verdict(std::move(experiment).value(), options).code
+                           : report_error(experiment.error()));
+  } catch (const std::exception& error) {
+    std::cerr << "internal error: " << error.what() << std::endl;
+    return kExitInternal;
+  }
+}

@@ -1,0 +1,321 @@
+// `roulette govern`: people, plans, approvals and the log that has them. See governed.h.
+#include <ctime>
+#include <filesystem>
+#include <iostream>
+#include <set>
+
+#include "chaos/cli/governed.h"
+#include "chaos/cli/planned.h"
+#include "chaos/evidence/signing/operator_key.h"
+#include "chaos/experiment/experiment_input.h"
+#include "chaos/govern/acts.h"
+#include "chaos/govern/audit_log.h"
+#include "chaos/govern/lever.h"
+#include "chaos/govern/people_change.h"
+#include "chaos/govern/requirement.h"
+#include "chaos/text/terminal_text.h"
+#include "common/crypto/hash.h"
+#include "common/runtime/durable_file.h"
+
+namespace roulette::chaos {
+namespace {
+
+namespace fs = std::filesystem;
+using nlohmann::json;
+
+constexpr std::size_t kMostNotedBytes = std::size_t{64} << 20;
+constexpr std::size_t kMostKeyBytes = 4096;
+constexpr std::int64_t kUsualWindowS = 24 * 3600;
+constexpr char kTime[] = "%Y-%m-%dT%H:%M:%SZ";
+
+std::string time_text(std::int64_t at) {
+  const std::time_t seconds = at;
+  std::tm parts{};
+  gmtime_r(&seconds, &parts);
+  char text[32];
+  std::strftime(text, sizeof text, kTime, &parts);
+  return text;
+}
+
+Result<std::int64_t> read_time(const std::string& flag, const std::string& text,
+                               std::int64_t otherwise) {
+  if (text.empty()) return otherwise;
+  std::tm parts{};
+  const char* end = ::strptime(text.c_str(), kTime, &parts);
+  const std::int64_t at = end == nullptr || *end != '\0' ? -1 : ::timegm(&parts);
+  // What does not exist (February 30) reads as another day.
+  if (at < 0 || time_text(at) != text)
+    return Error{ErrorKind::Usage,
+                 flag + " " + text + ": no time in UTC, such as " + time_text(otherwise)};
+  return at;
+}
+
+Result<govern::Seat> seat_of(const GovernOptions& options) {
+  const auto folder = folder_to_manage(options.folder);
+  if (!folder) return folder.error();
+  return seat_in(*folder, options.key);
+}
+
+// "ada:operator:KEY", the key as 64 digits or a file.
+Result<govern::Person> person_of(const std::string& text) {
+  const std::size_t name = text.find(':'), role = text.find(':', name + 1);
+  if (name == std::string::npos || role == std::string::npos)
+    return Error{ErrorKind::Usage, "--person " + text +
+                                       ": NAME:ROLE:KEY, the key as 64 hex digits "
+                                       "or a file in PEM"};
+  govern::Person person;
+  person.name = text.substr(0, name);
+  const std::string word = text.substr(name + 1, role - name - 1), key = text.substr(role + 1);
+  const auto known = govern::role_of(word);
+  if (!known)
+    return Error{ErrorKind::Usage, "--person " + text +
+                                       ": the role is one of viewer, operator, "
+                                       "approver and auditor"};
+  person.role = *known;
+  if (const auto digits = array_from_hex<32>(key)) {
+    person.key = *digits;
+    return person;
+  }
+  const auto file = runtime::read_whole_file(key, kMostKeyBytes);
+  if (!file) return Error{ErrorKind::Usage, "--person " + text + ": " + file.error().message};
+  const auto pem = evidence::public_key_from_pem(std::string(file->begin(), file->end()));
+  if (pem) {
+    person.key = *pem;
+    return person;
+  }
+  const auto own = evidence::read_operator_key(key);
+  if (!own) return Error{ErrorKind::Usage, "--person " + text + ": " + own.error().message};
+  person.key = own->public_key();
+  return person;
+}
+
+void print_plan(std::uint64_t number, const json& plan) {
+  std::cout << "plan " << number << ": " << visible_line(plan.at("name").get<std::string>()) << ", "
+            << plan.at("strikes") << " strikes in " << plan.at("duration_s") << " s, seed "
+            << plan.at("seed") << "\n";
+  for (const json& target : plan.at("targets"))
+    std::cout << "  strikes " << target.get<std::string>() << "\n";
+  for (const auto& [group, most] : plan.at("blast_radius").items())
+    std::cout << "  at once of " << group << ": " << most << "\n";
+  if (const std::string place = plan.at("place"); !place.empty())
+    std::cout << "  from " << visible_line(place) << "\n";
+  std::cout << "  from " << time_text(plan.at("from")) << " until " << time_text(plan.at("until"))
+            << "\n  experiment SHA-256 " << plan.at("experiment").get<std::string>() << "\n";
+}
+
+std::string words_of(const govern::Entry& entry) {
+  std::string out = std::to_string(entry.number) + "  " + time_text(entry.at) + "  " + entry.who +
+                    "  " + entry.act;
+  if (entry.act == govern::acts::kFounded) return out;
+  for (const auto& [key, value] : entry.facts.items())
+    if (!value.is_structured() && !(value.is_string() && value.get<std::string>().empty()))
+      out += "  " + key + "=" + (value.is_string() ? value.get<std::string>() : value.dump());
+  return visible_line(out);
+}
+
+void print_people(const govern::People& people, const std::set<std::string>& changed) {
+  for (const std::string& name : changed)
+    if (people.by_name(name) == nullptr) std::cout << name << ": goes\n";
+  for (const govern::Person& person : people.all)
+    std::cout << person.name << ": " << govern::role_word(person.role) << ", " << to_hex(person.key)
+              << (changed.contains(person.name) ? ", changed" : "") << "\n";
+  std::cout << "approvals needed: " << people.approvals_needed << "\n";
+}
+
+// Who is there now, with what the flags change.
+Result<govern::People> changed(govern::People people, const GovernOptions& options) {
+  for (const std::string& name : options.remove)
+    if (std::erase_if(people.all, [&](const govern::Person& one) { return one.name == name; }) == 0)
+      return Error{ErrorKind::Usage, "--remove " + name + ": nobody has this name"};
+  for (const std::string& text : options.people) {
+    auto person = person_of(text);
+    if (!person) return person.error();
+    std::erase_if(people.all, [&](const govern::Person& one) { return one.name == person->name; });
+    people.all.push_back(std::move(person).value());
+  }
+  if (options.new_approvals) people.approvals_needed = *options.new_approvals;
+  return people;
+}
+
+int tell_change(const govern::Standing& standing, std::uint64_t number) {
+  const auto proposal = standing.proposals().find(number);
+  if (proposal == standing.proposals().end()) {
+    std::cout << "in force\n";
+    return kExitPass;
+  }
+  std::cout << "proposal " << number << ": "
+            << govern::change_lacks(standing.people(), proposal->second.people,
+                                    proposal->second.signers)
+            << "\n  sign it: roulette govern agree " << number << "\n";
+  return kExitPass;
+}
+
+}  // namespace
+
+int govern_init_command(const GovernOptions& options) {
+  govern::People people;
+  people.approvals_needed = options.approvals;
+  people.clusters_too = options.clusters_too;
+  for (const std::string& text : options.people) {
+    auto person = person_of(text);
+    if (!person) return report_error(person.error());
+    people.all.push_back(std::move(person).value());
+  }
+  const auto sound = govern::read_people(govern::people_json(people));
+  if (!sound) return report_error(sound.error());
+  if (const Status made = runtime::create_folder_durably(options.folder); !made)
+    return report_error({ErrorKind::Preflight, made.error().message});
+  const auto seat = seat_of(options);
+  if (!seat) return report_error(seat.error());
+  const std::string text = govern::people_json(people).dump(2) + "\n";
+  const std::pair<const char*, std::string> files[] = {{"lock", ""}, {"people.json", text}};
+  if (const Status founded = govern::found_log(*seat, people); !founded)
+    return report_error(founded.error());
+  for (const auto& [name, content] : files) {
+    const Status written =
+        runtime::write_file_durably(seat->folder / name, as_bytes(content), 0660);
+    if (!written) return report_error({ErrorKind::Preflight, written.error().message});
+  }
+  std::cout << govern::read_log(*govern::log_text(seat->folder)).fingerprint() << "\n";
+  std::cerr
+      << "founded. Auditors keep this fingerprint: `roulette verify BUNDLE --governance` asks "
+         "for it. Obeyed by whoever has "
+      << kGovernVariable << "=" << fs::absolute(seat->folder).string()
+      << ", and by everybody on this machine once " << govern::kMachineDirectory << "/"
+      << govern::kMachineFile << " names it\n";
+  return kExitPass;
+}
+
+int govern_status_command(const GovernOptions& options) {
+  const auto folder = folder_to_manage(options.folder);
+  if (!folder) return report_error(folder.error());
+  const auto text = govern::log_text(*folder);
+  if (!text) return report_error(text.error());
+  const govern::Reading log = govern::read_log(*text);
+  if (!log.findings.empty())
+    return report_error(
+        {ErrorKind::Preflight, (fs::path(*folder) / log.findings.front()).string()});
+  std::cout << log.fingerprint() << ", entries: " << log.entries.size() << "\n";
+  for (const govern::Person& person : log.standing.people().all)
+    std::cout << person.name << ": " << govern::role_word(person.role) << "\n";
+  std::cout << "approvals needed: " << log.standing.people().approvals_needed << ", for runs on "
+            << (log.standing.people().clusters_too ? "systems and clusters" : "systems") << "\n";
+  std::cout << "lever: " << govern::describe_lever(*folder, log.standing).value_or("released")
+            << "\n";
+  for (const auto& [number, proposal] : log.standing.proposals()) tell_change(log.standing, number);
+  const std::int64_t now = std::time(nullptr);
+  for (const auto& [number, plan] : log.standing.plans()) {
+    if ((plan.run != 0 && !plan.facts.contains("search")) || plan.facts.at("until") <= now)
+      continue;
+    print_plan(number, plan.facts);
+    std::cout << "  approvals: " << plan.approvers.size() << " of "
+              << log.standing.people().approvals_needed << "\n";
+  }
+  return kExitPass;
+}
+
+int govern_log_command(const GovernOptions& options) {
+  const auto folder = folder_to_manage(options.folder);
+  if (!folder) return report_error(folder.error());
+  const auto text = govern::log_text(*folder);
+  if (!text) return report_error(text.error());
+  const govern::Reading log = govern::read_log(*text);
+  for (const govern::Entry& entry : log.entries) std::cout << words_of(entry) << "\n";
+  for (const std::string& finding : log.findings) std::cerr << "NOT AUTHENTIC  " << finding << "\n";
+  return log.findings.empty() ? kExitPass : kExitFail;
+}
+
+int govern_plan_command(const GovernOptions& options) {
+  const auto seat = seat_of(options);
+  if (!seat) return report_error(seat.error());
+  const std::int64_t now = std::time(nullptr);
+  const auto from = read_time("--from", options.from, now);
+  if (!from) return report_error(from.error());
+  const auto until = read_time("--until", options.until, *from + kUsualWindowS);
+  if (!until) return report_error(until.error());
+  // A search writes out what each of its steps requires.
+  Result<Experiment> experiment = options.search
+                                      ? load_experiment_input(options.run.paths.front())
+                                      : complete_experiment(options.run.paths.front(), options.run);
+  if (experiment && options.search && options.run.seed) experiment->seed = *options.run.seed;
+  if (!experiment) return report_error(experiment.error());
+  Result<json> drawn = planned(seat->folder, *experiment, options.search);
+  if (!drawn) return report_error(drawn.error());
+  json facts = std::move(drawn).value();
+  facts["from"] = *from;
+  facts["until"] = *until;
+  const auto entry =
+      govern::write_entry(*seat, govern::acts::kPlanned,
+                          [&](const govern::Standing&) -> Result<json> { return facts; });
+  if (!entry) return report_error(entry.error());
+  print_plan(entry->entry.number, facts);
+  std::cout << "  approve it: roulette govern approve " << entry->entry.number << "\n";
+  return kExitPass;
+}
+
+int govern_approve_command(const GovernOptions& options) {
+  const auto seat = seat_of(options);
+  if (!seat) return report_error(seat.error());
+  const auto entry = govern::write_entry(
+      *seat, govern::acts::kApproved, [&](const govern::Standing& standing) -> Result<json> {
+        const auto plan = standing.plans().find(options.plan);
+        if (plan == standing.plans().end())
+          return Error{ErrorKind::Refused, "there is no plan " + std::to_string(options.plan)};
+        const auto schedule = checked_plan(seat->folder, plan->second.facts);
+        if (!schedule) return schedule.error();
+        print_plan(options.plan, plan->second.facts);
+        std::cout << *schedule;
+        return json{{"plan", options.plan}, {"plan_hash", to_hex(plan->second.hash)}};
+      });
+  if (!entry) return report_error(entry.error());
+  const std::size_t have = entry->standing.plans().at(options.plan).approvers.size();
+  std::cout << "approved by " << entry->entry.who << ": " << have << " of "
+            << entry->standing.people().approvals_needed << "\n";
+  return kExitPass;
+}
+
+int govern_change_command(const GovernOptions& options) {
+  const auto seat = seat_of(options);
+  if (!seat) return report_error(seat.error());
+  const auto entry = govern::write_entry(
+      *seat, govern::acts::kPeopleProposed, [&](const govern::Standing& standing) -> Result<json> {
+        const auto people = changed(standing.people(), options);
+        if (!people) return people.error();
+        return json{{"people", govern::people_json(*people)}, {"reason", options.reason}};
+      });
+  return entry ? tell_change(entry->standing, entry->entry.number) : report_error(entry.error());
+}
+
+int govern_agree_command(const GovernOptions& options) {
+  const auto seat = seat_of(options);
+  if (!seat) return report_error(seat.error());
+  const auto entry = govern::write_entry(
+      *seat, govern::acts::kPeopleAgreed, [&](const govern::Standing& standing) -> Result<json> {
+        const auto proposal = standing.proposals().find(options.plan);
+        if (proposal == standing.proposals().end())
+          return Error{ErrorKind::Refused,
+                       "there is no open proposal " + std::to_string(options.plan)};
+        print_people(proposal->second.people,
+                     govern::changed_people(standing.people(), proposal->second.people));
+        return json{{"proposal", options.plan}, {"proposal_hash", to_hex(proposal->second.hash)}};
+      });
+  return entry ? tell_change(entry->standing, options.plan) : report_error(entry.error());
+}
+
+int govern_note_command(const GovernOptions& options) {
+  const auto seat = seat_of(options);
+  if (!seat) return report_error(seat.error());
+  const auto file = runtime::read_whole_file(options.file, kMostNotedBytes);
+  if (!file) return report_error({ErrorKind::Usage, file.error().message});
+  const auto entry =
+      govern::write_entry(*seat, options.act, [&](const govern::Standing&) -> Result<json> {
+        return json{{"file", fs::path(options.file).filename().string()},
+                    {"sha256", to_hex(crypto::sha256(*file))},
+                    {"reason", options.reason}};
+      });
+  if (!entry) return report_error(entry.error());
+  std::cout << words_of(entry->entry) << "\n";
+  return kExitPass;
+}
+
+}  // namespace roulette::chaos

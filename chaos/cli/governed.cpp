@@ -1,0 +1,123 @@
+// See governed.h.
+#include "chaos/cli/governed.h"
+
+#include <cstdlib>
+#include <filesystem>
+#include <iostream>
+
+#include "chaos/evidence/signing/operator_key.h"
+#include "chaos/govern/audit_log.h"
+#include "chaos/govern/lever.h"
+#include "chaos/govern/requirement.h"
+#include "common/runtime/environment.h"
+
+namespace roulette::chaos {
+namespace {
+
+namespace fs = std::filesystem;
+using nlohmann::json;
+
+Result<std::optional<govern::Seat>> seat_to_obey(const std::string& flag, const std::string& key,
+                                                 const Experiment* experiment) {
+  const auto folder = folder_to_obey(flag, experiment);
+  if (!folder) return folder.error();
+  const std::optional<std::string>& governed = *folder;
+  if (!governed) return std::optional<govern::Seat>();
+  auto seat = seat_in(*governed, key);
+  if (!seat) return seat.error().with_context("under the governance folder " + *governed);
+  return std::optional(std::move(seat).value());
+}
+
+}  // namespace
+
+std::optional<std::string> named_folder(const std::string& flag) {
+  if (!flag.empty()) return flag;
+  return runtime::environment_value(kGovernVariable);
+}
+
+Result<std::string> folder_to_manage(const std::string& flag) {
+  if (const auto named = named_folder(flag)) return *named;
+  const auto required = govern::machine_requirements();
+  if (!required)
+    return Error{ErrorKind::Preflight,
+                 required.error().message + "; name the folder with --govern FOLDER"};
+  if (!required->empty()) return required->front().folder.string();
+  return Error{ErrorKind::Usage,
+               std::string("which governance folder? --govern FOLDER, or ") + kGovernVariable};
+}
+
+Result<std::optional<std::string>> folder_to_obey(const std::string& flag,
+                                                  const Experiment* experiment) {
+  auto required = govern::machine_requirements();
+  if (!required) return required.error();
+  if (experiment != nullptr) {
+    const auto own = govern::experiment_requirement(*experiment);
+    if (!own) return own.error();
+    if (const auto& one = *own) required->push_back(*one);
+  }
+  return govern::folder_meeting(*required, named_folder(flag));
+}
+
+Result<govern::Seat> seat_in(const std::string& folder, const std::string& key) {
+  const Result<fs::path> path = key.empty() ? evidence::default_key_path() : fs::path(key);
+  if (!path) return path.error();
+  auto own = evidence::read_operator_key(*path);
+  if (!own) return own.error();
+  return govern::Seat{folder, std::make_shared<const crypto::Ed25519Key>(std::move(own).value())};
+}
+
+Result<std::optional<govern::Seat>> seat_for_run(const Experiment& experiment,
+                                                 const RunOptions& options) {
+  auto seat = seat_to_obey(options.govern, options.key, &experiment);
+  if (!seat) return seat;
+  if (const auto& governed = *seat) watch_lever(governed->folder.string());
+  return seat;
+}
+
+void watch_lever(const std::string& folder) {
+  std::error_code error;
+  if (!fs::is_directory(folder, error)) return;  // which counts as an engaged lever
+  if (const Status watched = govern::latch_lever_from_now_on(folder); !watched)
+    std::cerr << "warning: " << watched.error().message
+              << "; a lever file that is created by hand and deleted at once can be missed\n";
+}
+
+int run_logged(std::string_view act, const std::string& what, const std::string& folder,
+               const std::function<int()>& command) {
+  const auto seat = seat_to_obey("", "", nullptr);
+  if (!seat) return report_error(seat.error());
+  if (!*seat) return command();
+  const auto begun = govern::write_entry(**seat, act, [&](const govern::Standing&) -> Result<json> {
+    return json{{"command", what}, {"folder", fs::absolute(folder).string()}};
+  });
+  if (!begun) return report_error(begun.error());
+  const int code = command();
+  const auto ended = govern::write_entry(**seat, act, [&](const govern::Standing&) -> Result<json> {
+    return json{{"command", what}, {"begun", begun->entry.number}, {"exit_code", code}};
+  });
+  if (!ended)
+    std::cerr << "the audit log does not say how it ended: " << ended.error().message << "\n";
+  return code;
+}
+
+Status refuse_under_rules(const std::string& command) {
+  const auto folder = folder_to_obey("");
+  if (!folder) return folder.error();
+  const std::optional<std::string>& governed = *folder;
+  if (!governed) return {};
+  return Error{ErrorKind::Preflight,
+               "`roulette " + command + "` writes no audit log, so it does not run under " +
+                   *governed + " (" + (named_folder("") ? kGovernVariable : govern::kMachineFile) +
+                   "): `roulette run` does"};
+}
+
+Status refuse_if_required_or_stopped(const std::string& command) {
+  const auto required = govern::machine_requirements();
+  if (!required || !required->empty()) return refuse_under_rules(command);
+  const auto folder = named_folder("");
+  const auto reason = folder ? govern::lever_says(*folder) : std::nullopt;
+  if (!reason) return {};
+  return Error{ErrorKind::Preflight, "the lever is engaged: " + *reason};
+}
+
+}  // namespace roulette::chaos

@@ -1,0 +1,43 @@
+// `roulette judge`: a finished run judged again from its folder. See commands.h.
+#include <filesystem>
+#include <fstream>
+#include <iostream>
+#include <sstream>
+
+#include "chaos/cli/commands.h"
+#include "chaos/cli/progress.h"
+#include "chaos/judge/judged_run.h"
+#include "chaos/judge/run_journal.h"
+#include "chaos/judge/stated_verdict.h"
+
+namespace roulette::chaos {
+namespace {
+
+Result<check::Verdict> judge_unsigned(const std::string& run_dir) {
+  Result<check::JudgedRun> judged = check::judge_folder_again(run_dir);
+  if (!judged) return judged.error();
+  return std::move(judged->verdict);
+}
+
+}  // namespace
+
+int judge_command(const JudgeOptions& options) {
+  const std::string run_dir = std::filesystem::path(options.run_dir).lexically_normal().string();
+  const Result<check::Verdict> verdict =
+      options.without_signature ? judge_unsigned(run_dir) : check::judge_finished(run_dir);
+  if (!verdict) return report_error(verdict.error());
+  const std::string text = check::verdict_json(*verdict);
+  if (options.json) std::cout << text << std::flush;
+  print_verdict(*verdict, run_dir, options.program);
+  std::ostringstream recorded;
+  if (std::ifstream file(run_dir + "/verdict.json", std::ios::binary); file)
+    recorded << file.rdbuf();
+  // Today's worse result replaces the recorded one, and print_verdict() has named both.
+  const bool superseded = verdict->other && verdict->other->rules < verdict->rules;
+  const check::Match match = check::compare_stated(recorded.str(), *verdict).match;
+  if (!superseded && match != check::Match::Identical && match != check::Match::OlderWording)
+    std::cerr << "note: " << run_dir << "/verdict.json says something else, or is missing\n";
+  return check::verdict_exit_code(verdict->verdict);
+}
+
+}  // namespace roulette::chaos

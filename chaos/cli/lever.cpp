@@ -1,0 +1,92 @@
+// `roulette lever`: the emergency stop of all experiments. See governed.h.
+#include <filesystem>
+#include <iostream>
+
+#include "chaos/cli/governed.h"
+#include "chaos/govern/audit_log.h"
+#include "chaos/govern/lever.h"
+#include "chaos/govern/requirement.h"
+
+namespace roulette::chaos {
+namespace {
+
+std::string whole_reason(const LeverOptions& options) {
+  std::string reason = options.reason;
+  for (const std::string& word : options.words) reason += " " + word;
+  return reason;
+}
+
+// Runs on this machine obey the required folder, whatever an old ROULETTE_GOVERN names.
+Result<std::string> folder_of_lever(const LeverOptions& options) {
+  if (const auto required = govern::machine_requirements();
+      options.folder.empty() && required && !required->empty())
+    return required->front().folder.string();
+  return folder_to_manage(options.folder);
+}
+
+Status sign_engagement(const std::string& folder, const LeverOptions& options) {
+  const auto seat = seat_in(folder, options.key);
+  if (!seat) return seat.error();
+  const auto engaged = govern::engage_lever(*seat, whole_reason(options));
+  return engaged ? engaged->logged : engaged.error();
+}
+
+void warn_if_runs_obey_another(const std::string& folder) {
+  if (const auto log = govern::log_text(folder); !log)
+    std::cerr << log.error().message << ": runs that obey another folder go on\n";
+  const auto required = govern::machine_requirements();
+  std::error_code error;
+  if (required && !required->empty() &&
+      !std::filesystem::equivalent(required->front().folder, folder, error))
+    std::cerr << "runs on this machine obey " << required->front().folder.string()
+              << " and go on: stop them with `roulette lever engage` without --govern\n";
+}
+
+}  // namespace
+
+// The stop comes before anything that can fail or wait: the key, the log and its lock.
+int lever_engage_command(const LeverOptions& options) {
+  const auto folder = folder_of_lever(options);
+  if (!folder) return report_error(folder.error().with_context("THE LEVER IS NOT ENGAGED"));
+  const std::string reason = whole_reason(options);
+  const auto engaged = govern::engage_lever({*folder, nullptr}, reason);
+  if (!engaged) return report_error(engaged.error());
+  const Status logged = sign_engagement(*folder, options);
+  std::cout << (engaged->was_engaged ? "engaged, as it was before" : "engaged")
+            << ": what runs stops now, and nothing begins until another person releases it\n";
+  warn_if_runs_obey_another(*folder);
+  if (reason.size() > govern::kLongestReason)
+    std::cerr << "the first " << govern::kLongestReason << " bytes of the reason are kept\n";
+  if (!logged)
+    std::cerr << "the audit log does not say who it was (" << logged.error().message
+              << "): the next run or release logs the stop, and an approver releases it\n";
+  return kExitPass;
+}
+
+int lever_release_command(const LeverOptions& options) {
+  const auto folder = folder_of_lever(options);
+  if (!folder) return report_error(folder.error());
+  const auto seat = seat_in(*folder, options.key);
+  if (!seat) return report_error(seat.error());
+  if (const Status released = govern::release_lever(*seat, whole_reason(options)); !released)
+    return report_error(released.error());
+  std::cout << "released: experiments may begin\n";
+  return kExitPass;
+}
+
+int lever_status_command(const LeverOptions& options) {
+  const auto folder = folder_of_lever(options);
+  if (!folder) return report_error(folder.error());
+  const auto text = govern::log_text(*folder);
+  const govern::Reading log = text ? govern::read_log(*text) : govern::Reading();
+  if (const auto engaged = govern::describe_lever(*folder, log.standing)) {
+    std::cout << *engaged << "\n";
+    return kExitFail;
+  }
+  if (!text) return report_error(text.error());
+  if (!log.findings.empty()) return report_error({ErrorKind::Preflight, log.findings.front()});
+  std::cout << "released\n";
+  return kExitPass;
+}
+
+}  // namespace roulette::chaos

@@ -1,0 +1,95 @@
+// `roulette programme FOLDER`: a year's bundles as one page and one file. See commands.h.
+#include <algorithm>
+#include <ctime>
+#include <filesystem>
+#include <iostream>
+
+#include "chaos/cli/commands.h"
+#include "chaos/experiment/desktop_files.h"
+#include "chaos/programme/programme.h"
+#include "common/runtime/durable_file.h"
+
+namespace roulette::chaos {
+namespace {
+
+namespace fs = std::filesystem;
+using programme::Gravity;
+
+constexpr char kProgrammeFile[] = "programme.yaml";
+constexpr char kPage[] = "programme.html";
+constexpr char kReport[] = "programme.json";
+constexpr std::size_t kMaxProgrammeBytes = 1 << 20;
+constexpr std::size_t kMostBundles = 1000;
+
+Result<programme::ProgrammeFile> read_file(const fs::path& folder) {
+  const std::string path = (folder / kProgrammeFile).string();
+  const auto text = runtime::read_whole_file(path, kMaxProgrammeBytes);
+  if (!text)
+    return Error{ErrorKind::Usage, text.error().message +
+                                       ": it says who operates and who tested; "
+                                       "docs/PROGRAMME.md has one to begin with"};
+  return programme::parse_programme({text->begin(), text->end()}, path);
+}
+
+Result<std::vector<std::string>> bundles_in(const fs::path& folder) {
+  std::vector<std::string> out;
+  std::error_code error;
+  for (fs::directory_iterator i(folder, error), end; !error && i != end; i.increment(error))
+    if (i->path().extension() == ".tar" && !is_desktop_file(i->path().filename().string()))
+      out.push_back(i->path().filename().string());
+  if (error) return Error{ErrorKind::Usage, folder.string() + ": " + error.message()};
+  if (out.size() > kMostBundles)
+    return Error{ErrorKind::Usage, folder.string() + " holds more than " +
+                                       std::to_string(kMostBundles) +
+                                       " bundles: a programme is of one year"};
+  std::sort(out.begin(), out.end());
+  return out;
+}
+
+Status write(const fs::path& folder, const programme::Programme& made) {
+  const std::string page = programme_page(made), report = programme_json(made);
+  const Status written =
+      runtime::write_file_durably(folder / kPage, as_bytes(std::string_view(page)), 0644);
+  if (!written) return written;
+  return runtime::write_file_durably(folder / kReport, as_bytes(std::string_view(report)), 0644);
+}
+
+void print_concerns(const programme::Programme& made) {
+  for (const programme::Concern& concern : made.concerns)
+    std::cerr << (concern.gravity == Gravity::Finding ? "finding    " : "not shown  ")
+              << (concern.service.empty() ? "" : concern.service + ": ") << concern.what << "\n";
+  std::cerr << made.tests.size() << " verified tests of " << made.services.size() << " services, "
+            << made.count(Gravity::Finding) << " findings, " << made.count(Gravity::Missing)
+            << " not shown" << std::endl;
+}
+
+}  // namespace
+
+int programme_command(const ProgrammeOptions& options) {
+  const fs::path folder = options.folder;
+  const auto file = read_file(folder);
+  if (!file) return report_error(file.error());
+  programme::Day as_of = programme::day_of(std::time(nullptr));
+  if (!options.as_of.empty()) {
+    const auto day = programme::read_day(options.as_of);
+    if (!day)
+      return report_error({ErrorKind::Usage, "--as-of " + options.as_of +
+                                                 ": no day that there is, such as 2026-12-31"});
+    as_of = *day;
+  }
+  const auto names = bundles_in(folder);
+  if (!names) return report_error(names.error());
+  std::vector<programme::FoundBundle> bundles;
+  for (const std::string& name : *names) {
+    std::cerr << "verifying " << name << std::endl;
+    bundles.push_back({name, programme::read_bundle((folder / name).string(), "")});
+  }
+  const programme::Programme made = programme::make_programme(*file, bundles, as_of);
+  if (const Status written = write(folder, made); !written) return report_error(written.error());
+  print_concerns(made);
+  std::cout << (folder / kPage).string() << "\n" << (folder / kReport).string() << "\n";
+  if (made.count(Gravity::Finding) > 0) return kExitFail;
+  return made.count(Gravity::Missing) > 0 ? kExitInconclusive : kExitPass;
+}
+
+}  // namespace roulette::chaos

@@ -1,0 +1,87 @@
+// `roulette serve`: the live page, until it is told to stop. See commands.h.
+#include <filesystem>
+#include <iostream>
+
+#include "chaos/cli/governed.h"
+#include "chaos/cli/planned.h"
+#include "chaos/process/own_files.h"
+#include "chaos/serve/console.h"
+#include "chaos/target/cluster/environment.h"
+
+namespace roulette::chaos {
+namespace {
+
+namespace fs = std::filesystem;
+
+// As browsers write it in Origin: scheme and host, nothing behind them.
+Status check_origin(const std::string& origin) {
+  const std::size_t scheme = origin.starts_with("https://")  ? 8
+                             : origin.starts_with("http://") ? 7
+                                                             : std::string::npos;
+  if (scheme != std::string::npos && origin.size() > scheme &&
+      origin.find_first_of("/?# ", scheme) == std::string::npos)
+    return {};
+  return Error{ErrorKind::Usage, "--origin '" + origin +
+                                     "' is no origin: https://console.example.org is one, without "
+                                     "a slash at its end"};
+}
+
+// By the same functions as `govern plan`, `govern approve` and `run`.
+serve::Deeds deeds_under(const fs::path& rules) {
+  return {[rules](const serve::RunOrder& order) -> Result<nlohmann::json> {
+            RunOptions options;
+            options.seed = order.seed;
+            options.duration_s = order.duration_s;
+            const auto experiment = complete_experiment(order.file.string(), options);
+            if (!experiment) return experiment.error();
+            return planned(rules, *experiment, false);
+          },
+          [rules](const nlohmann::json& plan) { return checked_plan(rules, plan); }};
+}
+
+}  // namespace
+
+int serve_command(const ServeOptions& options) {
+  for (const std::string& origin : options.origins)
+    if (const Status good = check_origin(origin); !good) return report_error(good.error());
+  const Result<std::string> runs = runs_folder(options.runs_dir);
+  if (!runs) return report_error(runs.error());
+  const auto web = shipped(Shipped::LivePage);
+  if (!web)
+    return report_error(Error{ErrorKind::Preflight,
+                              "this program stands apart from its installation and from its "
+                              "checkout, where the live page's files are"});
+  serve::ConsoleOptions console;
+  console.runs_dir = *runs;
+  console.web_dir = *web;
+  console.tool = own_folder() / "roulette";
+  console.shipped_experiments = shipped(Shipped::Experiments);
+  console.own_experiments = fs::absolute(options.experiments).lexically_normal();
+  console.token_file =
+      options.token_file.empty() ? fs::path(*runs) / "serve.token" : fs::path(options.token_file);
+  console.port = options.port;
+  console.origins = options.origins;
+  const auto folder = folder_to_obey("");
+  if (!folder) return report_error(folder.error());
+  if (const std::optional<std::string>& rules = *folder) {
+    watch_lever(*rules);
+    console.rules = fs::absolute(*rules).lexically_normal();
+    console.deeds = deeds_under(console.rules);
+  }
+
+  runtime::EventLoop loop;
+  auto opened = serve::Console::open(loop, std::move(console));
+  if (!opened) return report_error(opened.error());
+  serve::Console& live = **opened;
+  runtime::TerminationSignals signals(loop, [&] {
+    std::cerr << "stopping; a run that was started here ends in order first" << std::endl;
+    live.finish([&loop] { loop.stop(); });
+  });
+  std::cerr << "the runs of " << *runs << " are at http://127.0.0.1:" << live.port()
+            << "; stop with Ctrl-C\nopen this link, which works once: " << std::endl;
+  std::cout << live.one_time_link() << std::endl;
+  loop.run();
+  return kExitPass;
+}
+
+}  // namespace roulette::chaos

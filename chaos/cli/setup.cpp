@@ -1,0 +1,53 @@
+// `roulette setup`: etcd and bitcoind for a machine that has none. See commands.h.
+//
+// What is fetched, from where and how it is checked stands in tools/fetch-deps, which this becomes.
+#include <cerrno>
+#include <cstring>
+#include <iostream>
+
+#include <unistd.h>
+
+#include "chaos/cli/commands.h"
+#include "chaos/process/own_files.h"
+#include "chaos/target/cluster/environment.h"
+#include "chaos/target/cluster/node_version.h"
+
+namespace roulette::chaos {
+namespace {
+
+// Somebody else's, in a version that will do: empty where there is anything to fetch or to check.
+std::string programs_of_the_machine(const std::filesystem::path& fetched) {
+  const Result<Binaries> found = find_binaries({}, true);
+  if (!found) return "";
+  std::string words;
+  for (const auto& argv : {std::vector{found->etcd}, found->bitcoind}) {
+    const std::string version = version_line(argv);
+    if (version.empty() || argv.back().starts_with(fetched.string() + "/")) return "";
+    words += "  " + version + " (" + argv.back() + ")\n";
+  }
+  const auto node = read_node_version(version_line(found->bitcoind));
+  return node && *node >= kOldestNode ? words : "";
+}
+
+}  // namespace
+
+int setup_command() {
+  const auto folder = fetched_folder();
+  if (!folder)
+    return report_error({ErrorKind::Preflight, "neither HOME nor XDG_DATA_HOME names a folder"});
+  if (const std::string words = programs_of_the_machine(*folder); !words.empty()) {
+    std::cout << "nothing to fetch, this machine has what a run needs:\n" << words;
+    return kExitPass;
+  }
+  const auto fetch = shipped(Shipped::FetchDeps);
+  if (!fetch)
+    return report_error({ErrorKind::Preflight,
+                         "this program stands apart from its installation and from its checkout: "
+                         "put etcd and bitcoind on PATH, or name them with --etcd and --bitcoind"});
+  std::cerr << "setup: " << folder->string()
+            << (geteuid() == 0 ? ", for everybody here" : ", for this user") << std::endl;
+  execl(fetch->c_str(), fetch->c_str(), folder->c_str(), nullptr);
+  return report_error({ErrorKind::Preflight, fetch->string() + ": " + strerror(errno)});
+}
+
+}  // namespace roulette::chaos

@@ -1,0 +1,23 @@
+// What every command tells at its end. See commands.h.
+#include <cstdio>
+#include <iostream>
+
+#include "chaos/cli/commands.h"
+#include "chaos/text/safe_message.h"
+
+namespace roulette::chaos {
+
+int report_error(const Error& error) {
+  std::cerr << "error: " << without_url_secrets(error.message) << std::endl;
+  return exit_code(error.kind);
+}
+
+int told(int code) {
+  std::cout.flush();
+  const bool flushed = std::fflush(stdout) == 0;
+  if (flushed && std::cout && std::ferror(stdout) == 0) return code;
+  std::cerr << "error: stdout cannot be written; what the command found is not told" << std::endl;
+  return code == kExitPass ? kExitInternal : code;
+}
+
+}  // namespace roulette::chaos

@@ -1,0 +1,185 @@
+// See system_draft.h.
+#include "chaos/discover/system_draft.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cctype>
+#include <cerrno>
+#include <cstring>
+#include <iostream>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/cli/commands.h"
+#include "chaos/text/shell_word.h"
+#include "chaos/text/terminal_text.h"
+
+namespace roulette::chaos {
+namespace {
+
+constexpr std::size_t kNameLimit = 40;  // as the schema has it
+constexpr std::string_view kTap = "127.0.0.1:18500";
+
+constexpr std::string_view kHead =
+    R"(# A payout service of your own: killed at a message of its own; the chain says who was paid.
+#   roulette run FILE --dry-run      what of this is found here; nothing is touched
+#   roulette run FILE                exit 0 pass, 1 fail, 2 inconclusive, 64 this file is wrong
+# Every key, and what a verdict means: docs/YOUR_SYSTEM.md.
+)";
+
+constexpr std::string_view kPartNotes =
+    R"(      # Whatever may be killed, by names of yours. Each is found in one way:
+      #   systemd: payout.service    a unit
+      #   container: payout          a container of Docker or Podman, by its name
+      #   pid_file, executable       you keep it running; `start` where nobody else brings it back
+      #   command: [words]           the run starts it, and ends it
+)";
+
+constexpr std::string_view kExamplePart = R"(        payout:
+          pid_file: /run/payout.pid
+          executable: /usr/bin/payout          # what the process with that number must be running
+          start: [/usr/bin/payout, --config, /etc/payout.toml]
+          ready: {tcp: "127.0.0.1:8080"}       # takes connections when the part serves again
+          returns_within_ms: 5000
+)";
+
+constexpr std::string_view kTapNotes =
+    R"(      # A proxy between your service and its node, at whose messages it can be killed.
+      # Tell the service that its node is at `listen`.
+)";
+
+constexpr std::string_view kPaymentNotes =
+    R"(      # One payment, asked as your clients do. {id}, {address}, {amount_btc} and {amount_sat}
+      # are filled in; as a JSON number: "{amount_sat|number}". Secrets are named, never written:
+      # headers: {Authorization: {env: PAYOUT_TOKEN}}.
+)";
+
+constexpr std::string_view kPaymentRest =
+    R"(        accepted: [200, 202]        # HTTP statuses by which your service promises to pay
+        refused: [400, 409, 422]    # by which it says that it never will
+        paid_within_s: 30           # a promise that is no payment by then is a lost one
+)";
+
+constexpr std::string_view kExampleFault =
+    R"(      # The node has taken the payment, the service has not heard of it: if its books know
+      # nothing yet, it will pay twice. Name the method by which yours pays: sendtoaddress, ...
+      - target: {part: PART}
+        trigger: {point: node-rpc.sendrawtransaction.answer.before, occurrence: 2}
+        signal: SIGKILL
+)";
+
+std::string comments(const std::vector<std::string>& notes, const std::string& indent) {
+  std::string out;
+  for (const std::string& note : notes)
+    out += indent + (note.empty() ? "#" : "# ") + visible_line(note) + "\n";
+  return out;
+}
+
+std::string parts_text(const SystemDraft& draft) {
+  std::string out = "      parts:\n";
+  if (draft.parts.empty()) return out + std::string(kExamplePart);
+  for (const DraftPart& part : draft.parts) {
+    out += comments(part.notes, "        ") + "        " + part.name + ":\n";
+    for (const std::string& line : part.lines) out += "          " + line + "\n";
+  }
+  return out;
+}
+
+std::string faults_text(const SystemDraft& draft) {
+  std::string out = "    faults:\n";
+  for (const std::string& fault : draft.faults) out += "      - " + fault + "\n";
+  if (!draft.faults.empty()) return out;
+  std::string example(kExampleFault);
+  const std::string part = draft.parts.empty() ? "payout" : draft.parts.front().name;
+  return out + example.replace(example.find("PART"), 4, part);
+}
+
+}  // namespace
+
+std::string system_file(const SystemDraft& draft) {
+  const std::string service = "http://" + draft.service;
+  std::string out = std::string(kHead) + comments(draft.notes, "");
+  out += "title: " + yaml_text(draft.title) + "\n";
+  out += "description: >-\n  Say here what you expect, in words that an auditor understands.\n";
+  out += "extensions:\n  - name: quorum-roulette\n    version: 1\n    seed: 1\n    system:\n";
+  out += "      # A node on regtest; any other is refused. Blocks are mined by the run.\n";
+  out += comments(draft.chain_notes, "      ");
+  out += "      chain:\n        rpc: " + yaml_text("http://" + draft.rpc) +
+         "\n        cookie: " + yaml_text(draft.cookie) +
+         "\n        mine_every_ms: 500\n        confirmations: 1\n";
+  out += std::string(kPartNotes) + parts_text(draft);
+  out += std::string(kTapNotes) + "      taps:\n        node-rpc: {listen: \"" + std::string(kTap) +
+         "\", to: " + yaml_text(draft.rpc) + "}\n";
+  out += std::string(kPaymentNotes) + "      payment:\n        request:\n          method: POST\n";
+  out += "          url: " + yaml_text(service + "/payouts") + "\n";
+  out += "          body: {id: \"{id}\", to: \"{address}\", btc: \"{amount_btc}\"}\n";
+  out += std::string(kPaymentRest);
+  out += "        # status: {url: " + yaml_text(service + "/payouts/{id}") +
+         ", paid: {/state: done}, failed: {/state: failed}}\n";
+  out +=
+      "    workload: {clients: 2, rate_per_s: 0, duration_s: " + std::to_string(draft.duration_s) +
+      ", undisturbed_s: 5, think_ms: 300}\n";
+  out += faults_text(draft);
+  return out +
+         "    # Less than this shows nothing: the verdict is inconclusive then.\n"
+         "    floor: {settled: 5, kills: 1}\n";
+}
+
+std::string part_name(std::string_view text) {
+  std::string out;
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    const bool plain = byte < 0x80 && std::isalnum(byte) != 0;
+    if (plain)
+      out += static_cast<char>(std::tolower(byte));
+    else if (!out.empty() && out.back() != '-')
+      out += '-';
+  }
+  if (out.empty() || std::isdigit(static_cast<unsigned char>(out.front())) != 0)
+    out = "part-" + out;
+  out.resize(std::min(out.size(), kNameLimit));
+  while (out.ends_with('-')) out.pop_back();
+  return out;
+}
+
+std::string unused_part_name(std::string_view text, const SystemDraft& draft) {
+  std::string name = part_name(text);
+  const std::string stem = name.substr(0, kNameLimit - 5) + "-";
+  for (int number = 2; std::ranges::count(draft.parts, name, &DraftPart::name) != 0; ++number)
+    name = stem + std::to_string(number);
+  return name;
+}
+
+std::string yaml_text(const std::string& text) {
+  std::string out = visible_line(
+      nlohmann::json(text).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+  for (std::size_t at = 0; (at = out.find("${", at)) != std::string::npos;)
+    out.replace(at, 1, "\\u0024");  // not a variable
+  return out;
+}
+
+int write_begun_file(const std::string& command, const std::string& program,
+                     const std::string& file, std::string_view text, const std::string& what) {
+  const auto failed = [&](ErrorKind kind, const std::string& why) {
+    std::cerr << "roulette " << command << ": " << file << ": " << why << "\n";
+    return exit_code(kind);
+  };
+  const int fd = ::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+  if (fd < 0 && errno == EEXIST)
+    return failed(ErrorKind::Usage, "stands there already; nothing was written");
+  if (fd < 0) return failed(ErrorKind::Preflight, ::strerror(errno));
+  const ssize_t written = ::write(fd, text.data(), text.size());
+  const bool whole = written == static_cast<ssize_t>(text.size()) && ::fsync(fd) == 0;
+  const int why = errno;
+  if (::close(fd) != 0 || !whole) {
+    ::unlink(file.c_str());  // a file that is cut short may be valid, with fewer faults
+    return failed(ErrorKind::Io, ::strerror(why));
+  }
+  std::cout << file << ": " << what << "\n"
+            << "next: " << shell_word(program) << " run " << shell_word(file) << " --dry-run\n";
+  return 0;
+}
+
+}  // namespace roulette::chaos

@@ -1,0 +1,19 @@
+// An experiment file that is about to be run, as opposed to the copy in a finished run.
+//
+// Invariant: every ${name} of the file's configuration is filled in, also inside a longer text, and
+// no other ${...} is left where it would be sent as it is. Implemented in variables.cpp.
+#pragma once
+
+#include <string>
+
+#include "chaos/experiment/experiment.h"
+
+namespace roulette::chaos {
+
+[[nodiscard]] Result<std::string> read_experiment_input(const std::string& path,
+                                                        const Variables& variables = {});
+
+[[nodiscard]] Result<Experiment> load_experiment_input(const std::string& path,
+                                                       const Variables& variables = {});
+
+}  // namespace roulette::chaos

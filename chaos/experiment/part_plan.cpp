@@ -1,0 +1,214 @@
+// Reading and checking `system.parts`: see part_plan.h.
+#include "chaos/experiment/part_plan.h"
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/experiment/experiment.h"
+#include "common/base/whole_number.h"
+
+namespace roulette::chaos {
+namespace {
+
+using nlohmann::json;
+
+// systemd.unit(5)
+constexpr std::array<std::string_view, 10> kOtherUnitTypes = {
+    ".socket", ".device", ".mount", ".automount", ".swap",
+    ".target", ".path",   ".timer", ".slice",     ".scope"};
+
+bool made_of(std::string_view text, std::string_view punctuation) {
+  return !text.empty() && std::all_of(text.begin(), text.end(), [&](char c) {
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
+           punctuation.find(c) != std::string_view::npos;
+  });
+}
+
+std::string_view authority_of(std::string_view url) {
+  const std::size_t begin = url.find("://");
+  if (begin == std::string_view::npos) return {};
+  url.remove_prefix(begin + 3);
+  return url.substr(0, url.find_first_of("/?#"));
+}
+
+std::string comparable_host(std::string host) {
+  for (char& c : host) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  const bool local = host == "localhost" || host == "::1" || host == "::" || host == "0.0.0.0";
+  return local ? "127.0.0.1" : host;
+}
+
+bool is_other_unit_type(const std::string& unit) {
+  return std::any_of(kOtherUnitTypes.begin(), kOtherUnitTypes.end(),
+                     [&](std::string_view type) { return unit.ends_with(type); });
+}
+
+// As systemctl completes a name.
+std::string unit_name(const std::string& written) {
+  const bool complete =
+      written.empty() || written.ends_with(".service") || is_other_unit_type(written);
+  return complete ? written : written + ".service";
+}
+
+// DOCKER_HOST and CONTAINER_HOST hold URLs: unix:///run/podman/podman.sock.
+std::string socket_path(std::string written) {
+  for (const std::string_view scheme : {"unix://", "unix:"}) {
+    if (written.starts_with(scheme)) return written.erase(0, scheme.size());
+  }
+  return written;
+}
+
+ProbePlan read_probe(const json& object) {
+  ProbePlan out;
+  out.declared = true;
+  out.url = object.value("http", "");
+  const json status = object.value("status", json::array());
+  out.statuses = status.is_array() ? status.get<std::set<int>>() : std::set{status.get<int>()};
+  const json body = object.value("body", json::object());
+  for (const auto& [pointer, value] : body.items()) out.body[pointer] = value.dump();
+  out.contains = object.value("contains", "");
+  const json tls = object.value("tls", json::object());
+  out.tls = {tls.value("ca", ""), tls.value("cert", ""), tls.value("key", "")};
+  out.command = object.value("command", out.command);
+  out.timeout_ms = object.value("timeout_ms", out.timeout_ms);
+  return out;
+}
+
+// No text of the URL is repeated: it may hold a password.
+std::optional<PlanDefect> http_probe_defect(const ProbePlan& probe, const std::string& at) {
+  if (authority_of(probe.url).find('@') != std::string_view::npos)
+    return PlanDefect{at + "/http",
+                      "this file goes into bundles, so a URL may not hold credentials: use a "
+                      "`command` probe, such as [curl, -fsS, --netrc, URL]"};
+  if (!split_address(address_of_url(probe.url)) ||
+      probe.url.find_first_of(" \t\r\n{}") != std::string::npos)
+    return PlanDefect{at + "/http",
+                      "not a valid URL: write http://HOST:PORT/PATH or https://HOST:PORT/PATH, "
+                      "without spaces or placeholders"};
+  const bool has_tls = !(probe.tls.ca + probe.tls.cert + probe.tls.key).empty();
+  if (has_tls && !probe.url.starts_with("https://"))
+    return PlanDefect{at + "/tls", "`tls` needs an https:// URL"};
+  for (const auto& [pointer, value] : probe.body) {
+    try {
+      static_cast<void>(json::json_pointer(pointer));
+    } catch (const json::exception&) {
+      return PlanDefect{at + "/body", "'" + pointer +
+                                          "' is not a valid JSON pointer: write /status for the "
+                                          "field 'status' of the response"};
+    }
+  }
+  return std::nullopt;
+}
+
+std::optional<PlanDefect> ready_defect(const PartPlan& part, const std::string& at) {
+  const ProbePlan& probe = part.probe;
+  if (!probe.url.empty()) {
+    if (auto defect = http_probe_defect(probe, at)) return defect;
+  } else if (!probe.statuses.empty() || !probe.body.empty() ||
+             !(probe.contains + probe.tls.ca + probe.tls.cert + probe.tls.key).empty()) {
+    return PlanDefect{at, "status, body, contains and tls belong to an `http` probe"};
+  }
+  if (probe.declared && part.ready.empty() && probe.command.empty())
+    return PlanDefect{at, "`ready` needs a probe: http, command or tcp"};
+  if (!part.ready.empty() && !split_address(part.ready))
+    return PlanDefect{at + "/tcp",
+                      "write HOST:PORT with a port from 1 to 65535, such as localhost:8080 or "
+                      "\"[::1]:8080\"; a URL belongs under `http`"};
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<HostPort> split_address(std::string_view address) {
+  const std::size_t colon = address.rfind(':');
+  if (colon == std::string_view::npos) return std::nullopt;
+  std::string_view host = address.substr(0, colon);
+  const bool bracketed = host.starts_with('[') && host.ends_with(']');
+  if (bracketed) host = host.substr(1, host.size() - 2);
+  const auto port = read_whole_number<std::uint16_t>(address.substr(colon + 1), 1);
+  if (!port || !made_of(host, bracketed ? ":.%" : ".-_")) return std::nullopt;
+  return HostPort{std::string(host), *port};
+}
+
+std::string address_of_url(std::string_view url) {
+  const bool tls = url.starts_with("https://");
+  if (!tls && !url.starts_with("http://")) return "";
+  std::string_view authority = authority_of(url);
+  authority.remove_prefix(authority.rfind('@') + 1);
+  const bool has_port = authority.find(':') != std::string_view::npos && !authority.ends_with(']');
+  return std::string(authority) + (has_port ? "" : tls ? ":443" : ":80");
+}
+
+bool same_address(std::string_view a, std::string_view b) {
+  const std::optional<HostPort> one = split_address(a), other = split_address(b);
+  return one && other && one->port == other->port &&
+         comparable_host(one->host) == comparable_host(other->host);
+}
+
+PartPlan read_part(const std::string& name, const json& object) {
+  PartPlan out;
+  out.name = name;
+  out.pid_file = object.value("pid_file", "");
+  out.executable = object.value("executable", "");
+  out.start = object.value("start", out.start);
+  out.unit = unit_name(object.value("systemd", ""));
+  out.container = object.value("container", "");
+  if (out.container.starts_with('/')) out.container.erase(0, 1);  // as `docker inspect` prints it
+  out.engine = socket_path(object.value("engine", out.engine));
+  out.command = object.value("command", out.command);
+  out.disposable = object.value("disposable", false);
+  if (const auto ready = object.find("ready"); ready != object.end()) {
+    out.probe = read_probe(*ready);
+    out.ready = ready->value("tcp", address_of_url(out.probe.url));
+  }
+  if (const auto limit = object.find("returns_within_ms"); limit != object.end())
+    out.returns_within_ms = limit->get<std::uint32_t>();
+  return out;
+}
+
+std::optional<PlanDefect> part_defect(const PartPlan& part, const std::string& at) {
+  const int kinds = int{!part.command.empty()} + int{!part.pid_file.empty()} +
+                    int{!part.unit.empty()} + int{!part.container.empty()};
+  if (kinds != 1)
+    return PlanDefect{at, "a part has exactly one of pid_file, systemd, container and command"};
+  if (part.pid_file.empty() && !(part.executable.empty() && part.start.empty()))
+    return PlanDefect{at, "executable and start belong to a pid_file; others say both"};
+  if (!part.pid_file.empty() && part.executable.empty())
+    return PlanDefect{at,
+                      "a pid_file needs the executable that its process runs: a number that "
+                      "was given out again would be somebody else's"};
+  if (is_other_unit_type(part.unit))
+    return PlanDefect{at + "/systemd",
+                      part.unit + " has no main process to kill: name the .service unit"};
+  if (part.unit.ends_with("@.service"))
+    return PlanDefect{at + "/systemd",
+                      part.unit + " is a template: name an instance, such as payout@1.service"};
+  if (!part.engine.starts_with('/'))
+    return PlanDefect{at + "/engine",
+                      "only an engine on this machine can be used: write the absolute path of its "
+                      "socket, /run/docker.sock or unix:///run/docker.sock"};
+  return ready_defect(part, at + "/ready");
+}
+
+SystemPlan with_part_signals(const Experiment& experiment) {
+  SystemPlan out = experiment.system.value_or(SystemPlan{});
+  for (PartPlan& part : out.parts) {
+    part.signals = {false, false, false};
+    for (const FaultRule& rule : experiment.faults) {
+      // A target that is chosen during the run may be any part.
+      const bool names_another =
+          std::any_of(out.parts.begin(), out.parts.end(), [&](const PartPlan& other) {
+            return other.name == rule.target.part && other.name != part.name;
+          });
+      if (names_another) continue;
+      part.signals.kill = part.signals.kill || rule.signal == Signal::Kill;
+      part.signals.term = part.signals.term || rule.signal == Signal::Term;
+      part.signals.pause = part.signals.pause || rule.signal == Signal::Pause;
+    }
+  }
+  return out;
+}
+
+}  // namespace roulette::chaos

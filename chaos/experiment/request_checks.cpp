@@ -1,0 +1,136 @@
+// See request_checks.h.
+#include "chaos/experiment/request_checks.h"
+
+#include <algorithm>
+#include <cctype>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/experiment/yaml_tree.h"
+#include "chaos/text/secret_text.h"
+
+namespace roulette::chaos {
+namespace {
+
+using nlohmann::json;
+using Found = std::optional<PlanDefect>;
+
+constexpr const char* kOurExtension = "/extensions/0";
+
+// Of the pointer, or of the nearest place above it that has a line.
+int line_at(const LineMap& lines, std::string pointer) {
+  while (!pointer.empty() && !lines.contains(pointer)) pointer.erase(pointer.rfind('/'));
+  return pointer.empty() ? 1 : lines.at(pointer);
+}
+
+Found condition_defect(const std::map<std::string, std::string>& values, const std::string& at) {
+  for (const auto& [pointer, value] : values) {
+    if (has_payment_placeholder(pointer + value))
+      return PlanDefect{at, "placeholders are filled in requests only: " + pointer +
+                                " of a response is compared with the value as it is written"};
+  }
+  return std::nullopt;
+}
+
+Found payment_sending_defect(const PaymentPlan& plan) {
+  const std::string at = "/system/payment/";
+  if (Found defect = sending_defect(plan.request, at + "request")) return defect;
+  for (const AnswerRule& rule : plan.answer_rules) {
+    if (Found defect = condition_defect(rule.body, at + (rule.accepts ? "accepted" : "refused")))
+      return defect;
+  }
+  if (!plan.status) return std::nullopt;
+  if (Found defect = sending_defect(plan.status->request, at + "status")) return defect;
+  if (Found defect = condition_defect(plan.status->paid, at + "status/paid")) return defect;
+  return condition_defect(plan.status->failed, at + "status/failed");
+}
+
+// Of the node or of a stop rule. `object` has the request's `headers`, if there are any.
+Found other_sending_defect(const std::string& url, const json& object, const std::string& at) {
+  RequestTemplate request = read_request(object);
+  request.url = url;
+  if (has_payment_placeholder(url + object.value("headers", json()).dump()))
+    return PlanDefect{at, "this request is for no payment: only {env:NAME} and {file:PATH} fit"};
+  return sending_defect(request, at);
+}
+
+bool is_secret_header(std::string name, const json& value) {
+  if (!value.is_string())  // a file's name has no colon, but "user:password" has
+    return value.value("basic", "").find(':') != std::string::npos;
+  const std::string text = value.get<std::string>();
+  if (text.find('{') != std::string::npos) return false;
+  for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  constexpr std::string_view kParts[] = {"auth",   "cookie", "key",     "token",
+                                         "secret", "passw",  "macaroon"};
+  return has_written_secret(text) || std::ranges::any_of(kParts, [&](std::string_view part) {
+           return name.find(part) != std::string::npos;
+         });
+}
+
+std::string joined_words(const json& words) {
+  std::string out;
+  for (const json& word : words) out += word.is_string() ? word.get<std::string>() + " " : "";
+  return out;
+}
+
+Found secret_under(const std::string& key, const json& value, const std::string& at) {
+  const bool in_body = at.find("/request/body") != std::string::npos;
+  if (!in_body && key == "headers" && value.is_object() && !at.ends_with("/parts/headers") &&
+      !at.ends_with("/taps/headers")) {
+    for (const auto& [name, inner] : value.items()) {
+      if (is_secret_header(name, inner))
+        return PlanDefect{at + "/" + name, "the value of the header " + name +
+                                               " is written in the file: write {env: NAME} or "
+                                               "{file: PATH} there"};
+    }
+    return std::nullopt;
+  }
+  if (!in_body && value.is_array() && has_written_secret(joined_words(value)))
+    return PlanDefect{at, "`" + key +
+                              "` has a password or token among its words: pass it in a file, or in "
+                              "a variable, as in [sh, -c, 'exec program --password \"$NAME\"']"};
+  const bool is_query = !in_body && key == "query";  // its label values are not secrets
+  if (value.is_string() && !is_query) {
+    const std::string text = value.get<std::string>();
+    if (has_written_secret(text) || (in_body && is_written_secret(key, text)))
+      return PlanDefect{at, "`" + key +
+                                "` contains a password or token: write {env:NAME} or {file:PATH} "
+                                "in its place, inside the quotes"};
+  }
+  if (!value.is_structured()) return std::nullopt;
+  for (const auto& [name, inner] : value.items()) {
+    if (Found found = secret_under(name, inner, at + "/" + name)) return found;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+Status check_requests(const Experiment& experiment) {
+  json document;
+  const Result<LineMap> lines = parse_yaml(experiment.text, experiment.path, document);
+  if (!lines) return lines.error();
+  Found defect = experiment.system ? payment_sending_defect(experiment.system->payment) : Found{};
+  if (experiment.system && !defect)
+    defect =
+        other_sending_defect(experiment.system->chain.rpc, json::object(), "/system/chain/rpc");
+  const json stop = document.at(json::json_pointer(kOurExtension)).value("stop", json::array());
+  for (std::size_t i = 0; i < stop.size() && !defect; ++i) {
+    const std::string url = stop[i].value("http", stop[i].value("prometheus", ""));
+    defect = other_sending_defect(url, stop[i], "/stop/" + std::to_string(i));
+  }
+  if (!defect) return {};
+  return error_at(experiment.path, line_at(*lines, kOurExtension + defect->pointer), defect->what);
+}
+
+std::string secret_in_file(const Experiment& experiment) {
+  json document;
+  const Result<LineMap> lines = parse_yaml(experiment.text, experiment.path, document);
+  const json::json_pointer extension(kOurExtension);
+  if (!lines || !document.contains(extension)) return "";
+  const Found found = secret_under("", document.at(extension), kOurExtension);
+  if (!found) return "";
+  return "line " + std::to_string(line_at(*lines, found->pointer)) + ": " + found->what;
+}
+
+}  // namespace roulette::chaos

@@ -1,0 +1,161 @@
+// Sense of an experiment on somebody's own system: see system_sense.h.
+#include "chaos/experiment/system_sense.h"
+
+#include <algorithm>
+
+#include "chaos/experiment/sender_rules.h"
+
+namespace roulette::chaos {
+namespace {
+
+using Found = std::optional<PlanDefect>;
+
+template <class Named>
+bool has(const std::vector<Named>& all, const std::string& name) {
+  return std::any_of(all.begin(), all.end(), [&](const Named& one) { return one.name == name; });
+}
+
+template <class Named>
+std::string listed(const std::vector<Named>& all) {
+  std::string out;
+  for (const Named& one : all) out += (out.empty() ? "" : ", ") + one.name;
+  return out.empty() ? "none" : out;
+}
+
+Found workload_defect(const Experiment& e) {
+  const WorkloadPlan& w = e.workload;
+  if (w.min_amount_sat > w.max_amount_sat)
+    return PlanDefect{"/workload/min_amount_sat", "min_amount_sat is more than max_amount_sat"};
+  if (w.clients == 0 && w.rate_per_s == 0)
+    return PlanDefect{"/workload", "no clients and no rate: nothing would be asked"};
+  if (w.undisturbed_s >= w.duration_s)
+    return PlanDefect{"/workload", "undisturbed_s (" + std::to_string(w.undisturbed_s) +
+                                       ") leaves no time for faults in duration_s"};
+  if (w.duplicate_share > 0 && !e.system->payment.request.names_payment())
+    return PlanDefect{"/workload/duplicate_share",
+                      "the payment's request names no {id}: asked "
+                      "twice, a service would rightly pay twice"};
+  if (w.min_amount_sat <= 2 * e.system->payment.fee_from_amount_sat)
+    return PlanDefect{"/workload/min_amount_sat",
+                      "of so little, fee_from_amount_sat may take half: one payment could not be "
+                      "told from two"};
+  return std::nullopt;
+}
+
+// Who is struck, and whether that can be done to it.
+Found target_defect(const FaultRule& rule, const Experiment& e, const std::string& at) {
+  const Target& target = rule.target;
+  const bool loses = loses_message(rule.signal);
+  if (target.part.empty() == target.tap.empty())
+    return PlanDefect{at + "/target",
+                      "a fault strikes one part, or one tap: write {part: NAME} or "
+                      "{tap: NAME}, or `sender` for the part that sent the message"};
+  if (loses && target.tap.empty())
+    return PlanDefect{at + "/do", "taps lose messages: write `target: {tap: NAME}`"};
+  if (!loses && target.part.empty())
+    return PlanDefect{at + "/signal",
+                      "a tap is not ended, for your program would be cut off: "
+                      "write `do: lose-answer` or `do: lose-request`"};
+  if (loses && !has(e.system->taps, target.tap))
+    return PlanDefect{at + "/target/tap",
+                      "there is no tap '" + target.tap + "'; there are: " + listed(e.system->taps)};
+  const bool pauses = rule.signal == Signal::Pause;
+  if (pauses && e.system->taps.empty())
+    return PlanDefect{at + "/signal",
+                      "a pause needs a tap, which lets the part go on if the run dies: "
+                      "add one under `taps`"};
+  if (!loses && pauses != (rule.recover.how == RecoverHow::Continue))
+    return PlanDefect{at + "/recover",
+                      "a part that was paused comes back by `continue`, and only "
+                      "that one"};
+  if (loses && rule.recover.how != RecoverHow::None)
+    return PlanDefect{at + "/recover", "a lost message does not come back: leave `recover` out"};
+  return std::nullopt;
+}
+
+// What is lost is the message that was waited for.
+Found loss_defect(const FaultRule& rule, const std::string& at) {
+  const auto* trigger = std::get_if<PointTrigger>(&rule.trigger);
+  const bool answer = rule.signal == Signal::LoseAnswer;
+  const auto point = trigger == nullptr ? std::nullopt : parse_tap_point(trigger->point);
+  if (point && point->tap == rule.target.tap && point->answer == answer) return std::nullopt;
+  return PlanDefect{at + "/trigger",
+                    std::string(signal_name(rule.signal)) +
+                        " takes the message that it waits for: write point: " + rule.target.tap +
+                        ".METHOD." + (answer ? "answer" : "request") + ".before"};
+}
+
+// An objective that the run's own waiting would miss.
+Found objective_defect(const FaultRule& rule, const SenderRule& sender, const Experiment& e,
+                       const std::string& at) {
+  for (const PartPlan& part : e.system->parts) {
+    const bool waits_for_sender =
+        rule.target.part == kSender && (sender.has_delay || !is_restarted_by_others(part));
+    if ((part.name != rule.target.part && !waits_for_sender) || !part.returns_within_ms ||
+        rule.signal == Signal::Pause || rule.recover.after_ms < *part.returns_within_ms)
+      continue;
+    return PlanDefect{at + "/target/part",
+                      "the run itself waits " + std::to_string(rule.recover.after_ms) +
+                          " ms before it starts " + part.name + ", whose returns_within_ms is " +
+                          std::to_string(*part.returns_within_ms) +
+                          ": write a shorter `recover: {how: restart, after_ms: ...}`"};
+  }
+  return std::nullopt;
+}
+
+Found sender_defect(const FaultRule& rule, const SenderRule& sender, const std::string& at) {
+  const bool at_message = std::holds_alternative<PointTrigger>(rule.trigger);
+  const bool targets_sender = rule.target.part == kSender;
+  if (targets_sender && !at_message)
+    return PlanDefect{at + "/target",
+                      "only a message has a sender: trigger this fault by a `point`, or write "
+                      "`target: {part: NAME}`"};
+  if (sender.other_instance && (!at_message || targets_sender || rule.target.part.empty()))
+    return PlanDefect{at + "/other_instance",
+                      "other_instance applies only to a fault with `target: {part: NAME}` and a "
+                      "`point`: leave it out"};
+  return std::nullopt;
+}
+
+Found fault_defect(const FaultRule& rule, const SenderRule& sender, const Experiment& e,
+                   const std::string& at) {
+  if (Found defect = target_defect(rule, e, at)) return defect;
+  if (Found defect = sender_defect(rule, sender, at)) return defect;
+  if (loses_message(rule.signal)) return loss_defect(rule, at);
+  if (rule.target.part != kSender && !has(e.system->parts, rule.target.part))
+    return PlanDefect{at + "/target/part", "there is no part '" + rule.target.part +
+                                               "'; there are: " + listed(e.system->parts)};
+  if (const auto* timed = std::get_if<AtTrigger>(&rule.trigger);
+      timed != nullptr && timed->at_ms >= e.workload.duration_s * 1000)
+    return PlanDefect{at + "/trigger/at_ms",
+                      "after the load's end (duration_s): it could not fire"};
+  if (Found defect = objective_defect(rule, sender, e, at)) return defect;
+  const auto* trigger = std::get_if<PointTrigger>(&rule.trigger);
+  if (trigger == nullptr) return std::nullopt;
+  const auto point = parse_tap_point(trigger->point);
+  if (!point)
+    return PlanDefect{at + "/trigger/point", "'" + trigger->point +
+                                                 "' is no message: write TAP.METHOD.request.before "
+                                                 "or TAP.METHOD.answer.before"};
+  if (!has(e.system->taps, point->tap))
+    return PlanDefect{at + "/trigger/point",
+                      "there is no tap '" + point->tap + "'; there are: " + listed(e.system->taps)};
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<PlanDefect> system_defect(const Experiment& experiment) {
+  if (Found defect = defect_of(*experiment.system))
+    return PlanDefect{"/system" + defect->pointer, defect->what};
+  if (Found defect = workload_defect(experiment)) return defect;
+  const std::vector<SenderRule> senders = sender_rules(experiment);
+  for (std::size_t i = 0; i < experiment.faults.size(); ++i) {
+    const std::string at = "/faults/" + std::to_string(i);
+    if (Found defect = fault_defect(experiment.faults[i], senders[i], experiment, at))
+      return defect;
+  }
+  return std::nullopt;
+}
+
+}  // namespace roulette::chaos

@@ -1,0 +1,259 @@
+// Text in, text out: see variables.h.
+#include "chaos/experiment/variables.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/experiment/experiment_input.h"
+#include "chaos/experiment/yaml_input.h"
+#include "chaos/experiment/yaml_tree.h"
+
+namespace roulette::chaos {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::string_view kOpen = "\"${";
+constexpr std::string_view kNameLetters = "abcdefghijklmnopqrstuvwxyz0123456789_";
+constexpr std::string_view kValueLetters =
+    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-+";
+
+bool made_of(std::string_view text, std::string_view letters) {
+  return !text.empty() && text.find_first_not_of(letters) == std::string_view::npos;
+}
+
+std::string names_of(const Variables& known) {
+  std::string out;
+  for (const auto& [name, value] : known) out += (out.empty() ? "" : ", ") + name;
+  return out.empty() ? "it has none" : "it has " + out;
+}
+
+std::string text_of(const json& value) {
+  return value.is_string() ? value.get<std::string>() : value.dump();
+}
+
+// The `configuration` of the file.
+Result<Variables> read_configuration(const json& document, const LineMap& lines,
+                                     const std::string& name) {
+  Variables out;
+  const auto found = document.find("configuration");
+  if (found == document.end()) return out;
+  if (!found->is_object())
+    return error_at(name, lines.at("/configuration"), "configuration is `{name: value, ...}`");
+  for (const auto& [key, value] : found->items()) {
+    if (const std::string defect = variable_defect(key, value); !defect.empty())
+      return error_at(name, lines.at((json::json_pointer("/configuration") / key).to_string()),
+                      defect);
+    out.emplace(key, text_of(value));
+  }
+  return out;
+}
+
+// One file's variables while its lines are filled.
+struct Filling {
+  Variables values, unused;
+  std::set<std::string> quoted;  // texts that would change without their quotes, such as "007"
+  bool inside_texts = false;     // also fill ${name} that is not alone between double quotes
+  std::optional<std::string> unknown;
+};
+
+bool changes_without_quotes(const std::string& value) {
+  json plain;
+  return !parse_yaml(value, "", plain) || plain.is_null() || text_of(plain) != value;
+}
+
+std::string with_uses_replaced(const std::string& line, Filling& filling) {
+  const std::size_t first = line.find_first_not_of(" \t");
+  const bool comment = first != std::string::npos && line[first] == '#';
+  std::string out;
+  std::size_t done = 0;
+  for (std::size_t open = 0; (open = line.find("${", open)) != std::string::npos; ++open) {
+    const std::size_t close = line.find('}', open);
+    if (close == std::string::npos) break;
+    const std::string used = line.substr(open + 2, close - open - 2);
+    const bool alone = open > done && line[open - 1] == '"' && line[close + 1] == '"';
+    const auto value = filling.values.find(used);
+    if (value == filling.values.end()) {
+      if (alone && !comment && made_of(used, kNameLetters)) filling.unknown = used;
+      continue;
+    }
+    if (!alone && !filling.inside_texts) continue;
+    if (!comment) filling.unused.erase(used);
+    // An escaped quote belongs to a longer text.
+    const bool escaped = open > 1 && line[open - 2] == '\\';
+    const std::size_t quotes = alone && !escaped && !filling.quoted.contains(used) ? 1 : 0;
+    out += line.substr(done, open - quotes - done) + value->second;
+    done = close + 1 + quotes;
+  }
+  return out + line.substr(done);
+}
+
+// `key: VALUE` or `"key": VALUE` within a line, the value given anew; nothing where the line has
+// no such thing.
+std::optional<std::string> with_value(const std::string& line, const std::string& key,
+                                      const std::string& value) {
+  for (const std::string& lead : {"\"" + key + "\":", key + ":"}) {
+    std::size_t found = line.find(lead);
+    while (found != std::string::npos && found > 0 &&
+           kNameLetters.find(line[found - 1]) != std::string_view::npos)
+      found = line.find(lead, found + 1);  // the end of a longer name
+    if (found == std::string::npos) continue;
+    const std::size_t begin = line.find_first_not_of(" \t", found + lead.size());
+    if (begin == std::string::npos) return std::nullopt;
+    const std::size_t end = std::min(line.find_first_of(" \t,}#\r", begin), line.size());
+    if (begin == end) return std::nullopt;
+    return line.substr(0, begin) + value + line.substr(end);
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::string variable_defect(const std::string& key, const json& value) {
+  // The Chaos Toolkit's ways to take a value from elsewhere: {type: env, key: NAME}.
+  if (value.is_object() && value.contains("type"))
+    return "configuration/" + key + ": {type: " + text_of(value.at("type")) +
+           "} is not read here: write the value itself, and give another one by `--var " + key +
+           "=VALUE`, as in --var " + key + "=\"$NAME\"";
+  if (made_of(key, kNameLetters) && made_of(text_of(value), kValueLetters)) return "";
+  return "configuration/" + key +
+         ": a variable is a name of a-z, 0-9 and _ with a number or a word";
+}
+
+Result<Variables> parse_variables(const std::vector<std::string>& given) {
+  Variables out;
+  for (const std::string& one : given) {
+    const std::size_t equals = one.find('=');
+    const std::string key = one.substr(0, equals);
+    if (equals == std::string::npos || !made_of(key, kNameLetters))
+      return Error{ErrorKind::Usage, "--var: write NAME=VALUE, as duration_s=600"};
+    const std::string value = one.substr(equals + 1);
+    if (!made_of(value, kValueLetters))
+      return Error{ErrorKind::Usage, "--var " + key + ": a value is a number or a word"};
+    if (!out.emplace(key, value).second)
+      return Error{ErrorKind::Usage, "--var: '" + key + "' was given before"};
+  }
+  return out;
+}
+
+namespace {
+
+Result<std::string> filled_text(const std::string& text, const std::string& name,
+                                const Variables& variables, bool inside_texts) {
+  if (variables.empty() && text.find(inside_texts ? "${" : kOpen) == std::string::npos) return text;
+  json document;
+  const Result<LineMap> lines = parse_yaml(text, name, document);
+  if (!lines) return lines.error();
+  Result<Variables> values = read_configuration(document, *lines, name);
+  if (!values) return values.error();
+  for (const auto& [key, value] : variables) {
+    const auto known = values->find(key);
+    if (known == values->end())
+      return Error{ErrorKind::Usage, name + ": no variable '" + key + "' in its configuration; " +
+                                         names_of(*values)};
+    known->second = value;
+  }
+
+  Filling filling{*values, variables, {}, inside_texts, std::nullopt};
+  for (const auto& [key, value] : *values) {
+    if (document.at("configuration").at(key).is_string() && changes_without_quotes(value))
+      filling.quoted.insert(key);
+  }
+  std::string out;
+  int number = 0;
+  for (std::size_t begin = 0; begin < text.size();) {
+    const std::size_t end = std::min(text.find('\n', begin), text.size());
+    ++number;
+    std::string line = with_uses_replaced(text.substr(begin, end - begin), filling);
+    if (filling.unknown)
+      return error_at(name, number,
+                      "'" + *filling.unknown + "' is no variable of the file's configuration; " +
+                          names_of(*values));
+    for (const auto& [key, value] : variables) {
+      if (lines->at("/configuration/" + key) != number) continue;
+      const auto given =
+          with_value(line, key, filling.quoted.contains(key) ? '"' + value + '"' : value);
+      if (!given)
+        return error_at(name, number,
+                        "configuration/" + key + ": write name and value on one line");
+      line = *given;
+    }
+    out += line;
+    if (end < text.size()) out += '\n';
+    begin = end + 1;
+  }
+  if (!filling.unused.empty())
+    return Error{ErrorKind::Usage, name + ": nothing in the file uses the variable '" +
+                                       filling.unused.begin()->first + "'"};
+  return out;
+}
+
+// The name in the first ${NAME} or ${NAME:-default}; empty when there is none.
+std::string variable_in(const std::string& text) {
+  constexpr std::string_view kLetters = kValueLetters.substr(0, 52);
+  for (std::size_t open = 0; (open = text.find("${", open)) != std::string::npos; ++open) {
+    const std::size_t begin = text.find_first_not_of(' ', open + 2);
+    if (text.find('}', open) == std::string::npos) break;
+    if (text[begin] == '_' || kLetters.find(text[begin]) != std::string_view::npos)
+      return text.substr(begin, text.find_first_not_of(kValueLetters, begin) - begin);
+  }
+  return "";
+}
+
+// A flag after which a shell or another interpreter takes a script: -c, -ec, -e, --eval.
+bool introduces_script(const json& word) {
+  const std::string flag = text_of(word);
+  return flag == "--eval" || (flag.size() > 1 && flag.size() <= 5 && flag[0] == '-' &&
+                              flag[1] != '-' && (flag.ends_with('c') || flag.ends_with('e')));
+}
+
+Status refuse_unfilled(const json& node, const json::json_pointer& at, const LineMap& lines,
+                       const std::string& name) {
+  if (node.is_string()) {
+    const std::string used = variable_in(node.get<std::string>());
+    if (used.empty()) return {};
+    return error_at(name, lines.at(at.to_string()),
+                    "${" + used +
+                        "} would be sent as it is: define it under `configuration`. The "
+                        "environment is read by a header's {env: NAME}, and by a command that "
+                        "starts a shell ([sh, -c, ...])");
+  }
+  if (!node.is_structured()) return {};
+  const bool command = node.is_array() && (at.back() == "command" || at.back() == "start");
+  for (const auto& [key, inner] : node.items()) {
+    if (command && introduces_script(inner)) break;  // the interpreter fills what follows
+    if (Status found = refuse_unfilled(inner, at / key, lines, name); !found) return found;
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<std::string> write_out_variables(const std::string& text, const std::string& name,
+                                        const Variables& variables) {
+  return filled_text(text, name, variables, false);
+}
+
+Result<std::string> read_experiment_input(const std::string& path, const Variables& variables) {
+  Result<std::string> text = read_input_file(path);
+  if (text) text = filled_text(*text, path, variables, true);
+  if (!text) return text;
+  const Result<YamlDocument> document = parse_yaml_input(*text, path);
+  if (!document) return document.error();
+  if (!document->tree.contains("extensions")) return text;  // the schema reports it
+  const Status filled = refuse_unfilled(document->tree.at("extensions"),
+                                        json::json_pointer("/extensions"), document->lines, path);
+  if (!filled) return filled.error();
+  return text;
+}
+
+Result<Experiment> load_experiment_input(const std::string& path, const Variables& variables) {
+  const Result<std::string> text = read_experiment_input(path, variables);
+  if (!text) return text.error();
+  return parse_experiment(*text, path);
+}
+
+}  // namespace roulette::chaos

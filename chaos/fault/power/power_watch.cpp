@@ -1,0 +1,621 @@
+// Answering a watched process' calls: see power_watch.h.
+//
+// A few threads a life; the one that leads takes calls off the listener. It hands the lead on for
+// the time of a sync, so that the process' other threads write on meanwhile. The calls themselves
+// go on in the process; only syncs are made here, on a copy of its descriptor.
+#include "chaos/fault/power/power_watch.h"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <sstream>
+#include <thread>
+#include <utility>
+
+#include <fcntl.h>
+#include <linux/falloc.h>
+#include <linux/seccomp.h>
+#include <poll.h>
+#include <sys/eventfd.h>
+#include <sys/ioctl.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+#include "chaos/fault/power/descriptor.h"
+#include "chaos/fault/power/durable_names.h"
+#include "chaos/fault/power/unsynced_file.h"
+#include "common/base/assert.h"
+
+namespace roulette::chaos {
+namespace {
+
+using power::Descriptor;
+using power::DurableNames;
+using power::FileId;
+
+constexpr std::size_t kThreads = 3;  // two syncs at a time, and one that leads
+constexpr std::uint64_t kMostKeptBytes = 512ULL << 20;
+constexpr int kChildrenEndMs = 2000;       // what the process forked was killed with it
+constexpr std::size_t kMostPieces = 1024;  // IOV_MAX
+// Linux 6.6; not in older headers. The answer wakes the caller on this processor.
+constexpr unsigned long kSetFlags = SECCOMP_IOW(4, __u64);
+constexpr unsigned long kSyncWakeUp = 1;
+
+// The kernel's records may be longer than this program's headers know them.
+template <class Record>
+class Room {
+ public:
+  explicit Room(std::size_t kernel_size)
+      : words_((std::max(sizeof(Record), kernel_size) + 7) / 8) {}
+  Record& clear() {
+    std::fill(words_.begin(), words_.end(), 0);
+    return *reinterpret_cast<Record*>(words_.data());
+  }
+
+ private:
+  std::vector<std::uint64_t> words_;
+};
+
+seccomp_notif_sizes kernel_sizes() {
+  seccomp_notif_sizes sizes{};
+  if (syscall(SYS_seccomp, SECCOMP_GET_NOTIF_SIZES, 0, &sizes) != 0) return {};
+  return sizes;
+}
+
+bool is_sync(int call) {
+  return call == SYS_fsync || call == SYS_fdatasync || call == SYS_syncfs || call == SYS_sync;
+}
+
+struct Target {
+  Descriptor fd;  // a copy of the caller's: its position and flags are the caller's, too
+  struct stat facts {};
+  [[nodiscard]] FileId id() const { return {facts.st_dev, facts.st_ino}; }
+  [[nodiscard]] std::uint64_t size() const { return static_cast<std::uint64_t>(facts.st_size); }
+};
+
+// Where a call writes: from its arguments.
+struct Change {
+  std::uint64_t offset = 0, length = 0;
+  bool sequential = false;  // from the descriptor's position, which it moves
+  bool resizes = false;     // changes the length, no bytes
+};
+
+}  // namespace
+
+struct PowerWatch::State {
+  struct Life {
+    Descriptor listener, ended;  // `ended` is readable once nobody shall answer any more
+    std::mutex lead;
+    std::vector<std::thread> threads;
+  };
+  struct Sequential {
+    FileId file;
+    std::uint64_t length = 0;
+  };
+  // A file that is not followed. It matters if it is moved into the folder, or `confined` is set.
+  struct Other {
+    Descriptor fd;  // open, so that it keeps its id
+    bool unsynced = false;
+    bool mapped = false;  // for writing: no sync ends that
+  };
+
+  DiskScope scope;
+  Sync make_sync;
+  std::unique_ptr<Life> now;  // null between lives
+  seccomp_notif_sizes sizes = kernel_sizes();
+
+  std::mutex mutex;  // of everything below
+  DiskTurn turn = 1;
+  std::map<FileId, std::unique_ptr<UnsyncedFile>> files;  // with unsynced changes
+  DurableNames names{[this](const std::string& path) { return in_scope(path); }};
+  std::map<FileId, Other> others;
+  std::map<ino_t, Descriptor> read_only_mappings;  // shared ones, of files opened for writing
+  std::map<pid_t, Descriptor> callers;             // the process of each thread that called
+  std::map<pid_t, Sequential> under_way;  // the last write of a thread, until it calls again
+  PowerLoss seen;
+
+  // ---- the caller ----
+
+  void doubt(const std::string& why) {
+    if (seen.doubt.empty()) seen.doubt = why;
+  }
+
+  // By errno. Whoever was killed meanwhile writes nothing more, and a call with a wrong descriptor
+  // or address fails.
+  void could_not_follow(const char* what) {
+    if (errno != ESRCH && errno != EBADF && errno != EFAULT)
+      doubt(std::string(what) + " could not be followed: " + strerror(errno));
+  }
+
+  // A pidfd is of a process, and the call came from a thread.
+  static Descriptor process_of(pid_t thread) {
+    std::ifstream status("/proc/" + std::to_string(thread) + "/status");
+    for (std::string line; std::getline(status, line);) {
+      if (!line.starts_with("Tgid:")) continue;
+      const long process = std::strtol(line.c_str() + 5, nullptr, 10);
+      return Descriptor(static_cast<int>(syscall(SYS_pidfd_open, process, 0)));
+    }
+    if (errno == ENOENT) errno = ESRCH;  // the thread was killed
+    return Descriptor();
+  }
+
+  Descriptor copy_of(pid_t thread, int fd) {
+    for (const bool known : {true, false}) {
+      Descriptor& process = callers[thread];
+      if (!known || !process) process = process_of(thread);
+      if (!process) break;
+      Descriptor copy(static_cast<int>(syscall(SYS_pidfd_getfd, process.get(), fd, 0)));
+      if (copy || errno == EBADF) return copy;
+    }
+    if (errno == EBADF) errno = ESRCH;
+    return Descriptor();
+  }
+
+  // Nothing when the call is none of a file: it then goes on as if nobody looked.
+  std::optional<Target> target_of(pid_t thread, int fd) {
+    Target target;
+    target.fd = copy_of(thread, fd);
+    if (!target.fd) {
+      could_not_follow("a write");
+      return std::nullopt;
+    }
+    if (fstat(target.fd.get(), &target.facts) != 0 || !S_ISREG(target.facts.st_mode))
+      return std::nullopt;
+    return target;
+  }
+
+  template <class T>
+  std::optional<std::vector<T>> read_caller(pid_t thread, std::uint64_t address,
+                                            std::size_t count) {
+    std::vector<T> out(count);
+    const iovec here{out.data(), count * sizeof(T)};
+    const iovec there{reinterpret_cast<void*>(address), count * sizeof(T)};
+    const ssize_t got = process_vm_readv(thread, &here, 1, &there, 1, 0);
+    if (got == static_cast<ssize_t>(here.iov_len)) return out;
+    if (got >= 0) errno = EFAULT;  // a part of it is not there
+    return std::nullopt;
+  }
+
+  // ---- which files ----
+
+  static std::string path_of(const Descriptor& fd) {
+    std::array<char, 4096> path{};
+    const ssize_t length = readlink(fd.link().c_str(), path.data(), path.size());
+    return length <= 0 ? "" : std::string(path.data(), static_cast<std::size_t>(length));
+  }
+
+  // SQLite makes a database's shared memory anew when nobody has it open, whatever it holds.
+  static bool is_sqlite_shm(const std::string& path) {
+    constexpr std::string_view kSuffix = "-shm";
+    if (!path.ends_with(kSuffix)) return false;
+    return access(path.substr(0, path.size() - kSuffix.size()).c_str(), F_OK) == 0;
+  }
+
+  bool in_folder(const std::string& path) const { return path.starts_with(scope.folder + "/"); }
+
+  bool in_scope(const std::string& path) const {
+    if (!in_folder(path) || is_sqlite_shm(path)) return false;
+    const std::string rest = path.substr(scope.folder.size() + 1);
+    return std::find(scope.spared.begin(), scope.spared.end(), rest) == scope.spared.end();
+  }
+
+  static Descriptor open_again(const Descriptor& fd, int flags) {
+    return Descriptor(open(fd.link().c_str(), flags | O_CLOEXEC | O_NOCTTY));
+  }
+
+  // Without a name, only a file made with O_TMPFILE can get one.
+  static bool can_have_name(const Target& target) {
+    return target.facts.st_nlink > 0 || (fcntl(target.fd.get(), F_GETFL) & O_TMPFILE) == O_TMPFILE;
+  }
+
+  Other& other(const Target& target) {
+    Other& known = others[target.id()];
+    if (!known.fd) known.fd = open_again(target.fd, O_PATH);
+    return known;
+  }
+
+  // Null for a file that no power loss touches.
+  UnsyncedFile* followed(const Target& target) {
+    if (const auto found = files.find(target.id()); found != files.end())
+      return found->second.get();
+    if (others.contains(target.id())) return nullptr;
+    const std::string path = path_of(target.fd);
+    if (!in_scope(path)) return nullptr;
+    // A description of its own: a copy would keep the caller's locks beyond its end.
+    Descriptor own = open_again(target.fd, O_RDWR);
+    if (!own) {
+      doubt(path + ": " + strerror(errno));
+      return nullptr;
+    }
+    auto file = std::make_unique<UnsyncedFile>(own.release());
+    return files.emplace(target.id(), std::move(file)).first->second.get();
+  }
+
+  // ---- what a call changes ----
+
+  std::optional<std::uint64_t> length_of_pieces(pid_t thread, std::uint64_t address,
+                                                std::uint64_t count) {
+    if (count > kMostPieces) return 0;  // the call fails
+    const auto pieces = read_caller<iovec>(thread, address, count);
+    if (!pieces) return std::nullopt;
+    std::uint64_t sum = 0;
+    for (const iovec& piece : *pieces) sum += piece.iov_len;
+    return sum;
+  }
+
+  // The offset that a pointer of the caller's names, or its descriptor's position.
+  std::optional<Change> at_pointer(pid_t thread, std::uint64_t address, std::uint64_t length) {
+    if (address == 0) return Change{.length = length, .sequential = true};
+    const auto offset = read_caller<std::uint64_t>(thread, address, 1);
+    if (!offset) return std::nullopt;
+    return Change{.offset = offset->front(), .length = length};
+  }
+
+  std::optional<Change> change_by(pid_t thread, const seccomp_data& call) {
+    const auto& a = call.args;
+    switch (call.nr) {
+      case SYS_write:
+      case SYS_sendfile:
+        return Change{.length = call.nr == SYS_write ? a[2] : a[3], .sequential = true};
+      case SYS_pwrite64:
+        return Change{.offset = a[3], .length = a[2]};
+      case SYS_writev:
+      case SYS_pwritev:
+      case SYS_pwritev2: {
+        const auto length = length_of_pieces(thread, a[1], a[2]);
+        if (!length) return std::nullopt;
+        const bool here = call.nr == SYS_writev ||
+                          (call.nr == SYS_pwritev2 && a[3] == static_cast<std::uint64_t>(-1));
+        return Change{.offset = here ? 0 : a[3], .length = *length, .sequential = here};
+      }
+      case SYS_copy_file_range:
+      case SYS_splice:
+        return at_pointer(thread, a[3], a[4]);
+      case SYS_ftruncate:
+        return Change{.resizes = true};
+      case SYS_fallocate: {
+        if ((a[1] & ~std::uint64_t{FALLOC_FL_KEEP_SIZE}) == 0) return Change{.resizes = true};
+        return Change{.offset = a[2], .length = UINT64_MAX};  // moves or clears what is behind
+      }
+      default:
+        return std::nullopt;
+    }
+  }
+
+  static int written_descriptor(const seccomp_data& call) {
+    const bool third = call.nr == SYS_copy_file_range || call.nr == SYS_splice;
+    return static_cast<int>(call.args[third ? 2 : 0]);
+  }
+
+  // Returns the file of a write that is durable when it returns (O_SYNC); nothing is kept of it.
+  std::optional<FileId> follow(const seccomp_notif& note) {
+    const std::lock_guard lock(mutex);
+    const auto thread = static_cast<pid_t>(note.pid);
+    const seccomp_data& call = note.data;
+    under_way.erase(thread);
+    if (call.nr == SYS_mprotect || call.nr == SYS_pkey_mprotect) {
+      follow_protection(thread, call.args[0], call.args[1]);
+    } else if (call.nr == SYS_mmap) {
+      if (const auto target = target_of(thread, static_cast<int>(call.args[4])))
+        follow_mapping(*target, (call.args[2] & PROT_WRITE) != 0);
+    } else if (const auto target = target_of(thread, written_descriptor(call))) {
+      ++seen.writes_seen;
+      if (can_have_name(*target) && follow_write(thread, call, *target)) return target->id();
+    }
+    return std::nullopt;
+  }
+
+  // True for a write that is durable when it returns.
+  bool follow_write(pid_t thread, const seccomp_data& call, const Target& target) {
+    const int flags = fcntl(target.fd.get(), F_GETFL);
+    const bool writes = call.nr != SYS_ftruncate && call.nr != SYS_fallocate;
+    const bool asked = call.nr == SYS_pwritev2 && (call.args[5] & (RWF_DSYNC | RWF_SYNC)) != 0;
+    const bool synchronous = writes && ((flags & O_DSYNC) != 0 || asked);
+    UnsyncedFile* file = followed(target);
+    if (file == nullptr) {
+      other(target).unsynced |= !synchronous;
+      return false;
+    }
+    if (synchronous) {
+      // It makes its own range durable, and the watcher cannot keep one range and drop another.
+      if (file->has_unsynced_writes())
+        doubt(path_of(target.fd) + " is written both with O_SYNC and without a sync");
+      return true;
+    }
+    const auto change = change_by(thread, call);
+    if (!change)
+      could_not_follow("a write's arguments");
+    else if (Status kept = keep(*file, target, *change, thread, (flags & O_APPEND) != 0); !kept)
+      doubt(path_of(target.fd) + ": " + kept.error().message);
+    return false;
+  }
+
+  Status keep(UnsyncedFile& file, const Target& target, const Change& change, pid_t thread,
+              bool appends) {
+    if (change.resizes) return file.before_resize(turn);
+    std::uint64_t offset = appends ? target.size() : change.offset;
+    std::uint64_t length = change.length;
+    if (change.sequential && !appends) {
+      const off_t position = lseek(target.fd.get(), 0, SEEK_CUR);
+      offset = position < 0 ? 0 : static_cast<std::uint64_t>(position);
+      // Writes that other threads were let go on with may move the position first.
+      for (const auto& [other, write] : under_way)
+        if (write.file == target.id()) length += write.length;
+      under_way[thread] = {target.id(), change.length};
+    }
+    Status kept = file.before_write(turn, offset, length);
+    file.count(change.length);
+    if (!kept) return kept;
+    std::uint64_t sum = 0;
+    for (const auto& [id, each] : files) sum += each->kept_bytes();
+    if (sum <= kMostKeptBytes) return {};
+    return Error{ErrorKind::Refused, "more was overwritten without a sync than is kept"};
+  }
+
+  // The process' own memory is the file: nobody sees what it writes there.
+  void follow_mapping(const Target& target, bool writable) {
+    if (!can_have_name(target)) return;
+    if (!writable) {
+      if ((fcntl(target.fd.get(), F_GETFL) & O_ACCMODE) == O_RDWR)
+        read_only_mappings[target.facts.st_ino] = open_again(target.fd, O_PATH);
+      return;
+    }
+    const std::string path = path_of(target.fd);
+    if (in_scope(path))
+      doubt(path + " is mapped for writing");
+    else
+      other(target).mapped = true;
+  }
+
+  // The range becomes writable. A line of the maps file is "from-to rw-s offset device inode path".
+  void follow_protection(pid_t thread, std::uint64_t address, std::uint64_t length) {
+    if (read_only_mappings.empty()) return;
+    std::ifstream maps("/proc/" + std::to_string(thread) + "/maps");
+    if (!maps && errno != ENOENT) could_not_follow("a change of a mapping");
+    for (std::string line; std::getline(maps, line);) {
+      std::istringstream fields(line);
+      std::uint64_t from = 0, to = 0;
+      ino_t inode = 0;
+      std::string mode, unused;
+      (fields >> std::hex >> from).ignore() >> to >> mode >> unused >> unused >> std::dec >> inode;
+      const auto mapped = read_only_mappings.find(inode);
+      if (to <= address || from >= address + length || !mode.ends_with('s')) continue;
+      if (mapped == read_only_mappings.end()) continue;
+      Target target;
+      target.fd = open_again(mapped->second, O_PATH);
+      if (fstat(target.fd.get(), &target.facts) == 0)
+        follow_mapping(target, true);
+      else
+        doubt(std::string("a change of a mapping could not be followed: ") + strerror(errno));
+    }
+  }
+
+  // Unsynced data that was never followed, and so cannot be taken back.
+  void doubt_others() {
+    std::erase_if(others,
+                  [](const auto& one) { return !one.second.unsynced && !one.second.mapped; });
+    if (others.empty()) return;
+    std::error_code error;
+    for (std::filesystem::recursive_directory_iterator i(scope.folder, error), last;
+         !error && i != last; i.increment(error)) {
+      struct stat facts {};
+      if (lstat(i->path().c_str(), &facts) == 0 && in_scope(i->path().string()) &&
+          others.contains({facts.st_dev, facts.st_ino}))
+        doubt(i->path().string() + " was written without a sync before it was moved there");
+    }
+    if (error) doubt(scope.folder + ": " + error.message());
+    for (const auto& [id, file] : others) {
+      const std::string path = path_of(file.fd);
+      if (scope.confined && !in_folder(path) && access(path.c_str(), F_OK) == 0)
+        doubt(path + " was written without a sync and is outside " + scope.folder);
+    }
+  }
+
+  // ---- names ----
+
+  DurableNames::Listings list_names(const std::string& folder, bool recursive) {
+    if (!scope.loses_names || !in_folder(folder + "/")) return {};
+    auto listed = names.list(folder, recursive, turn);
+    if (listed) return std::move(listed).value();
+    doubt("a folder could not be listed: " + listed.error().message);
+    return {};
+  }
+
+  // What the folder holds now is what the disk holds.
+  void start_over() {
+    files.clear();
+    others.clear();
+    names.forget();
+    names.synced(list_names(scope.folder, true));
+  }
+
+  // ---- syncs ----
+
+  // Its result, as the process shall see it: 0 or -errno. Nothing: let it try itself.
+  std::optional<int> sync(const seccomp_notif& note) {
+    const int call = note.data.nr;
+    const auto thread = static_cast<pid_t>(note.pid);
+    Descriptor fd;
+    FileId id{};
+    const auto covers = [&](const FileId& file) {
+      return call == SYS_sync || (call == SYS_syncfs ? file.first == id.first : file == id);
+    };
+    DiskTurn began = 0;
+    DurableNames::Listings listings;
+    {
+      const std::lock_guard lock(mutex);
+      under_way.erase(thread);
+      struct stat facts {};
+      if (call != SYS_sync) {
+        fd = copy_of(thread, static_cast<int>(note.data.args[0]));
+        if (!fd && errno == EBADF) return -EBADF;
+        if (!fd || fstat(fd.get(), &facts) != 0) {
+          could_not_follow("a sync");
+          return std::nullopt;
+        }
+        id = {facts.st_dev, facts.st_ino};
+      }
+      began = ++turn;
+      for (auto& [each, file] : files)
+        if (covers(each)) file->sync_begins();
+      if (call == SYS_sync || call == SYS_syncfs)
+        listings = list_names(scope.folder, true);
+      else if (S_ISDIR(facts.st_mode))
+        listings = list_names(path_of(fd), false);
+    }
+    int result = scope.before_sync ? scope.before_sync() : 0;
+    if (result == 0) result = make_sync(call, fd.get());
+    const std::lock_guard lock(mutex);
+    ++seen.syncs_seen;
+    if (result != 0) return result;
+    for (auto& [each, file] : files)
+      if (covers(each)) file->synced(began);
+    std::erase_if(files, [](const auto& entry) { return entry.second->clean(); });
+    std::erase_if(others, [&](const auto& one) { return covers(one.first) && !one.second.mapped; });
+    std::erase_if(listings, [&](const auto& listing) { return !covers(listing.first); });
+    names.synced(std::move(listings));
+    return 0;
+  }
+
+  // Nothing: the process makes the write itself.
+  std::optional<int> write_synchronously(const FileId& file) {
+    if (const int refused = scope.before_sync ? scope.before_sync() : 0; refused != 0)
+      return refused;
+    const std::lock_guard lock(mutex);
+    files.erase(file);
+    return std::nullopt;
+  }
+
+  // ---- answering ----
+
+  // False when there will be no more calls.
+  static bool receive(const Life& life, seccomp_notif& note) {
+    while (true) {
+      pollfd fds[] = {{life.listener.get(), POLLIN, 0}, {life.ended.get(), POLLIN, 0}};
+      if (poll(fds, 2, -1) < 0 && errno != EINTR) return false;
+      if (fds[1].revents != 0) return false;
+      if ((fds[0].revents & POLLIN) != 0) {
+        if (ioctl(life.listener.get(), SECCOMP_IOCTL_NOTIF_RECV, &note) == 0) return true;
+        if (errno != EINTR && errno != ENOENT) return false;  // ENOENT: the caller was killed
+        std::memset(&note, 0, sizeof note);
+      } else if (fds[0].revents != 0) {
+        return false;  // the last process under the filter is gone
+      }
+    }
+  }
+
+  void serve(Life& life) {
+    Room<seccomp_notif> received(sizes.seccomp_notif);
+    Room<seccomp_notif_resp> answered(sizes.seccomp_notif_resp);
+    std::unique_lock lead(life.lead);
+    while (true) {
+      seccomp_notif& note = received.clear();
+      if (!receive(life, note)) return;
+      seccomp_notif_resp& answer = answered.clear();
+      answer.id = note.id;
+      answer.flags = SECCOMP_USER_NOTIF_FLAG_CONTINUE;
+      const auto synchronous = is_sync(note.data.nr) ? std::nullopt : follow(note);
+      const bool syncs = is_sync(note.data.nr) || synchronous;
+      if (syncs) {
+        lead.unlock();
+        if (const auto result = synchronous ? write_synchronously(*synchronous) : sync(note)) {
+          answer.flags = 0;
+          answer.error = *result;
+        }
+      }
+      // It fails when the caller was killed, or interrupted: then it calls again.
+      [[maybe_unused]] const int sent =
+          ioctl(life.listener.get(), SECCOMP_IOCTL_NOTIF_SEND, &answer);
+      if (syncs) lead.lock();
+    }
+  }
+
+  void begin(int listener) {
+    ROULETTE_ASSERT(!now);
+    seen.writes_seen = seen.syncs_seen = 0;  // a doubt lasts until a power loss reports it
+    now = std::make_unique<Life>();
+    now->listener = Descriptor(listener);
+    now->ended = Descriptor(eventfd(0, EFD_CLOEXEC));
+    [[maybe_unused]] const int faster = ioctl(listener, kSetFlags, kSyncWakeUp);
+    for (std::size_t i = 0; i < kThreads; ++i) now->threads.emplace_back([this] { serve(*now); });
+  }
+
+  void end() {
+    if (!now) return;
+    // What it forked was killed as well; until that is gone its files change.
+    pollfd gone{now->listener.get(), 0, 0};
+    if (poll(&gone, 1, kChildrenEndMs) == 0)
+      doubt("something that the process started is still running");
+    const std::uint64_t one = 1;
+    [[maybe_unused]] const auto told = write(now->ended.get(), &one, sizeof one);
+    for (std::thread& thread : now->threads) thread.join();
+    now.reset();
+    callers.clear();
+    under_way.clear();
+    read_only_mappings.clear();
+  }
+
+  PowerLoss lose() {
+    end();
+    doubt_others();
+    PowerLoss out = std::exchange(seen, {});
+    for (auto& [id, file] : files) {
+      const auto lost = file->take_back();
+      if (!lost && out.doubt.empty()) out.doubt = lost.error().message;
+      if (!lost || lost->writes == 0) continue;
+      ++out.files;
+      out.writes += lost->writes;
+      out.bytes += lost->bytes;
+    }
+    if (scope.loses_names) {
+      const auto changed = names.take_back(scope.folder);
+      if (changed) out.files += *changed;
+      if (!changed && out.doubt.empty()) out.doubt = changed.error().message;
+    }
+    start_over();
+    return out;
+  }
+};
+
+int PowerWatch::system_sync(long call, int fd) {
+  if (call != SYS_sync) return syscall(call, fd) == 0 ? 0 : -errno;
+  ::sync();
+  return 0;
+}
+
+PowerWatch::PowerWatch(DiskScope scope, Sync sync) : state_(std::make_unique<State>()) {
+  // As the kernel names a descriptor's file: without symbolic links.
+  std::error_code missing;
+  const auto folder = std::filesystem::canonical(scope.folder, missing);
+  if (!missing) scope.folder = folder.string();
+  state_->scope = std::move(scope);
+  state_->make_sync = std::move(sync);
+  state_->start_over();
+}
+PowerWatch::~PowerWatch() {
+  state_->end();
+}
+void PowerWatch::begin(int listener) {
+  state_->begin(listener);
+}
+void PowerWatch::end() {
+  state_->end();
+}
+PowerLoss PowerWatch::lose() {
+  return state_->lose();
+}
+void PowerWatch::settle() {
+  ROULETTE_ASSERT(!state_->now);
+  state_->start_over();
+}
+
+}  // namespace roulette::chaos

@@ -1,0 +1,128 @@
+// The filter's program: see write_filter.h.
+#include "chaos/fault/power/write_filter.h"
+
+#include <bit>
+#include <cerrno>
+#include <cstddef>
+
+#include <linux/audit.h>
+#include <linux/filter.h>
+#include <linux/fs.h>
+#include <linux/seccomp.h>
+#include <sys/ioctl.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+namespace roulette::chaos {
+namespace {
+
+#if defined(__x86_64__)
+constexpr unsigned kArchitecture = AUDIT_ARCH_X86_64;
+#elif defined(__aarch64__)
+constexpr unsigned kArchitecture = AUDIT_ARCH_AARCH64;
+#else
+#error "name this architecture's AUDIT_ARCH_ constant"
+#endif
+constexpr unsigned kOtherNumbering = 0x40000000;  // x32 calls on x86-64
+
+static_assert(std::endian::native == std::endian::little, "arguments are read by their low half");
+constexpr unsigned low_half_of_argument(unsigned index) {
+  return static_cast<unsigned>(offsetof(seccomp_data, args) + index * sizeof(__u64));
+}
+
+constexpr sock_filter load(unsigned offset) {
+  return BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offset);
+}
+constexpr sock_filter answer(unsigned action) {
+  return BPF_STMT(BPF_RET | BPF_K, action);
+}
+// Goes on with the next instruction if it is so, else skips `skipped` of them.
+constexpr sock_filter if_equal(unsigned value, unsigned char skipped) {
+  return BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, 0, skipped);
+}
+constexpr unsigned kNotThere = SECCOMP_RET_ERRNO | ENOSYS;
+constexpr unsigned kNotSupported = SECCOMP_RET_ERRNO | EOPNOTSUPP;
+constexpr unsigned kDoneAlready = SECCOMP_RET_ERRNO | 0;
+
+constexpr sock_filter kProgram[] = {
+    load(offsetof(seccomp_data, arch)),
+    BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, kArchitecture, 1, 0),
+    answer(kNotThere),
+    load(offsetof(seccomp_data, nr)),
+    BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, kOtherNumbering, 0, 1),
+    answer(kNotThere),
+
+#define WATCH(call) if_equal(SYS_##call, 1), answer(SECCOMP_RET_USER_NOTIF)
+    WATCH(write),
+    WATCH(pwrite64),
+    WATCH(writev),
+    WATCH(pwritev),
+    WATCH(pwritev2),
+    WATCH(ftruncate),
+    WATCH(fallocate),
+    WATCH(copy_file_range),
+    WATCH(sendfile),
+    WATCH(splice),
+    WATCH(fsync),
+    WATCH(fdatasync),
+    WATCH(syncfs),
+    WATCH(sync),
+#undef WATCH
+
+    // Writes that no call of these would show.
+    if_equal(SYS_io_uring_setup, 1),
+    answer(kNotThere),
+    if_equal(SYS_io_setup, 1),
+    answer(kNotThere),
+    if_equal(SYS_ioctl, 6),
+    load(low_half_of_argument(1)),
+    if_equal(FICLONE, 1),
+    answer(kNotSupported),
+    if_equal(FICLONERANGE, 1),
+    answer(kNotSupported),
+    answer(SECCOMP_RET_ALLOW),
+
+    // A file whose memory is shared with it.
+    if_equal(SYS_mmap, 5),
+    load(low_half_of_argument(3)),
+    BPF_STMT(BPF_ALU | BPF_AND | BPF_K, MAP_SHARED | MAP_ANONYMOUS),
+    if_equal(MAP_SHARED, 1),
+    answer(SECCOMP_RET_USER_NOTIF),
+    answer(SECCOMP_RET_ALLOW),
+
+    // A mapping that becomes writable later.
+    BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_pkey_mprotect, 1, 0),
+    if_equal(SYS_mprotect, 4),
+    load(low_half_of_argument(2)),
+    BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, PROT_WRITE, 0, 1),
+    answer(SECCOMP_RET_USER_NOTIF),
+    answer(SECCOMP_RET_ALLOW),
+
+    // Who is not dumpable shows its files to nobody but root.
+    if_equal(SYS_prctl, 5),
+    load(low_half_of_argument(0)),
+    if_equal(PR_SET_DUMPABLE, 3),
+    load(low_half_of_argument(1)),
+    if_equal(0, 1),
+    answer(kDoneAlready),
+
+    answer(SECCOMP_RET_ALLOW),
+};
+
+}  // namespace
+
+int install_write_filter() {
+  if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) return -1;
+  const sock_fprog program{sizeof kProgram / sizeof kProgram[0],
+                           const_cast<sock_filter*>(kProgram)};
+  const unsigned flags = SECCOMP_FILTER_FLAG_NEW_LISTENER | SECCOMP_FILTER_FLAG_SPEC_ALLOW;
+  // Linux 5.19: only a deadly signal interrupts a call that we are looking at.
+  const auto listener = syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER,
+                                flags | SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV, &program);
+  if (listener >= 0 || errno != EINVAL) return static_cast<int>(listener);
+  return static_cast<int>(syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, flags, &program));
+}
+
+}  // namespace roulette::chaos

@@ -1,0 +1,33 @@
+// See finding.h.
+#include "chaos/judge/finding.h"
+
+namespace roulette::check {
+
+Finding::Finding(const char* its_code, std::initializer_list<Argument> given) : code(its_code) {
+  for (const Argument& one : given) {
+    if (one.record.file.empty())
+      arguments.emplace(one.name, one.value);
+    else
+      records.emplace(one.name, one.record);
+  }
+}
+
+Finding Finding::because(Finding cause) const {
+  Finding out = *this;
+  out.causes.push_back(std::move(cause));
+  return out;
+}
+
+Finding Finding::with_detail(std::string text) const {
+  Finding out = *this;
+  out.detail = std::move(text);
+  return out;
+}
+
+std::string Finding::text_argument(const std::string& name) const {
+  const auto found = arguments.find(name);
+  const auto* text = found == arguments.end() ? nullptr : std::get_if<std::string>(&found->second);
+  return text == nullptr ? "" : *text;
+}
+
+}  // namespace roulette::check

@@ -1,0 +1,32 @@
+// Which invariants a run must show whose file names none (`require`): those that its faults can
+// trigger.
+//
+// Invariant: what can be triggered is required, so a fault that missed it leaves the verdict
+// inconclusive; a list that somebody wrote stays as it is. The answer goes into the run's own
+// experiment.yaml: whoever judges the run later, with other rules or another program, reads it
+// there.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "chaos/experiment/experiment.h"
+
+namespace roulette::check {
+
+// In the order of all_checkers(). All fifteen, but
+//   nonce-never-reused     where the scheme signs without nonces;
+//   safe-refusal           where no fault can keep more than n-t signers away at once for as long
+//                          as it takes to see a refusal (kLeastLossMs).
+[[nodiscard]] std::vector<std::string> triggered_by(const chaos::Experiment& experiment);
+
+// Whether the file has a list of its own.
+[[nodiscard]] bool names_requirements(const chaos::Experiment& experiment);
+
+// The same experiment with its requirements written out, in `text` too, where the file names none
+// and not all apply.
+[[nodiscard]] Result<chaos::Experiment> with_requirements(const chaos::Experiment& experiment);
+// The same for one that was derived: what its text says is replaced.
+[[nodiscard]] Result<chaos::Experiment> with_new_requirements(const chaos::Experiment& experiment);
+
+}  // namespace roulette::check

@@ -1,0 +1,257 @@
+// Writing and believing journal.json: see run_journal.h.
+#include "chaos/judge/run_journal.h"
+
+#include <array>
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <sstream>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/experiment/desktop_files.h"
+#include "chaos/judge/judged_run.h"
+#include "chaos/judge/stated_verdict.h"
+#include "chaos/judge/system/system_verdict.h"
+#include "chaos/judge/whole_records.h"
+#include "common/base/base64.h"
+#include "common/base/bytes.h"
+#include "common/crypto/hash.h"
+
+namespace roulette::check {
+namespace {
+
+namespace fs = std::filesystem;
+using nlohmann::json;
+
+// 1 had no digest of environment.json. 2 has the fields of 3, and may be judged by the first rules.
+constexpr int kVersion = 3;
+constexpr int kOldestVersion = 2;
+constexpr char kFormat[] = "roulette-run";
+// What a verdict is read from, beside everything in state/; what it was made on, who allowed it.
+constexpr std::array<const char*, 6> kTopRecords{"audit.ndjson",  "environment.json",
+                                                 "events.ndjson", "experiment.yaml",
+                                                 "faults.ndjson", "history.ndjson"};
+
+Result<std::string> digest_of(const fs::path& path) {
+  std::ifstream in(path, std::ios::binary);
+  if (!in) return Error{ErrorKind::Io, path.string() + " cannot be read"};
+  crypto::Sha256 hash;
+  std::array<char, 1 << 16> piece{};
+  while (in) {
+    in.read(piece.data(), piece.size());
+    hash.update(as_bytes({piece.data(), static_cast<std::size_t>(in.gcount())}));
+  }
+  if (in.bad()) return Error{ErrorKind::Io, path.string() + " cannot be read to its end"};
+  return to_hex(hash.finish());
+}
+
+// Name within the run folder -> SHA-256. A record that is not there has no line.
+Result<std::map<std::string, std::string>> digests(const std::string& run_dir) {
+  std::vector<std::string> names;
+  std::error_code error;
+  for (const char* name : kTopRecords) {
+    if (fs::exists(fs::path(run_dir) / name, error)) names.emplace_back(name);
+  }
+  for (fs::directory_iterator i(fs::path(run_dir) / "state", error), end; !error && i != end;
+       i.increment(error)) {
+    const std::string name = i->path().filename().string();
+    if (i->is_regular_file() && !chaos::is_desktop_file(name)) names.push_back("state/" + name);
+  }
+  std::map<std::string, std::string> out;
+  for (const std::string& name : names) {
+    Result<std::string> digest = digest_of(fs::path(run_dir) / name);
+    if (!digest) return digest.error();
+    out.emplace(name, std::move(digest).value());
+  }
+  return out;
+}
+
+struct JournalFile {
+  RunFacts facts;
+  std::uint64_t seed = 0;
+  std::uint32_t duration_s = 0;
+  std::map<std::string, std::string> records;
+  std::vector<Finding> damage;  // since the run ended
+};
+
+// Every field is required: one that is missing is an excuse that was removed.
+JournalFile parse_journal(const json& j) {
+  JournalFile out;
+  out.seed = j.at("seed").get<std::uint64_t>();
+  out.duration_s = j.at("duration_s").get<std::uint32_t>();
+  for (const char* told_for_people : {"title", "status", "start", "end"})
+    (void)j.at(told_for_people);
+  out.facts.schedule_hash = j.at("schedule_hash").get<std::string>();
+  out.facts.interrupted = j.at("interrupted").get<bool>();
+  out.facts.interruption = j.at("interruption").get<std::string>();
+  out.facts.problems = j.at("problems").get<std::vector<std::string>>();
+  out.facts.unasked_exits = j.at("unasked_exits").get<std::vector<std::string>>();
+  out.facts.memory_mb = j.at("memory_mb").get<std::map<std::string, double>>();
+  out.records = j.at("records").get<std::map<std::string, std::string>>();
+  // Written before droppings were left out.
+  std::erase_if(out.records, [](const auto& record) {
+    return chaos::is_desktop_file(record.first.substr(record.first.rfind('/') + 1));
+  });
+  return out;
+}
+
+std::string spelled(const json& value) {
+  return value.dump(2, ' ', false, json::error_handler_t::replace) + "\n";
+}
+
+// The cluster's own signature, where there is one, names the journal that it is of. Whether it is
+// the cluster's, `roulette verify` says.
+bool signed_by_cluster(const std::string& run_dir, const std::string& journal) {
+  std::ifstream in(fs::path(run_dir) / "identity.dsse.json", std::ios::binary);
+  if (!in) return true;
+  const json envelope = json::parse(in, nullptr, false);
+  const json payload = envelope.is_object() ? envelope.value("payload", json()) : json();
+  const auto text = payload.is_string() ? decode_base64(payload.get<std::string>()) : std::nullopt;
+  return text && std::string(text->begin(), text->end())
+                         .find(to_hex(crypto::sha256(as_bytes(journal)))) != std::string::npos;
+}
+
+Result<JournalFile> read_journal(const std::string& run_dir) {
+  const std::string path = run_dir + "/journal.json";
+  std::ifstream in(path, std::ios::binary);
+  if (!in) {
+    return Error{ErrorKind::Preflight, path +
+                                           ": cannot be read; a run folder has one once the run "
+                                           "has ended"};
+  }
+  std::ostringstream text;
+  text << in.rdbuf();
+  const json j = json::parse(text.str(), nullptr, false);
+  if (!j.is_object()) return Error{ErrorKind::Preflight, path + ": not a JSON object"};
+  const json version = j.value("version", json());
+  if (j.value("format", json()) != kFormat || (version != kVersion && version != kOldestVersion)) {
+    return Error{ErrorKind::Preflight, path + ": not format '" + kFormat + "' version " +
+                                           std::to_string(kOldestVersion) + " or " +
+                                           std::to_string(kVersion) +
+                                           "; if a later roulette wrote it, use that one"};
+  }
+  try {
+    JournalFile journal = parse_journal(j);
+    journal.facts.recorded_under = version == kOldestVersion ? kFirstRules : kFirstRules + 1;
+    // A line twice, moved or cut where it does not show: what else was lost, nobody knows.
+    if (spelled(j) != text.str())
+      journal.damage.push_back({"file-reformatted", {{"file", "journal.json"}}});
+    if (!signed_by_cluster(run_dir, text.str())) journal.damage.push_back({"journal-not-signed"});
+    return journal;
+  } catch (const json::exception& error) {
+    return Error{ErrorKind::Preflight, path + ": " + error.what()};
+  }
+}
+
+// What became of the records since.
+void compare_records(const std::map<std::string, std::string>& then,
+                     const std::map<std::string, std::string>& now,
+                     std::vector<Finding>& problems) {
+  for (const auto& [name, digest] : then) {
+    const auto found = now.find(name);
+    if (found == now.end())
+      problems.push_back({"file-removed", {{"file", name}}});
+    else if (found->second != digest)
+      problems.push_back({"file-changed", {{"file", name}}});
+  }
+  for (const auto& [name, digest] : now) {
+    if (!then.contains(name)) problems.push_back({"file-added", {{"file", name}}});
+  }
+}
+
+void add_doubts(Verdict& verdict, const std::vector<Finding>& doubts) {
+  Reasons reasons = std::move(verdict.findings);
+  reasons.inconclusive.insert(reasons.inconclusive.end(), doubts.begin(), doubts.end());
+  conclude(verdict, std::move(reasons));
+}
+
+Status check_rules(const std::string& run_dir, RulesVersion rules, RulesVersion recorded_under) {
+  const std::string named = run_dir + "/verdict.json names rules " + std::to_string(rules);
+  if (rules > kCurrentRules)
+    return Error{ErrorKind::Preflight, named + ", and this roulette knows rules up to " +
+                                           std::to_string(kCurrentRules) + ": use a later one"};
+  if (rules < recorded_under)
+    return Error{ErrorKind::Preflight, named + ", but its records were written for rules " +
+                                           std::to_string(recorded_under) + " or later"};
+  return {};
+}
+
+}  // namespace
+
+Result<std::string> run_journal_json(const std::string& run_dir,
+                                     const chaos::Experiment& experiment, const RunFacts& facts,
+                                     const RunSpan& span) {
+  const auto records = digests(run_dir);
+  if (!records) return records.error();
+  return spelled({{"format", kFormat},
+              {"version", kVersion},
+              {"title", experiment.title},
+              {"status", facts.interrupted ? "interrupted" : "completed"},
+              {"start", span.start_s},
+              {"end", span.end_s},
+              {"seed", experiment.seed},
+              {"duration_s", experiment.workload.duration_s},
+              {"schedule_hash", facts.schedule_hash},
+              {"interrupted", facts.interrupted},
+              {"interruption", facts.interruption},
+              {"problems", facts.problems},
+              {"unasked_exits", facts.unasked_exits},
+              {"memory_mb", facts.memory_mb},
+              {"records", *records}});
+}
+
+Result<JudgedRun> judge_folder_records(const std::string& run_dir, RulesVersion rules) {
+  Result<JournalFile> journal = read_journal(run_dir);
+  if (!journal) return journal.error();
+  if (const Status known = check_rules(run_dir, rules, journal->facts.recorded_under); !known)
+    return known.error();
+  journal->facts.rules = rules;
+  Result<chaos::Experiment> experiment = chaos::load_experiment(run_dir + "/experiment.yaml");
+  if (!experiment) return Error{ErrorKind::Preflight, experiment.error().message};
+  experiment->seed = journal->seed;
+  experiment->workload.duration_s = journal->duration_s;
+  const auto now = digests(run_dir);
+  if (!now) return now.error();
+  compare_records(journal->records, *now, journal->damage);
+  if (const auto defect = experiment->system ? std::nullopt : environment_defect(run_dir))
+    journal->damage.push_back(*defect);
+  Result<JudgedRun> judged = experiment->system
+                                 ? judge_system_records(run_dir, *experiment, journal->facts)
+                                 : judge_records(run_dir, *experiment, journal->facts);
+  if (judged) add_doubts(judged->verdict, journal->damage);
+  return judged;
+}
+
+Result<JudgedRun> judge_folder_again(const std::string& run_dir) {
+  std::ostringstream text;
+  if (std::ifstream in(run_dir + "/verdict.json", std::ios::binary); in) text << in.rdbuf();
+  const RulesVersion stated = stated_rules(text.str()).value_or(kCurrentRules);
+  Result<JudgedRun> then = judge_folder_records(run_dir, stated);
+  if (!then || stated == kCurrentRules) return then;
+  Result<JudgedRun> today = judge_folder_records(run_dir);
+  if (!today) return today;
+  if (is_worse(today->verdict.verdict, then->verdict.verdict)) std::swap(*then, *today);
+  note_other_result(then->verdict, today->verdict);
+  return then;
+}
+
+Result<Verdict> judge_folder(const std::string& run_dir) {
+  Result<JudgedRun> judged = judge_folder_records(run_dir);
+  if (!judged) return judged.error();
+  return std::move(judged->verdict);
+}
+
+Result<Verdict> judge_finished(const std::string& run_dir) {
+  Result<JudgedRun> judged = judge_folder_again(run_dir);
+  if (!judged) return judged.error();
+  Result<Verdict> verdict = std::move(judged->verdict);
+  // A system that is not ours has no key of ours that could sign.
+  if (judged->history.experiment.system || fs::exists(fs::path(run_dir) / "identity.dsse.json"))
+    return verdict;
+  add_doubts(*verdict, {Finding("identity-missing")});
+  if (verdict->other && verdict->other->verdict == VerdictKind::Pass) verdict->other.reset();
+  return verdict;
+}
+
+}  // namespace roulette::check

@@ -1,0 +1,35 @@
+// What the run folder of a system under test holds besides what every run leaves: the judged
+// chain, the service's last words on each payment, and the messages that its taps saw.
+//
+// Invariant: these names and shapes are the writer's (recorder.h) and the reader's
+// (chaos/judge/system/system_records.h) alike. Never written: headers, bodies, secrets.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+namespace roulette::system {
+
+struct RecordFile {
+  const char* path;  // within the run folder
+  const char* format;
+};
+inline constexpr RecordFile kBlocksRecord{"state/blocks.ndjson", "roulette-blocks"};
+inline constexpr RecordFile kStatusesRecord{"state/statuses.ndjson", "roulette-statuses"};
+inline constexpr RecordFile kTapsRecord{"state/taps.ndjson", "roulette-taps"};
+inline constexpr int kRecordVersion = 1;
+// The service in the client record (history.ndjson), where a cluster has its coordinators.
+inline constexpr const char* kDoor = "service";
+
+// One message that a tap passed, held back or lost.
+struct TapMessage {
+  std::string tap, method;
+  bool answer = false;
+  std::string fate;         // "passed", "held", "lost"
+  std::int64_t status = 0;  // of an answer over HTTP
+  std::int64_t bytes = 0, at_us = 0;
+  std::string txid;         // where the answer names one
+  std::string sender = {};  // of a held message: the part that sent it, if that is known
+};
+
+}  // namespace roulette::system

@@ -1,0 +1,127 @@
+// From records to a verdict: loads a run's folder, runs the fifteen checkers, weighs coverage, says
+// pass or not.
+//
+// Invariant: a missing source, a fault without proof, an unmet floor or an unchecked required
+// invariant can never become `pass` (rule no-false-pass). Reads files of docs/RECORDS.md only;
+// knows no machine and no process.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chaos/experiment/experiment.h"
+#include "chaos/experiment/schedule.h"
+#include "chaos/judge/finding.h"
+#include "chaos/judge/payment_story.h"
+#include "chaos/judge/rules.h"
+#include "chaos/judge/verdict_coverage.h"
+#include "common/base/result.h"
+
+namespace roulette::check {
+
+enum class InvariantStatus : std::uint8_t { Pass, Fail, Inconclusive, NotExercised };
+[[nodiscard]] const char* status_name(
+    InvariantStatus status);  // "pass", "fail", "inconclusive", "not-exercised"
+
+struct InvariantResult {
+  std::string id;  // of docs/INVARIANTS.md
+  InvariantStatus status = InvariantStatus::Inconclusive;
+  std::uint64_t checked = 0;            // how many things were compared
+  std::vector<std::string> violations;  // each names the record (file:line) and what is wrong;
+                                        // capped, with the rest counted
+  std::string note;                     // why inconclusive or not exercised
+  // What `violations` and `note` display (Findings in checkers.h fills all of them).
+  std::vector<Finding> findings = {}, notes = {};
+  std::uint64_t violation_count = 0;  // also those beyond the cap
+};
+
+// What speaks against a pass. A violation of an invariant is also in its InvariantResult.
+struct Reasons {
+  std::vector<Finding> fail;
+  std::vector<Finding> inconclusive;
+};
+
+enum class VerdictKind : std::uint8_t { Pass, Fail, Inconclusive };
+[[nodiscard]] const char* verdict_name(VerdictKind verdict);
+[[nodiscard]] int verdict_exit_code(VerdictKind verdict);  // 0, 1, 2
+// Fail is worse than inconclusive, which is worse than pass.
+[[nodiscard]] bool is_worse(VerdictKind verdict, VerdictKind than);
+
+struct Quantiles {
+  std::uint64_t n = 0;
+  double p50 = 0, p95 = 0, p99 = 0, max = 0;
+  // Of `n`: requests that never got their answer. Each counts with the time until the run ended.
+  std::uint64_t unanswered = 0;
+};
+
+// What the same records give under another version of the rules.
+struct OtherResult {
+  RulesVersion rules = kCurrentRules;
+  VerdictKind verdict = VerdictKind::Inconclusive;
+  std::vector<std::string> reasons;
+};
+
+struct Verdict {
+  VerdictKind verdict = VerdictKind::Inconclusive;
+  RulesVersion rules = kCurrentRules;
+  Reasons findings;
+  std::vector<std::string> reasons;  // the text of each of `findings`, the gravest first
+  std::uint64_t seed = 0;
+  std::string schedule_hash;
+  std::vector<InvariantResult> invariants;  // all fifteen, in that page's order
+  std::uint64_t faults_requested = 0, faults_fired = 0, faults_proven = 0;
+  std::map<std::string, std::uint64_t> faults_by_point;
+  std::uint64_t load_requested = 0, load_acknowledged = 0, load_settled = 0, load_rejected = 0,
+                load_refused = 0, load_indeterminate = 0;
+  Quantiles signing_undisturbed, signing_disturbed, withdrawal_undisturbed,
+      withdrawal_disturbed;                      // ms
+  std::map<std::string, Quantiles> recovery_ms;  // by role
+  double availability = 0;  // answered by 2xx within 1 s / all intended new requests
+  std::map<std::string, double> memory_mb;  // by role, the highest seen
+  std::map<std::string, double>
+      steady_state;  // metric of the file's hypothesis -> what was measured
+  Coverage coverage;
+  std::vector<Outage> outages;
+  // Of a run under older rules, where those and today's give different results. Not in
+  // verdict.json.
+  std::optional<OtherResult> other;
+  // "12 kills, 301 payments: none lost, none paid twice", or what the records say instead. Not in
+  // verdict.json.
+  std::string headline;
+  bool of_own_system = false;         // its user's, not a cluster of ours; not there either
+  std::vector<PaymentStory> stories;  // of such a run: each payment that went wrong; likewise
+};
+// Sets `verdict`, `findings` and `reasons`.
+void conclude(Verdict& verdict, Reasons reasons);
+// Invariants that neither hold nor fail here, since nothing in the run could try them, and were not
+// required: one that was stands among the reasons instead.
+[[nodiscard]] std::vector<std::string> not_applicable(const Verdict& verdict);
+
+// What the tool knows and no record says.
+struct RunFacts {
+  bool interrupted = false;
+  std::string interruption;                // stop condition, signal, pre-flight
+  std::vector<std::string> unasked_exits;  // each makes the verdict `fail`
+  std::vector<std::string>
+      problems;  // steps of the end of the run that failed: at best `inconclusive`
+  std::string schedule_hash;
+  std::map<std::string, double> memory_mb;
+  std::vector<chaos::FaultInstance> unscheduled;  // struck besides the schedule: a matrix's cells
+  RulesVersion rules = kCurrentRules;             // to judge by
+  RulesVersion recorded_under = kCurrentRules;    // the oldest rules that may judge these records
+};
+
+// `run_dir` is a finished run folder. Fails only when the folder itself cannot be read.
+[[nodiscard]] Result<Verdict> judge(const std::string& run_dir, const chaos::Experiment& experiment,
+                                    const RunFacts& facts);
+// The same with what it rests on (judged_run.h).
+struct JudgedRun;
+[[nodiscard]] Result<JudgedRun> judge_records(const std::string& run_dir,
+                                              const chaos::Experiment& experiment,
+                                              const RunFacts& facts);
+[[nodiscard]] std::string verdict_json(const Verdict& verdict);  // verdict.json of docs/RECORDS.md
+
+}  // namespace roulette::check

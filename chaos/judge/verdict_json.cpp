@@ -1,0 +1,144 @@
+// verdict.json: see verdict.h and docs/RECORDS.md.
+#include <nlohmann/json.hpp>
+
+#include "chaos/judge/verdict.h"
+#include "chaos/judge/wording.h"
+
+namespace roulette::check {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+Json json_of(const Quantiles& q, bool with_p95 = true) {
+  Json out{{"n", q.n}, {"p50", q.p50}};
+  if (with_p95) out["p95"] = q.p95;
+  out["p99"] = q.p99;
+  out["max"] = q.max;
+  return out;
+}
+
+Json json_of(const InvariantResult& result) {
+  Json out{{"id", result.id},
+           {"status", status_name(result.status)},
+           {"checked", result.checked},
+           {"violations", result.violations}};
+  if (!result.note.empty()) out["note"] = result.note;
+  return out;
+}
+
+Json json_of(const std::optional<std::int64_t>& value) {
+  return value ? Json(*value) : Json();
+}
+
+// `out` with the finding's data appended.
+Json with_finding(Json out, const Finding& finding) {
+  out["code"] = finding.code;
+  Json arguments = Json::object(), records = Json::object();
+  for (const auto& [name, value] : finding.arguments)
+    arguments[name] = std::visit([](const auto& held) { return Json(held); }, value);
+  for (const auto& [name, record] : finding.records) records[name] = text_of(record);
+  out["arguments"] = std::move(arguments);
+  out["records"] = std::move(records);
+  for (const Finding& cause : finding.causes)
+    out["causes"].push_back(with_finding(Json::object(), cause));
+  return out;
+}
+
+// Every violation that was kept, the other reasons, then the invariants' notes.
+Json findings_json(const Verdict& verdict) {
+  Json out = Json::array();
+  const auto add = [&](const char* kind, const std::string& invariant, const Finding& finding) {
+    Json head{{"kind", kind}};
+    if (!invariant.empty()) head["invariant"] = invariant;
+    out.push_back(with_finding(std::move(head), finding));
+  };
+  for (const InvariantResult& result : verdict.invariants) {
+    for (const Finding& finding : result.findings) add("violation", result.id, finding);
+  }
+  for (const Finding& finding : verdict.findings.fail) {
+    if (finding.invariant.empty()) add("violation", "", finding);
+  }
+  for (const Finding& finding : verdict.findings.inconclusive)
+    add("doubt", finding.invariant, finding);
+  for (const InvariantResult& result : verdict.invariants) {
+    for (const Finding& finding : result.notes) add("note", result.id, finding);
+  }
+  return out;
+}
+
+Json json_of(const Coverage& coverage) {
+  Json limits = Json::array();
+  for (const Finding& limit : coverage.limits)
+    limits.push_back(with_finding(Json{{"text", text_of(limit)}}, limit));
+  const ChainConditions& chain = coverage.chain;
+  return {{"points_observed", coverage.points_observed},
+          {"points_tested", coverage.points_tested},
+          {"watched_after_last_fault_ms", json_of(coverage.watched_ms)},
+          {"chain",
+           {{"block_interval_ms", json_of(chain.block_interval_ms)},
+            {"confirmations", chain.confirmations},
+            {"holds", chain.holds},
+            {"held_ms", chain.held_ms},
+            {"hold_blocks_s", chain.hold_blocks_s}}},
+          {"limits", std::move(limits)}};
+}
+
+// The keys that the first releases did not write.
+void add_versioned_keys(const Verdict& v, Json& out) {
+  out["rules"] = v.rules;
+  out["wording"] = kWording;
+  out["findings"] = findings_json(v);
+  out["violation_counts"] = Json::object();
+  for (const InvariantResult& result : v.invariants) {
+    if (result.violation_count > 0) out["violation_counts"][result.id] = result.violation_count;
+  }
+  out["coverage"] = json_of(v.coverage);
+  out["outages"] = Json::array();
+  for (const Outage& outage : v.outages) {
+    out["outages"].push_back({{"fault_id", outage.fault_id},
+                              {"part", outage.part},
+                              {"returned_ms", json_of(outage.returned_ms)},
+                              {"return_proven", outage.return_proven},
+                              {"service_outage_ms", json_of(outage.service_outage_ms)}});
+  }
+  out["unanswered"]["signing"] = {{"undisturbed", v.signing_undisturbed.unanswered},
+                                  {"disturbed", v.signing_disturbed.unanswered}};
+  out["unanswered"]["withdrawal"] = {{"undisturbed", v.withdrawal_undisturbed.unanswered},
+                                     {"disturbed", v.withdrawal_disturbed.unanswered}};
+}
+
+}  // namespace
+
+std::string verdict_json(const Verdict& v) {
+  Json out;
+  out["verdict"] = verdict_name(v.verdict);
+  out["reasons"] = v.reasons;
+  out["seed"] = v.seed;
+  out["schedule_hash"] = v.schedule_hash;
+  out["invariants"] = Json::array();
+  for (const InvariantResult& result : v.invariants) out["invariants"].push_back(json_of(result));
+  Json by_point = Json::object();
+  for (const auto& [point, count] : v.faults_by_point) by_point[point] = count;
+  out["faults"] = {{"requested", v.faults_requested},
+                   {"fired", v.faults_fired},
+                   {"proven", v.faults_proven},
+                   {"by_point", by_point}};
+  out["load"] = {{"requested", v.load_requested}, {"acknowledged", v.load_acknowledged},
+                 {"settled", v.load_settled},     {"rejected", v.load_rejected},
+                 {"refused", v.load_refused},     {"indeterminate", v.load_indeterminate}};
+  out["latency_ms"]["signing"] = {{"undisturbed", json_of(v.signing_undisturbed)},
+                                  {"disturbed", json_of(v.signing_disturbed)}};
+  out["latency_ms"]["withdrawal"] = {{"undisturbed", json_of(v.withdrawal_undisturbed)},
+                                     {"disturbed", json_of(v.withdrawal_disturbed)}};
+  out["recovery_ms"] = Json::object();
+  for (const auto& [role, q] : v.recovery_ms) out["recovery_ms"][role] = json_of(q, false);
+  out["availability"] = v.availability;
+  out["memory_mb"] = Json::object();
+  for (const auto& [role, mb] : v.memory_mb) out["memory_mb"][role] = mb;
+  if (!v.steady_state.empty()) out["steady_state"] = v.steady_state;
+  add_versioned_keys(v, out);
+  // Reasons quote what others wrote: bytes that are no UTF-8 must not cost the verdict.
+  return out.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
+}
+
+}  // namespace roulette::check

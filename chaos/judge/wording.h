@@ -1,0 +1,38 @@
+// English for findings, from tables of templates by code.
+//
+// In a template, `{name}` is an argument or a record reference, `{causes}` and `{detail}` are those
+// members of the finding, and a part in `[brackets]` is left out when a placeholder in it is empty.
+// The reference "at" is put in front ("events.ndjson:12: ...") unless the template places it.
+// Invariant: no verdict depends on anything here.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "chaos/judge/finding.h"
+
+namespace roulette::check {
+
+// Raised with every release whose templates or views (chaos/evidence/views.h) give other bytes for
+// the same records. Text of an older wording is covered by the signature only.
+inline constexpr std::int64_t kWording = 2;
+
+struct Wording {
+  std::string_view code;
+  std::string_view text;
+  std::string_view remedy = {};  // what to do about it; not a template
+};
+
+// One table a file (wording_*.cpp).
+[[nodiscard]] std::span<const Wording> run_wording();      // records, faults, coverage: any run
+[[nodiscard]] std::span<const Wording> cluster_wording();  // the built-in cluster's invariants
+[[nodiscard]] std::span<const Wording> system_wording();   // a user's own system
+
+[[nodiscard]] std::string text_of(const Finding& finding);
+[[nodiscard]] std::string text_of(const RecordRef& record);  // "events.ndjson:12"
+// The remedy of its first cause that has one, else its own; empty where there is none.
+[[nodiscard]] std::string remedy_of(const Finding& finding);
+
+}  // namespace roulette::check

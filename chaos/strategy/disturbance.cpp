@@ -1,0 +1,173 @@
+// See disturbance.h.
+#include "chaos/strategy/disturbance.h"
+
+#include <algorithm>
+#include <set>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/experiment/schedule.h"
+#include "chaos/experiment/yaml_tree.h"
+
+namespace roulette::escalation {
+namespace {
+
+using chaos::Experiment;
+using nlohmann::json;
+
+constexpr char kExtension[] = "/extensions/0";
+
+std::optional<Level> level_of(const std::string& signal, const std::string& recover) {
+  if (signal == "SIGTERM") return recover == "none" ? Level::Loss : Level::Term;
+  if (signal == "SIGKILL") return recover == "none" ? Level::Loss : Level::Kill;
+  return std::nullopt;
+}
+
+Error refused(const Experiment& experiment, int line, const std::string& what) {
+  return chaos::error_at(experiment.path, line, what);
+}
+
+// What the file does at most, and to whom.
+struct Budget {
+  std::string group;
+  Level level = Level::Term;
+  std::uint32_t strikes = 0, victims = 0;
+};
+
+Result<Budget> budget_of(const Experiment& experiment) {
+  Budget out;
+  const chaos::Schedule schedule = chaos::draw_schedule(experiment);
+  if (schedule.instances.empty())
+    return refused(experiment, 1,
+                   "no fault strikes here: the file's own faults are the most that a "
+                   "search may do");
+  for (const chaos::FaultInstance& instance : schedule.instances) {
+    const int line = experiment.faults.at(instance.rule).line;
+    const auto level =
+        level_of(chaos::signal_name(instance.signal), chaos::recover_name(instance.recover.how));
+    if (!level || chaos::takes_records(instance.recover.how))
+      return refused(experiment, line,
+                     "a search raises SIGTERM to SIGKILL and to a loss for good "
+                     "(`recover: {how: none}`): leave other faults out");
+    if (instance.trigger_process)
+      return refused(experiment, line,
+                     "a search raises how often is struck: give this fault a time "
+                     "(at_ms or every_ms), no point");
+    if (instance.over_budget)
+      return refused(experiment, line,
+                     "a search stays within the blast radius: leave out "
+                     "over_budget");
+    const std::string& group = instance.victims.front().group;
+    if (!out.group.empty() && out.group != group)
+      return refused(experiment, line,
+                     "a search strikes one role or part, here " + out.group + ": put " + group +
+                         " into a file of its own");
+    out.group = group;
+    out.level = std::max(out.level, *level);
+    out.victims = std::max(out.victims, static_cast<std::uint32_t>(instance.victims.size()));
+    ++out.strikes;
+  }
+  return out;
+}
+
+json target_of(const Experiment& experiment, const std::string& group, std::uint32_t victims) {
+  if (experiment.system) return {{"part", group}};
+  if (victims == 1) return {{"role", group}, {"mode", "one"}};
+  return {{"role", group}, {"mode", "fixed"}, {"value", victims}};
+}
+
+std::uint32_t away_ms(const Experiment& experiment) {
+  std::uint32_t longest = 0;
+  for (const chaos::FaultRule& rule : experiment.faults)
+    longest = std::max(longest, rule.recover.after_ms);
+  return longest;
+}
+
+// Evenly over the disturbed phase; the last one leaves as much time as lies between two.
+json faults_of(const Experiment& experiment, const std::string& group, const Disturbance& d) {
+  const std::uint64_t begin = std::uint64_t{experiment.workload.undisturbed_s} * 1000;
+  const std::uint64_t span = std::uint64_t{experiment.workload.duration_s} * 1000 - begin;
+  json out = json::array();
+  for (std::uint32_t i = 1; i <= d.strikes; ++i) {
+    json rule = {{"target", target_of(experiment, group, d.victims)},
+                 {"trigger", {{"at_ms", begin + span * i / (d.strikes + 1)}}},
+                 {"signal", d.level == Level::Term ? "SIGTERM" : "SIGKILL"}};
+    if (d.level == Level::Loss)
+      rule["recover"] = {{"how", "none"}};
+    else if (!experiment.system)
+      rule["recover"] = {{"how", "restart"}, {"after_ms", away_ms(experiment)}};
+    out.push_back(std::move(rule));
+  }
+  return out;
+}
+
+}  // namespace
+
+const char* level_name(Level level) {
+  switch (level) {
+    case Level::Term:
+      return "SIGTERM";
+    case Level::Kill:
+      return "SIGKILL";
+    case Level::Loss:
+      return "loss";
+  }
+  return "";
+}
+
+std::string describe(const Disturbance& d) {
+  return std::string(level_name(d.level)) + ", " + std::to_string(d.strikes) +
+         (d.strikes == 1 ? " time, " : " times, ") + std::to_string(d.victims) + " at once";
+}
+
+Result<Staircase> staircase_of(const Experiment& experiment) {
+  const Result<Budget> budget = budget_of(experiment);
+  if (!budget) return budget.error();
+  Staircase out{budget->group, {}};
+  // What is lost for good is lost once.
+  const Level struck_often = std::min(budget->level, Level::Kill);
+  for (std::uint32_t strikes = 1; strikes < budget->strikes; strikes *= 2)
+    out.steps.push_back({Level::Term, strikes, 1});
+  for (std::uint32_t victims = 1; victims <= budget->victims; ++victims)
+    out.steps.push_back({Level::Term, budget->strikes, victims});
+  if (struck_often == Level::Kill)
+    out.steps.push_back({Level::Kill, budget->strikes, budget->victims});
+  if (budget->level == Level::Loss)
+    for (std::uint32_t victims = 1; victims <= budget->victims; ++victims)
+      out.steps.push_back({Level::Loss, 1, victims});
+  return out;
+}
+
+Result<Experiment> disturbed(const Experiment& experiment, const Disturbance& disturbance) {
+  const Result<Budget> budget = budget_of(experiment);
+  if (!budget) return budget.error();
+  json document;
+  const auto lines = chaos::parse_yaml(experiment.text, experiment.path, document);
+  if (!lines) return lines.error();
+  json& extension = document.at(json::json_pointer(kExtension));
+  extension["seed"] = experiment.seed;
+  extension["workload"]["duration_s"] = experiment.workload.duration_s;
+  extension["faults"] = faults_of(experiment, budget->group, disturbance);
+  // Each blow must have been struck, or a step would hold that nobody tried.
+  extension["floor"] = {{"settled", 1}, {"kills", disturbance.strikes * disturbance.victims}};
+  document["title"] = experiment.title + " (" + describe(disturbance) + ")";
+  return chaos::parse_experiment(document.dump(1) + "\n", experiment.path);
+}
+
+std::optional<Level> level_of(const std::string& faults) {
+  const json rules = json::parse(faults, nullptr, false);
+  if (!rules.is_array()) return std::nullopt;
+  std::optional<Level> out;
+  for (const json& rule : rules) {
+    if (!rule.is_object()) return std::nullopt;
+    const json recover = rule.value("recover", json::object());
+    const auto level =
+        level_of(rule.value("signal", std::string()),
+                 recover.is_object() ? recover.value("how", std::string()) : std::string());
+    if (!level) return std::nullopt;
+    out = std::max(out.value_or(*level), *level);
+  }
+  return out;
+}
+
+}  // namespace roulette::escalation

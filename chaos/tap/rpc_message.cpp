@@ -1,0 +1,273 @@
+// Reading JSON-RPC over HTTP: see rpc_message.h.
+#include "chaos/tap/rpc_message.h"
+
+#include <algorithm>
+#include <cctype>
+#include <functional>
+#include <map>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "common/base/bytes.h"
+
+namespace roulette::system {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::size_t kMaxIdBytes = 64;  // a longer one is kept as its hash
+constexpr std::size_t kMaxListedCalls = 100;
+constexpr std::size_t kMaxPlainMethodBytes = 64;
+
+// What is kept of one call or one answer.
+struct RpcEntry {
+  std::string method, id, txid;
+  bool object = false, has_method = false, has_id = false, failed = false;
+  bool version_2 = false, marked = false;  // marked: it has `jsonrpc` or `params`
+};
+
+class RpcReader final : public json::json_sax_t {
+ public:
+  std::vector<RpcEntry> entries;
+  bool batch = false, too_long = false;
+
+  bool null() override { return scalar(false, ""); }
+  bool boolean(bool value) override { return scalar(value, value ? "true" : "false"); }
+  // 1, 1.0 and 1e0 are one id, and a server may round a large one.
+  bool number_float(double value, const std::string&) override {
+    return scalar(value != 0, is_field("id") ? json(value).dump() : "");
+  }
+  bool number_integer(std::int64_t value) override {
+    return number_float(static_cast<double>(value), "");
+  }
+  bool number_unsigned(std::uint64_t value) override {
+    return number_float(static_cast<double>(value), "");
+  }
+  bool string(std::string& value) override {
+    const bool in_result = depth_ == field_depth() + 1 && field_ == "result" && inner_ == "txid";
+    if ((is_field("result") || in_result) && array_from_hex<32>(value)) entries.back().txid = value;
+    if (is_field("jsonrpc")) entries.back().version_2 = value == "2.0";
+    if (is_field("method")) {
+      entries.back().has_method = true;
+      entries.back().method = value.substr(0, kMaxRpcMethodBytes + 1);
+    }
+    if (!is_field("id")) return scalar(!value.empty(), "");
+    if (value.size() <= kMaxIdBytes) return scalar(true, "\"" + value);
+    return scalar(true, "#" + std::to_string(std::hash<std::string>{}(value)));
+  }
+  bool binary(json::binary_t&) override { return false; }
+  bool start_object(std::size_t) override {
+    if (!scalar(true, "{")) return false;
+    if (++depth_ == field_depth()) entries.back().object = true;
+    return true;
+  }
+  bool start_array(std::size_t) override {
+    if (depth_ == 0)
+      batch = true;
+    else if (!scalar(true, "["))
+      return false;
+    ++depth_;
+    return true;
+  }
+  bool key(std::string& name) override {
+    if (depth_ == field_depth() + 1) inner_ = name;
+    if (depth_ != field_depth()) return true;
+    field_ = name;
+    inner_.clear();
+    if (name == "jsonrpc" || name == "params") entries.back().marked = true;
+    return true;
+  }
+  bool end_object() override { return leave(); }
+  bool end_array() override { return leave(); }
+  bool parse_error(std::size_t, const std::string&, const json::exception&) override {
+    return false;
+  }
+
+ private:
+  [[nodiscard]] std::size_t field_depth() const { return batch ? 2 : 1; }
+  [[nodiscard]] bool is_field(std::string_view name) const {
+    return depth_ == field_depth() && field_ == name;
+  }
+  bool leave() {
+    if (depth_-- == field_depth()) field_.clear();
+    return true;
+  }
+  // The beginning of any value. Some servers write no error as false, 0 or "".
+  bool scalar(bool truthy, const std::string& id) {
+    if (depth_ + 1 == field_depth()) {
+      too_long = entries.size() == kMaxBatchCalls;
+      if (too_long) return false;
+      entries.emplace_back();
+    } else if (is_field("error")) {
+      entries.back().failed = truthy;
+    } else if (is_field("id")) {
+      entries.back().has_id = true;
+      entries.back().id = id;
+    }
+    return true;
+  }
+
+  std::size_t depth_ = 0;
+  std::string field_, inner_;
+};
+
+// Records list methods between commas, and people read them on terminals.
+bool is_usable_name(const std::string& name) {
+  const auto control = [](unsigned char a, unsigned char b) { return a == 0xc2 && b < 0xa0; };
+  return !name.empty() && name.size() <= kMaxRpcMethodBytes &&
+         std::adjacent_find(name.begin(), name.end(), control) == name.end() &&
+         std::ranges::none_of(name,
+                              [](unsigned char c) { return c < ' ' || c == 0x7f || c == ','; });
+}
+
+// The body of a REST request may have a field `method`, too: "bank transfer".
+bool is_call(const RpcEntry& entry) {
+  return entry.has_method &&
+         (entry.marked ||
+          (entry.method.size() <= kMaxPlainMethodBytes &&
+           std::ranges::all_of(entry.method, [](char c) { return c > ' ' && c < 0x7f; })));
+}
+
+bool is_blank(const std::string& body) {
+  return body.find_first_not_of(" \t\r\n") == std::string::npos;
+}
+
+// Why the body, which may be JSON-RPC, cannot be read as such; empty if it was, or is something
+// else.
+std::string read_calls(const HttpSeen& request, std::vector<RpcCall>& calls) {
+  if (!request.unread.empty()) return request.unread;
+  RpcReader reader;
+  const bool valid = json::sax_parse(request.body, &reader);
+  if (std::ranges::none_of(reader.entries, is_call)) return "";
+  if (reader.too_long) return "a batch of more than " + std::to_string(kMaxBatchCalls) + " calls";
+  if (!valid) return "a call that is not valid JSON";
+  std::set<std::string> names;
+  for (const RpcEntry& entry : reader.entries) {
+    if (!is_call(entry)) continue;
+    if (!is_usable_name(entry.method))
+      return "a method name that is empty, has a comma or a control character, or is longer than " +
+             std::to_string(kMaxRpcMethodBytes) + " bytes";
+    names.insert(entry.method);
+  }
+  if (names.size() > kMaxBatchMethods)
+    return "a batch of more than " + std::to_string(kMaxBatchMethods) + " different methods";
+  for (const RpcEntry& entry : reader.entries) {
+    const bool call = is_call(entry);
+    calls.push_back({call ? entry.method : "", entry.id, call && entry.version_2 && !entry.has_id});
+  }
+  return "";
+}
+
+// sendrawtransaction answers with a txid, `send` with an object that has one.
+bool sends(const RpcCall& call) {
+  return call.method.starts_with("send");
+}
+
+// The calls and the answers of a batch that have one id, by their positions.
+struct SameId {
+  std::vector<std::size_t> calls, answers;
+};
+
+// For each call its answer, if that reports success. False: some call has no answer.
+bool match_answers(const std::vector<RpcCall>& calls, const std::vector<RpcEntry>& answers,
+                   std::vector<const RpcEntry*>& results) {
+  static const RpcEntry kUnreported;  // HTTP has answered a notification, JSON-RPC does not
+  std::map<std::string, SameId> groups;
+  for (std::size_t i = 0; i < calls.size(); ++i) groups[calls[i].id].calls.push_back(i);
+  for (std::size_t i = 0; i < answers.size(); ++i) groups[answers[i].id].answers.push_back(i);
+  const auto succeeded = [&](std::size_t i) { return answers[i].object && !answers[i].failed; };
+  bool complete = true;
+  for (auto& [id, group] : groups) {
+    // Bitcoin Core before version 28 answers notifications as well.
+    if (group.calls.size() != group.answers.size()) {
+      std::erase_if(group.calls, [&](std::size_t i) {
+        if (calls[i].notification) results[i] = &kUnreported;
+        return calls[i].notification;
+      });
+    }
+    if (group.calls.size() != group.answers.size()) {
+      complete = complete && group.calls.empty();
+      continue;
+    }
+    // Only their order tells answers with one id apart. If some failed, that is not trusted for a
+    // payment unless the answer has a txid.
+    const bool mixed = !std::ranges::all_of(group.answers, succeeded);
+    for (std::size_t i = 0; i < group.calls.size(); ++i) {
+      const RpcEntry& answer = answers[group.answers[i]];
+      if (succeeded(group.answers[i]) &&
+          !(mixed && sends(calls[group.calls[i]]) && answer.txid.empty()))
+        results[group.calls[i]] = &answer;
+    }
+  }
+  return complete;
+}
+
+}  // namespace
+
+std::vector<std::string> RpcRequest::methods() const {
+  std::vector<std::string> names;
+  for (const RpcCall& call : calls) {
+    if (!call.method.empty()) names.push_back(call.method);
+  }
+  return names;
+}
+
+std::string RpcRequest::methods_text() const {
+  std::string text;
+  std::set<std::string> listed;
+  for (const std::string& name : methods()) {
+    if (listed.insert(name).second || calls.size() <= kMaxListedCalls)
+      text += (text.empty() ? "" : ",") + name;
+  }
+  return text;
+}
+
+RpcRequest request_of(const HttpSeen& request) {
+  RpcRequest out;
+  out.unread = read_calls(request, out.calls);
+  out.rpc = !out.calls.empty();
+  if (out.rpc) return out;
+  std::string verb = request.verb.substr(0, kMaxPlainMethodBytes);
+  for (char& c : verb) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  out.calls.push_back({verb, "", false});
+  return out;
+}
+
+RpcAnswer answer_of(const RpcRequest& request, const HttpSeen& response) {
+  RpcAnswer out;
+  const std::vector<RpcCall>& calls = request.calls;
+  if (response.status < 200 || response.status > 299) return out;
+  if (request.rpc && !response.unread.empty()) {
+    out.unread = response.unread;
+    return out;
+  }
+  const bool without_ids =
+      std::ranges::all_of(calls, [](const RpcCall& call) { return call.id.empty(); });
+  if (!request.rpc || (without_ids && is_blank(response.body))) {
+    out.done = request.methods();
+    return out;
+  }
+  RpcReader reader;
+  if (!json::sax_parse(response.body, &reader)) {
+    out.unread = "an answer to a call that is not valid JSON";
+    return out;
+  }
+  std::vector<RpcEntry>& answers = reader.entries;
+  if (!reader.batch && answers.front().failed) return out;  // also a batch refused as a whole
+  // HTTP says which call a single answer belongs to, whatever its id.
+  if (calls.size() == 1 && answers.size() == 1) answers.front().id = calls.front().id;
+  std::vector<const RpcEntry*> results(calls.size());
+  if (!match_answers(calls, answers, results))
+    out.unread = "an answer to a batch whose ids are not those of its calls";
+  for (std::size_t i = 0; i < calls.size(); ++i) {
+    if (results[i] == nullptr || calls[i].method.empty()) continue;
+    out.done.push_back(calls[i].method);
+    if (out.txid.empty() && sends(calls[i])) out.txid = results[i]->txid;
+  }
+  return out;
+}
+
+}  // namespace roulette::system

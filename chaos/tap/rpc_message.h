@@ -1,0 +1,43 @@
+// What an HTTP message says as JSON-RPC 1.0 or 2.0: which methods it calls, and which of them an
+// answer reports as carried out.
+//
+// Invariant: a batch is one message with several methods. A request that is not JSON-RPC has its
+// HTTP verb, in small letters, as its only method. What cannot be read is reported in `unread`,
+// never guessed. Parameters and results are not kept.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "chaos/tap/http_framer.h"
+
+namespace roulette::system {
+
+inline constexpr std::size_t kMaxBatchCalls = 100'000;
+inline constexpr std::size_t kMaxBatchMethods = 256;  // different ones
+inline constexpr std::size_t kMaxRpcMethodBytes = 256;
+
+struct RpcCall {
+  std::string method;         // empty for an entry of a batch that is not a call
+  std::string id;             // equal for equal ids; empty for null and for none
+  bool notification = false;  // JSON-RPC 2.0 without an id
+};
+
+struct RpcRequest {
+  std::vector<RpcCall> calls;  // at least one
+  bool rpc = false;
+  std::string unread;
+  [[nodiscard]] std::vector<std::string> methods() const;
+  // "a", "a,b,a"; of a long batch each method once.
+  [[nodiscard]] std::string methods_text() const;
+};
+[[nodiscard]] RpcRequest request_of(const HttpSeen& request);
+
+struct RpcAnswer {
+  std::vector<std::string> done;  // the methods that were carried out
+  std::string txid;               // of the first transaction that was sent
+  std::string unread;
+};
+[[nodiscard]] RpcAnswer answer_of(const RpcRequest& request, const HttpSeen& response);
+
+}  // namespace roulette::system

@@ -1,0 +1,493 @@
+// The tap's loop, its lease and its control channel: see tap.h.
+#include "chaos/tap/tap.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <ctime>
+#include <list>
+#include <map>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/process/held_process.h"
+#include "chaos/tap/tap_address.h"
+#include "chaos/tap/tap_link.h"
+
+namespace roulette::system {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::size_t kMaxOrderBytes = 4096;          // a line of the holder's
+constexpr std::size_t kMaxUntold = 4 * 1024 * 1024;   // for a holder that does not read
+constexpr std::int64_t kHalfOpenUs = 60 * 1'000'000;  // one side is done, the other says nothing
+constexpr std::int64_t kHalfOpenAskingUs = 900 * 1'000'000;  // and has a request to answer
+constexpr rlim_t kSpareFiles = 128;  // for the control channel and paused processes
+
+std::int64_t now_us() {
+  timespec now{};
+  ::clock_gettime(CLOCK_MONOTONIC, &now);
+  return std::int64_t{now.tv_sec} * 1'000'000 + now.tv_nsec / 1000;
+}
+
+Error failed(const std::string& what) {
+  return {ErrorKind::Preflight, what + ": " + std::strerror(errno)};
+}
+
+int tcp_socket(const SocketAddress& address) {
+  const int made =
+      ::socket(address.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  const int on = 1;
+  if (made >= 0) ::setsockopt(made, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+  return made;
+}
+
+// -errno where it fails.
+int listen_tcp(const SocketAddress& at) {
+  const int made = tcp_socket(at);
+  if (made < 0) return -errno;
+  const int on = 1;
+  ::setsockopt(made, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  if (::bind(made, at.get(), at.size()) == 0 && ::listen(made, SOMAXCONN) == 0) return made;
+  const int error = errno;
+  ::close(made);
+  return -error;
+}
+
+// A socket that is connecting to the first address that does not refuse; on loopback a refusal is
+// there at once. The last one is returned in any case, for its link to pass the refusal on.
+int connect_first(const std::vector<SocketAddress>& addresses) {
+  for (const SocketAddress& address : addresses) {
+    const int made = tcp_socket(address);
+    if (made < 0) continue;
+    if (::connect(made, address.get(), address.size()) == 0 || errno == EINPROGRESS) {
+      pollfd refused{made, 0, 0};
+      if (&address == &addresses.back() || ::poll(&refused, 1, 0) == 0) return made;
+    }
+    ::close(made);
+  }
+  return -1;
+}
+
+// Raises the limit of open files as far as that is allowed and needed: two for a connection.
+std::size_t room_for_links() {
+  rlimit files{};
+  ::getrlimit(RLIMIT_NOFILE, &files);
+  const rlimit wanted{std::min<rlim_t>(files.rlim_max, 2 * kMaxTapLinks + kSpareFiles),
+                      files.rlim_max};
+  if (wanted.rlim_cur > files.rlim_cur && ::setrlimit(RLIMIT_NOFILE, &wanted) == 0) files = wanted;
+  const rlim_t spare = std::min(kSpareFiles, files.rlim_cur / 2);
+  return std::min<std::size_t>(kMaxTapLinks, (files.rlim_cur - spare) / 2);
+}
+
+Result<int> listen_control(const std::string& path) {
+  sockaddr_un at{};
+  at.sun_family = AF_UNIX;
+  if (path.empty() || path.size() >= sizeof at.sun_path)
+    return Error{ErrorKind::Usage, path + ": longer than a socket's path may be"};
+  path.copy(static_cast<char*>(at.sun_path), path.size());
+  const int made = ::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  if (made < 0) return failed("a socket");
+  // Of a tap that was killed: nobody answers there.
+  if (::connect(made, reinterpret_cast<const sockaddr*>(&at), sizeof at) != 0 &&
+      errno == ECONNREFUSED)
+    ::unlink(path.c_str());
+  const mode_t before = ::umask(0177);  // nobody else between bind and chmod
+  const bool bound = ::bind(made, reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0;
+  ::umask(before);
+  if (bound && ::listen(made, 4) == 0) return made;
+  const Error error = failed(path);
+  ::close(made);
+  return error;
+}
+
+struct Point {
+  std::int64_t id = 0;
+  std::string method;
+  bool answer = false;
+  std::int64_t occurrence = 1, passes = 0;
+  TapLink* holds = nullptr;
+  TapMessage message = {};  // that it holds
+};
+
+// Whoever speaks on the control channel.
+struct Speaker {
+  int socket = -1;
+  std::string in, out;
+};
+
+}  // namespace
+
+struct Tap::State final : TapGate {
+  TapPlace place;
+  std::vector<SocketAddress> to;
+  std::vector<int> listeners;
+  int control = -1;
+  std::size_t most_links = room_for_links();
+  std::set<std::string> warned, reported;  // limits: to its user, and to the present holder
+  std::list<TapLink> links;
+  std::map<const TapLink*, std::int64_t> half_over;  // since when
+  std::list<Speaker> speakers;
+  Speaker* holder = nullptr;
+  std::int64_t lease_until = 0;
+  std::vector<Point> points;
+  std::vector<HeldProcess> paused;  // or about to be
+  bool stopped = false;
+
+  ~State() override {
+    let_go_on();
+    links.clear();
+    for (const Speaker& speaker : speakers) ::close(speaker.socket);
+    for (const int listener : listeners) ::close(listener);
+    if (control < 0) return;
+    ::close(control);
+    ::unlink(place.control.c_str());
+  }
+
+  // ---- TapGate
+  bool waits_for(bool answer) override {
+    if (lapsed()) return false;
+    return std::any_of(points.begin(), points.end(), [&](const Point& point) {
+      return point.answer == answer && point.holds == nullptr;
+    });
+  }
+  bool has_room() override {
+    std::size_t used = 0;
+    for (const TapLink& link : links) used += link.memory();
+    return used < kMaxTapMemory;
+  }
+  bool holds(TapLink& link, const TapMessage& message,
+             const std::vector<std::string>& done) override {
+    if (lapsed()) return false;  // nobody would say when it goes on
+    Point* hit = nullptr;
+    for (Point& point : points) {
+      const bool counts = point.answer == message.answer && point.holds == nullptr &&
+                          std::find(done.begin(), done.end(), point.method) != done.end();
+      // A message can be held once: who would hold it too waits for the next one.
+      if (!counts || (hit != nullptr && point.passes + 1 >= point.occurrence)) continue;
+      if (++point.passes >= point.occurrence) hit = &point;
+    }
+    if (hit == nullptr) return false;
+    hit->holds = &link;
+    hit->message = message;
+    hit->message.fate = "held";
+    tell("hit", hit->message, hit);
+    return true;
+  }
+  void passed(const TapMessage& message) override { tell("message", message, nullptr); }
+  void unread(const std::string& what) override {
+    report("unread", what, "passed unread, so no fault can wait for it: " + what);
+  }
+
+  void report(const char* kind, const std::string& what, const std::string& warning) {
+    if (warned.insert(what).second && place.warn) place.warn(warning);
+    if (holder != nullptr && reported.insert(what).second)
+      say(*holder, {{"told", kind}, {"what", what}});
+  }
+  // The tap has changed what its clients see, and no fault asked for that.
+  void interfered(const std::string& what) { report("interfered", what, what); }
+
+  void tell(const char* what, const TapMessage& message, const Point* of) {
+    if (holder == nullptr) return;
+    json line{{"told", what},
+              {"t_us", now_us()},
+              {"method", message.method},
+              {"answer", message.answer},
+              {"status", message.status},
+              {"bytes", message.bytes},
+              {"txid", message.txid},
+              {"fate", message.fate}};
+    if (of != nullptr) {
+      const int client = of->holds->client(), server = of->holds->server();
+      line["point"] = of->id;
+      line["route"] = {remote_address(client), local_address(client), local_address(server),
+                       remote_address(server)};
+    }
+    say(*holder, line);
+  }
+
+  [[nodiscard]] bool lapsed() const { return holder == nullptr || now_us() >= lease_until; }
+  // A lapse that touched nobody costs its holder nothing: its points wait on when it is back.
+  [[nodiscard]] bool keeps_somebody() const {
+    return !paused.empty() || std::any_of(points.begin(), points.end(), [](const Point& point) {
+      return point.holds != nullptr;
+    });
+  }
+
+  // ---- control
+  static void say(Speaker& speaker, const json& line) {
+    speaker.out += line.dump(-1, ' ', false, json::error_handler_t::replace) + "\n";
+  }
+
+  void settle(const Point& settled, bool lose) {
+    Point point = settled;
+    std::erase_if(points, [&](const Point& other) { return other.id == point.id; });
+    if (point.holds == nullptr) return;
+    if (!lose) return point.holds->release(point.answer);
+    point.holds->lose();
+    point.message.fate = "lost";
+    tell("lost", point.message, &point);
+  }
+
+  void let_go_on() {
+    for (HeldProcess& process : std::exchange(paused, {})) continue_tree(std::move(process));
+  }
+
+  // It is to be paused, and goes on with the lease's end at the latest.
+  std::string guard(Speaker& speaker, const json& order) {
+    const auto pid = order.at("pid").get<pid_t>();
+    Result<HeldProcess> held = HeldProcess::hold(pid);
+    if (!held) return held.error().message;
+    if (held->facts().start_ticks != order.at("start_ticks").get<std::uint64_t>())
+      return "process " + std::to_string(pid) + " is another one by now";
+    if (paused.size() >= kMaxTapPoints) return "too many are paused";
+    paused.push_back(std::move(held).value());
+    say(speaker, {{"told", "guarded"}, {"pid", pid}});
+    return "";
+  }
+
+  void end_lease() {
+    if (holder != nullptr) say(*holder, {{"told", "lapsed"}});
+    holder = nullptr;
+    reported.clear();
+    let_go_on();
+    // Without points nothing that is released can be held again.
+    std::vector<Point> left = std::exchange(points, {});
+    for (const Point& point : left) {
+      if (point.holds != nullptr) point.holds->release(point.answer);
+    }
+  }
+
+  // What is wrong with the order; empty when it was carried out.
+  std::string obey(Speaker& speaker, const json& order) {
+    const std::string what = order.value("do", "");
+    if (what == "status") {
+      say(speaker, {{"told", "status"},
+                    {"protocol", kTapProtocol},
+                    {"listen", place.listen},
+                    {"to", place.to},
+                    {"pid", ::getpid()},
+                    {"links", links.size()},
+                    {"held", holder != nullptr}});
+      return "";
+    }
+    if (holder != nullptr && holder != &speaker) {
+      if (!lapsed()) return "another run holds this tap";
+      end_lease();
+    }
+    if (what == "stop") {
+      stopped = true;
+      return "";
+    }
+    holder = &speaker;
+    lease_until = now_us() + kTapLease.us;
+    if (what == "lease") return "";
+    if (what == "guard") return guard(speaker, order);
+    if (what == "unguard") {
+      std::erase_if(paused, [pid = order.at("pid").get<pid_t>()](const HeldProcess& process) {
+        return process.facts().pid == pid;
+      });
+      return "";
+    }
+    const std::int64_t id = order.at("point").get<std::int64_t>();
+    const auto found = std::find_if(points.begin(), points.end(),
+                                    [&](const Point& point) { return point.id == id; });
+    if (what == "arm") {
+      if (found != points.end()) return "this point is armed already";
+      if (points.size() >= kMaxTapPoints) return "too many points are armed";
+      points.push_back({id, order.at("method").get<std::string>(), order.at("answer").get<bool>(),
+                        order.at("occurrence").get<std::int64_t>()});
+      return "";
+    }
+    if (what != "release" && what != "lose") return "no order of a tap";
+    if (found == points.end()) return "";
+    const bool of_the_dead = order.value("after_kill", false) && found->holds != nullptr &&
+                             !found->answer && found->holds->client_hung_up();
+    settle(*found, what == "lose" || of_the_dead);
+    return "";
+  }
+
+  void hear(Speaker& speaker, const std::string& line) {
+    std::string wrong = "no JSON object";
+    const json order = json::parse(line, nullptr, false);
+    try {
+      if (order.is_object()) wrong = obey(speaker, order);
+    } catch (const json::exception& error) {
+      wrong = error.what();
+    }
+    if (!wrong.empty()) say(speaker, {{"told", "refused"}, {"why", wrong}});
+  }
+
+  // False: it is gone.
+  bool converse(Speaker& speaker, short events) {
+    if ((events & (POLLIN | POLLHUP | POLLERR)) != 0) {
+      char buffer[kMaxOrderBytes];
+      const ssize_t got = ::recv(speaker.socket, buffer, sizeof buffer, 0);
+      if (got == 0 || (got < 0 && errno != EAGAIN && errno != EINTR)) return false;
+      if (got > 0) speaker.in.append(buffer, static_cast<std::size_t>(got));
+      for (std::size_t end; (end = speaker.in.find('\n')) != std::string::npos;) {
+        const std::string line = speaker.in.substr(0, end);
+        speaker.in.erase(0, end + 1);
+        hear(speaker, line);
+      }
+      if (speaker.in.size() > kMaxOrderBytes) return false;
+    }
+    return speak(speaker);
+  }
+
+  static bool speak(Speaker& speaker) {
+    if (speaker.out.empty()) return true;
+    const ssize_t sent =
+        ::send(speaker.socket, speaker.out.data(), speaker.out.size(), MSG_NOSIGNAL);
+    if (sent > 0) speaker.out.erase(0, static_cast<std::size_t>(sent));
+    return (sent >= 0 || errno == EAGAIN || errno == EINTR) && speaker.out.size() <= kMaxUntold;
+  }
+
+  void forget(std::list<Speaker>::iterator speaker) {
+    if (holder == &*speaker) end_lease();
+    ::close(speaker->socket);
+    speakers.erase(speaker);
+  }
+
+  // ---- connections
+  void accept_link(int listener) {
+    const int client = ::accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    if (client < 0) return;
+    const int on = 1;
+    ::setsockopt(client, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    if (const int server = connect_first(to); server >= 0)
+      links.emplace_back(client, server, *this);
+    else
+      ::close(client);
+  }
+
+  void accept_speaker() {
+    const int socket = ::accept4(control, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    if (socket >= 0) speakers.push_back({socket, "", ""});
+  }
+
+  // Gone: what is over, and what has been half over without a word for long.
+  void sweep(std::int64_t now) {
+    for (auto link = links.begin(); link != links.end();) {
+      const std::int64_t since =
+          link->half_over() ? half_over.try_emplace(&*link, now).first->second : now;
+      const bool late = now - since > (link->awaits_answer() ? kHalfOpenAskingUs : kHalfOpenUs);
+      const bool held = std::any_of(points.begin(), points.end(),
+                                    [&](const Point& point) { return point.holds == &*link; });
+      if (held || !(link->over() || late)) {
+        ++link;
+        continue;
+      }
+      half_over.erase(&*link);
+      link = links.erase(link);
+    }
+  }
+
+  void turn(int stop_fd) {
+    std::vector<pollfd> sockets;
+    std::vector<TapLink*> of_link;
+    const auto watch = [&](int socket, short events, TapLink* link) {
+      if (events == 0) return;
+      sockets.push_back({socket, events, 0});
+      of_link.push_back(link);
+    };
+    watch(control, POLLIN, nullptr);
+    if (links.size() < most_links) {
+      for (const int listener : listeners) watch(listener, POLLIN, nullptr);
+    } else {
+      interfered("the limit of " + std::to_string(most_links) +
+                 " open connections was reached, and further ones had to wait");
+    }
+    if (stop_fd >= 0) watch(stop_fd, POLLIN, nullptr);
+    for (const Speaker& speaker : speakers)
+      watch(speaker.socket, static_cast<short>(speaker.out.empty() ? POLLIN : POLLIN | POLLOUT),
+            nullptr);
+    for (TapLink& link : links) {
+      watch(link.client(), link.wants(link.client()), &link);
+      watch(link.server(), link.wants(link.server()), &link);
+    }
+    const std::int64_t left = lapsed() ? 1'000'000 : lease_until - now_us();
+    const int wait_ms = static_cast<int>(std::clamp<std::int64_t>(left / 1000 + 1, 0, 1000));
+    if (::poll(sockets.data(), sockets.size(), wait_ms) < 0) return;
+    for (std::size_t i = 0; i < sockets.size(); ++i) {
+      const pollfd& socket = sockets[i];
+      if (socket.revents == 0) continue;
+      if (of_link[i] != nullptr)
+        of_link[i]->ready(socket.fd, socket.revents);
+      else if (std::ranges::count(listeners, socket.fd) > 0)
+        accept_link(socket.fd);
+      else if (socket.fd == control)
+        accept_speaker();
+      else if (socket.fd == stop_fd)
+        stopped = true;
+      else
+        on_speaker(socket);
+    }
+    for (auto speaker = speakers.begin(); speaker != speakers.end();) {
+      const auto next = std::next(speaker);
+      if (!speak(*speaker)) forget(speaker);
+      speaker = next;
+    }
+    const std::int64_t now = now_us();
+    if (lapsed() && keeps_somebody()) end_lease();
+    sweep(now);
+  }
+
+  void on_speaker(const pollfd& socket) {
+    const auto speaker = std::find_if(speakers.begin(), speakers.end(), [&](const Speaker& known) {
+      return known.socket == socket.fd;
+    });
+    if (speaker != speakers.end() && !converse(*speaker, socket.revents)) forget(speaker);
+  }
+};
+
+Tap::Tap(std::unique_ptr<State> state) : state_(std::move(state)) {}
+Tap::~Tap() = default;
+
+Status Tap::check(const std::string& listen, const std::string& to) {
+  for (const std::string* place : {&listen, &to}) {
+    if (const auto addresses = loopback_addresses(*place); !addresses) return addresses.error();
+  }
+  if (!same_place(listen, to)) return {};
+  return Error{ErrorKind::Usage,
+               "a tap at " + listen + " would connect to itself: let it listen on another port"};
+}
+
+Result<std::unique_ptr<Tap>> Tap::open(const TapPlace& place) {
+  if (const Status usable = check(place.listen, place.to); !usable) return usable.error();
+  auto state = std::make_unique<State>();
+  state->place = place;
+  state->to = loopback_addresses(place.to).value();
+  const std::vector<SocketAddress> addresses = loopback_addresses(place.listen).value();
+  for (const SocketAddress& address : addresses) {
+    const int listener = listen_tcp(address);
+    const bool no_ipv6 = listener == -EAFNOSUPPORT || listener == -EADDRNOTAVAIL;
+    if (listener >= 0)
+      state->listeners.push_back(listener);
+    else if (!no_ipv6 || state->listeners.empty())  // `localhost` does without it
+      return Error{ErrorKind::Preflight, address.text() + ": " + std::strerror(-listener)};
+  }
+  const Result<int> control = listen_control(place.control);
+  if (!control) return control.error();
+  state->control = *control;
+  return std::unique_ptr<Tap>(new Tap(std::move(state)));
+}
+
+void Tap::run(int stop_fd) {
+  while (!state_->stopped) state_->turn(stop_fd);
+}
+
+}  // namespace roulette::system

@@ -1,0 +1,67 @@
+// The run's end of a tap: holds its lease, waits for messages and says what becomes of them.
+//
+// Invariant: the lease is renewed while the loop runs, and ends with this object; what the tap then
+// still holds goes on. A lease that lapsed while somebody was held or paused is told once
+// (on_lost).
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "chaos/judge/system/records.h"
+#include "chaos/process/held_process.h"
+#include "chaos/tap/tap.h"
+#include "chaos/target/system/sender.h"
+#include "common/runtime/event_loop.h"
+
+namespace roulette::system {
+
+class TapHolder {
+ public:
+  struct Hooks {
+    std::function<void(const TapMessage&)> on_message;                   // passed
+    std::function<void(std::int64_t point, const TapMessage&)> on_hit;   // held until release, lose
+    std::function<void(std::int64_t point, const TapMessage&)> on_loss;  // as lose() ordered
+    std::function<void(const std::string& why)> on_lost;
+    std::function<void(pid_t)> on_guarded = nullptr;  // may be paused from now on
+    // The tap has met a limit that its clients can notice.
+    std::function<void(const std::string& what)> on_interference = nullptr;
+  };
+  // Preflight where no tap answers there, or another run holds it.
+  [[nodiscard]] static Result<std::unique_ptr<TapHolder>> hold(runtime::EventLoop& loop,
+                                                               const std::string& name,
+                                                               const std::string& control,
+                                                               Hooks hooks);
+  ~TapHolder();
+  TapHolder(const TapHolder&) = delete;
+  TapHolder& operator=(const TapHolder&) = delete;
+
+  void renew();  // the lease, for whoever keeps the loop from running
+
+  // Of the message that was held last.
+  [[nodiscard]] const TapRoute& route() const;
+  // Why points may have been missed: no traffic, or traffic that it could not read. Empty if none.
+  [[nodiscard]] std::string blind_spots() const;
+
+  // Holds the `occurrence`-th message from now on that calls `method`: a request, or an answer that
+  // says done. Once.
+  void arm(std::int64_t point, const std::string& method, bool answer, std::int64_t occurrence);
+  void release(std::int64_t point);  // also one that was not hit yet
+  // When somebody was killed at it: a request whose sender is dead is lost, as if that had died
+  // just before it wrote it.
+  void release_after_kill(std::int64_t point);
+  void lose(std::int64_t point);  // with its connection
+
+  // Whoever is to be paused is named first: the tap lets it go on when the lease ends.
+  void guard(const ProcessFacts& process);
+  void unguard(pid_t pid);
+
+ private:
+  struct State;
+  explicit TapHolder(std::shared_ptr<State> state);
+  std::shared_ptr<State> state_;
+};
+
+}  // namespace roulette::system

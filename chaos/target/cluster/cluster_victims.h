@@ -1,0 +1,87 @@
+// The processes of a cluster as a run strikes them, and the points that they pass.
+//
+// Invariant: what the supervisor tells of a process reaches whoever watches under its name; points
+// that are armed for a process are in its control channel whenever it starts. What counts as the
+// proof of an end is decided here, by what each kind of process can show (rule fault-proof).
+#pragma once
+
+#include <map>
+#include <set>
+#include <vector>
+
+#include "chaos/target/cluster/cluster.h"
+#include "chaos/target/cluster/key_backup.h"
+#include "chaos/target/cluster/restoration.h"
+#include "chaos/target/cluster/supervisor.h"
+#include "chaos/target/points.h"
+#include "chaos/target/victims.h"
+
+namespace roulette::chaos {
+
+class ClusterVictims final : public Victims, public Points {
+ public:
+  ClusterVictims(runtime::EventLoop& loop, runtime::EventLog& log, Supervisor& supervisor,
+                 Cluster& cluster);
+  // Null: hits are released, the rest is told to nobody.
+  void watch(VictimWatcher* victims, PointWatcher* points);
+
+  [[nodiscard]] std::vector<Victim> all() const override;
+  [[nodiscard]] std::optional<pid_t> pid(const Victim& victim) const override;
+  [[nodiscard]] bool serving(const Victim& victim) const override;
+  [[nodiscard]] int strike(const Victim& victim, Signal how) override;
+  [[nodiscard]] bool proves(const Victim& victim, Signal how, const End& end,
+                            bool wound_down) const override;
+  [[nodiscard]] std::uint64_t met(const Victim& victim, Signal how, Instant from,
+                                  Instant to) const override;
+  [[nodiscard]] bool ends_by_meeting(const Victim& victim, Signal how,
+                                     const End& end) const override;
+  [[nodiscard]] Status bring_back(const Victim& victim) override;
+  [[nodiscard]] Status lift(const Victim& victim, Signal how) override;
+  [[nodiscard]] Status keep_records(const Victim& victim) override;
+  [[nodiscard]] Status take_records(const Victim& victim, RecoverHow how,
+                                    std::uint32_t fault_id) override;
+
+  void arm(const Victim& by, const Arm& arm) override;
+  void disarm(const Victim& by, std::uint32_t arm_id) override;
+  void release(const Victim& by, const Hit& hit) override;
+
+  // For take_records(Restored): copies of what the shares of so many signers come back by.
+  // `program`: roulette-signer.
+  [[nodiscard]] Status back_up_keys(const std::string& program, std::uint16_t signers);
+  // A signer lost everything in this run.
+  [[nodiscard]] bool empties_a_disk() const { return emptied_.has_value(); }
+  // Nobody who is away comes back any more.
+  void give_up();
+
+  // Fed by the supervisor's hooks.
+  [[nodiscard]] bool may_end(ProcessName name, const ExitFacts& facts) const;
+  void on_exit(ProcessName name, const ExitFacts& facts);
+  void on_hit(ProcessName name, const Hit& hit);
+  void on_seen(ProcessName name, std::uint32_t arm_id);
+  void on_ready(ProcessName name, bool ready, const std::string& reason);
+  void on_up(ProcessName name);
+  void on_event(ProcessName name, const std::string& event);
+  void on_stop_continue(ProcessName name, bool stopped);
+
+ private:
+  Status start(ProcessName name);
+  [[nodiscard]] KeyBackup backup_of(ProcessName signer) const;
+  Status restore_share(ProcessName name);
+
+  runtime::EventLoop& loop_;
+  runtime::EventLog& log_;
+  Supervisor& supervisor_;
+  Cluster& cluster_;
+  VictimWatcher* victims_ = nullptr;
+  PointWatcher* points_ = nullptr;
+  std::map<ProcessName, std::vector<Arm>> armed_;
+  std::set<ProcessName> struck_nodes_;  // whose height is noted once they are back
+  std::optional<ProcessName> emptied_;  // a signer that lost everything
+  std::set<ProcessName> struck_;        // and neither ended nor went on yet
+  bool restored_ = false;               // and has what it needs again
+  std::set<ProcessName> shareless_;     // signers that lost their shares alone
+  std::string signer_program_;          // which gives them back
+  Restoration restoration_;
+};
+
+}  // namespace roulette::chaos

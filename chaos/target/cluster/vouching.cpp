@@ -1,0 +1,178 @@
+// See vouching.h.
+#include "chaos/target/cluster/vouching.h"
+
+#include <poll.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <memory>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/process/spawner.h"
+#include "chaos/target/cluster/cluster_folder.h"
+#include "common/crypto/hash.h"
+#include "common/crypto/records_tag.h"
+#include "common/crypto/scheme.h"
+#include "common/runtime/group_file.h"
+
+namespace roulette::chaos {
+namespace {
+
+namespace fs = std::filesystem;
+using nlohmann::json;
+
+constexpr int kAnswerMs = 20'000;
+constexpr std::size_t kMostAnswerBytes = 4096;
+
+// One signer's command, killed and reaped with this object.
+class Voice {
+ public:
+  Voice(std::uint16_t number, fs::path home) : number_(number), home_(std::move(home)) {}
+  Voice(const Voice&) = delete;
+  Voice& operator=(const Voice&) = delete;
+  ~Voice() {
+    if (child_.pid > 0) {
+      (void)::kill(child_.pid, SIGKILL);
+      (void)::waitpid(child_.pid, nullptr, 0);
+      ::close(child_.pidfd);
+    }
+    if (control_ >= 0) ::close(control_);
+  }
+
+  Status start(Spawner& spawner, const std::string& program) {
+    int ends[2] = {-1, -1};
+    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+      return Error{ErrorKind::Io, std::string("socketpair: ") + ::strerror(errno)};
+    control_ = ends[0];
+    SpawnRequest request;
+    request.argv = {program,        "vouch", "--config", (home_ / "config.json").string(),
+                    "--control-fd", "3"};
+    request.environment = {"PATH=/usr/bin:/bin", "LANG=C.UTF-8"};
+    request.work_dir = home_;
+    request.output_path = output();
+    request.control_fd = ends[1];
+    const auto child = spawner.spawn(request);
+    ::close(ends[1]);
+    if (!child) return child.error();
+    child_ = *child;
+    return {};
+  }
+
+  Status say(const json& words) const {
+    const std::string line = words.dump() + "\n";
+    const ssize_t sent = ::send(control_, line.data(), line.size(), MSG_NOSIGNAL);
+    return sent == static_cast<ssize_t>(line.size()) ? Status() : failed("does not listen");
+  }
+
+  // The bytes under `name`, which its next line has alone.
+  Result<Bytes> hear(const char* name) {
+    std::size_t end = 0;
+    while ((end = heard_.find('\n')) == std::string::npos) {
+      pollfd ready{control_, POLLIN, 0};
+      char buffer[1024];
+      const ssize_t got = ::poll(&ready, 1, kAnswerMs) == 1
+                              ? ::recv(control_, buffer, sizeof buffer, 0)
+                              : ssize_t{0};
+      if (got <= 0 || heard_.size() > kMostAnswerBytes) return failed(last_line(output()));
+      heard_.append(buffer, static_cast<std::size_t>(got));
+    }
+    const json told = json::parse(heard_.substr(0, end), nullptr, false);
+    heard_.erase(0, end + 1);
+    auto bytes = told.is_object() ? from_hex(told.value(name, "")) : std::nullopt;
+    if (!bytes || bytes->empty()) return failed(std::string("tells no ") + name);
+    return std::move(*bytes);
+  }
+
+ private:
+  [[nodiscard]] fs::path output() const { return home_ / "vouch.log"; }
+  [[nodiscard]] Error failed(const std::string& why) const {
+    return Error{ErrorKind::Preflight, "signer-" + std::to_string(number_) + ": " + why};
+  }
+
+  std::uint16_t number_;
+  fs::path home_;
+  Spawned child_;
+  int control_ = -1;
+  std::string heard_;
+};
+
+// Who signs, for which group, with a nonce of each; `why` nobody else does.
+struct Choir {
+  crypto::SigningGroupPtr group;
+  std::vector<std::unique_ptr<Voice>> voices;
+  std::vector<SignerId> ids;
+  std::vector<Bytes> nonces;
+  std::string why = "there is no signer";
+
+  [[nodiscard]] bool complete() const { return group && ids.size() == group->t(); }
+
+  void ask(Spawner& spawner, const std::string& program, std::uint16_t i, const fs::path& home) {
+    const auto config = read_json(home / "config.json");
+    auto own = config ? runtime::read_group_file(config->value("group", ""))
+                      : Result<crypto::SigningGroupPtr>(config.error());
+    if (own && group && group->id() != (*own)->id())
+      own = Error{ErrorKind::Preflight, home.string() + ": its share is of another epoch"};
+    auto voice = std::make_unique<Voice>(i, home);
+    const Status started = own ? voice->start(spawner, program) : Status(own.error());
+    auto nonce = started ? voice->hear("nonce") : Result<Bytes>(started.error());
+    if (!nonce) {
+      why = nonce.error().message;
+      return;
+    }
+    group = std::move(own).value();
+    ids.emplace_back(i);
+    nonces.push_back(std::move(nonce).value());
+    voices.push_back(std::move(voice));
+  }
+};
+
+std::vector<ByteSpan> views(const std::vector<Bytes>& bytes) {
+  return {bytes.begin(), bytes.end()};
+}
+
+Error not_signed(const char* what) {
+  return Error{ErrorKind::Internal, std::string("the signature over the records: ") + what};
+}
+
+}  // namespace
+
+Result<Vouched> vouch_together(const std::string& program, const std::vector<fs::path>& homes,
+                               const std::string& message) {
+  Spawner spawner;  // outlives what it started
+  Choir choir;
+  for (std::uint16_t i = 0; i < homes.size() && !choir.complete(); ++i)
+    choir.ask(spawner, program, i, homes[i]);
+  if (!choir.complete()) return Error{ErrorKind::Preflight, choir.why};
+  const auto set = choir.group->signer_set(choir.ids);
+  if (!set) return set.error();
+  const Hash32 hash = crypto::tagged_hash(crypto::kRecordsTag, as_bytes(message));
+  const auto opened = (*set)->open(views(choir.nonces), hash);
+  if (!opened) return opened.error();
+  const auto* session = std::get_if<crypto::SigningSessionPtr>(&*opened);
+  if (session == nullptr) return not_signed("a signer's nonce is none");
+  json order{{"signers", json::array()}, {"nonces", json::array()}, {"message", message}};
+  for (const SignerId id : choir.ids) order["signers"].push_back(id.value());
+  for (const Bytes& nonce : choir.nonces) order["nonces"].push_back(to_hex(nonce));
+  std::vector<Bytes> shares;
+  for (const auto& voice : choir.voices)
+    if (const Status told = voice->say(order); !told) return told.error();
+  for (const auto& voice : choir.voices) {
+    auto share = voice->hear("share");
+    if (!share) return share.error();
+    shares.push_back(std::move(share).value());
+  }
+  const auto added = (*session)->aggregate(views(shares));
+  if (!added) return added.error();
+  const auto* signature = std::get_if<Bytes>(&*added);
+  if (signature == nullptr) return not_signed("a signer's share is none");
+  const ByteSpan key = choir.group->wallet_key();
+  return Vouched{Bytes(key.begin(), key.end()), *signature};
+}
+
+}  // namespace roulette::chaos

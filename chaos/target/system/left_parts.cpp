@@ -1,0 +1,145 @@
+// Notes about parts: see left_parts.h.
+#include "chaos/target/system/left_parts.h"
+
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <optional>
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/target/system/keeper.h"
+#include "chaos/text/quoted_output.h"
+#include "common/runtime/environment.h"
+
+namespace roulette::system {
+namespace {
+
+using nlohmann::json;
+namespace fs = std::filesystem;
+
+constexpr const char* kFolder = "roulette-parts";
+
+Result<fs::path> note_of(const chaos::PartPlan& part) {
+  const Result<std::string> folder = private_folder(kFolder);
+  if (!folder) return folder.error();
+  return fs::path(*folder) / (std::to_string(::getpid()) + "-" + part.name);
+}
+
+// Its number may be another one's by now.
+std::optional<HeldProcess> living(const json& process) {
+  Result<HeldProcess> held = HeldProcess::hold(process.at("pid").get<pid_t>());
+  if (held && held->facts().start_ticks == process.at("start_ticks").get<std::uint64_t>())
+    return std::move(held).value();
+  return std::nullopt;
+}
+
+bool is_back(const json& note) {
+  chaos::PartPlan part;
+  part.unit = note.at("systemd").get<std::string>();
+  part.container = note.at("container").get<std::string>();
+  part.engine = note.at("engine").get<std::string>();
+  if (const auto keeper = keeper_of(part)) {
+    const Result<Kept> kept = keeper->look();
+    return kept && kept->process;
+  }
+  return find_by_pid_file(note.at("pid_file").get<std::string>(),
+                          note.at("executable").get<std::string>())
+      .ok();
+}
+
+// Empty: nothing is left of it.
+std::string told(const json& note) {
+  const std::string pid = std::to_string(note.at("pid").get<pid_t>());
+  const std::string part = "part " + note.at("part").get<std::string>();
+  const std::optional<HeldProcess> alive = living(note);
+  if (alive && alive->stopped()) return part + " stands still; let it go on: kill -CONT " + pid;
+  if (note.at("started").get<bool>()) {
+    std::string pids = alive ? " " + pid : "";
+    for (const HeldProcess& root : roots_of(Lineage{note.value("lineage", std::uint64_t{0})})) {
+      const std::string other = std::to_string(root.facts().pid);
+      if (other != pid && !is_engine_helper(root.facts().pid)) pids += " " + other;
+    }
+    return pids.empty() ? "" : part + " was started by a run and still runs; end it: kill" + pids;
+  }
+  if (alive || is_back(note)) return "";
+  return part +
+         " was struck by a run and is not back; start it: " + note.at("start").get<std::string>();
+}
+
+}  // namespace
+
+Result<std::string> private_folder(const std::string& name) {
+  const fs::path base = runtime::environment_folder("XDG_RUNTIME_DIR").value_or("/tmp");
+  const std::string folder = base / (name + "-" + std::to_string(::getuid()));
+  if (::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST)
+    return Error{ErrorKind::Preflight, folder + ": " + std::strerror(errno)};
+  struct stat found {};
+  if (::lstat(folder.c_str(), &found) == 0 && S_ISDIR(found.st_mode) &&
+      found.st_uid == ::getuid() && (found.st_mode & 0077) == 0)
+    return folder;
+  return Error{ErrorKind::Preflight, folder + " is not a folder that you alone can use: remove it"};
+}
+
+Status note_part(const chaos::PartPlan& part, const ProcessFacts& process, const std::string& start,
+                 Lineage lineage) {
+  const Result<fs::path> path = note_of(part);
+  if (!path) return path.error();
+  const Result<ProcessFacts> self = own_facts();
+  if (!self) return self.error();
+  const json note{{"tool", {{"pid", self->pid}, {"start_ticks", self->start_ticks}}},
+                  {"part", part.name},
+                  {"started", !part.command.empty()},
+                  {"pid", process.pid},
+                  {"start_ticks", process.start_ticks},
+                  {"pid_file", part.pid_file.empty() ? "" : fs::absolute(part.pid_file).string()},
+                  {"executable", part.executable},
+                  {"systemd", part.unit},
+                  {"container", part.container},
+                  {"engine", part.engine},
+                  {"lineage", static_cast<std::uint64_t>(lineage)},
+                  {"start", !start.empty()       ? start
+                            : part.start.empty() ? "as you do"
+                                                 : quoted_command(part.start)}};
+  const std::string fresh = path->string() + ".new";
+  {
+    std::ofstream out(fresh, std::ios::trunc);
+    out << note.dump(-1, ' ', false, json::error_handler_t::replace) << std::flush;
+    if (!out) return Error{ErrorKind::Preflight, fresh + ": " + std::strerror(errno)};
+  }
+  if (::rename(fresh.c_str(), path->c_str()) == 0) return {};
+  return Error{ErrorKind::Preflight, path->string() + ": " + std::strerror(errno)};
+}
+
+void forget_part(const chaos::PartPlan& part) {
+  if (const Result<fs::path> path = note_of(part)) ::unlink(path->c_str());
+}
+
+std::vector<std::string> left_parts() {
+  std::vector<std::string> out;
+  const Result<std::string> folder = private_folder(kFolder);
+  if (!folder) return out;
+  std::error_code error;
+  for (fs::directory_iterator i(*folder, error), end; !error && i != end; i.increment(error)) {
+    std::ifstream in(i->path());
+    const json note = json::parse(in, nullptr, false);
+    std::string line;
+    try {
+      if (note.at("tool").at("pid") == ::getpid() || living(note.at("tool"))) continue;
+      line = told(note);
+    } catch (const json::exception&) {  // cut off while it was written: nothing was done yet
+    }
+    if (line.empty())
+      ::unlink(i->path().c_str());
+    else
+      out.push_back(line);
+  }
+  return out;
+}
+
+}  // namespace roulette::system

@@ -1,0 +1,36 @@
+// Writes the records of a system under test (records.h), each line when it happens.
+//
+// Invariant: a file that is whole ends with the number of its records; after a write that failed
+// none does, and close() says why.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "chaos/judge/system/records.h"
+#include "chaos/judge/system/who_was_paid.h"
+#include "common/base/result.h"
+
+namespace roulette::system {
+
+class Recorder {
+ public:
+  // Makes the files in `run_dir`/state, and the folder; ErrorKind::Io where one is there already.
+  [[nodiscard]] static Result<std::unique_ptr<Recorder>> create(const std::string& run_dir);
+  ~Recorder();
+  Recorder(const Recorder&) = delete;
+  Recorder& operator=(const Recorder&) = delete;
+
+  void status(const StatusAnswer& answer);
+  void message(const TapMessage& message);
+  // The chain as it was exported, and the last line of every file.
+  [[nodiscard]] Status close(const Chain& chain, std::int64_t at_us);
+
+ private:
+  struct State;
+  explicit Recorder(std::unique_ptr<State> state);
+  std::unique_ptr<State> state_;
+};
+
+}  // namespace roulette::system

@@ -1,0 +1,19 @@
+// Which part of somebody's system is the Bitcoin node.
+//
+// Invariant: by what is meant, not by how the file spells it. A node that is missed here forgets
+// blocks at its kill, which RegtestChain::lost_blocks() tells.
+#pragma once
+
+#include <string>
+
+#include "chaos/experiment/system_plan.h"
+#include "chaos/process/held_process.h"
+
+namespace roulette::system {
+
+// `place`: HOST:PORT, as a part's `ready` and a tap's `to` have it.
+[[nodiscard]] bool is_place_of(const chaos::ChainPlan& chain, const std::string& place);
+// By the name of its program, also of one that the dynamic loader was told to run.
+[[nodiscard]] bool runs_bitcoin(const ProcessFacts& process);
+
+}  // namespace roulette::system

@@ -1,0 +1,115 @@
+// Quoting users' programs: see quoted_output.h.
+#include "chaos/text/quoted_output.h"
+
+#include <algorithm>
+#include <cctype>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+
+#include <unistd.h>
+
+#include "chaos/text/safe_message.h"
+#include "chaos/text/secret_text.h"
+#include "common/base/utf8.h"
+
+namespace roulette::system {
+namespace {
+
+constexpr std::size_t kMaxQuotedLine = 1024;
+constexpr std::size_t kMaxLogTail = 16 * 1024;
+constexpr std::size_t kQuotedLogLines = 5;
+constexpr std::size_t kShortestKey = 40;
+constexpr std::size_t kShortestSecret = 4;  // a shorter value would match ordinary words
+
+// Values that the command or the environment gives under a secret's name.
+std::vector<std::string> known_secrets(const std::vector<std::string>& command) {
+  std::string joined;
+  for (const std::string& word : command) joined += word + " ";
+  std::vector<std::string> out = chaos::named_secrets(joined);
+  for (char** variable = environ; *variable != nullptr; ++variable) {
+    const std::string_view text = *variable, name = text.substr(0, text.find('='));
+    if (name != text && name != "PWD" && name != "OLDPWD" && chaos::names_a_secret(name))
+      out.emplace_back(text.substr(name.size() + 1));
+    for (std::string& secret : chaos::named_secrets(text.substr(name.size())))
+      out.push_back(std::move(secret));
+  }
+  std::erase_if(out, [](const std::string& secret) { return secret.size() < kShortestSecret; });
+  return out;
+}
+
+// Keys in hex, base58 or base64.
+std::string without_long_words(std::string line) {
+  const auto in_key = [](unsigned char c) { return std::isalnum(c) != 0 || c == '+'; };
+  for (std::size_t at = 0; at < line.size();) {
+    std::size_t end = at;
+    while (end < line.size() && in_key(static_cast<unsigned char>(line[end]))) ++end;
+    if (end - at >= kShortestKey) {
+      line.replace(at, end - at, chaos::kHidden);
+      end = at;
+    }
+    at = end + 1;
+  }
+  return line;
+}
+
+std::string without_controls(std::string_view text) {
+  std::string out;
+  while (!text.empty()) {
+    const auto first = static_cast<unsigned char>(text.front());
+    const std::size_t length = first < 0x80 ? 1 : utf8_sequence_length(text);
+    const bool c1 = length == 2 && first == 0xc2 && static_cast<unsigned char>(text[1]) < 0xa0;
+    const bool control = length == 0 || first < 0x20 || first == 0x7f || c1;
+    out += control ? std::string_view(" ") : text.substr(0, length);
+    text.remove_prefix(std::max<std::size_t>(length, 1));
+  }
+  return out.erase(out.find_last_not_of(' ') + 1);
+}
+
+std::string masked(std::string line, const std::vector<std::string>& secrets) {
+  line = chaos::without_secrets(std::move(line), secrets);
+  if (line.size() > kMaxQuotedLine) {  // at a space: half a secret is not recognised
+    const std::size_t space = line.rfind(' ', kMaxQuotedLine);
+    line = line.substr(0, space == std::string::npos ? 0 : space) + " [cut]";
+  }
+  return without_long_words(chaos::safe_message(without_controls(line)));
+}
+
+}  // namespace
+
+std::string quoted_command(const std::vector<std::string>& command) {
+  std::string out;
+  for (const std::string& word : command) out += (out.empty() ? "" : " ") + word;
+  return masked(out, {});
+}
+
+std::string quoted_output(const std::string& text, std::size_t lines,
+                          const std::vector<std::string>& command) {
+  std::vector<std::string> all;
+  std::istringstream in(text);
+  for (std::string line; std::getline(in, line);) {
+    if (line.find_first_not_of(" \t\r") != std::string::npos) all.push_back(line);
+  }
+  if (all.empty()) return "";
+  const std::vector<std::string> secrets = known_secrets(command);
+  std::string out;
+  for (std::size_t i = all.size() - std::min(lines, all.size()); i < all.size(); ++i)
+    out += (out.empty() ? "" : " | ") + masked(all[i], secrets);
+  return out;
+}
+
+std::string quoted_log(const std::string& log, std::uintmax_t offset,
+                       const std::vector<std::string>& command) {
+  std::error_code error;
+  const std::uintmax_t size = std::filesystem::file_size(log, error);
+  if (error || size <= offset) return "";
+  const bool cut = size - offset > kMaxLogTail;
+  std::string text(cut ? kMaxLogTail : size - offset, '\0');
+  std::ifstream in(log, std::ios::binary);
+  in.seekg(static_cast<std::streamoff>(size - text.size()));
+  in.read(text.data(), static_cast<std::streamsize>(text.size()));
+  if (cut) text.erase(0, text.find('\n'));
+  return quoted_output(text, kQuotedLogLines, command);
+}
+
+}  // namespace roulette::system

@@ -1,0 +1,95 @@
+// Payments over the cluster's own API: see api_payer.h.
+#include "chaos/workload/payments/api_payer.h"
+
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "common/base/assert.h"
+#include "common/bitcoin/address.h"
+
+namespace roulette::chaos {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::size_t kConnectionsPerCoordinator = 96;
+
+std::string text_or_empty(const json& object, const char* name) {
+  const auto found = object.find(name);
+  return found != object.end() && found->is_string() ? found->get<std::string>() : "";
+}
+
+// A 5xx means unknown (rule answers-from-apply), everything else that is no success: refused.
+PaymentAnswer read(const runtime::HttpResponse& response) {
+  PaymentAnswer answer;
+  answer.status = response.status;
+  if (response.status < 500)
+    answer.told = response.status >= 200 && response.status < 300 ? Told::Accepted : Told::Refused;
+  const json body = json::parse(response.body, nullptr, false);
+  if (!body.is_object()) return answer;
+  answer.id = text_or_empty(body, "id");
+  answer.state = text_or_empty(body, "state");
+  answer.txid = text_or_empty(body, "txid");
+  answer.problem = text_or_empty(body, "type");
+  return answer;
+}
+
+}  // namespace
+
+ApiPayer::ApiPayer(runtime::EventLoop& loop, const Cluster& cluster, Duration request_deadline)
+    : token_(cluster.token()),
+      signer_(cluster.client()),
+      accounts_(cluster.accounts()),
+      deadline_(request_deadline) {
+  for (const Endpoint& endpoint : cluster.coordinators()) {
+    runtime::HttpClient::Options options;
+    options.address = endpoint.host;
+    options.port = endpoint.port;
+    options.connections = kConnectionsPerCoordinator;
+    doors_.push_back(
+        ProcessName{Role::Coordinator, static_cast<std::uint16_t>(doors_.size())}.text());
+    coordinators_.push_back(std::make_unique<runtime::HttpClient>(loop, options));
+  }
+}
+
+std::optional<ClientIdentity> ApiPayer::client() const {
+  if (!signer_) return std::nullopt;
+  return ClientIdentity{signer_->client(), signer_->cluster_id(), to_hex(signer_->public_key())};
+}
+
+void ApiPayer::pay(std::size_t door, const Order& order, Done done) {
+  runtime::HttpCall request;
+  request.method = "POST";
+  request.target = "/v1/withdrawals";
+  request.headers = {{"idempotency-key", "\"" + order.key + "\""}};
+  if (signer_) {
+    const auto script = bitcoin::script_from_address(order.address);
+    ROULETTE_ASSERT(script.ok());  // the load made it
+    const auto signature = signer_->header({order.key, order.account, *script, order.amount_sat});
+    ROULETTE_ASSERT(signature.ok());
+    request.headers.emplace_back(kClientHeader, *signature);
+  }
+  request.body =
+      json{{"account", order.account}, {"address", order.address}, {"amount_sat", order.amount_sat}}
+          .dump();
+  call(door, std::move(request), std::move(done));
+}
+
+void ApiPayer::state(std::size_t door, const std::string& key, const std::string& id, Done done) {
+  runtime::HttpCall request;
+  request.target = id.empty() ? "/v1/withdrawals?idempotency_key=" + key : "/v1/withdrawals/" + id;
+  call(door, std::move(request), std::move(done));
+}
+
+void ApiPayer::call(std::size_t door, runtime::HttpCall request, Done done) {
+  request.headers.emplace_back("authorization", "Bearer " + token_);
+  request.deadline = deadline_;
+  coordinators_[door]->call(std::move(request),
+                            [done = std::move(done)](const Result<runtime::HttpResponse>& r) {
+                              if (!r) return done(r.error());
+                              done(read(*r));
+                            });
+}
+
+}  // namespace roulette::chaos

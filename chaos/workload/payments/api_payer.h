@@ -1,0 +1,41 @@
+// Asks a cluster's coordinators for payments, over the API that every client uses (docs/API.md).
+//
+// Invariant: a request is signed wherever the cluster wants it; nothing is read but what a
+// coordinator answers.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "chaos/target/cluster/cluster.h"
+#include "chaos/workload/payments/payer.h"
+#include "common/runtime/event_loop.h"
+#include "common/runtime/http_client.h"
+
+namespace roulette::chaos {
+
+inline constexpr Duration kRequestDeadline = seconds(2);  // a paused coordinator answers nobody
+
+class ApiPayer final : public Payer {
+ public:
+  ApiPayer(runtime::EventLoop& loop, const Cluster& cluster,
+           Duration request_deadline = kRequestDeadline);
+
+  [[nodiscard]] const std::vector<std::string>& doors() const override { return doors_; }
+  [[nodiscard]] const std::vector<std::string>& accounts() const override { return accounts_; }
+  [[nodiscard]] std::optional<ClientIdentity> client() const override;
+  void pay(std::size_t door, const Order& order, Done done) override;
+  void state(std::size_t door, const std::string& key, const std::string& id, Done done) override;
+
+ private:
+  void call(std::size_t door, runtime::HttpCall call, Done done);
+
+  std::string token_;
+  std::shared_ptr<const RequestSigner> signer_;  // null where clients need not sign
+  std::vector<std::string> accounts_, doors_;
+  Duration deadline_;
+  std::vector<std::unique_ptr<runtime::HttpClient>> coordinators_;
+};
+
+}  // namespace roulette::chaos

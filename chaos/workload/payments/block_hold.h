@@ -1,0 +1,59 @@
+// Keeps transactions unconfirmed around a fault, as they would be on a network with slow blocks.
+//
+// Invariant: no block is mined from begin() until every part is back and `after_recovery` has
+// passed. A fault during a hold extends it. New orders are limited from the start of a hold until
+// the first block after it, so that a wallet does not run out of coins or reach the node's limit of
+// 25 unconfirmed ancestors. Whether a hold was long enough is the judge's decision.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "chaos/judge/system/who_was_paid.h"
+#include "common/runtime/event_loop.h"
+
+namespace roulette::system {
+
+class BlockHold {
+ public:
+  struct Hooks {
+    std::function<void()> stop_mining;  // returns when no block is being mined
+    std::function<void()> resume_mining;
+    std::function<std::int64_t()> height;
+    std::function<bool()> part_is_down;
+  };
+  // `after_recovery` zero: blocks are never held. A part that is down for longer than
+  // `longest_absence` after the last fault is no longer waited for.
+  BlockHold(runtime::EventLoop& loop, Duration after_recovery, Duration longest_absence,
+            Hooks hooks);
+
+  [[nodiscard]] bool enabled() const { return after_recovery_ > Duration{}; }
+  [[nodiscard]] bool active() const { return current_.has_value(); }
+  // Call before each fault.
+  void begin();
+  // Whether a new order may be sent now. A `true` uses up one of those that the hold allows.
+  [[nodiscard]] bool admit_order();
+  // The time from `since` until now during which blocks were held.
+  [[nodiscard]] Duration held_since(Instant since) const;
+  // Ends a hold that is still active, and returns all of them.
+  [[nodiscard]] std::vector<Hold> finish();
+
+ private:
+  void look();
+  void release();
+  void allow_orders(std::uint32_t least);
+
+  runtime::EventLoop& loop_;
+  Duration after_recovery_, longest_absence_;
+  Hooks hooks_;
+  runtime::Timer timer_;
+  std::vector<Hold> past_;
+  std::optional<Hold> current_;
+  Instant last_fault_, next_order_;
+  std::optional<Instant> recovered_;
+  std::uint32_t orders_left_ = 0;
+};
+
+}  // namespace roulette::system

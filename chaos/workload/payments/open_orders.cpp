@@ -1,0 +1,133 @@
+// See open_orders.h.
+#include "chaos/workload/payments/open_orders.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+namespace roulette::system {
+namespace {
+
+// A service that has just recovered, or has just closed an order, may still send a transaction.
+constexpr Duration kLateWork = seconds(10);
+constexpr Duration kLastBlocks = seconds(10);  // for what was paid at the last moment
+constexpr Duration kLeastPaymentWait = seconds(45);
+constexpr std::size_t kRecentOrders = 64;
+constexpr Duration kOnlyRejections = seconds(10);
+constexpr Duration kOnlyOutage = seconds(45);  // the service may be starting behind a proxy
+
+std::string whole_seconds(Duration time) {
+  return std::to_string(time.us / 1'000'000) + " s";
+}
+
+}  // namespace
+
+OpenOrders::OpenOrders(const chaos::SystemPlan& plan, View view)
+    : view_(std::move(view)),
+      has_status_(plan.payment.status.has_value()),
+      wait_for_open_(seconds(plan.payment.wait_for_open_s)),
+      block_interval_(milliseconds(plan.chain.mine_every_ms)) {
+  if (plan.payment.paid_within_s) paid_within_ = seconds(*plan.payment.paid_within_s);
+}
+
+Duration OpenOrders::running_since(Instant since) const {
+  return (view_.now() - since) - view_.held_since(since);
+}
+
+Duration OpenOrders::open_limit() const {
+  return paid_within_ ? std::max(wait_for_open_, *paid_within_ + kLastBlocks) : wait_for_open_;
+}
+
+Duration OpenOrders::payment_limit() const {
+  const Duration promised =
+      paid_within_ ? std::max(kLeastPaymentWait, *paid_within_ + kLastBlocks) : wait_for_open_;
+  return promised + block_interval_;
+}
+
+Duration OpenOrders::watch_after_recovery() const {
+  return std::max(paid_within_.value_or(kLateWork), kLateWork);
+}
+
+Duration OpenOrders::longest_wait() const {
+  return std::max(open_limit(), watch_after_recovery()) + kLateWork;
+}
+
+bool OpenOrders::heard(const StatusAnswer& answer) {
+  const auto [known, first] = told_.try_emplace(answer.order, answer.told);
+  return std::exchange(known->second, answer.told) != answer.told || first;
+}
+
+std::vector<Order> OpenOrders::recent() const {
+  const std::vector<Order>& accepted = view_.accepted();
+  std::vector<Order> out;
+  for (std::size_t i = accepted.size() - std::min(accepted.size(), kRecentOrders);
+       i < accepted.size(); ++i) {
+    const auto known = told_.find(accepted[i].id);
+    if (known == told_.end() || known->second == Told::Open) out.push_back(accepted[i]);
+  }
+  return out;
+}
+
+bool OpenOrders::anything_paid() {
+  const std::vector<Order>& asked = view_.asked();
+  paid_ = paid_ || std::any_of(asked.begin(), asked.end(), view_.in_block);
+  return paid_;
+}
+
+// An order that was neither accepted nor paid, and that `status` does not know, is not waited for.
+std::vector<Order> OpenOrders::open_now() const {
+  std::set<std::string> accepted;
+  for (const Order& order : view_.accepted()) accepted.insert(order.id);
+  std::vector<Order> out;
+  for (const Order& order : view_.asked()) {
+    const auto known = told_.find(order.id);
+    const bool heard_of = known != told_.end();
+    if (heard_of && known->second == Told::Failed) continue;
+    const bool reported_paid = heard_of && known->second == Told::Paid;
+    if (view_.in_block(order) ? has_status_ && !reported_paid
+                              : heard_of || accepted.contains(order.id))
+      out.push_back(order);
+  }
+  return out;
+}
+
+OpenOrders::Look OpenOrders::look() {
+  const Instant now = view_.now();
+  if (!first_look_) first_look_ = now;
+  Look out{open_now(), false, ""};
+  if (out.open.empty() && !none_open_) last_closed_ = now;
+  none_open_ = out.open.empty();
+  if (last_recovery_ && running_since(*last_recovery_) < watch_after_recovery()) return out;
+  if (none_open_) {
+    out.over = !has_status_ || running_since(last_closed_.value_or(now)) >= kLateWork;
+    return out;
+  }
+  // An order that is unpaid after its deadline is lost: waiting longer would hide that.
+  const bool overdue =
+      paid_within_ && !std::all_of(out.open.begin(), out.open.end(), view_.in_block);
+  const Duration limit =
+      overdue || !anything_paid() ? std::min(open_limit(), payment_limit()) : open_limit();
+  out.over = running_since(first_look_.value_or(now)) >= limit;
+  if (out.over) {
+    out.gave_up = "orders still open " + whole_seconds(limit) +
+                  " after the load: " + std::to_string(out.open.size());
+  }
+  return out;
+}
+
+std::optional<std::string> OpenOrders::hopeless(bool rejecting) {
+  const Instant now = view_.now();
+  if (!began_) began_ = now;
+  if (view_.accepted().empty()) {
+    const Duration limit = rejecting ? kOnlyRejections : kOnlyOutage;
+    if (view_.asked().empty() || now - *began_ < limit) return std::nullopt;
+    return "the service accepted no order in " + whole_seconds(now - *began_);
+  }
+  if (!first_accepted_) first_accepted_ = now;
+  if (now - *first_accepted_ < payment_limit() || anything_paid()) return std::nullopt;
+  return "no payment reached this chain within " + whole_seconds(payment_limit()) +
+         " of the first accepted order: check that the service pays on the node of chain.rpc and "
+         "that its wallet has coins";
+}
+
+}  // namespace roulette::system

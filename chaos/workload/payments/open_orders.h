@@ -1,0 +1,71 @@
+// Decides how long a run on a user's system goes on: it waits for orders that are still open, and
+// gives up early when nothing works.
+//
+// Invariant: an order is open until it is in a block or reported as failed and, where the file has
+// a `status`, until the service reports it as paid or failed: a job queue may run an open order
+// again. Time during which blocks are held counts towards no limit. It sends nothing itself.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chaos/experiment/system_plan.h"
+#include "chaos/judge/system/who_was_paid.h"
+#include "common/base/time.h"
+
+namespace roulette::system {
+
+class OpenOrders {
+ public:
+  struct View {
+    std::function<Instant()> now;
+    std::function<Duration(Instant since)> held_since;
+    std::function<const std::vector<Order>&()> asked, accepted;
+    std::function<bool(const Order&)> in_block;
+  };
+  OpenOrders(const chaos::SystemPlan& plan, View view);
+
+  // A part is back, or a message was lost.
+  void recovered() { last_recovery_ = view_.now(); }
+  // True when the answer differs from the last one for its order, and so should be recorded.
+  [[nodiscard]] bool heard(const StatusAnswer& answer);
+
+  // The newest accepted orders that the service has not reported as paid or failed.
+  [[nodiscard]] std::vector<Order> recent() const;
+
+  struct Look {
+    std::vector<Order> open;
+    bool over = false;    // the run may end
+    std::string gave_up;  // why it ends with open orders
+  };
+  // After the load, again and again.
+  [[nodiscard]] Look look();
+  // No look() is later than this after the first one without being `over`, holds aside.
+  [[nodiscard]] Duration longest_wait() const;
+
+  // From the start of the load, again and again: why going on is pointless. `rejecting`: the
+  // service answers and says no, or no more orders are coming.
+  [[nodiscard]] std::optional<std::string> hopeless(bool rejecting);
+
+ private:
+  [[nodiscard]] Duration running_since(Instant since) const;
+  [[nodiscard]] std::vector<Order> open_now() const;
+  [[nodiscard]] bool anything_paid();
+  [[nodiscard]] Duration open_limit() const;
+  [[nodiscard]] Duration payment_limit() const;
+  [[nodiscard]] Duration watch_after_recovery() const;
+
+  View view_;
+  bool has_status_;
+  std::optional<Duration> paid_within_;
+  Duration wait_for_open_, block_interval_;
+  std::map<std::string, Told> told_;
+  std::optional<Instant> began_, first_accepted_, first_look_, last_recovery_, last_closed_;
+  bool paid_ = false, none_open_ = false;
+};
+
+}  // namespace roulette::system

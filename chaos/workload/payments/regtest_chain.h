@@ -1,0 +1,71 @@
+// The chain that a system under test pays on: a regtest node's blocks, mined steadily, kept, and
+// given back to a node that forgot them.
+//
+// Invariant: nothing but a regtest node is ever mined on or judged. A killed bitcoind forgets what
+// it had not flushed, and a network would give that back: so does this, before another block is
+// mined. What is exported is one whole chain up to the node's tip, or an error. It works on a
+// thread of its own, since one question follows from the answer to the last.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "chaos/experiment/system_plan.h"
+#include "chaos/judge/system/who_was_paid.h"
+#include "common/base/result.h"
+#include "common/base/time.h"
+
+namespace roulette::system {
+
+class RegtestChain {
+ public:
+  // Waits up to `limit` for the node. Refused where it is on another network.
+  [[nodiscard]] static Result<std::unique_ptr<RegtestChain>> open(const chaos::ChainPlan& plan,
+                                                                  Duration limit);
+  ~RegtestChain();
+  RegtestChain(const RegtestChain&) = delete;
+  RegtestChain& operator=(const RegtestChain&) = delete;
+
+  // The node's tip, before anything was asked for: the exported chain starts there.
+  [[nodiscard]] const ChainPoint& start() const;
+  void mine_steadily();
+  // What stands in blocks for this address, in satoshi. Any thread.
+  [[nodiscard]] std::int64_t arrived(const std::string& address) const;
+  // The newest block that was seen, and whether any has this transaction. Any thread.
+  [[nodiscard]] std::int64_t height() const;
+  [[nodiscard]] bool in_block(const std::string& txid) const;
+  // The output scripts of a transaction. Waits up to `limit` for the node to show it, calling
+  // `meanwhile` ten times a second; empty if it does not.
+  [[nodiscard]] std::vector<Bytes> scripts_paid_by(const std::string& txid, Duration limit,
+                                                   const std::function<void()>& meanwhile);
+  // No block is mined until resume(). Waits up to `limit` for one that is being mined, calling
+  // `meanwhile` ten times a second.
+  void hold(Duration limit, const std::function<void()>& meanwhile);
+  // The next block is mined at once, whatever the interval is.
+  void resume();
+  // Before the node is killed: what it holds now is kept, it writes its blocks down, and none is
+  // mined until mine_on(). Its wallet may pay until the very kill, and offers such a payment again
+  // once, at its start: a node that is back at a lower height refuses it by its lock time, and it
+  // would be made a day behind the verdict.
+  // Waits for that, with `meanwhile` ten times a second; false after `limit`.
+  [[nodiscard]] bool see_all(Duration limit, const std::function<void()>& meanwhile);
+  void mine_on();
+  // The node was found without a block that it had before, see see_all(). Any thread.
+  [[nodiscard]] bool lost_blocks() const;
+  // Why the chain cannot be followed; a node that is down is waited for. Any thread.
+  [[nodiscard]] std::string trouble() const;
+
+  // Ends the steady mining, gives the node back what it forgot, mines until nothing waits and then
+  // `depth` more blocks, and exports. What still waits after `limit` is in `unmined`.
+  [[nodiscard]] Result<Chain> finish(std::uint32_t depth, Duration limit);
+
+ private:
+  struct State;
+  explicit RegtestChain(std::unique_ptr<State> state);
+  std::unique_ptr<State> state_;
+};
+
+}  // namespace roulette::system
