@@ -52,8 +52,7 @@ find_program(ROULETTE_PYTHON_COMMAND python3 REQUIRED)
 set(together ${CMAKE_BINARY_DIR}/generated/together)
 file(MAKE_DIRECTORY ${together})
 file(WRITE ${together}/sources.txt "")
-foreach(folder common/bitcoin common/crypto common/etcd common/runtime common/wire signer
-    coordinator ledger chaos tests)
+foreach(folder chaos tests)
   roulette_compile_together(${CMAKE_SOURCE_DIR}/${folder} ${together}/sources.txt)
 endforeach()
 execute_process(COMMAND ${ROULETTE_PYTHON_COMMAND} -B ${CMAKE_CURRENT_LIST_DIR}/source_groups.py

@@ -9,6 +9,7 @@
 #include "chaos/run/session.h"
 #include "chaos/target/cluster/remote_etcd.h"
 #include "chaos/text/shell_word.h"
+#include "ledger/core/limits.h"
 
 namespace roulette::chaos {
 namespace {

@@ -6,10 +6,10 @@
 #include <functional>
 #include <utility>
 
-#include "common/base/limits.h"
 #include "common/bitcoin/spend.h"
 #include "common/wire/client_list.h"
 #include "common/wire/codec.h"
+#include "common/wire/limits.h"
 
 namespace roulette::chaos::conform::rules {
 namespace {

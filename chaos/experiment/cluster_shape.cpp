@@ -5,6 +5,7 @@
 
 #include "common/crypto/renewal.h"
 #include "common/crypto/schemes.h"
+#include "ledger/core/limits.h"
 
 namespace roulette::chaos {
 
@@ -106,6 +107,10 @@ bool glob_match(std::string_view pattern, std::string_view text) {
     return false;
   }
   return !text.empty() && pattern[0] == text[0] && glob_match(pattern.substr(1), text.substr(1));
+}
+
+std::uint64_t default_snapshot_interval() {
+  return limits::kSnapshotInterval;
 }
 
 }  // namespace roulette::chaos

@@ -16,13 +16,14 @@
 
 #include "chaos/experiment/system_plan.h"
 #include "common/base/ids.h"
-#include "common/base/limits.h"
 #include "common/base/result.h"
 
 namespace roulette::chaos {
 
 // Blocks on a payment, its own among them, until it is settled: what Genesis of our clusters says.
 inline constexpr std::uint32_t kSettleDepth = 3;
+
+[[nodiscard]] std::uint64_t default_snapshot_interval();
 
 struct ClusterPlan {
   std::string scheme = "frost";
@@ -38,7 +39,7 @@ struct ClusterPlan {
   std::string chain = "bitcoind";
   std::uint16_t nodes = 1;  // Bitcoin nodes: with two, coordinators fall back to the second
   std::uint32_t block_interval_ms = 1000;  // steady mining
-  std::uint64_t snapshot_interval = limits::kSnapshotInterval;  // entries; 0: no snapshot, no trim
+  std::uint64_t snapshot_interval = default_snapshot_interval();  // entries; 0: no snapshot
   std::uint32_t commit_delay_ms = 0;  // of journals and tables; no file sets it (`roulette bench`)
   std::uint32_t token_patience_ms = 5000;  // a token silent for longer ends its signer
   bool faulty_tokens = false;  // some fault is a token's: the module that can have it is loaded

@@ -11,7 +11,7 @@
 #include "chaos/experiment/cluster_shape.h"
 #include "chaos/judge/cluster/power_losses.h"
 #include "chaos/judge/record_reader.h"
-#include "common/base/limits.h"
+#include "common/crypto/limits.h"
 
 namespace roulette::check::load {
 namespace {

@@ -121,8 +121,8 @@ std::vector<std::size_t> draw_tenth(std::size_t size, Prng& prng) {
 }
 
 Error missing(const runtime::KillPoint& point, const char* what) {
-  return Error{ErrorKind::Internal, "chaos/matrix/matrix.cpp has no " + std::string(what) + " for " +
-                                        point.point};
+  return Error{ErrorKind::Internal, "chaos/matrix/matrix.cpp has no " + std::string(what) +
+                                        " for " + point.point};
 }
 
 }  // namespace

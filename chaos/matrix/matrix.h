@@ -82,7 +82,7 @@ enum class CellExpectation : std::uint8_t {
 [[nodiscard]] std::string_view provocation_name(Provocation provocation);
 [[nodiscard]] std::string_view expectation_name(CellExpectation expectation);
 [[nodiscard]] std::span<const CellVictims> victims_of(Role role, MatrixScheme scheme = {});
-// What every machine can do. A power loss needs more (chaos/fault/power), and a watch over its victims.
+// What every machine can do. A power loss needs more, and a watch over its victims.
 inline constexpr CellBlow kCellBlows[] = {CellBlow::Term, CellBlow::Kill, CellBlow::Pause,
                                           CellBlow::Remove};
 

@@ -10,7 +10,7 @@
 
 #include "chaos/experiment/sender_rules.h"
 #include "chaos/run/fault_record.h"
-#include "common/base/limits.h"
+#include "common/wire/limits.h"
 
 namespace roulette::chaos {
 namespace {

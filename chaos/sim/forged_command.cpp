@@ -7,10 +7,10 @@
 
 #include "chaos/sim/simulated_client.h"
 #include "common/base/assert.h"
-#include "common/base/limits.h"
 #include "common/bitcoin/script.h"
 #include "common/bitcoin/spend.h"
 #include "common/crypto/hash.h"
+#include "common/wire/limits.h"
 
 namespace roulette::sim {
 namespace {

@@ -4,7 +4,7 @@
 #include "chaos/sim/lying_client.h"
 #include "chaos/sim/world_coordinators.h"
 #include "chaos/sim/world_windows.h"
-#include "common/base/limits.h"
+#include "coordinator/core/limits.h"
 
 namespace roulette::sim {
 namespace {

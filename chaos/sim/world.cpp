@@ -27,6 +27,7 @@
 #include "chaos/sim/world_store.h"
 #include "chaos/sim/world_windows.h"
 #include "chaos/sim/world_witness.h"
+#include "coordinator/core/limits.h"
 #include "signer/core/founding.h"
 
 namespace roulette::sim {

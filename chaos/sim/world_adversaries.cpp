@@ -8,9 +8,9 @@
 #include "chaos/sim/world_forgers.h"
 #include "chaos/sim/world_network.h"
 #include "chaos/sim/world_windows.h"
-#include "common/base/limits.h"
 #include "common/bitcoin/script.h"
 #include "common/crypto/hash.h"
+#include "common/wire/limits.h"
 
 namespace roulette::sim {
 namespace {

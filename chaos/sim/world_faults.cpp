@@ -18,9 +18,9 @@
 #include "chaos/sim/world_signers.h"
 #include "chaos/sim/world_windows.h"
 #include "common/base/assert.h"
-#include "common/base/limits.h"
 #include "common/base/mutants.h"
 #include "signer/core/founding.h"
+#include "signer/core/limits.h"
 
 namespace roulette::sim {
 namespace {

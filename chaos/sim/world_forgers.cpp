@@ -8,9 +8,9 @@
 #include "chaos/sim/world_network.h"
 #include "chaos/sim/world_windows.h"
 #include "chaos/sim/world_witness.h"
-#include "common/base/limits.h"
 #include "common/crypto/hash.h"
 #include "common/wire/codec.h"
+#include "signer/core/limits.h"
 
 namespace roulette::sim {
 namespace {

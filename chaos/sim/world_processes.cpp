@@ -7,7 +7,7 @@
 #include "chaos/sim/world_replicas.h"
 #include "chaos/sim/world_signers.h"
 #include "chaos/sim/world_witness.h"
-#include "common/base/limits.h"
+#include "common/wire/limits.h"
 
 namespace roulette::sim {
 namespace {

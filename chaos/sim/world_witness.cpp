@@ -2,7 +2,10 @@
 #include "chaos/sim/world_witness.h"
 
 #include "chaos/sim/lying_signers.h"
-#include "common/base/limits.h"
+#include "common/wire/limits.h"
+#include "coordinator/core/limits.h"
+#include "ledger/core/limits.h"
+#include "signer/core/limits.h"
 
 namespace roulette::sim {
 

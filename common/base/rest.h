@@ -7,10 +7,14 @@
 
 #include <algorithm>
 
-#include "common/base/limits.h"
 #include "common/base/time.h"
 
 namespace roulette {
+
+namespace limits {
+inline constexpr Duration kRestAfter = seconds(1);           // without work on a payment
+inline constexpr Duration kRestingBeat = milliseconds(200);  // heartbeats and pings from then on
+}  // namespace limits
 
 // The first multiple of `period` behind `now`.
 [[nodiscard]] constexpr Instant next_multiple(Instant now, Duration period) {

@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "common/base/bounded_bytes.h"
-#include "common/base/limits.h"
+#include "common/crypto/limits.h"
 
 namespace roulette::crypto {
 

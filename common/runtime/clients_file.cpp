@@ -5,12 +5,12 @@
 
 #include <utility>
 
-#include "common/base/limits.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/transaction.h"
 #include "common/runtime/config_file.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/limits.h"
+#include "common/wire/limits.h"
 
 namespace roulette::runtime {
 namespace {

@@ -1,8 +1,8 @@
 // See daemon_settings.h. Every error names file and key.
 #include "common/runtime/daemon_settings.h"
 
-#include "common/base/limits.h"
 #include "common/base/whole_number.h"
+#include "common/wire/limits.h"
 
 namespace roulette::runtime {
 namespace {

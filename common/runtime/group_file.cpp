@@ -6,11 +6,11 @@
 #include <utility>
 #include <vector>
 
-#include "common/base/limits.h"
 #include "common/bitcoin/spend.h"
 #include "common/runtime/config_file.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/limits.h"
+#include "common/wire/limits.h"
 
 namespace roulette::runtime {
 

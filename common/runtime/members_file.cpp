@@ -1,10 +1,10 @@
 // See members_file.h.
 #include "common/runtime/members_file.h"
 
-#include "common/base/limits.h"
 #include "common/crypto/dealer.h"
 #include "common/runtime/config_file.h"
 #include "common/runtime/durable_file.h"
+#include "common/wire/limits.h"
 
 namespace roulette::runtime {
 namespace {

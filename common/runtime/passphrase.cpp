@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "common/base/assert.h"
-#include "common/base/limits.h"
+#include "common/wire/limits.h"
 
 namespace roulette::runtime {
 namespace {

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "common/base/canonical.h"
-#include "common/base/limits.h"
 #include "common/bitcoin/transaction.h"
 #include "common/crypto/hash.h"
+#include "common/wire/limits.h"
 
 namespace roulette::wire {
 namespace {

@@ -14,7 +14,7 @@
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/wire_format_lite.h>
 
-#include "common/base/limits.h"
+#include "common/wire/limits.h"
 #include "roulette.pb.h"
 
 namespace roulette::wire {

@@ -15,8 +15,8 @@
 
 #include "common/base/assert.h"
 #include "common/base/canonical.h"
-#include "common/base/limits.h"
 #include "common/crypto/hash.h"
+#include "common/wire/limits.h"
 
 namespace roulette::wire {
 namespace {

@@ -5,7 +5,7 @@
 // instead of ignored.
 #include "common/wire/idempotency_key.h"
 
-#include "common/base/limits.h"
+#include "common/wire/limits.h"
 
 namespace roulette::wire {
 namespace {

@@ -13,10 +13,10 @@
 #include "common/base/bounded_bytes.h"
 #include "common/base/bytes.h"
 #include "common/base/ids.h"
-#include "common/base/limits.h"
 #include "common/base/result.h"
 #include "common/bitcoin/transaction.h"
 #include "common/wire/commands.h"
+#include "common/wire/limits.h"
 #include "common/wire/page.h"
 #include "common/wire/withdrawal.h"
 

@@ -4,7 +4,7 @@
 // project read them. Parsing the spellings back is nobody's need here.
 #include "common/wire/withdrawal.h"
 
-#include "common/base/limits.h"
+#include "common/wire/limits.h"
 
 namespace roulette::wire {
 

@@ -7,13 +7,14 @@
 
 #include <nlohmann/json.hpp>
 
-#include "common/base/limits.h"
 #include "common/base/whole_number.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/transaction.h"
 #include "common/wire/idempotency_key.h"
+#include "common/wire/limits.h"
 #include "coordinator/app/api_reads.h"
 #include "coordinator/app/routes.h"
+#include "coordinator/core/limits.h"
 
 namespace roulette::coordinator {
 namespace {

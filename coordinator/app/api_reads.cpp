@@ -6,9 +6,9 @@
 #include <cstdio>
 #include <span>
 
-#include "common/base/limits.h"
 #include "common/base/whole_number.h"
 #include "common/wire/idempotency_key.h"
+#include "common/wire/limits.h"
 
 namespace roulette::coordinator {
 namespace {

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "common/base/limits.h"
+#include "coordinator/core/limits.h"
 
 namespace roulette::coordinator {
 

@@ -7,7 +7,6 @@
 
 #include <utility>
 
-#include "common/base/limits.h"
 #include "common/bitcoin/transaction.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/clients_file.h"
@@ -16,6 +15,7 @@
 #include "coordinator/app/api.h"
 #include "coordinator/app/openapi_text.h"
 #include "coordinator/app/routes.h"
+#include "coordinator/core/limits.h"
 
 namespace roulette::coordinator {
 namespace {

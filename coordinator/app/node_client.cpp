@@ -12,8 +12,8 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/base64.h"
-#include "common/base/limits.h"
 #include "common/runtime/http_client.h"
+#include "common/wire/limits.h"
 
 namespace roulette::coordinator {
 namespace {

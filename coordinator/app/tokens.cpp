@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <set>
 
-#include "common/base/limits.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/config_file.h"
+#include "common/wire/limits.h"
 
 namespace roulette::coordinator {
 namespace {

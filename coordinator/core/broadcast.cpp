@@ -9,6 +9,7 @@
 #include <algorithm>
 
 #include "common/base/mutants.h"
+#include "common/wire/limits.h"
 #include "coordinator/core/patience.h"
 
 namespace roulette::coordinator {

@@ -12,7 +12,7 @@
 #include <set>
 #include <utility>
 
-#include "common/base/limits.h"
+#include "coordinator/core/limits.h"
 #include "coordinator/core/step.h"
 #include "coordinator/core/working_set.h"
 

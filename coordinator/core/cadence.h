@@ -10,7 +10,9 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "common/base/limits.h"
+#include "common/base/rest.h"
+#include "common/wire/limits.h"
+#include "coordinator/core/limits.h"
 
 namespace roulette::coordinator {
 

@@ -7,8 +7,6 @@
 
 #include <algorithm>
 
-#include "common/base/limits.h"
-
 namespace roulette::coordinator {
 
 void ChainWatch::compare(Step& s, const std::optional<wire::ChainTip>& ledger_tip, bool our_turn) {

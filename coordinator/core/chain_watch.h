@@ -13,6 +13,7 @@
 #include <map>
 
 #include "coordinator/core/ledger_link.h"
+#include "coordinator/core/limits.h"
 #include "coordinator/core/patience.h"
 #include "coordinator/core/step.h"
 

@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "common/base/limits.h"
+#include "coordinator/core/limits.h"
 
 namespace roulette::coordinator {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "common/base/limits.h"
 #include "common/base/rest.h"
+#include "coordinator/core/limits.h"
 
 namespace roulette::coordinator {
 

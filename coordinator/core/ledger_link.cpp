@@ -8,7 +8,6 @@
 
 #include <algorithm>
 
-#include "common/base/limits.h"
 #include "common/base/mutants.h"
 
 namespace roulette::coordinator {

@@ -13,7 +13,7 @@
 #include <set>
 #include <variant>
 
-#include "common/base/limits.h"
+#include "coordinator/core/limits.h"
 #include "coordinator/core/patience.h"
 #include "coordinator/core/step.h"
 

@@ -4,7 +4,7 @@
 // question are open. An answer of another shape than the question counts as no answer.
 #include <algorithm>
 
-#include "common/base/limits.h"
+#include "coordinator/core/limits.h"
 #include "coordinator/core/machine.h"
 
 namespace roulette::coordinator {

@@ -8,6 +8,7 @@
 #include <algorithm>
 
 #include "common/base/time.h"
+#include "coordinator/core/limits.h"
 
 namespace roulette::coordinator {
 

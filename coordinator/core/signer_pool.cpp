@@ -7,8 +7,9 @@
 
 #include <algorithm>
 
-#include "common/base/limits.h"
 #include "common/base/mutants.h"
+#include "common/wire/limits.h"
+#include "coordinator/core/limits.h"
 
 namespace roulette::coordinator {
 namespace {

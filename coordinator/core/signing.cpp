@@ -7,9 +7,10 @@
 
 #include <algorithm>
 
-#include "common/base/limits.h"
 #include "common/base/mutants.h"
 #include "common/bitcoin/spend.h"
+#include "common/crypto/limits.h"
+#include "common/wire/limits.h"
 
 namespace roulette::coordinator {
 Signing::Signing(const CoordinatorConfig& config, SignerPool& signers)

@@ -18,7 +18,7 @@
 #include <set>
 #include <vector>
 
-#include "common/base/limits.h"
+#include "coordinator/core/limits.h"
 #include "coordinator/core/patience.h"
 #include "coordinator/core/signer_pool.h"
 #include "coordinator/core/step.h"

@@ -9,8 +9,8 @@
 
 #include <algorithm>
 
-#include "common/base/limits.h"
 #include "common/base/mutants.h"
+#include "coordinator/core/limits.h"
 #include "coordinator/core/patience.h"
 
 namespace roulette::coordinator {

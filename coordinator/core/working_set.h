@@ -12,9 +12,9 @@
 #include <set>
 #include <vector>
 
-#include "common/base/limits.h"
 #include "common/base/time.h"
 #include "common/wire/messages.h"
+#include "coordinator/core/limits.h"
 #include "coordinator/core/line_progress.h"
 #include "coordinator/core/patience.h"
 

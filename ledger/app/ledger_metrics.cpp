@@ -3,7 +3,8 @@
 
 #include <algorithm>
 
-#include "common/base/limits.h"
+#include "common/wire/limits.h"
+#include "ledger/core/limits.h"
 
 namespace roulette::ledger {
 namespace {

@@ -7,9 +7,9 @@
 #include <set>
 #include <utility>
 
-#include "common/base/limits.h"
 #include "common/runtime/clients_file.h"
 #include "common/runtime/tls_client.h"
+#include "ledger/core/limits.h"
 #include "ledger/log/etcd_log.h"
 #include "ledger/log/sqlite_log.h"
 

@@ -7,10 +7,10 @@
 #include <optional>
 #include <string_view>
 
-#include "common/base/limits.h"
 #include "common/bitcoin/spend.h"
 #include "common/bitcoin/transaction.h"
 #include "common/runtime/config_file.h"
+#include "ledger/core/limits.h"
 
 namespace roulette::ledger {
 namespace {

@@ -10,10 +10,10 @@
 #include <utility>
 
 #include "common/base/assert.h"
-#include "common/base/limits.h"
 #include "common/crypto/hash.h"
 #include "common/wire/client_list.h"
 #include "ledger/core/books.h"
+#include "ledger/core/limits.h"
 
 namespace roulette::ledger {
 namespace {

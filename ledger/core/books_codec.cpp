@@ -8,10 +8,11 @@
 #include <algorithm>
 
 #include "common/base/canonical.h"
-#include "common/base/limits.h"
 #include "common/base/mutants.h"
 #include "common/bitcoin/spend.h"
 #include "common/crypto/hash.h"
+#include "common/crypto/limits.h"
+#include "common/wire/limits.h"
 #include "ledger/core/books.h"
 
 namespace roulette::ledger {

@@ -1,8 +1,8 @@
 // See checkpoints.h.
 #include "ledger/core/checkpoints.h"
 
-#include "common/base/limits.h"
 #include "common/base/mutants.h"
+#include "ledger/core/limits.h"
 
 namespace roulette::ledger {
 

@@ -9,11 +9,11 @@
 // ascending by outpoint, the payment is output 0 and the change, if any, output 1.
 #include <algorithm>
 
-#include "common/base/limits.h"
 #include "common/base/mutants.h"
 #include "common/bitcoin/fees.h"
-#include "common/bitcoin/spend.h"
 #include "common/bitcoin/script.h"
+#include "common/bitcoin/spend.h"
+#include "common/wire/limits.h"
 #include "ledger/core/books.h"
 
 namespace roulette::ledger {

@@ -1,7 +1,7 @@
 // See command_queue.h.
 #include "ledger/core/command_queue.h"
 
-#include "common/base/limits.h"
+#include "common/wire/limits.h"
 
 namespace roulette::ledger {
 namespace {

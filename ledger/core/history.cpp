@@ -3,8 +3,6 @@
 // Invariant: two neighbouring events of one withdrawal differ in state; a step back is `revoked`.
 #include "ledger/core/history.h"
 
-#include "common/base/limits.h"
-
 namespace roulette::ledger {
 
 void History::changed(const wire::WithdrawalView& view, std::uint64_t index, bool created) {

@@ -10,7 +10,6 @@
 #include <utility>
 
 #include "common/base/assert.h"
-#include "common/base/limits.h"
 #include "common/base/mutants.h"
 #include "ledger/core/machine.h"
 

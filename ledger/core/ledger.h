@@ -19,12 +19,13 @@
 
 #include "common/base/entropy.h"
 #include "common/base/ids.h"
-#include "common/base/limits.h"
 #include "common/base/time.h"
 #include "common/crypto/scheme.h"
 #include "common/wire/client_list.h"
 #include "common/wire/host_events.h"
+#include "common/wire/limits.h"
 #include "ledger/core/archive.h"
+#include "ledger/core/limits.h"
 #include "ledger/core/snapshot.h"
 #include "ledger/core/state.h"
 

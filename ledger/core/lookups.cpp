@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/base/limits.h"
+#include "ledger/core/limits.h"
 #include "ledger/core/machine.h"
 
 namespace roulette::ledger {

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <iterator>
 
-#include "common/base/limits.h"
 #include "ledger/core/books.h"
 
 namespace roulette::ledger {

@@ -12,8 +12,9 @@
 #include <utility>
 
 #include "common/base/assert.h"
-#include "common/base/limits.h"
 #include "common/base/mutants.h"
+#include "common/wire/limits.h"
+#include "ledger/core/limits.h"
 #include "ledger/core/machine.h"
 
 namespace roulette::ledger {

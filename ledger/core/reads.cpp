@@ -5,9 +5,10 @@
 // next.
 #include <algorithm>
 
-#include "common/base/limits.h"
 #include "common/base/mutants.h"
 #include "common/wire/client_list.h"
+#include "common/wire/limits.h"
+#include "ledger/core/limits.h"
 #include "ledger/core/machine.h"
 
 namespace roulette::ledger {

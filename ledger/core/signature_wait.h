@@ -14,8 +14,8 @@
 #include <optional>
 
 #include "common/base/ids.h"
-#include "common/base/limits.h"
 #include "common/base/time.h"
+#include "common/wire/limits.h"
 
 namespace roulette::ledger {
 

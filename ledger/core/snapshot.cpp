@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "common/base/canonical.h"
-#include "common/base/limits.h"
 #include "common/crypto/hash.h"
 
 namespace roulette::ledger {

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "common/base/result.h"
+#include "ledger/core/limits.h"
 #include "ledger/core/state.h"
 
 namespace roulette::ledger {

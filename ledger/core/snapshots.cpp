@@ -15,6 +15,7 @@
 #include "common/base/assert.h"
 #include "common/base/mutants.h"
 #include "common/crypto/hash.h"
+#include "ledger/core/limits.h"
 #include "ledger/core/machine.h"
 
 namespace roulette::ledger {

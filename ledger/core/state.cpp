@@ -7,13 +7,14 @@
 #include <tuple>
 #include <utility>
 
-#include "common/base/limits.h"
 #include "common/base/mutants.h"
 #include "common/bitcoin/script.h"
 #include "common/bitcoin/spend.h"
 #include "common/crypto/hash.h"
 #include "common/wire/client_list.h"
+#include "common/wire/limits.h"
 #include "ledger/core/books.h"
+#include "ledger/core/limits.h"
 
 namespace roulette::ledger {
 

@@ -9,6 +9,7 @@
 #include "common/base/assert.h"
 #include "common/runtime/clients_file.h"
 #include "signer/app/journal_records.h"
+#include "signer/core/limits.h"
 
 namespace roulette::signer {
 namespace {

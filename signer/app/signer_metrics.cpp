@@ -5,7 +5,8 @@
 
 #include <algorithm>
 
-#include "common/base/limits.h"
+#include "common/wire/limits.h"
+#include "signer/core/limits.h"
 
 namespace roulette::signer {
 namespace {

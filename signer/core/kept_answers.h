@@ -10,7 +10,7 @@
 #include <map>
 #include <utility>
 
-#include "common/base/limits.h"
+#include "signer/core/limits.h"
 #include "signer/core/signer.h"
 
 namespace roulette::signer {

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "common/base/assert.h"
-#include "common/base/limits.h"
 #include "common/base/mutants.h"
+#include "common/wire/limits.h"
 
 namespace roulette::signer {
 

@@ -6,11 +6,12 @@
 #include <algorithm>
 #include <string>
 
-#include "common/base/limits.h"
 #include "common/base/mutants.h"
 #include "common/bitcoin/fees.h"
 #include "common/bitcoin/script.h"
 #include "common/bitcoin/spend.h"
+#include "common/wire/limits.h"
+#include "signer/core/limits.h"
 
 namespace roulette::signer {
 namespace {

@@ -36,9 +36,10 @@
 
 #include "common/base/assert.h"
 #include "common/base/canonical.h"
-#include "common/base/limits.h"
 #include "common/base/mutants.h"
 #include "common/bitcoin/spend.h"
+#include "common/wire/limits.h"
+#include "signer/core/limits.h"
 #include "signer/core/state.h"
 
 namespace roulette::signer {

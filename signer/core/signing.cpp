@@ -6,8 +6,9 @@
 #include <utility>
 
 #include "common/base/assert.h"
-#include "common/base/limits.h"
 #include "common/base/mutants.h"
+#include "common/wire/limits.h"
+#include "signer/core/limits.h"
 #include "signer/core/state.h"
 
 namespace roulette::signer {

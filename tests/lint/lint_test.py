@@ -137,7 +137,7 @@ PLANTS = [
     ("test-name", "tests/unit/planted.cpp",
      {"tests/unit/planted.cpp": cpp("TEST_CASE(", '    "one; two") {}')}),
     ("file-name", "common/base/string_utils.h", {"common/base/string_utils.h": GUARDED}),
-    ("file-name", "chaos/target/cluster/process_manager.cpp", {"chaos/target/cluster/process_manager.cpp": cpp()}),
+    ("file-name", "chaos/run/process_manager.cpp", {"chaos/run/process_manager.cpp": cpp()}),
     ("cmake-glob", "signer/planted.cmake",
      {"signer/planted.cmake": cmake("file(GLOB sources *.cpp)")}),
     ("cmake-warnings", "signer/planted.cmake",

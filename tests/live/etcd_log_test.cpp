@@ -3,10 +3,11 @@
 #include <set>
 
 #include "common/base/base64.h"
-#include "common/base/limits.h"
 #include "common/etcd/gateway_messages.h"
 #include "common/runtime/http_server.h"
+#include "common/wire/limits.h"
 #include "ledger/core/ledger.h"
+#include "ledger/core/limits.h"
 #include "ledger/log/etcd_leader.h"
 #include "ledger/log/etcd_log.h"
 #include "ledger/log/etcd_messages.h"

@@ -17,6 +17,7 @@
 #include <thread>
 
 #include "common/base/base64.h"
+#include "ledger/core/limits.h"
 #include "ledger/core/snapshot.h"
 #include "ledger/log/etcd_messages.h"
 #include "tests/live/ledger_caller.h"

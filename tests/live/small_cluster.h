@@ -18,6 +18,7 @@
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/script.h"
 #include "common/runtime/process.h"
+#include "ledger/core/limits.h"
 #include "tests/unit/runtime_fixture.h"
 
 namespace roulette::chaos::test {

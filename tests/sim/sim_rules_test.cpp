@@ -4,7 +4,7 @@
 // here fails by name: whoever adds a rule adds its lie (chaos/sim/schedule.h, CoordinatorLie,
 // ClientLie or SignerLie), or says in kUnreachable why nobody can tell it. A story counts only if
 // the machine said no in the rule's own words and, for signers, in no other rule's.
-#include "common/base/limits.h"
+#include "coordinator/core/limits.h"
 #include "tests/sim/sim_check.h"
 #include "tests/sim/source_rules.h"
 

@@ -4,8 +4,8 @@
 // disconnects go in order.
 #include <catch2/catch.hpp>
 
-#include "common/base/limits.h"
 #include "coordinator/core/broadcast.h"
+#include "coordinator/core/limits.h"
 #include "coordinator/core/patience.h"
 #include "tests/some.h"
 #include "tests/unit/coordinator_world.h"

@@ -4,7 +4,7 @@
 // a lost quorum lets nothing new in.
 #include <catch2/catch.hpp>
 
-#include "common/base/limits.h"
+#include "coordinator/core/limits.h"
 #include "tests/unit/coordinator_world.h"
 
 using namespace roulette;

@@ -2,7 +2,7 @@
 // and whom it does not count until the answer is there.
 #include <catch2/catch.hpp>
 
-#include "common/base/limits.h"
+#include "coordinator/core/limits.h"
 #include "tests/unit/coordinator_world.h"
 
 using namespace roulette;

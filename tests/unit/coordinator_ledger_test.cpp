@@ -3,7 +3,6 @@
 // Invariant tested: a command keeps its id through every resubmission; answers count once.
 #include <catch2/catch.hpp>
 
-#include "common/base/limits.h"
 #include "tests/some.h"
 #include "tests/unit/coordinator_world.h"
 

@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "common/base/rest.h"
+#include "coordinator/core/limits.h"
 #include "tests/unit/coordinator_world.h"
 
 using namespace roulette;

@@ -6,7 +6,7 @@
 
 #include <set>
 
-#include "common/base/limits.h"
+#include "coordinator/core/limits.h"
 #include "coordinator/core/patience.h"
 #include "tests/some.h"
 #include "tests/unit/coordinator_world.h"

@@ -4,7 +4,7 @@
 // coordinators that sign one template make the same transaction.
 #include <catch2/catch.hpp>
 
-#include "common/base/limits.h"
+#include "coordinator/core/limits.h"
 #include "coordinator/core/patience.h"
 #include "tests/unit/coordinator_world.h"
 

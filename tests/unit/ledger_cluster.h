@@ -10,7 +10,7 @@
 #include <memory>
 #include <queue>
 
-#include "common/base/limits.h"
+#include "common/wire/limits.h"
 #include "ledger/core/ledger.h"
 #include "tests/unit/ledger_story.h"
 
@@ -255,7 +255,6 @@ class Cluster {
   std::map<std::uint16_t, Duration> barrier_time;
   // Called just before the sequencer judges a proposal of this replica: the place for a race.
   std::map<std::uint16_t, std::function<void()>> before_propose;
-
 
  private:
   struct Node {

@@ -1,4 +1,5 @@
 // The replica machine: stories of two or three replicas around one log.
+#include "common/wire/limits.h"
 #include "ledger/core/command_queue.h"
 #include "tests/unit/ledger_cluster.h"
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "ledger/core/limits.h"
 #include "tests/some.h"
 #include "tests/unit/ledger_snapshot_world.h"
 

@@ -1,8 +1,8 @@
 // The rules of the books, one sentence each.
 #include <limits>
 
-#include "common/base/limits.h"
 #include "common/bitcoin/fees.h"
+#include "common/wire/limits.h"
 #include "tests/some.h"
 #include "tests/unit/ledger_story.h"
 

@@ -1,6 +1,7 @@
 // A log's store that answers what nobody asked: replicas drop it, or take it for no answer.
 #include <algorithm>
 
+#include "ledger/core/limits.h"
 #include "tests/unit/ledger_snapshot_world.h"
 
 namespace roulette::ledger {

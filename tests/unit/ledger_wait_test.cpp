@@ -1,6 +1,7 @@
 // What a replica does with time: a proposal that waits for a signature, and its rest.
 #include "common/base/rest.h"
 #include "common/bitcoin/spend.h"
+#include "common/wire/limits.h"
 #include "ledger/core/signature_wait.h"
 #include "tests/unit/ledger_cluster.h"
 

@@ -1,5 +1,5 @@
-// Tests of chaos/experiment: YAML by the core schema, experiment files refused with their line, schedules
-// by seed.
+// Tests of chaos/experiment: YAML by the core schema, experiment files refused with their line,
+// schedules by seed.
 #include <catch2/catch.hpp>
 
 #include <nlohmann/json.hpp>

@@ -1,7 +1,7 @@
 // Tests of the orderly stop and of the bounds: what a stopping or flooded signer does.
 #include <catch2/catch.hpp>
 
-#include "common/base/limits.h"
+#include "signer/core/limits.h"
 #include "tests/unit/signer_host.h"
 
 using namespace roulette;

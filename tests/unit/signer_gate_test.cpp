@@ -1,7 +1,7 @@
 // Tests of the gate: nothing that reveals a record leaves before it is durable; retries; crashes.
 #include <catch2/catch.hpp>
 
-#include "common/base/limits.h"
+#include "signer/core/limits.h"
 #include "tests/unit/signer_host.h"
 
 using namespace roulette;

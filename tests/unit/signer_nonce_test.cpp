@@ -3,7 +3,7 @@
 
 #include <set>
 
-#include "common/base/limits.h"
+#include "common/wire/limits.h"
 #include "signer/core/nonce_pool.h"
 #include "tests/unit/signer_host.h"
 

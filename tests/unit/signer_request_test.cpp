@@ -4,9 +4,10 @@
 #include <functional>
 #include <string>
 
-#include "common/base/limits.h"
 #include "common/bitcoin/sighash.h"
 #include "common/crypto/schnorr.h"
+#include "common/wire/limits.h"
+#include "signer/core/limits.h"
 #include "tests/unit/signer_host.h"
 
 using namespace roulette;

@@ -1,5 +1,6 @@
 # The tool's own record of its children.
-roulette_test(NAME test_supervisor TIER unit SOURCES supervisor_test.cpp LINK roulette_chaos_cluster)
+roulette_test(NAME test_supervisor TIER unit SOURCES supervisor_test.cpp
+  LINK roulette_chaos_cluster)
 roulette_test(NAME test_supervisor_metrics TIER unit SOURCES supervisor_metrics_test.cpp
   LINK roulette_chaos_cluster nlohmann_json::nlohmann_json)
 roulette_test(NAME test_ports TIER unit SOURCES ports_test.cpp LINK roulette_chaos_cluster)

@@ -7,8 +7,9 @@
 
 #include <set>
 
-#include "common/wire/codec.h"
 #include "common/runtime/kill_point_table.h"
+#include "common/wire/codec.h"
+#include "common/wire/limits.h"
 #include "tests/unit/wire_samples.h"
 
 using namespace roulette;

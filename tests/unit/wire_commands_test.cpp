@@ -7,6 +7,7 @@
 #include <set>
 
 #include "common/wire/commands.h"
+#include "common/wire/limits.h"
 #include "tests/unit/wire_samples.h"
 
 using namespace roulette;

@@ -11,7 +11,8 @@
 #include <variant>
 #include <vector>
 
-#include "common/base/limits.h"
+#include "common/crypto/limits.h"
+#include "common/wire/limits.h"
 #include "common/wire/messages.h"
 
 namespace roulette::wire::samples {

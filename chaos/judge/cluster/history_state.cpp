@@ -10,8 +10,8 @@
 
 #include "chaos/judge/cluster/journal_chain.h"
 #include "chaos/judge/record_reader.h"
-#include "common/base/limits.h"
 #include "common/bitcoin/chain_facts.h"
+#include "common/crypto/limits.h"
 
 namespace roulette::check::load {
 namespace {

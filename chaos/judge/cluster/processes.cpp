@@ -9,7 +9,10 @@
 #include "chaos/judge/cluster/ledger_model.h"
 #include "chaos/judge/cluster/told.h"
 #include "chaos/judge/timelines.h"
-#include "common/base/limits.h"
+#include "common/wire/limits.h"
+#include "coordinator/core/limits.h"
+#include "ledger/core/limits.h"
+#include "signer/core/limits.h"
 
 namespace roulette::check {
 namespace {

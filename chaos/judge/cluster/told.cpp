@@ -5,7 +5,7 @@
 #include <map>
 #include <set>
 
-#include "common/base/limits.h"
+#include "ledger/core/limits.h"
 
 namespace roulette::check {
 namespace {

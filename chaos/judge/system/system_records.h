@@ -1,7 +1,7 @@
 // What became of each payment of a system that is not ours, from its run's records.
 //
 // Invariant: whatever is missing, malformed or contradicts itself is among `defects`, and the judge
-// then finds nothing (chaos/judge/system/who_was_paid.h). The file's last line says how many there are.
+// then finds nothing (who_was_paid.h). The file's last line says how many there are.
 #pragma once
 
 #include <map>

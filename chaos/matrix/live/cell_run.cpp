@@ -26,7 +26,7 @@ constexpr Duration kKnownLimit = seconds(3);
 constexpr std::uint32_t kRestartAfterMs = 100;
 constexpr Duration kClientRetry = milliseconds(600);  // a client gives up and asks elsewhere
 constexpr Duration kEtcdLoss = milliseconds(1500);    // quorum-continuity: after an etcd kill
-// As safe-refusal counts (chaos/judge/cluster/refusal.cpp): detection, then half a second of refusing.
+// As safe-refusal counts (the judge's refusal.cpp): detection, then half a second of refusing.
 constexpr Duration kDetection = seconds(1);
 constexpr Duration kRefusing = milliseconds(600);
 constexpr Duration kAnswered = seconds(2);  // at most, besides

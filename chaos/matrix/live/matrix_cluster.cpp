@@ -8,7 +8,7 @@
 #include "chaos/matrix/live/cell_payments.h"
 #include "chaos/matrix/matrix.h"
 #include "chaos/target/cluster/node.h"
-#include "common/base/limits.h"
+#include "ledger/core/limits.h"
 
 namespace roulette::chaos {
 namespace {

@@ -20,12 +20,12 @@
 #include "chaos/target/cluster/reconciliation.h"
 #include "chaos/target/cluster/remote_etcd.h"
 #include "chaos/target/cluster/soft_token.h"
-#include "common/base/limits.h"
 #include "common/etcd/client.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/process.h"
 #include "common/runtime/sqlite.h"
 #include "common/runtime/traffic.h"
+#include "common/wire/limits.h"
 
 namespace roulette::chaos {
 namespace {

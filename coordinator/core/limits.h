@@ -1,0 +1,35 @@
+// Limits and timeouts of the coordinator.
+#pragma once
+
+#include <cstddef>
+
+#include "common/base/time.h"
+
+namespace roulette::limits {
+
+inline constexpr std::size_t kMaxOpenRequests = 4096;       // client requests waiting for an answer
+inline constexpr std::size_t kMaxSigningWithdrawals = 256;  // withdrawals in signing at once
+inline constexpr std::size_t kMaxOutstandingPerSigner = 64;   // sign requests without an answer
+inline constexpr std::size_t kNoncePoolTarget = 32;           // public nonces kept ready per signer
+inline constexpr Duration kSignerOverdue = milliseconds(50);  // any-quorum: chosen last afterwards
+inline constexpr Duration kSignerPing = milliseconds(100);
+inline constexpr Duration kSignerSilent = milliseconds(400);  // not counted as known afterwards
+inline constexpr Duration kHeartbeat = milliseconds(50);      // between coordinators
+inline constexpr Duration kPeerSilent = milliseconds(250);
+inline constexpr Duration kPeerStuck = milliseconds(500);
+inline constexpr Duration kChainPoll = milliseconds(100);
+inline constexpr Duration kForeignWorkGrace = milliseconds(500);
+inline constexpr std::size_t kBlocksPerFetch = 16;
+inline constexpr Duration kLedgerRetry = milliseconds(300);       // no answer: ask another replica
+inline constexpr Duration kLedgerRetryMost = milliseconds(1200);  // doubling stops here
+inline constexpr Duration kClientPatience = seconds(4);           // no ledger answer: 503, unknown
+inline constexpr Duration kMaxClientWait = seconds(30);           // Prefer: wait=N, at most
+inline constexpr Duration kOwnerPatience =
+    seconds(1);  // a live owner's withdrawal stands still: others go on
+inline constexpr std::size_t kMaxSendsInFlight =
+    64;  // to the node: its other answers come in between
+inline constexpr Duration kJournalRecheck =
+    seconds(1);                                   // heads that the ledger keeps are compared again
+inline constexpr std::size_t kQuorumsKept = 256;  // signer sets with their parsed shares
+
+}  // namespace roulette::limits

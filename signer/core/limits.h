@@ -1,0 +1,21 @@
+// Limits of the signer's queues and pools.
+#pragma once
+
+#include <cstddef>
+
+#include "common/base/time.h"
+
+namespace roulette::limits {
+
+inline constexpr std::size_t kRetryResponses =
+    1024;  // exact answers kept for exact retries, in RAM
+inline constexpr std::size_t kPendingSharesPerConnection =
+    128;  // requests whose record is not durable yet
+inline constexpr std::size_t kWaitingSendsPerConnection =
+    512;                                               // outputs waiting for a durable record
+inline constexpr std::size_t kSignerConnections = 64;  // coordinators' connections to one signer
+inline constexpr std::size_t kMaxUnsignedTxBytes = 4096;
+inline constexpr std::size_t kCachedQuorums = 64;         // checked signer sets kept ready
+inline constexpr Duration kKeyProbe = milliseconds(250);  // a key in a token is tried
+
+}  // namespace roulette::limits
