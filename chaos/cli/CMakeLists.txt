@@ -1,20 +1,14 @@
 # The commands of `roulette`.
 
 # One run to its verdict, which tools/run builds before the rest of the tool.
-add_library(roulette_one_run STATIC governed.cpp one_run.cpp payment_story.cpp progress.cpp
-  told.cpp)
-target_link_libraries(roulette_one_run PUBLIC roulette_chaos_run
-  PRIVATE nlohmann_json::nlohmann_json)
 add_executable(roulette-first-run first_run.cpp)
 target_link_libraries(roulette-first-run PRIVATE roulette_one_run ${ROULETTE_ALLOCATOR})
 
-add_executable(roulette baseline.cpp bench.cpp bench_service.cpp carry.cpp clean.cpp
-  client_signature.cpp compare.cpp conform.cpp deploy.cpp deploy_key.cpp discover.cpp doctor.cpp
-  dry_run.cpp escalate.cpp evidence.cpp explain.cpp govern.cpp import.cpp init.cpp judge.cpp
-  lever.cpp main.cpp manual.cpp matrix.cpp matrix_live.cpp matrix_sim.cpp mutants.cpp node.cpp
-  pay.cpp planned.cpp postmortem.cpp programme.cpp renew.cpp replay.cpp report.cpp reprovision.cpp
-  run.cpp running_cluster.cpp serve.cpp setup.cpp shrunk.cpp sim.cpp sim_ceremonies.cpp tap.cpp
-  trace.cpp up.cpp up_status.cpp)
+add_executable(roulette bench.cpp bench_service.cpp carry.cpp clean.cpp client_signature.cpp
+  conform.cpp deploy.cpp deploy_key.cpp discover.cpp doctor.cpp evidence.cpp explain.cpp govern.cpp
+  import.cpp init.cpp judge.cpp lever.cpp main.cpp manual.cpp mutants.cpp node.cpp pay.cpp
+  postmortem.cpp programme.cpp renew.cpp replay.cpp report.cpp reprovision.cpp running_cluster.cpp
+  serve.cpp setup.cpp shrunk.cpp sim.cpp sim_ceremonies.cpp tap.cpp trace.cpp up.cpp up_status.cpp)
 target_compile_definitions(roulette PRIVATE ROULETTE_VERSION="${PROJECT_VERSION}")
 set_source_files_properties(doctor.cpp PROPERTIES
   COMPILE_DEFINITIONS ROULETTE_SECP256K1_VERSION="${SECP256K1_VERSION}")

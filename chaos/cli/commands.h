@@ -11,75 +11,12 @@
 #include <vector>
 
 #include "chaos/judge/verdict.h"
-#include "chaos/matrix/matrix.h"
 #include "chaos/run/run.h"
-#include "chaos/strategy/objectives.h"
+#include "chaos/strategy/one_run.h"
 #include "chaos/target/cluster/cluster.h"
+#include "chaos/text/exit_code.h"
 
 namespace roulette::chaos {
-
-inline constexpr int kExitPass = 0;
-inline constexpr int kExitFail = 1;
-inline constexpr int kExitInconclusive = 2;
-inline constexpr int kExitUsage = 64;
-inline constexpr int kExitInternal = 70;
-
-struct RunOptions : RunSettings {
-  std::vector<std::string> paths;  // experiment files or folders of them
-  std::optional<std::uint64_t> seed;
-  std::optional<std::uint32_t> duration_s;
-  std::vector<std::string> variables;  // "NAME=VALUE" (chaos/experiment/variables.h)
-  bool json = false;
-  bool dry_run = false;  // prints the schedule, starts nothing
-  std::uint32_t repeat = 1;            // each experiment so many times
-  std::vector<std::string> baselines;  // bundles or runs that it is held against (baseline.h)
-  std::optional<std::string> trust;    // whose bundles: a fingerprint or a key's file
-  std::string program;   // as it was called, for the words at the end
-  std::string govern, key;  // a governance folder and who acts; empty: governed.h says
-  // Called as each phase begins, while the processes run.
-  std::function<void(const std::string& phase, const Victims& processes)> on_phase;
-};
-[[nodiscard]] int run_command(const RunOptions& options);
-// One experiment to its verdict, which is written and not printed.
-[[nodiscard]] Result<RunEnd> run_experiment(const std::string& path, const RunOptions& options);
-// The same of one that was derived from a file: its text is what the run folder keeps. Seed and
-// duration of the options are not looked at. `experiment.path` names the run folder.
-[[nodiscard]] Result<RunEnd> run_experiment(Experiment experiment, const RunOptions& options);
-// What would run, with the text that the run folder would hold.
-[[nodiscard]] Result<Experiment> complete_experiment(const std::string& path,
-                                                     const RunOptions& options);
-
-struct CompareOptions {
-  std::string path;
-  std::uint32_t repeat = 1;
-  std::vector<std::string> schemes;  // or variants of the file; empty: all
-  std::string runs_dir = "runs";
-  std::string out_dir;  // empty: a new folder in runs_dir
-  std::optional<std::uint64_t> seed;
-  std::optional<std::uint32_t> duration_s;
-  bool keep = false;
-  bool json = false;
-  bool csv = false;
-  bool dry_run = false;  // prints the variants and their schedules, starts nothing
-  BinaryOptions binaries;
-};
-[[nodiscard]] int compare_command(const CompareOptions& options);
-
-struct EscalateOptions {
-  std::string path;
-  escalation::Objectives objectives;
-  std::optional<double> availability_percent;  // instead of that of the objectives
-  std::string from;   // a level of the ladder: SIGTERM, SIGKILL, loss; empty: the first
-  std::string below;  // a bundle that opens it
-  std::string key;    // whose bundles open the next ones; empty: the configuration folder's
-  std::string runs_dir = "runs";
-  std::optional<std::uint64_t> seed;
-  bool json = false;
-  bool dry_run = false;  // prints the steps, starts nothing
-  BinaryOptions binaries;
-};
-// 0: a breaking point, confirmed; 1: money moved wrongly, or nothing held; 2: no result.
-[[nodiscard]] int escalate_command(const EscalateOptions& options);
 
 struct UpOptions {
   ClusterPlan plan;  // signers and threshold: below, or what the scheme has
@@ -106,19 +43,6 @@ struct DeployOptions {
 };
 // Starts nothing.
 [[nodiscard]] int deploy_command(const DeployOptions& options);
-
-struct MatrixOptions {
-  bool live = false, simulated = false;  // exactly one
-  bool pairs = false;                    // simulated: two strikes a story besides
-  unsigned jobs = 0;                     // simulated; 0: one a core
-  MatrixSelection selection;
-  std::string runs_dir = "runs";
-  std::string out_dir;  // empty: a new folder in runs_dir
-  bool json = false;
-  bool keep = false;
-  BinaryOptions binaries;
-};
-[[nodiscard]] int matrix_command(const MatrixOptions& options);
 
 struct BenchOptions {
   std::vector<std::string> parts;  // "steps", "signing", "service"; empty: all
@@ -378,10 +302,5 @@ struct MutantOptions {
 
 [[nodiscard]] int killpoints_command(bool json);
 [[nodiscard]] int version_command(bool json);
-
-// "error: message" on stderr, and the exit code of its kind.
-[[nodiscard]] int report_error(const Error& error);
-// A report that nobody got is no pass: the disk may be full, the pipe closed.
-[[nodiscard]] int told(int code);
 
 }  // namespace roulette::chaos

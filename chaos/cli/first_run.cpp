@@ -9,7 +9,7 @@
 
 #include <sys/prctl.h>
 
-#include "chaos/cli/one_run.h"
+#include "chaos/strategy/one_run.h"
 #include "chaos/target/system/system_check.h"
 #include "chaos/target/system/system_subject.h"
 #include "chaos/text/terminal_text.h"

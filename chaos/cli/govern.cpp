@@ -5,7 +5,6 @@
 #include <set>
 
 #include "chaos/cli/governed.h"
-#include "chaos/cli/planned.h"
 #include "chaos/evidence/signing/operator_key.h"
 #include "chaos/experiment/experiment_input.h"
 #include "chaos/govern/acts.h"
@@ -13,6 +12,7 @@
 #include "chaos/govern/lever.h"
 #include "chaos/govern/people_change.h"
 #include "chaos/govern/requirement.h"
+#include "chaos/strategy/planned.h"
 #include "chaos/text/terminal_text.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/durable_file.h"

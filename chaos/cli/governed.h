@@ -1,8 +1,4 @@
 // Commands under a governance folder, and what others ask of it. Parsed by main.cpp.
-//
-// Invariant: a command that injects faults obeys the folder that is named (by flag or by
-// ROULETTE_GOVERN) or required (govern/requirement.h), or it is refused. The rules are those of
-// chaos/govern.
 #pragma once
 
 #include <cstdint>
@@ -13,35 +9,9 @@
 #include <vector>
 
 #include "chaos/cli/commands.h"
-#include "chaos/govern/seat.h"
+#include "chaos/govern/governed.h"
 
 namespace roulette::chaos {
-
-inline constexpr char kGovernVariable[] = "ROULETTE_GOVERN";
-// The flag's folder, else the variable's; nothing where neither names one.
-[[nodiscard]] std::optional<std::string> named_folder(const std::string& flag);
-// What `govern` and `lever` work on: the named folder, else the machine's. Usage if there is none.
-[[nodiscard]] Result<std::string> folder_to_manage(const std::string& flag);
-// What all other commands obey; nothing if governance is neither named nor required, by the machine
-// or by `experiment`. Preflight if a requirement is not met or cannot be read.
-[[nodiscard]] Result<std::optional<std::string>> folder_to_obey(
-    const std::string& flag, const Experiment* experiment = nullptr);
-// Who acts there. `key`: a file, else the operator's own.
-[[nodiscard]] Result<govern::Seat> seat_in(const std::string& folder, const std::string& key);
-// For one run; nothing if it is not governed. The folder's lever is watched from now on.
-[[nodiscard]] Result<std::optional<govern::Seat>> seat_for_run(const Experiment& experiment,
-                                                               const RunOptions& options);
-// Latches every pull of the folder's lever until the process ends, or warns that it cannot.
-void watch_lever(const std::string& folder);
-// `command` in between two entries of `act`: that it begins, without which nothing happens, and
-// how it ended. Without a folder in force it is the command alone.
-[[nodiscard]] int run_logged(std::string_view act, const std::string& what,
-                             const std::string& folder, const std::function<int()>& command);
-// For a command that strikes and has no entry in the log: Preflight where a folder is in force.
-[[nodiscard]] Status refuse_under_rules(const std::string& command);
-// For a command that injects faults only into a program that it starts itself: Preflight if the
-// machine requires governance, or if the named folder's lever is engaged.
-[[nodiscard]] Status refuse_if_required_or_stopped(const std::string& command);
 
 struct GovernOptions {
   std::string folder, key;

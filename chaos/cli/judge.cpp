@@ -5,10 +5,10 @@
 #include <sstream>
 
 #include "chaos/cli/commands.h"
-#include "chaos/cli/progress.h"
 #include "chaos/judge/judged_run.h"
 #include "chaos/judge/run_journal.h"
 #include "chaos/judge/stated_verdict.h"
+#include "chaos/strategy/progress.h"
 
 namespace roulette::chaos {
 namespace {

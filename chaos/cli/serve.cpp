@@ -3,9 +3,9 @@
 #include <iostream>
 
 #include "chaos/cli/governed.h"
-#include "chaos/cli/planned.h"
 #include "chaos/process/own_files.h"
 #include "chaos/serve/console.h"
+#include "chaos/strategy/planned.h"
 #include "chaos/target/cluster/environment.h"
 
 namespace roulette::chaos {

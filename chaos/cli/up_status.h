@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/cli/progress.h"
+#include "chaos/strategy/progress.h"
 #include "chaos/target/cluster/cluster.h"
 #include "chaos/target/cluster/health_watch.h"
 #include "chaos/target/cluster/supervisor.h"

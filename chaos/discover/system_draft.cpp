@@ -12,7 +12,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/cli/commands.h"
+#include "chaos/text/exit_code.h"
 #include "chaos/text/shell_word.h"
 #include "chaos/text/terminal_text.h"
 

@@ -6,13 +6,13 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/comparison/comparison.h"
 #include "chaos/evidence/bundle.h"
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/ustar.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/judge/judged_run.h"
 #include "chaos/judge/run_journal.h"
-#include "chaos/strategy/comparison.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/durable_file.h"
 

@@ -4,7 +4,7 @@
 
 #include "chaos/experiment/cluster_shape.h"
 #include "chaos/experiment/schedule.h"
-#include "chaos/strategy/compare.h"
+#include "chaos/comparison/compare.h"
 #include "common/crypto/schemes.h"
 
 using namespace roulette;

@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "chaos/experiment/prng.h"
-#include "chaos/strategy/objectives.h"
+#include "chaos/escalation/objectives.h"
 
 namespace roulette::escalation {
 namespace {

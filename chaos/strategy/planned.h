@@ -11,7 +11,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/experiment/experiment.h"
-#include "chaos/strategy/disturbance.h"
+#include "chaos/escalation/disturbance.h"
 
 namespace roulette::chaos {
 

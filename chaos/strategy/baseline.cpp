@@ -1,16 +1,16 @@
 // See baseline.h.
-#include "chaos/cli/baseline.h"
+#include "chaos/strategy/baseline.h"
 
 #include <algorithm>
 #include <filesystem>
 #include <iostream>
 #include <optional>
 
-#include "chaos/cli/commands.h"
 #include "chaos/evidence/signing/operator_key.h"
 #include "chaos/experiment/desktop_files.h"
 #include "chaos/judge/verdict_summary.h"
 #include "chaos/programme/regression.h"
+#include "chaos/text/exit_code.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos {

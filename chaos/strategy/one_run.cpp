@@ -1,5 +1,5 @@
 // See one_run.h.
-#include "chaos/cli/one_run.h"
+#include "chaos/strategy/one_run.h"
 
 #include <chrono>
 #include <cstdio>
@@ -7,14 +7,14 @@
 #include <filesystem>
 #include <iostream>
 
-#include "chaos/cli/governed.h"
-#include "chaos/cli/progress.h"
 #include "chaos/evidence/signing/operator_key.h"
 #include "chaos/experiment/experiment_input.h"
 #include "chaos/experiment/request_checks.h"
 #include "chaos/experiment/variables.h"
+#include "chaos/govern/governed.h"
 #include "chaos/judge/requirements.h"
 #include "chaos/process/own_files.h"
+#include "chaos/strategy/progress.h"
 #include "chaos/target/cluster/remote_etcd.h"
 
 namespace roulette::chaos {
@@ -114,7 +114,7 @@ Result<RunEnd> run_experiment(const std::string& path, const RunOptions& options
 Result<RunEnd> run_experiment(Experiment experiment, const RunOptions& options) {
   Result<Experiment> complete = check::with_requirements(experiment);
   if (!complete) return complete.error();
-  auto seat = seat_for_run(*complete, options);
+  auto seat = seat_for_run(*complete, options.govern, options.key);
   if (!seat) return seat.error();
   RunSettings settings = options;
   settings.seat = std::move(seat).value();

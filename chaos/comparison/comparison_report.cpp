@@ -7,7 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/strategy/comparison.h"
+#include "chaos/comparison/comparison.h"
 
 namespace roulette::check {
 namespace {

@@ -3,6 +3,8 @@
 //
 // Invariant: nothing is struck harder than FILE itself does, and no level of the ladder is entered
 // without an authentic bundle of a run that held one level below, on the same system.
+#include "chaos/strategy/escalate_strategy.h"
+
 #include <algorithm>
 #include <filesystem>
 #include <iostream>
@@ -11,15 +13,15 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/cli/commands.h"
-#include "chaos/cli/dry_run.h"
-#include "chaos/cli/planned.h"
+#include "chaos/escalation/objectives.h"
 #include "chaos/evidence/bundle.h"
 #include "chaos/evidence/signing/operator_key.h"
 #include "chaos/experiment/experiment_input.h"
 #include "chaos/experiment/request_checks.h"
 #include "chaos/programme/evidence_run.h"
-#include "chaos/strategy/objectives.h"
+#include "chaos/strategy/dry_run.h"
+#include "chaos/strategy/one_run.h"
+#include "chaos/strategy/planned.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos {

@@ -1,5 +1,5 @@
 // `roulette matrix`: selects, runs, writes the report. See commands.h.
-#include "chaos/cli/matrix.h"
+#include "chaos/strategy/matrix_strategy.h"
 
 #include <cstdio>
 #include <ctime>
@@ -8,6 +8,7 @@
 #include <map>
 #include <vector>
 
+#include "chaos/text/exit_code.h"
 #include "common/base/bytes.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/process.h"

@@ -1,5 +1,5 @@
 // See planned.h.
-#include "chaos/cli/planned.h"
+#include "chaos/strategy/planned.h"
 
 #include "chaos/experiment/schedule.h"
 #include "chaos/govern/audit_log.h"

@@ -1,5 +1,5 @@
 // See search.h.
-#include "chaos/strategy/search.h"
+#include "chaos/escalation/search.h"
 
 #include <algorithm>
 #include <cstdlib>

@@ -1,8 +1,9 @@
-// What every command tells at its end. See commands.h.
+// See exit_code.h.
+#include "chaos/text/exit_code.h"
+
 #include <cstdio>
 #include <iostream>
 
-#include "chaos/cli/commands.h"
 #include "chaos/text/safe_message.h"
 
 namespace roulette::chaos {

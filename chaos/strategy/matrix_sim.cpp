@@ -9,7 +9,7 @@
 #include <unistd.h>
 #include <nlohmann/json.hpp>
 
-#include "chaos/cli/matrix.h"
+#include "chaos/strategy/matrix_strategy.h"
 #include "chaos/process/fan_out.h"
 #include "chaos/sim/matrix_runs.h"
 #include "common/runtime/event_loop.h"

@@ -6,7 +6,7 @@
 
 #include <unistd.h>
 
-#include "chaos/cli/matrix.h"
+#include "chaos/strategy/matrix_strategy.h"
 #include "chaos/matrix/live/cell_run.h"
 #include "chaos/matrix/live/matrix_cluster.h"
 

@@ -1,5 +1,5 @@
 // See governed.h.
-#include "chaos/cli/governed.h"
+#include "chaos/govern/governed.h"
 
 #include <cstdlib>
 #include <filesystem>
@@ -9,6 +9,7 @@
 #include "chaos/govern/audit_log.h"
 #include "chaos/govern/lever.h"
 #include "chaos/govern/requirement.h"
+#include "chaos/text/exit_code.h"
 #include "common/runtime/environment.h"
 
 namespace roulette::chaos {
@@ -67,8 +68,8 @@ Result<govern::Seat> seat_in(const std::string& folder, const std::string& key) 
 }
 
 Result<std::optional<govern::Seat>> seat_for_run(const Experiment& experiment,
-                                                 const RunOptions& options) {
-  auto seat = seat_to_obey(options.govern, options.key, &experiment);
+                                                 const std::string& flag, const std::string& key) {
+  auto seat = seat_to_obey(flag, key, &experiment);
   if (!seat) return seat;
   if (const auto& governed = *seat) watch_lever(governed->folder.string());
   return seat;

@@ -1,5 +1,5 @@
 // Deriving variants: see compare.h.
-#include "chaos/strategy/compare.h"
+#include "chaos/comparison/compare.h"
 
 #include <algorithm>
 #include <map>

@@ -1,5 +1,5 @@
 // See disturbance.h.
-#include "chaos/strategy/disturbance.h"
+#include "chaos/escalation/disturbance.h"
 
 #include <algorithm>
 #include <set>

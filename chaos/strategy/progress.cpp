@@ -1,5 +1,5 @@
 // Progress lines and the closing words of a run: see progress.h.
-#include "chaos/cli/progress.h"
+#include "chaos/strategy/progress.h"
 
 #include <algorithm>
 #include <cstdio>
@@ -7,7 +7,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "chaos/cli/payment_story.h"
+#include "chaos/strategy/payment_story.h"
 #include "chaos/judge/verdict_summary.h"
 #include "chaos/text/shell_word.h"
 

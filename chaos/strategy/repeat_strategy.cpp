@@ -4,13 +4,14 @@
 #include <filesystem>
 #include <iostream>
 
-#include "chaos/cli/baseline.h"
-#include "chaos/cli/dry_run.h"
-#include "chaos/cli/governed.h"
-#include "chaos/cli/one_run.h"
 #include "chaos/evidence/signing/operator_key.h"
 #include "chaos/experiment/desktop_files.h"
 #include "chaos/experiment/schedule.h"
+#include "chaos/govern/governed.h"
+#include "chaos/strategy/baseline.h"
+#include "chaos/strategy/dry_run.h"
+#include "chaos/strategy/one_run.h"
+#include "chaos/strategy/repeat_strategy.h"
 
 namespace roulette::chaos {
 namespace {

@@ -1,5 +1,7 @@
 // `roulette compare`: the variants of an experiment in turns, each an ordinary run, and what their
 // records say side by side. See commands.h.
+#include "chaos/strategy/compare_strategy.h"
+
 #include <ctime>
 #include <filesystem>
 #include <fstream>
@@ -7,15 +9,15 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/cli/commands.h"
-#include "chaos/cli/dry_run.h"
-#include "chaos/cli/progress.h"
+#include "chaos/comparison/compare.h"
+#include "chaos/comparison/comparison.h"
 #include "chaos/experiment/experiment_input.h"
 #include "chaos/experiment/schedule.h"
 #include "chaos/judge/requirements.h"
 #include "chaos/run/session.h"
-#include "chaos/strategy/compare.h"
-#include "chaos/strategy/comparison.h"
+#include "chaos/strategy/dry_run.h"
+#include "chaos/strategy/one_run.h"
+#include "chaos/strategy/progress.h"
 #include "chaos/target/cluster/environment.h"
 #include "common/base/bytes.h"
 #include "common/runtime/durable_file.h"

@@ -10,7 +10,7 @@
 #include <optional>
 #include <vector>
 
-#include "chaos/strategy/disturbance.h"
+#include "chaos/escalation/disturbance.h"
 
 namespace roulette::escalation {
 

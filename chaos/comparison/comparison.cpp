@@ -1,5 +1,5 @@
 // The columns of one run, from its records: see comparison.h.
-#include "chaos/strategy/comparison.h"
+#include "chaos/comparison/comparison.h"
 
 #include <algorithm>
 #include <set>

@@ -1,5 +1,5 @@
 // See objectives.h.
-#include "chaos/strategy/objectives.h"
+#include "chaos/escalation/objectives.h"
 
 #include <algorithm>
 #include <cstdio>

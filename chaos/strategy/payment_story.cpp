@@ -1,5 +1,5 @@
 // See payment_story.h.
-#include "chaos/cli/payment_story.h"
+#include "chaos/strategy/payment_story.h"
 
 #include <cstdio>
 

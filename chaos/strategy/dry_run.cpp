@@ -1,5 +1,5 @@
 // Checking an experiment without running it: see dry_run.h.
-#include "chaos/cli/dry_run.h"
+#include "chaos/strategy/dry_run.h"
 
 #include <algorithm>
 #include <cerrno>
@@ -14,9 +14,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/cli/governed.h"
 #include "chaos/govern/audit_log.h"
 #include "chaos/govern/chosen_plan.h"
+#include "chaos/govern/governed.h"
 #include "chaos/govern/lever.h"
 #include "chaos/govern/plan_facts.h"
 #include "chaos/judge/requirements.h"

@@ -4,7 +4,7 @@
 // file is executed: it may not be approved yet. Every check is made although an earlier one failed.
 #pragma once
 
-#include "chaos/cli/commands.h"
+#include "chaos/strategy/one_run.h"
 
 namespace roulette::chaos {
 

@@ -9,7 +9,7 @@
 #include <variant>
 
 #include "chaos/judge/verdict.h"
-#include "chaos/strategy/search.h"
+#include "chaos/escalation/search.h"
 
 namespace roulette::escalation {
 
