@@ -15,7 +15,7 @@ std::string in_log(const std::string& what) {
 
 // Why the log's last run is another than this one.
 std::string difference(const json& began, const json& ended, const RecordedRun& run) {
-  if (began.at("kind") != (run.system ? "system" : "cluster")) return "kind of system";
+  if (began.at("kind") != run.approval_scope) return "kind of system";
   if (began.at("experiment") != run.experiment) return "experiment.yaml";
   if (began.at("seed") != run.seed) return "seed";
   if (began.at("duration_s") != run.duration_s) return "duration";

@@ -20,6 +20,7 @@ struct RecordedRun {
   std::string schedule;             // its hash
   std::uint64_t seed = 0, duration_s = 0;
   bool system = false;
+  std::string approval_scope = system ? "system" : "cluster";  // of its experiment (outline.h)
 };
 
 struct AuditedRun {

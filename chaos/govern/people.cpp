@@ -16,7 +16,7 @@ using nlohmann::json;
 
 constexpr std::array kRoles{Role::Viewer, Role::Operator, Role::Approver, Role::Auditor};
 constexpr char kFormat[] = "roulette-people";
-constexpr char kSystem[] = "system", kCluster[] = "cluster";
+constexpr std::array kScopes{"system", "cluster"};  // the first always needs approval
 
 Error wrong(const std::string& what) {
   return Error{ErrorKind::Usage, "people: " + what};
@@ -102,6 +102,15 @@ const Person* People::by_key(const crypto::Ed25519PublicKey& key) const {
   return found == all.end() ? nullptr : &*found;
 }
 
+std::vector<std::string> People::approvals_for() const {
+  return {kScopes.begin(), clusters_too ? kScopes.end() : kScopes.begin() + 1};
+}
+
+bool People::exempts(const json& scope) const {
+  return std::any_of(kScopes.begin() + approvals_for().size(), kScopes.end(),
+                     [&](const char* exempt) { return scope == exempt; });
+}
+
 Result<People> read_people(const json& object) {
   try {
     if (object.at("format") != kFormat || object.at("version") != 1)
@@ -113,9 +122,8 @@ Result<People> read_people(const json& object) {
     if (!needed.is_number_unsigned() || needed > kMostPeople)
       return wrong("approvals_needed is no number of people");
     people.approvals_needed = needed.get<std::uint32_t>();
-    const json& kinds = object.at("approvals_for");
-    people.clusters_too = kinds == json::array({kSystem, kCluster});
-    if (!people.clusters_too && kinds != json::array({kSystem}))
+    people.clusters_too = object.at("approvals_for").size() > 1;
+    if (object.at("approvals_for") != json(people.approvals_for()))
       return wrong("approvals_for is [\"system\"] or [\"system\", \"cluster\"]");
     for (const json& one : object.at("people")) {
       Result<Person> person = read_person(one);
@@ -136,12 +144,10 @@ json people_json(const People& people) {
     all.push_back({{"name", person.name},
                    {"role", role_word(person.role)},
                    {"public_key", to_hex(person.key)}});
-  json kinds = json::array({kSystem});
-  if (people.clusters_too) kinds.push_back(kCluster);
   return {{"format", kFormat},
           {"version", 1},
           {"approvals_needed", people.approvals_needed},
-          {"approvals_for", std::move(kinds)},
+          {"approvals_for", people.approvals_for()},
           {"people", std::move(all)}};
 }
 

@@ -38,6 +38,9 @@ struct People {
 
   [[nodiscard]] const Person* by_name(std::string_view name) const;  // null: nobody
   [[nodiscard]] const Person* by_key(const crypto::Ed25519PublicKey& key) const;
+  [[nodiscard]] std::vector<std::string> approvals_for() const;  // approval scopes (outline.h)
+  // Whether runs of this scope need no approval. An unknown scope is never exempt.
+  [[nodiscard]] bool exempts(const nlohmann::json& scope) const;
 };
 
 // `{format: "roulette-people", version: 1, approvals_needed, approvals_for: ["system", "cluster"],

@@ -12,10 +12,9 @@
 
 namespace roulette::govern {
 
-// `{name, kind: "system" or "cluster", experiment, seed, duration_s, schedule, strikes, targets[],
-// blast_radius{}, place}`. `place`: "machine:/folder", from where a system's relative paths count;
-// empty for a cluster, which is the run's own wherever it stands. `experiment.text` is what the run
-// folder will hold.
+// `{name, kind, experiment, seed, duration_s, schedule, strikes, targets[], blast_radius{},
+// place}`. `kind` is the approval scope, and `place` is "machine:/folder" where the file's relative
+// paths start, or empty (outline.h). `experiment.text` is what the run folder will hold.
 [[nodiscard]] nlohmann::json plan_facts(const chaos::Experiment& experiment,
                                         const chaos::Schedule& schedule);
 

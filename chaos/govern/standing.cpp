@@ -148,7 +148,7 @@ Status Standing::approve(const Entry& entry) {
 }
 
 bool Standing::needs_approval(const json& deed) const {
-  return people_.clusters_too || deed.at("kind") != "cluster";
+  return !people_.exempts(deed.at("kind"));
 }
 
 std::string Standing::plan_defect(std::uint64_t which, const json& deed, std::int64_t at) const {

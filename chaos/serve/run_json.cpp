@@ -30,29 +30,39 @@ Json ms_or_null(std::int64_t us) {
   return us > 0 ? Json(ms(us)) : Json(nullptr);
 }
 
+template <class Value>
+Json or_null(bool known, const Value& value) {
+  return known ? Json(value) : Json(nullptr);
+}
+
+template <class Value>
+Json or_null(const std::optional<Value>& value) {
+  return value ? Json(*value) : Json(nullptr);
+}
+
 double rounded(double value) {
   return std::round(value * 100) / 100;
 }
 
+Json quantile_json(const Latencies& all, double share) {
+  return or_null(all.count() > 0, rounded(all.quantile_ms(share)));
+}
+
+// The newest `most` of them.
 template <class Buckets>
 Json buckets_json(std::int64_t width_us, std::int64_t first, const Buckets& buckets,
-                  std::size_t skip) {
+                  std::size_t most) {
+  const std::size_t skip = buckets.size() - std::min(buckets.size(), most);
   Json rows = Json::array();
   for (std::size_t i = skip; i < buckets.size(); ++i) {
-    Json row = Json::array();
-    for (const std::uint32_t count : buckets[i].counts) row.push_back(count);
-    const bool some = buckets[i].latencies.count() > 0;
-    row.push_back(some ? Json(rounded(buckets[i].latencies.quantile_ms(0.5))) : Json(nullptr));
-    row.push_back(some ? Json(rounded(buckets[i].latencies.quantile_ms(0.99))) : Json(nullptr));
+    Json row = buckets[i].counts;
+    for (const double share : {0.5, 0.99})
+      row.push_back(quantile_json(buckets[i].latencies, share));
     rows.push_back(std::move(row));
   }
   return {{"width_ms", ms(width_us)},
           {"first", first + static_cast<std::int64_t>(skip)},
           {"buckets", std::move(rows)}};
-}
-
-std::size_t all_but(std::size_t size, std::size_t kept) {
-  return size - std::min(size, kept);
 }
 
 Json absence_json(const Absence& one) {
@@ -62,23 +72,16 @@ Json absence_json(const Absence& one) {
 
 Json waiting_json(const RunPicture::Waiting& waiting) {
   return {{"payments", waiting.payments},
-          {"oldest_ms", waiting.payments > 0 ? Json(ms(waiting.oldest_us)) : Json(nullptr)}};
+          {"oldest_ms", or_null(waiting.payments > 0, ms(waiting.oldest_us))}};
 }
 
 Json latency_json(const RunPicture& picture) {
-  const auto quantile = [](const Latencies& all, double share) {
-    return all.count() > 0 ? Json(rounded(all.quantile_ms(share))) : Json(nullptr);
-  };
   const double newest = picture.p99_ms();
-  return {{"undisturbed_p50_ms", quantile(picture.undisturbed(), 0.5)},
-          {"undisturbed_p99_ms", quantile(picture.undisturbed(), 0.99)},
-          {"disturbed_p50_ms", quantile(picture.disturbed(), 0.5)},
-          {"disturbed_p99_ms", quantile(picture.disturbed(), 0.99)},
-          {"newest_p99_ms", newest > 0 ? Json(rounded(newest)) : Json(nullptr)}};
-}
-
-Json count_or_null(std::uint32_t count) {
-  return count > 0 ? Json(count) : Json(nullptr);
+  return {{"undisturbed_p50_ms", quantile_json(picture.undisturbed(), 0.5)},
+          {"undisturbed_p99_ms", quantile_json(picture.undisturbed(), 0.99)},
+          {"disturbed_p50_ms", quantile_json(picture.disturbed(), 0.5)},
+          {"disturbed_p99_ms", quantile_json(picture.disturbed(), 0.99)},
+          {"newest_p99_ms", or_null(newest > 0, rounded(newest))}};
 }
 
 Json health_json(const RunPicture& picture) {
@@ -87,17 +90,9 @@ Json health_json(const RunPicture& picture) {
     out.push_back({{"since_ms", ms(one.at_us)},
                    {"state", one.state},
                    {"why", one.why},
-                   {"threshold", count_or_null(one.threshold)},
-                   {"signers", count_or_null(one.signers)}});
+                   {"threshold", or_null(one.threshold > 0, one.threshold)},
+                   {"signers", or_null(one.signers > 0, one.signers)}});
   return out;
-}
-
-// A renewal changes the group that a cluster was started with.
-Json with_current_group(Json plan, const RunPicture& picture) {
-  if (picture.health().empty() || picture.health().back().threshold == 0) return plan;
-  plan["threshold"] = picture.health().back().threshold;
-  plan["signers"] = picture.health().back().signers;
-  return plan;
 }
 
 Json processes_json(const RunPicture& picture) {
@@ -115,19 +110,27 @@ Json processes_json(const RunPicture& picture) {
 }  // namespace
 
 Json WatchedRun::plan_json() const {
-  Json out;
-  if (!plan_) {
-    out["clients"] = false;
-    out["threshold"] = threshold_ ? Json(*threshold_) : Json(nullptr);
-    out["signers"] = signers_ ? Json(*signers_) : Json(nullptr);
-    return out;
+  Json out{{"clients", plan_.has_value()},
+           {"labels", {{"operation", outline_.operation}, {"operations", outline_.operations}}},
+           {"steps", outline_.steps},
+           {"periodic_events", outline_.periodic_events},
+           {"groups", Json::array()},
+           {"signers", nullptr},
+           {"threshold", nullptr}};
+  // A renewal changes the group that a cluster was started with.
+  const HealthChange now = picture_.health().empty() ? HealthChange() : picture_.health().back();
+  for (const chaos::TargetGroup& group : outline_.groups) {
+    out["groups"].push_back({{"name", group.name},
+                             {"label", group.label},
+                             {"members", or_null(group.members > 0, group.members)},
+                             {"needed", or_null(group.needed)}});
+    if (group.name != kQuorumGroup) continue;
+    out["signers"] = now.threshold > 0 ? now.signers : group.members;
+    out["threshold"] = now.threshold > 0 ? Json(now.threshold) : or_null(group.needed);
   }
-  const bool own = plan_->system.has_value();
+  if (!plan_) return out;
   out["title"] = plan_->title;
-  out["clients"] = true;
-  out["of_own_system"] = own;
-  out["signers"] = own ? Json(nullptr) : Json(plan_->cluster.signers);
-  out["threshold"] = own ? Json(nullptr) : Json(plan_->cluster.threshold);
+  out["of_own_system"] = outline_.approval_scope == "system";  // a released key, for old clients
   out["duration_s"] = plan_->workload.duration_s;
   out["undisturbed_s"] = plan_->workload.undisturbed_s;
   out["expect"] = chaos::expectation_name(plan_->expect);
@@ -172,63 +175,48 @@ Json WatchedRun::facts_json(Instant now) const {
   Json phases = Json::array();
   for (const Phase& phase : p.phases()) phases.push_back({phase.name, ms(phase.at_us)});
   const bool live = state_ == RunState::Live;
-  const bool own = plan_ && plan_->system;
-  const auto usual = p.usual_per_s(own ? Step::Accepted : Step::Sent);
-  return {
-      {"id", dir_.filename().string()},
-      {"state", run_state_name(state_)},
-      {"begin_unix_ms", ms_or_null(p.begin_wall_us())},
-      {"now_ms", ms(live && p.begin_us() > 0 ? now.us - p.begin_us() : p.last_us())},
-      {"last_ms", ms(p.last_us())},
-      {"read", read_json()},
-      {"plan", with_current_group(plan_json(), p)},
-      {"health", health_json(p)},
-      {"heard_ms",
-       {{"tool", ms_or_null(p.heard().tool)},
-        {"clients", ms_or_null(p.heard().clients)},
-        {"daemons", ms_or_null(p.heard().daemons)}}},
-      {"phases", std::move(phases)},
-      {"not_started", p.not_started().empty() ? Json(nullptr) : Json(p.not_started())},
-      {"processes", processes_json(p)},
-      {"absences_left_out", p.absences_left_out()},
-      {"totals", std::move(totals)},
-      {"settled", p.knows_blocks() ? Json(p.settled_below(chaos::kSettleDepth)) : Json(nullptr)},
-      {"height", p.knows_blocks() ? Json(p.height()) : Json(nullptr)},
-      {"unanswered", waiting_json(p.unanswered())},
-      {"unsent", waiting_json(p.unsent())},
-      {"last_sent_ms", ms_or_null(p.last_sent_us())},
-      {"last_accepted_ms", ms_or_null(p.last_accepted_us())},
-      {"usual_per_s", usual ? Json(rounded(*usual)) : Json(nullptr)},
-      {"latency", latency_json(p)},
-      {"stop", stop_json()}};
+  const bool sees_sent = std::count(outline_.steps.begin(), outline_.steps.end(), "sent") > 0;
+  const auto usual = p.usual_per_s(sees_sent ? Step::Sent : Step::Accepted);
+  return {{"id", dir_.filename().string()},
+          {"state", run_state_name(state_)},
+          {"begin_unix_ms", ms_or_null(p.begin_wall_us())},
+          {"now_ms", ms(live && p.begin_us() > 0 ? now.us - p.begin_us() : p.last_us())},
+          {"last_ms", ms(p.last_us())},
+          {"read", read_json()},
+          {"plan", plan_json()},
+          {"health", health_json(p)},
+          {"heard_ms",
+           {{"tool", ms_or_null(p.heard().tool)},
+            {"clients", ms_or_null(p.heard().clients)},
+            {"daemons", ms_or_null(p.heard().daemons)}}},
+          {"phases", std::move(phases)},
+          {"not_started", or_null(!p.not_started().empty(), p.not_started())},
+          {"processes", processes_json(p)},
+          {"absences_left_out", p.absences_left_out()},
+          {"totals", std::move(totals)},
+          {"settled", or_null(p.knows_blocks(), p.settled_below(chaos::kSettleDepth))},
+          {"height", or_null(p.knows_blocks(), p.height())},
+          {"unanswered", waiting_json(p.unanswered())},
+          {"unsent", waiting_json(p.unsent())},
+          {"last_sent_ms", ms_or_null(p.last_sent_us())},
+          {"last_accepted_ms", ms_or_null(p.last_accepted_us())},
+          {"usual_per_s", usual ? Json(rounded(*usual)) : Json(nullptr)},
+          {"latency", latency_json(p)},
+          {"stop", stop_json()}};
 }
 
-Json WatchedRun::as_json(Instant now) const {
+Json WatchedRun::as_json(Instant now, const Seen& seen) const {
+  const Series& series = picture_.series();
+  const bool whole = seen.series_width != series.width_us();
   Json out = facts_json(now);
-  out["whole"] = true;
-  Json absences = Json::array();
-  for (const Absence& one : picture_.absences()) absences.push_back(absence_json(one));
-  out["absences"] = std::move(absences);
-  out["series"] = buckets_json(picture_.series().width_us(), 0, picture_.series().buckets(), 0);
-  out["recent"] =
-      buckets_json(1'000'000, picture_.recent().first(), picture_.recent().buckets(), 0);
-  return out;
-}
-
-Json WatchedRun::changes_as_json(Instant now, const Seen& seen) const {
-  if (seen.series_width != picture_.series().width_us()) return as_json(now);
-  Json out = facts_json(now);
-  out["whole"] = false;
-  Json absences = Json::array();
+  out["whole"] = whole;
+  out["absences"] = Json::array();
   for (const Absence& one : picture_.absences())
-    if (one.changed > seen.version) absences.push_back(absence_json(one));
-  out["absences"] = std::move(absences);
-  const auto& buckets = picture_.series().buckets();
-  const auto& recent = picture_.recent().buckets();
-  out["series"] = buckets_json(picture_.series().width_us(), 0, buckets,
-                               all_but(buckets.size(), kBucketsThatChange));
-  out["recent"] = buckets_json(1'000'000, picture_.recent().first(), recent,
-                               all_but(recent.size(), kSecondsThatChange));
+    if (whole || one.changed > seen.version) out["absences"].push_back(absence_json(one));
+  out["series"] = buckets_json(series.width_us(), 0, series.buckets(),
+                               whole ? kMaxBuckets : kBucketsThatChange);
+  out["recent"] = buckets_json(1'000'000, picture_.recent().first(), picture_.recent().buckets(),
+                               whole ? kRecentSeconds : kSecondsThatChange);
   return out;
 }
 

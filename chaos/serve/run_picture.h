@@ -33,6 +33,8 @@ struct Process {
   bool unusable = false;  // away according to a `health` event alone
 };
 
+inline constexpr char kQuorumGroup[] = "signer";  // whose size and threshold `health` reports
+
 // Whether the cluster can pay, as its coordinators see it from `at_us` on (a `health` event).
 struct HealthChange {
   std::int64_t at_us = 0;

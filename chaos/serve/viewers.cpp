@@ -96,8 +96,7 @@ void Viewers::tell(Watched& one) {
   const bool moved = one.run.caught_up() && one.run.picture().version() != one.told_of.version;
   if (!done && !moved && now < one.told + kNewsInterval) return;
   const bool whole = done || now >= one.told_whole + kWholeInterval;
-  const std::string news =
-      event_of(whole ? one.run.as_json(now) : one.run.changes_as_json(now, one.told_of));
+  const std::string news = event_of(one.run.as_json(now, whole ? Seen() : one.told_of));
   std::erase_if(one.viewers, [&](const auto& viewer) { return !viewer->send(news); });
   one.told = now;
   if (whole) one.told_whole = now;

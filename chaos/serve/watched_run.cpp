@@ -34,6 +34,22 @@ bool somebody_holds(const fs::path& lock) {
   return held;
 }
 
+// `roulette up` has no experiment and no clients. Its signers are in group.json; its other groups
+// are as large as the processes that it starts.
+chaos::Outline outline_without_experiment(const json& group) {
+  const bool known = group.is_object() && group.value("t", json()).is_number_unsigned() &&
+                     group.value("n", json()).is_number_unsigned();
+  chaos::Outline outline = chaos::outline_of(chaos::Experiment());
+  std::erase(outline.steps, "asked");
+  std::erase(outline.steps, "accepted");
+  if (!known) outline.groups.clear();
+  for (chaos::TargetGroup& one : outline.groups) {
+    one.members = one.name == kQuorumGroup ? group.at("n").get<std::uint32_t>() : 0;
+    if (one.name == kQuorumGroup) one.needed = group.at("t").get<std::uint32_t>();
+  }
+  return outline;
+}
+
 }  // namespace
 
 const char* run_state_name(RunState state) {
@@ -92,19 +108,14 @@ void WatchedRun::find_sources() {
 }
 
 void WatchedRun::read_plan() {
-  if (plan_ || threshold_) return;
+  if (plan_ || !outline_.groups.empty()) return;
   if (const auto text = runtime::read_whole_file(dir_ / "experiment.yaml", kMaxPlanBytes)) {
     auto plan = chaos::parse_experiment(std::string(text->begin(), text->end()), "experiment.yaml");
     if (plan) plan_ = std::move(plan).value();
-    return;
   }
   const auto group = runtime::read_whole_file(dir_ / "work" / "group.json", kMaxPlanBytes);
-  if (!group) return;
-  const json facts = json::parse(group->begin(), group->end(), nullptr, false);
-  if (!facts.is_object() || !facts["t"].is_number_unsigned() || !facts["n"].is_number_unsigned())
-    return;
-  threshold_ = facts["t"].get<std::uint32_t>();
-  signers_ = facts["n"].get<std::uint32_t>();
+  const json facts = group ? json::parse(group->begin(), group->end(), nullptr, false) : json();
+  outline_ = plan_ ? chaos::outline_of(*plan_) : outline_without_experiment(facts);
 }
 
 // Whoever is furthest behind, so that what happened at one time is taken at about one time.

@@ -14,7 +14,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "chaos/experiment/experiment.h"
+#include "chaos/experiment/outline.h"
 #include "chaos/serve/growing_file.h"
 #include "chaos/serve/run_picture.h"
 #include "common/base/time.h"
@@ -44,9 +44,8 @@ class WatchedRun {
   [[nodiscard]] const RunPicture& picture() const { return picture_; }
 
   [[nodiscard]] Seen everything_seen() const;
-  // All of it, or what changed since; `now` is CLOCK_MONOTONIC.
-  [[nodiscard]] nlohmann::ordered_json as_json(Instant now) const;
-  [[nodiscard]] nlohmann::ordered_json changes_as_json(Instant now, const Seen& seen) const;
+  // What changed since `seen`, by default all of it; `now` is CLOCK_MONOTONIC.
+  [[nodiscard]] nlohmann::ordered_json as_json(Instant now, const Seen& seen = {}) const;
 
  private:
   struct Source {
@@ -74,7 +73,7 @@ class WatchedRun {
   std::string defect_;                        // of a record that cannot be read
   RunPicture picture_;
   std::optional<chaos::Experiment> plan_;
-  std::optional<std::uint32_t> threshold_, signers_;  // of a cluster without an experiment
+  chaos::Outline outline_;
 };
 
 }  // namespace roulette::serve

@@ -239,6 +239,9 @@ TEST_CASE("a cluster of the tool's own needs no approval, unless the people say 
   const GovernedFolder usual, strict(true);
   CHECK(GovernedRun::begin(usual.seat("ada"), cluster, schedule).ok());
   CHECK_FALSE(GovernedRun::begin(strict.seat("ada"), cluster, schedule).ok());
+  const Standing standing = read_log(usual.log()).standing;
+  for (const json& unknown : {json("Cluster"), json(""), json(1)})
+    CHECK(standing.needs_approval({{"kind", unknown}}));
 }
 
 TEST_CASE("every role engages the lever, and another person releases it") {
@@ -316,9 +319,12 @@ TEST_CASE("a bundle's audit log is of this run, up to its end") {
   const auto digest = [&](const char* file) {
     return to_hex(crypto::sha256(as_bytes(run.read(file))));
   };
-  const RecordedRun recorded{
-      digest("experiment.yaml"), digest("history.ndjson"),           run.facts.schedule_hash,
-      run.experiment.seed,       run.experiment.workload.duration_s, true};
+  const RecordedRun recorded{.experiment = digest("experiment.yaml"),
+                             .history = digest("history.ndjson"),
+                             .schedule = run.facts.schedule_hash,
+                             .seed = run.experiment.seed,
+                             .duration_s = run.experiment.workload.duration_s,
+                             .approval_scope = "system"};
   const AuditedRun good = check_audited_run(log, recorded);
   CHECK(good.findings.empty());
   CHECK(good.who == "ada");
@@ -334,6 +340,9 @@ TEST_CASE("a bundle's audit log is of this run, up to its end") {
   RecordedRun other = recorded;
   other.history = digest("experiment.yaml");
   CHECK(found(log, other).find("another history.ndjson") != std::string::npos);
+  other = recorded;
+  other.approval_scope = "cluster";
+  CHECK(found(log, other).find("kind of system") != std::string::npos);
   other = recorded;
   other.experiment = other.history;
   CHECK(found(log, other).find("another experiment.yaml") != std::string::npos);

@@ -10,6 +10,20 @@ import {answersAt, endAnswers, momentAt, span} from "../../chaos/serve/web/momen
 const SIGNERS = [0, 1, 2, 3, 4].map((i) => `signer-${i}`);
 const OTHERS = ["coordinator-0", "coordinator-1", "ledger-0", "ledger-1", "ledger-2", "bitcoind-0"];
 
+const PLAN = {
+  clients: true,
+  duration_s: 100,
+  labels: {operation: "payment", operations: "payments"},
+  steps: ["asked", "accepted", "signed", "sent", "confirmed"],
+  periodic_events: ["usage", "health"],
+  groups: [
+    {name: "signer", label: "signers", members: 5, needed: 3},
+    {name: "ledger", label: "ledger replicas", members: 3, needed: null},
+    {name: "coordinator", label: "coordinators", members: 2, needed: 1},
+    {name: "bitcoind", label: "Bitcoin nodes", members: 1, needed: 1}
+  ]
+};
+
 const seen = (since_ms, state, threshold = 3) =>
     ({since_ms, state, why: `it is ${state}`, threshold, signers: 5});
 
@@ -25,7 +39,7 @@ function run({absences = [], sent = () => 20, ...rest} = {}) {
     begin_unix_ms: 0,
     usual_per_s: 20,
     read: {whole: true, share: 1, defect: ""},
-    plan: {clients: true, threshold: 3, signers: 5, of_own_system: false},
+    plan: PLAN,
     heard_ms: {tool: 59900, clients: 59900, daemons: 59900},
     last_sent_ms: buckets.findLastIndex((bucket) => bucket[3] > 0) * 1000 + 900,
     phases: [["setup", 0], ["undisturbed", 1000], ["disturbed", 10000]],
@@ -178,6 +192,16 @@ test("the threshold is the one that held at the moment shown", () => {
   assert.match(answersAt(renewed, 30000, {live: false}).down.detail, /^3 of 5 signers up, 3 need/);
   assert.match(now(renewed).down.detail, /^3 of 5 signers up, 4 needed/);
   assert.equal(now(renewed).go.level, "bad");
+});
+
+test("the steps, groups and probes of a run are those that its plan lists", () => {
+  const groups = [{name: "api", label: "API servers", members: 2, needed: 2}];
+  const plan = {...PLAN, steps: ["asked", "accepted"], periodic_events: [], groups};
+  const processes = [{name: "api-0"}, {name: "api-1"}];
+  const one = run({plan, processes, health: [], last_sent_ms: null});
+  for (const bucket of one.recent.buckets) bucket[3] = 0;
+  assert.deepEqual(levels(now(one)), ["good", "good", "good"]);
+  assert.match(now({...one, absences: away(["api-1"], 50000)}).go.detail, /of the API servers/);
 });
 
 test("spans are words that can be read at a glance", () => {

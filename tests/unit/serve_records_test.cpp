@@ -200,7 +200,7 @@ TEST_CASE("a listed run says why it ended, and what it did not measure is null, 
   for (const char* figure : {"settled", "availability"}) CHECK(stopped[figure].is_null());
   const auto& failed = rows[3];
   CHECK(failed["stopped"].is_null());
-  CHECK(failed["violated"] == nlohmann::json::array({"no-duplicate-payment"}));
+  CHECK(failed["violated"] == nlohmann::ordered_json::array({"no-duplicate-payment"}));
   CHECK(failed["reason"] == "no-duplicate-payment: a:1: twice");
   CHECK(failed["settled"] == 0);
   CHECK(failed["p99_ms_undisturbed"] == 9);

@@ -3,7 +3,7 @@
 //
 // Invariant: draws what it is given and decides nothing; colours come from the page's style, and no
 // mark differs from another by colour alone. The tables beside a chart say the same in words.
-import {ACCEPTED, ASKED, clock, healthAt, P99, role, SENT} from "./moment.js";
+import {ASKED, clock, healthAt, P99, progressStep, role, SENT} from "./moment.js";
 
 const TOP_PX = 26, ROOM = {left: 104, right: 14}, NARROW = {left: 88, right: 8};
 const NARROW_PX = 560, FONT_PX = 12, LANE_PX = 20, GAP_PX = 38, TIMES_PX = 26;
@@ -114,7 +114,7 @@ class Drawing {
 
 function drawFlow(d, top, rows) {
   const a_second = (count) => count * 1000 / d.width_ms;
-  const moved = d.run.plan.of_own_system ? ACCEPTED : SENT;
+  const moved = progressStep(d.run);
   const most =
       niceStep(Math.max(1, ...rows.map(([, b]) => a_second(Math.max(b[ASKED], b[moved])))), 1);
   const bars = moved === SENT ? "at the node" : "accepted";

@@ -3,7 +3,7 @@
 // Invariant: a list that could not be read again says since when it is old; it never looks fresh.
 import {ask, badge, element, pathOf, post, say, slowly, sure, table, wallTime} from "./dom.js";
 import {lineChart} from "./lines.js";
-import {ACCEPTED, clock, P99, SENT, span} from "./moment.js";
+import {clock, P99, progressStep, span} from "./moment.js";
 import {outcomeOf, whyOf} from "./outcomes.js";
 import {governed, may} from "./rules.js";
 import {act} from "./signing.js";
@@ -272,8 +272,7 @@ class CompareView {
     charts.replaceChildren(
         ...chart(
             "Payments at the node, a second",
-            (bucket, {series, plan}) =>
-                bucket[plan.of_own_system ? ACCEPTED : SENT] * 1000 / series.width_ms),
+            (bucket, run) => bucket[progressStep(run)] * 1000 / run.series.width_ms),
         ...chart("Answer, p99", (bucket) => bucket[P99], {yWords: span}));
   }
 }

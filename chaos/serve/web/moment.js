@@ -18,6 +18,9 @@ const RECOVERY_MS = 8000;       // after a return nobody is alarmed that payment
 const LOAD = ["undisturbed", "disturbed"];
 
 const role = (name) => name.replace(/-\d+$/, "");
+// The step that shows that an operation goes through: the furthest one that is seen at once.
+const progressStep = (run) => run.plan.steps.includes("sent") ? SENT : ACCEPTED;
+const writes = (run, event) => run.plan.periodic_events.includes(event);
 
 // ---- a moment ----
 
@@ -58,22 +61,15 @@ function totalsAt(run, ms) {
 
 // Groups that work only while enough of them are up, as docs/ARCHITECTURE.md has it.
 function groupsAt(run, processes, health) {
-  const of = (name) => processes.filter((one) => role(one.name) === name);
-  const groups = [];
-  const add = (name, words, needed, members = 0) => {
-    const all = of(name);
-    if (all.length === 0 || needed === null || needed === undefined) return;
-    const up = all.filter((one) => one.standing === "up").length;
-    groups.push(
-        {name, words, all: Math.max(all.length, members), up, needed, spare: up - needed});
-  };
-  add("signer", "signers", health?.threshold ?? run.plan.threshold, health?.signers ?? 0);
-  const majority = (name) => Math.floor(of(name).length / 2) + 1;
-  add("ledger", "ledger replicas", majority("ledger"));
-  add("etcd", "etcd members", majority("etcd"));
-  add("coordinator", "coordinators", 1);
-  add("bitcoind", "Bitcoin nodes", 1);
-  return groups;
+  return run.plan.groups.flatMap(({name, label, members, needed}) => {
+    const seen = processes.filter((one) => role(one.name) === name);
+    if (seen.length === 0) return [];
+    const renewed = name === "signer" ? health : null;
+    const all = Math.max(seen.length, renewed?.signers ?? members ?? 0);
+    const least = renewed?.threshold ?? needed ?? Math.floor(all / 2) + 1;
+    const up = seen.filter((one) => one.standing === "up").length;
+    return [{name, words: label, all, up, needed: least, spare: up - least}];
+  });
 }
 
 function momentAt(run, ms) {
@@ -81,7 +77,7 @@ function momentAt(run, ms) {
   const span =
       Math.max(MOVING_MS, 2 * (ms >= run.recent.first * 1000 ? 1000 : run.series.width_ms));
   const counts = countsBetween(run, ms - span, ms);
-  const moved = run.plan.of_own_system ? counts[ACCEPTED] : counts[SENT];
+  const moved = counts[progressStep(run)];
   return {
     ms,
     phase: phaseAt(run, ms),
@@ -136,8 +132,7 @@ function blindness(run, silent_ms) {
     return `unknown yet: ${Math.floor(run.read.share * 100)} % of the records are read`;
   if (run.read.defect !== "") return `unknown: ${run.read.defect}`;
   const heard = Math.max(run.heard_ms.tool ?? 0, run.heard_ms.clients ?? 0);
-  // Of a system of its user's own nothing is written while no load runs.
-  const quiet = run.plan.of_own_system && !LOAD.includes(phaseAt(run, run.now_ms));
+  const quiet = !writes(run, "usage") && !LOAD.includes(phaseAt(run, run.now_ms));
   if (run.state === "live" && !quiet && run.now_ms - heard > SILENT_TOOL_MS)
     return `unknown since ${span(run.now_ms - heard)}: the run writes no records`;
   return null;
@@ -149,7 +144,7 @@ function moneyAnswer(run, at, live) {
   const silent = run.now_ms - (run.heard_ms.clients ?? 0);
   if (live && run.plan.clients && silent > SILENT_CLIENTS_MS)
     return answer("unknown", "Unknown", `no client wrote anything for ${span(silent)}`);
-  const reach = run.plan.of_own_system ? "are accepted" : "reach the node";
+  const reach = progressStep(run) === SENT ? "reach the node" : "are accepted";
   // The second that has just begun is in no count yet.
   const fresh = live && run.last_sent_ms !== null && run.now_ms - run.last_sent_ms < 1500;
   if (at.moved === 0 && fresh)
@@ -157,13 +152,11 @@ function moneyAnswer(run, at, live) {
   if (at.moved === 0) {
     if (at.counts[ASKED] === 0 && !waiting)
       return answer("idle", "Nothing to pay", `no payment in the last ${span(at.span_ms)}`);
-    const since = live && run.last_sent_ms !== null && !run.plan.of_own_system ?
-        ` for ${span(run.now_ms - run.last_sent_ms)}` :
-        "";
+    const since = live && run.last_sent_ms !== null ? ` for ${span(run.now_ms - run.last_sent_ms)}` : "";
     const wait = waiting === null ? "" : `; ${plural(waiting, "payment waits", "payments wait")}`;
     return answer(
         "bad", "No",
-        `no payment ${run.plan.of_own_system ? "was accepted" : "reached the node"}${since}${
+        `no payment ${progressStep(run) === SENT ? "reached the node" : "was accepted"}${since}${
             wait}`);
   }
   const words = `${rate.toFixed(rate < 10 ? 1 : 0)} a second ${reach}`;
@@ -303,9 +296,9 @@ function answersAt(run, ms, {live, silent_ms = 0}) {
   if (!LOAD.includes(at.phase) && run.phases.length > 0) return betweenLoads(at);
   let down = downAnswer(at);
   // A process that runs may be stopped or cut off: only the coordinators can tell.
-  if (live && down.level === "good" && at.health === null && !run.plan.of_own_system)
+  if (live && down.level === "good" && at.health === null && writes(run, "health"))
     down = answer("unknown", "Unknown", "the run has not recorded what its coordinators see");
-  if (down.level === "good" && run.plan.of_own_system)
+  if (down.level === "good" && !writes(run, "health"))
     down.detail = "by a fault of this run; other outages are not seen here";
   let money = moneyAnswer(run, at, live);
   // The last payments before a loss are no sign that money moves now.
@@ -315,4 +308,4 @@ function answersAt(run, ms, {live, silent_ms = 0}) {
 }
 
 export {ACCEPTED, ASKED, CONFIRMED, NO_ANSWER, P50, P99, REFUSED, SENT, SIGNED, STEPS, TURNED_AWAY,
-        answersAt, clock, endAnswers, healthAt, momentAt, plural, role, span};
+        answersAt, clock, endAnswers, healthAt, momentAt, plural, progressStep, role, span};

@@ -279,9 +279,7 @@ class RunView {
   // Between two steps stand the payments that wait there.
   show_flow(at, now) {
     const {run, parts} = this;
-    const told_by_clients = ["asked", "accepted"];
-    const rows = FLOW.filter(([name]) => told_by_clients.includes(name) ? run.plan.clients :
-                                                                        !run.plan.of_own_system);
+    const rows = FLOW.filter(([name]) => run.plan.steps.includes(name));
     let before = null;
     parts.flow.replaceChildren(...rows.map(([name, words]) => {
       const count = at.totals[name];

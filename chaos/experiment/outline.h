@@ -1,0 +1,41 @@
+// An experiment as the live page and governance read it: labels, groups of targets, what a fault
+// may hit, and what an approval binds.
+//
+// Invariant: these are data to show or to compare. No reader branches on them to find out which
+// kind of system is tested. Signed plans contain `approval_scope` and `locations`, so their text
+// never changes.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chaos/experiment/schedule.h"
+
+namespace roulette::chaos {
+
+// Targets that work while enough of them are up.
+struct TargetGroup {
+  std::string name, label;  // "ledger" (Victim::group), "ledger replicas"
+  std::uint32_t members = 0;
+  std::optional<std::uint32_t> needed;  // nothing: a majority
+};
+
+struct Outline {
+  std::string operation = "payment", operations = "payments";
+  std::vector<std::string> steps;            // of an operation that are recorded during the run
+  std::vector<std::string> periodic_events;  // that the tool writes with or without load
+  std::vector<TargetGroup> groups;
+  std::map<std::string, std::string> locations;  // target -> "unit payout.service"
+  std::string approval_scope;                    // as `approvals_for` of a people file names it
+  std::string base_folder;  // where the file's relative paths start; empty if it has no paths
+};
+[[nodiscard]] Outline outline_of(const Experiment& experiment);
+
+// The fault's own victims; for `target: sender`, every part.
+[[nodiscard]] std::vector<Victim> possible_victims(const Experiment& experiment,
+                                                   const FaultInstance& fault);
+
+}  // namespace roulette::chaos
