@@ -162,13 +162,8 @@ std::variant<sim::Fault, std::string> sim_fault(const Fired& fired, const FaultR
 
 // ---- to an experiment ----
 
-Signal signal_of(sim::Blow blow) {
-  switch (blow) {
-    case sim::Blow::Kill: return Signal::Kill;
-    case sim::Blow::Stop: return Signal::Term;
-    case sim::Blow::Pause: return Signal::Pause;
-  }
-  return Signal::Kill;
+const char* signal_of(sim::Blow blow) {
+  return blow == sim::Blow::Kill ? "SIGKILL" : blow == sim::Blow::Stop ? "SIGTERM" : "SIGSTOP";
 }
 
 std::string rule_line(const ProcessName& victim, const std::string& trigger, sim::Blow blow,
@@ -176,7 +171,7 @@ std::string rule_line(const ProcessName& victim, const std::string& trigger, sim
   const bool node = victim.role == Role::Bitcoind;
   return "      - {target: {role: " + std::string(role_name(victim.role)) +
          (node ? "" : ", index: [" + std::to_string(victim.index) + "]") + "}, trigger: {" +
-         trigger + "}, signal: " + signal_name(signal_of(blow)) + ", recover: {how: " +
+         trigger + "}, signal: " + signal_of(blow) + ", recover: {how: " +
          recover_name(how) + ", after_ms: " +
          std::to_string(std::max<std::int64_t>(down.us / 1000, 1)) + "}}\n";
 }

@@ -44,7 +44,7 @@ Result<Budget> budget_of(const Experiment& experiment) {
   for (const chaos::FaultInstance& instance : schedule.instances) {
     const int line = experiment.faults.at(instance.rule).line;
     const auto level =
-        level_of(chaos::signal_name(instance.signal), chaos::recover_name(instance.recover.how));
+        level_of(instance.fault.text(), chaos::recover_name(instance.recover.how));
     if (!level || chaos::takes_records(instance.recover.how))
       return refused(experiment, line,
                      "a search raises SIGTERM to SIGKILL and to a loss for good "

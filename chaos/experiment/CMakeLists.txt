@@ -11,9 +11,10 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
 
 add_library(roulette_chaos_experiment STATIC cluster_shape.cpp desktop_files.cpp experiment.cpp
   outline.cpp part_plan.cpp request_checks.cpp request_template.cpp run_rules.cpp schedule.cpp
-  schema.cpp sender_rules.cpp system_plan.cpp system_sense.cpp variables.cpp victim.cpp
+  schema.cpp fault_rules.cpp system_plan.cpp system_sense.cpp variables.cpp
   web_address.cpp yaml_tree.cpp)
-target_link_libraries(roulette_chaos_experiment PUBLIC roulette_chaos_text roulette_crypto
+target_link_libraries(roulette_chaos_experiment PUBLIC roulette_chaos_fault
+  roulette_chaos_text roulette_crypto
   roulette_kill_point_table PRIVATE nlohmann_json::nlohmann_json yaml-cpp)
 target_include_directories(roulette_chaos_experiment PRIVATE ${CMAKE_BINARY_DIR}/generated)
 target_include_directories(roulette_chaos_experiment SYSTEM PRIVATE ${VALIJSON_INCLUDE_DIR})

@@ -10,60 +10,14 @@
 #include "chaos/experiment/cluster_shape.h"
 #include "chaos/experiment/run_rules.h"
 #include "chaos/experiment/schema.h"
-#include "chaos/experiment/sender_rules.h"
+#include "chaos/experiment/fault_rules.h"
 #include "chaos/experiment/system_sense.h"
 #include "chaos/experiment/variables.h"
 #include "chaos/experiment/yaml_tree.h"
+#include "chaos/fault/fault_kind.h"
 #include "common/runtime/kill_point_table.h"
 
 namespace roulette::chaos {
-
-const char* signal_name(Signal signal) {
-  switch (signal) {
-    case Signal::Kill: return "SIGKILL";
-    case Signal::Term: return "SIGTERM";
-    case Signal::Pause: return "SIGSTOP";
-    case Signal::PowerLoss: return "power-loss";
-    case Signal::LoseRequest: return "lose-request";
-    case Signal::LoseAnswer: return "lose-answer";
-    case Signal::TokenRemoved: return "token-removed";
-    case Signal::TokenSessionLost: return "token-session-lost";
-    case Signal::TokenRefusing: return "token-refusing";
-    case Signal::TokenSlow: return "token-slow";
-    case Signal::TokenHangs: return "token-hangs";
-  }
-  return "";
-}
-
-const char* token_answer(Signal signal) {
-  switch (signal) {
-    case Signal::Kill:
-    case Signal::Term:
-    case Signal::Pause:
-    case Signal::PowerLoss:
-    case Signal::LoseRequest:
-    case Signal::LoseAnswer: return "";
-    case Signal::TokenRemoved: return "removed";
-    case Signal::TokenSessionLost: return "session-lost";
-    case Signal::TokenRefusing: return "refuse";
-    case Signal::TokenSlow: return "slow";
-    case Signal::TokenHangs: return "hang";
-  }
-  return "";
-}
-
-const char* recover_name(RecoverHow how) {
-  switch (how) {
-    case RecoverHow::Restart: return "restart";
-    case RecoverHow::Continue: return "continue";
-    case RecoverHow::None: return "none";
-    case RecoverHow::Wiped: return "wiped";
-    case RecoverHow::RolledBack: return "rolled-back";
-    case RecoverHow::Renewed: return "renewed";
-    case RecoverHow::Restored: return "restored";
-  }
-  return "";
-}
 
 namespace {
 
@@ -151,28 +105,29 @@ Trigger read_trigger(const json& object) {
   return trigger;
 }
 
-bool lives_on(Signal signal) {
-  return signal == Signal::Pause || of_token(signal);
-}
-
 FaultRule read_fault(const json& object) {
   FaultRule rule;
   rule.target = read_target(object.at("target"));
   rule.trigger = read_trigger(object.at("trigger"));
-  std::string signal;
-  read(object, "signal", signal);
-  read(object, "do", signal);
-  for (const Signal known : kSignals)
-    if (signal == signal_name(known)) rule.signal = known;
-  rule.recover.how = lives_on(rule.signal) ? RecoverHow::Continue : RecoverHow::Restart;
-  if (loses_message(rule.signal)) rule.recover.how = RecoverHow::None;
+  if (const std::string name = object.value("do", object.value("signal", "")); !name.empty())
+    rule.fault = Fault(name);  // the schemas admit only names of the table
+  // Those of any kind, so that one which this kind does not have is refused.
+  for (const auto& kind : fault_table()) {
+    for (const FaultParameter& parameter : kind->parameters) {
+      if (object.contains(parameter.name))
+        rule.fault.parameters[parameter.name] = object.at(parameter.name).get<std::uint32_t>();
+    }
+  }
+  rule.recover.how = rule.fault->recoveries.front();
   if (object.contains("recover")) {
-    const std::string how = object.at("recover").at("how").get<std::string>();
-    for (const RecoverHow known : kRecoverHow)
-      if (how == recover_name(known)) rule.recover.how = known;
-    read(object.at("recover"), "after_ms", rule.recover.after_ms);
+    const json& recover = object.at("recover");
+    const auto how = std::ranges::find(kRecoverNames, recover.at("how").get<std::string>());
+    rule.recover.how = static_cast<RecoverHow>(how - kRecoverNames.begin());
+    read(recover, "after_ms", rule.recover.after_ms);
+    rule.gives_delay = recover.contains("after_ms");
   }
   read(object, "over_budget", rule.over_budget);
+  read(object, "other_instance", rule.other_instance);
   return rule;
 }
 
@@ -213,19 +168,11 @@ void read_workload(const json& object, WorkloadPlan& plan) {
 
 // Whomever the rule names, or may draw.
 void watch_for_power_loss(const FaultRule& rule, ClusterPlan& plan) {
-  if (rule.signal != Signal::PowerLoss) return;
+  if (!rule.fault->watches_writes) return;
   const Target& target = rule.target;
   for (const std::uint16_t index : target.index) plan.lose_power.insert({target.role, index});
   for (std::uint16_t i = 0; target.index.empty() && i < instances_of(plan, target.role); ++i)
     plan.lose_power.insert({target.role, i});
-}
-
-// Who keeps a part brings it back at once, so the run looks for it at once.
-void look_at_once(const json& fault, const SystemPlan& system, FaultRule& rule) {
-  if (fault.contains("recover") && fault.at("recover").contains("after_ms")) return;
-  for (const PartPlan& part : system.parts) {
-    if (part.name == rule.target.part && is_restarted_by_others(part)) rule.recover.after_ms = 0;
-  }
 }
 
 // `{part: sender}` means `sender`, unless a part has that name.
@@ -262,13 +209,14 @@ void read_extension(const json& object, Experiment& out) {
   }
   if (const auto found = object.find("faults"); found != object.end()) {
     for (const json& fault : *found) {
-      out.faults.push_back(read_fault(fault));
-      if (out.system && fault.value("other_instance", false)) out.system->other_instance = true;
-      if (out.system) resolve_sender(*out.system, out.faults.back().target);
-      if (out.system && !lives_on(out.faults.back().signal))
-        look_at_once(fault, *out.system, out.faults.back());
-      out.cluster.faulty_tokens |= of_token(out.faults.back().signal);
-      watch_for_power_loss(out.faults.back(), out.cluster);
+      FaultRule& rule = out.faults.emplace_back(read_fault(fault));
+      if (out.system) {
+        out.system->other_instance |= rule.other_instance;
+        resolve_sender(*out.system, rule.target);
+      }
+      rule.recover.after_ms = recovery_delay_ms(out, rule, rule.target.part);
+      out.cluster.faulty_tokens |= rule.fault->applies_to(FaultTarget::Token);
+      watch_for_power_loss(rule, out.cluster);
     }
   }
   if (const auto found = object.find("stop"); found != object.end()) {
@@ -370,16 +318,6 @@ bool has_token(const ClusterPlan& cluster) {
   return key_in_token(cluster) || cluster.vault == "token";
 }
 
-Status check_token_fault(const FaultRule& rule, const Experiment& e, const Source& source,
-                         const std::string& at) {
-  if (rule.target.role != Role::Signer || !has_token(e.cluster))
-    return source.error(at + "/signal", std::string(signal_name(rule.signal)) +
-                                            " is of a signer with a token: scheme hsm, or vault "
-                                            "token (which is asked at a start only)");
-  if (rule.recover.how == RecoverHow::Continue) return {};
-  return source.error(at, "a token comes back by `continue`, and its signer with it");
-}
-
 // One at a time, and only where the signers can make new shares themselves.
 Status check_renewal(const FaultRule& rule, std::uint32_t victims, const Experiment& e,
                      const Source& source, const std::string& at) {
@@ -451,21 +389,19 @@ Status check_fault(const FaultRule& rule, const Experiment& e, const Source& sou
                                             ": " + std::to_string(budget) +
                                             "): declare it with `over_budget: true`");
   }
-  if (rule.signal == Signal::Pause && rule.recover.how == RecoverHow::Restart) {
-    return source.error(at, "a paused process is recovered by `continue`, not `restart`");
-  }
-  if (of_token(rule.signal)) {
-    if (const Status token = check_token_fault(rule, e, source, at); !token) return token;
-  } else if (rule.signal != Signal::Pause && rule.recover.how == RecoverHow::Continue) {
-    return source.error(at, "only a paused process (SIGSTOP) and a token are recovered by "
-                            "`continue`");
-  }
+  if (rule.fault->applies_to(FaultTarget::Token) &&
+      (rule.target.role != Role::Signer || !has_token(e.cluster)))
+    return source.error(at + "/signal", rule.fault->name +
+                                            " is of a signer with a token: scheme hsm, or vault "
+                                            "token (which is asked at a start only)");
+  if (const auto defect = kind_defect(rule))
+    return source.error(at + defect->pointer, defect->what);
   if (rule.recover.how == RecoverHow::Renewed)
     if (const Status drill = check_renewal(rule, victims, e, source, at); !drill) return drill;
   if (rule.recover.how == RecoverHow::Restored)
     if (const Status backup = check_backup(rule, e, source, at); !backup) return backup;
   const bool has_records = rule.target.role == Role::Signer || rule.target.role == Role::Ledger;
-  if (takes_records(rule.recover.how) && (!has_records || rule.signal == Signal::Pause)) {
+  if (takes_records(rule.recover.how) && !has_records) {
     return source.error(at, "only a signer or a ledger that is ended (SIGKILL, SIGTERM, "
                             "power-loss) comes back `wiped` or `rolled-back`, only a "
                             "signer `renewed` or `restored`");

@@ -15,6 +15,8 @@
 #include <vector>
 
 #include "chaos/experiment/system_plan.h"
+#include "chaos/fault/fault.h"
+#include "chaos/target/recovery.h"
 #include "common/base/ids.h"
 #include "common/base/result.h"
 
@@ -62,6 +64,8 @@ struct WorkloadPlan {
 };
 
 enum class TargetMode : std::uint8_t { One, All, Fixed, FixedPercent, RandomMaxPercent };
+// Stands for `target: sender` in a rule, a schedule and a record's `role`. No part has this name.
+inline constexpr char kSender[] = "(sender)";
 struct Target {
   std::string part, tap;  // of somebody's own system, whose file names no role; else empty
   Role role = Role::Signer;
@@ -89,74 +93,13 @@ struct RouletteTrigger {
 };
 using Trigger = std::variant<PointTrigger, AtTrigger, EveryTrigger, RouletteTrigger>;
 
-// What a fault does to its victim: a signal, a power loss, the loss of a message that passes a tap
-// (chaos/tap), or a fault of the PKCS#11 token that a signer's key lies in
-// (chaos/fault/token/faulty_token.cpp), whose process goes on.
-enum class Signal : std::uint8_t {
-  Kill,
-  Term,
-  Pause,             // SIGSTOP
-  PowerLoss,         // SIGKILL, and what it had not synced is gone (chaos/fault/power)
-  LoseRequest,       // with its connection: nobody has heard it
-  LoseAnswer,        // with its connection: it is done there, and not known here
-  TokenRemoved,      // every call that uses a key or a session: CKR_DEVICE_REMOVED
-  TokenSessionLost,  // signing: CKR_SESSION_HANDLE_INVALID, also in a session opened anew
-  TokenRefusing,     // signing: CKR_FUNCTION_FAILED
-  TokenSlow,         // signing takes kTokenSlowMs longer
-  TokenHangs,        // no call comes back before the fault is over
-};
-inline constexpr std::uint32_t kTokenSlowMs = 150;
-// How late the end of a signer may be seen whose token hung longer than its patience.
-inline constexpr std::uint32_t kTokenHangSlackMs = 1000;
-inline constexpr Signal kSignals[] = {Signal::Kill,          Signal::Term,
-                                      Signal::Pause,          Signal::PowerLoss,
-                                      Signal::LoseRequest,    Signal::LoseAnswer,
-                                      Signal::TokenRemoved,
-                                      Signal::TokenSessionLost, Signal::TokenRefusing,
-                                      Signal::TokenSlow,     Signal::TokenHangs};
-[[nodiscard]] const char* signal_name(Signal signal);  // "SIGKILL", "token-removed", ...
-// What the module calls it in its record; empty for a signal.
-[[nodiscard]] const char* token_answer(Signal signal);  // "removed", ...
-[[nodiscard]] constexpr bool of_token(Signal signal) { return signal >= Signal::TokenRemoved; }
-[[nodiscard]] constexpr bool loses_message(Signal signal) {
-  return signal == Signal::LoseRequest || signal == Signal::LoseAnswer;
-}
-// Wiped, RolledBack: a signer comes back without its journal, or with the older half of
-// it; what the ledger keeps of it then quarantines it for the rest of the run (rule lost-journal).
-// A replica comes back without its tables, or with those of when the faults began, and catches up.
-// Renewed: a signer's disk is empty; the others make it a new share, under the same key, while they
-// pay, found its journal from theirs, and it signs again (docs/PROVISIONING.md).
-// Restored: a signer's share is gone when it ends, with the keys that lead to it; it comes back by
-// a backup of host key and recovery data. Its journal stays.
-enum class RecoverHow : std::uint8_t {
-  Restart,
-  Continue,
-  None,
-  Wiped,
-  RolledBack,
-  Renewed,
-  Restored
-};
-inline constexpr RecoverHow kRecoverHow[] = {RecoverHow::Restart, RecoverHow::Continue,
-                                            RecoverHow::None, RecoverHow::Wiped,
-                                            RecoverHow::RolledBack, RecoverHow::Renewed,
-                                            RecoverHow::Restored};
-[[nodiscard]] const char* recover_name(RecoverHow how);  // "rolled-back", ...
-// From a victim that has ended, some of what it needs.
-[[nodiscard]] constexpr bool takes_records(RecoverHow how) {
-  return how == RecoverHow::Wiped || how == RecoverHow::RolledBack || how == RecoverHow::Renewed ||
-         how == RecoverHow::Restored;
-}
-struct Recover {
-  RecoverHow how = RecoverHow::Restart;
-  std::uint32_t after_ms = 500;
-};
-
 struct FaultRule {
   Target target;
   Trigger trigger;
-  Signal signal = Signal::Kill;
+  Fault fault;
   Recover recover;
+  bool gives_delay = false;     // the file has `recover.after_ms`
+  bool other_instance = false;  // the victim may be another instance of the sender's program
   bool over_budget = false;  // goes over the blast radius on purpose; the file then expects refusal
   int line = 0;              // of the rule in the file
 };

@@ -3,7 +3,6 @@
 
 #include <filesystem>
 
-#include "chaos/experiment/sender_rules.h"
 
 namespace roulette::chaos {
 namespace {

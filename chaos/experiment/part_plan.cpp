@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/experiment/experiment.h"
+#include "chaos/fault/fault_kind.h"
 #include "common/base/whole_number.h"
 
 namespace roulette::chaos {
@@ -203,9 +204,9 @@ SystemPlan with_part_signals(const Experiment& experiment) {
             return other.name == rule.target.part && other.name != part.name;
           });
       if (names_another) continue;
-      part.signals.kill = part.signals.kill || rule.signal == Signal::Kill;
-      part.signals.term = part.signals.term || rule.signal == Signal::Term;
-      part.signals.pause = part.signals.pause || rule.signal == Signal::Pause;
+      part.signals.kill = part.signals.kill || rule.fault->effect == FaultEffect::Kills;
+      part.signals.term = part.signals.term || rule.fault->effect == FaultEffect::Stops;
+      part.signals.pause = part.signals.pause || rule.fault->effect == FaultEffect::Pauses;
     }
   }
   return out;

@@ -6,7 +6,7 @@
 
 #include "chaos/experiment/cluster_shape.h"
 #include "chaos/experiment/prng.h"
-#include "chaos/experiment/sender_rules.h"
+#include "chaos/fault/fault_kind.h"
 #include "common/base/assert.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/kill_point_table.h"
@@ -133,7 +133,7 @@ class Drawer {
     instance.rule = index;
     const std::vector<Victim>& members = cast_.groups.at(group_of(rule.target));
     instance.victims = draw_victims(rule.target, members, prng_);
-    instance.signal = rule.signal;
+    instance.fault = rule.fault;
     instance.recover = rule.recover;
     instance.over_budget = rule.over_budget;
     return instance;
@@ -236,9 +236,24 @@ Schedule draw_schedule(const Experiment& experiment) {
   return Drawer(experiment).draw();
 }
 
+std::string fault_sentence(const FaultInstance& instance) {
+  std::string victims;
+  for (const Victim& victim : instance.victims)
+    victims +=
+        (victims.empty() ? "" : ", ") + (victim.name == kSender ? "the sender" : victim.name);
+  const std::string what =
+      instance.fault->verb + " " + victims + " (" + instance.fault.text() + ")";
+  const std::uint32_t at_ms = instance.at_ms.value_or(0);
+  const std::string time = std::to_string(at_ms / 1000) + "." + std::to_string(at_ms % 1000 / 100) +
+                           " s after the load begins";
+  if (!instance.trigger_process) return what + " " + time;
+  return what + " at pass " + std::to_string(instance.occurrence) + " of " + instance.point +
+         " in " + instance.trigger_process->name + ", counting from " + time;
+}
+
 std::string describe(const FaultInstance& instance) {
   std::string out = std::to_string(instance.id) + " rule " + std::to_string(instance.rule) + " " +
-                    signal_name(instance.signal);
+                    instance.fault.text();
   for (const Victim& victim : instance.victims) out += " " + victim.name;
   out += " at " + instance.point;
   if (instance.trigger_process) {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "chaos/experiment/experiment.h"
-#include "chaos/experiment/victim.h"
+#include "chaos/target/victim.h"
 #include "common/base/bytes.h"
 
 namespace roulette::chaos {
@@ -26,7 +26,7 @@ struct FaultInstance {
       1;  // passes of the point in the trigger process since it was armed, over its restarts
   std::optional<std::uint32_t>
       at_ms;  // after the load began: when a timed fault strikes, a point is armed
-  Signal signal = Signal::Kill;
+  Fault fault;
   Recover recover;
   bool over_budget = false;
 };
@@ -37,7 +37,9 @@ struct Schedule {
 };
 
 [[nodiscard]] Schedule draw_schedule(const Experiment& experiment);
-// One readable line an instance.
+// "Kill signer-3 (SIGKILL) 12.5 s after the load begins", for people.
+[[nodiscard]] std::string fault_sentence(const FaultInstance& instance);
+// One line an instance. The schedule's hash is made of these, so their form must not change.
 [[nodiscard]] std::string describe(const FaultInstance& instance);
 
 }  // namespace roulette::chaos

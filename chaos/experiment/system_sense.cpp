@@ -3,7 +3,8 @@
 
 #include <algorithm>
 
-#include "chaos/experiment/sender_rules.h"
+#include "chaos/experiment/fault_rules.h"
+#include "chaos/fault/fault_kind.h"
 
 namespace roulette::chaos {
 namespace {
@@ -42,57 +43,61 @@ Found workload_defect(const Experiment& e) {
   return std::nullopt;
 }
 
+// "`do: lose-request` or `do: lose-answer`"
+std::string faults_of_taps() {
+  std::string out;
+  for (const auto& kind : fault_table()) {
+    if (kind->applies_to(FaultTarget::Tap))
+      out += (out.empty() ? "`do: " : " or `do: ") + kind->name + "`";
+  }
+  return out;
+}
+
 // Who is struck, and whether that can be done to it.
 Found target_defect(const FaultRule& rule, const Experiment& e, const std::string& at) {
   const Target& target = rule.target;
-  const bool loses = loses_message(rule.signal);
   if (target.part.empty() == target.tap.empty())
     return PlanDefect{at + "/target",
                       "a fault strikes one part, or one tap: write {part: NAME} or "
                       "{tap: NAME}, or `sender` for the part that sent the message"};
-  if (loses && target.tap.empty())
-    return PlanDefect{at + "/do", "taps lose messages: write `target: {tap: NAME}`"};
-  if (!loses && target.part.empty())
+  if (target.tap.empty() && !rule.fault->applies_to(FaultTarget::Part))
+    return PlanDefect{at + "/do",
+                      rule.fault->name + " is a fault of a tap: write `target: {tap: NAME}`"};
+  if (target.part.empty() && !rule.fault->applies_to(FaultTarget::Tap))
     return PlanDefect{at + "/signal",
-                      "a tap is not ended, for your program would be cut off: "
-                      "write `do: lose-answer` or `do: lose-request`"};
-  if (loses && !has(e.system->taps, target.tap))
+                      "a tap is not ended, for your program would be cut off: write " +
+                          faults_of_taps()};
+  if (target.part.empty() && !has(e.system->taps, target.tap))
     return PlanDefect{at + "/target/tap",
                       "there is no tap '" + target.tap + "'; there are: " + listed(e.system->taps)};
-  const bool pauses = rule.signal == Signal::Pause;
-  if (pauses && e.system->taps.empty())
+  if (rule.fault->effect == FaultEffect::Pauses && e.system->taps.empty())
     return PlanDefect{at + "/signal",
                       "a pause needs a tap, which lets the part go on if the run dies: "
                       "add one under `taps`"};
-  if (!loses && pauses != (rule.recover.how == RecoverHow::Continue))
-    return PlanDefect{at + "/recover",
-                      "a part that was paused comes back by `continue`, and only "
-                      "that one"};
-  if (loses && rule.recover.how != RecoverHow::None)
-    return PlanDefect{at + "/recover", "a lost message does not come back: leave `recover` out"};
+  if (Found defect = kind_defect(rule)) return PlanDefect{at + defect->pointer, defect->what};
   return std::nullopt;
 }
 
-// What is lost is the message that was waited for.
-Found loss_defect(const FaultRule& rule, const std::string& at) {
+// A fault of a tap acts on the message that it waited for.
+Found message_defect(const FaultRule& rule, const std::string& at) {
   const auto* trigger = std::get_if<PointTrigger>(&rule.trigger);
-  const bool answer = rule.signal == Signal::LoseAnswer;
+  const std::string& side = rule.fault->message_side;
   const auto point = trigger == nullptr ? std::nullopt : parse_tap_point(trigger->point);
-  if (point && point->tap == rule.target.tap && point->answer == answer) return std::nullopt;
+  if (point && point->tap == rule.target.tap &&
+      (side.empty() || point->answer == (side == "answer")))
+    return std::nullopt;
   return PlanDefect{at + "/trigger",
-                    std::string(signal_name(rule.signal)) +
+                    rule.fault->name +
                         " takes the message that it waits for: write point: " + rule.target.tap +
-                        ".METHOD." + (answer ? "answer" : "request") + ".before"};
+                        ".METHOD." + (side.empty() ? "answer" : side) + ".before"};
 }
 
 // An objective that the run's own waiting would miss.
-Found objective_defect(const FaultRule& rule, const SenderRule& sender, const Experiment& e,
-                       const std::string& at) {
+Found objective_defect(const FaultRule& rule, const Experiment& e, const std::string& at) {
   for (const PartPlan& part : e.system->parts) {
-    const bool waits_for_sender =
-        rule.target.part == kSender && (sender.has_delay || !is_restarted_by_others(part));
-    if ((part.name != rule.target.part && !waits_for_sender) || !part.returns_within_ms ||
-        rule.signal == Signal::Pause || rule.recover.after_ms < *part.returns_within_ms)
+    if ((part.name != rule.target.part && rule.target.part != kSender) || !part.returns_within_ms ||
+        !rule.fault->ends_victim() ||
+        recovery_delay_ms(e, rule, part.name) < *part.returns_within_ms)
       continue;
     return PlanDefect{at + "/target/part",
                       "the run itself waits " + std::to_string(rule.recover.after_ms) +
@@ -103,25 +108,24 @@ Found objective_defect(const FaultRule& rule, const SenderRule& sender, const Ex
   return std::nullopt;
 }
 
-Found sender_defect(const FaultRule& rule, const SenderRule& sender, const std::string& at) {
+Found sender_defect(const FaultRule& rule, const std::string& at) {
   const bool at_message = std::holds_alternative<PointTrigger>(rule.trigger);
   const bool targets_sender = rule.target.part == kSender;
   if (targets_sender && !at_message)
     return PlanDefect{at + "/target",
                       "only a message has a sender: trigger this fault by a `point`, or write "
                       "`target: {part: NAME}`"};
-  if (sender.other_instance && (!at_message || targets_sender || rule.target.part.empty()))
+  if (rule.other_instance && (!at_message || targets_sender || rule.target.part.empty()))
     return PlanDefect{at + "/other_instance",
                       "other_instance applies only to a fault with `target: {part: NAME}` and a "
                       "`point`: leave it out"};
   return std::nullopt;
 }
 
-Found fault_defect(const FaultRule& rule, const SenderRule& sender, const Experiment& e,
-                   const std::string& at) {
+Found fault_defect(const FaultRule& rule, const Experiment& e, const std::string& at) {
   if (Found defect = target_defect(rule, e, at)) return defect;
-  if (Found defect = sender_defect(rule, sender, at)) return defect;
-  if (loses_message(rule.signal)) return loss_defect(rule, at);
+  if (Found defect = sender_defect(rule, at)) return defect;
+  if (!rule.target.tap.empty()) return message_defect(rule, at);
   if (rule.target.part != kSender && !has(e.system->parts, rule.target.part))
     return PlanDefect{at + "/target/part", "there is no part '" + rule.target.part +
                                                "'; there are: " + listed(e.system->parts)};
@@ -129,7 +133,7 @@ Found fault_defect(const FaultRule& rule, const SenderRule& sender, const Experi
       timed != nullptr && timed->at_ms >= e.workload.duration_s * 1000)
     return PlanDefect{at + "/trigger/at_ms",
                       "after the load's end (duration_s): it could not fire"};
-  if (Found defect = objective_defect(rule, sender, e, at)) return defect;
+  if (Found defect = objective_defect(rule, e, at)) return defect;
   const auto* trigger = std::get_if<PointTrigger>(&rule.trigger);
   if (trigger == nullptr) return std::nullopt;
   const auto point = parse_tap_point(trigger->point);
@@ -149,11 +153,9 @@ std::optional<PlanDefect> system_defect(const Experiment& experiment) {
   if (Found defect = defect_of(*experiment.system))
     return PlanDefect{"/system" + defect->pointer, defect->what};
   if (Found defect = workload_defect(experiment)) return defect;
-  const std::vector<SenderRule> senders = sender_rules(experiment);
   for (std::size_t i = 0; i < experiment.faults.size(); ++i) {
     const std::string at = "/faults/" + std::to_string(i);
-    if (Found defect = fault_defect(experiment.faults[i], senders[i], experiment, at))
-      return defect;
+    if (Found defect = fault_defect(experiment.faults[i], experiment, at)) return defect;
   }
   return std::nullopt;
 }

@@ -7,7 +7,7 @@
 #include <set>
 
 #include "chaos/experiment/schedule.h"
-#include "chaos/experiment/sender_rules.h"
+#include "chaos/fault/fault_kind.h"
 #include "chaos/judge/checkers.h"
 #include "chaos/judge/cluster/ledger_model.h"
 #include "chaos/judge/cluster/lost_shares.h"
@@ -111,7 +111,7 @@ std::optional<Finding> unlike(const FaultRecord& fault, const chaos::FaultInstan
   const std::string trigger = drawn.trigger_process ? drawn.trigger_process->name : "";
   if (fault.trigger_process != trigger)
     return Finding("drawn-other-trigger", {{"trigger", trigger}});
-  const std::string signal = chaos::signal_name(drawn.signal);
+  const std::string signal = drawn.fault->name;
   if (fault.signal != signal) return Finding("drawn-other-signal", {{"signal", signal}});
   if (fault.role != victim.group) return Finding("drawn-other-role", {{"role", fault.role}});
   const std::string recover = chaos::recover_name(drawn.recover.how);

@@ -9,6 +9,7 @@
 #include "chaos/experiment/cluster_shape.h"
 #include "chaos/experiment/schedule.h"
 #include "chaos/experiment/yaml_tree.h"
+#include "chaos/fault/fault_kind.h"
 #include "chaos/judge/checkers.h"
 
 namespace roulette::check {
@@ -27,7 +28,7 @@ bool can_lose_quorum(const chaos::Experiment& experiment) {
   bool may_go_over = experiment.blast_radius.at(Role::Signer) > spare;
   std::set<chaos::Victim> away;
   for (const chaos::FaultInstance& fault : chaos::draw_schedule(experiment).instances) {
-    if (fault.signal == chaos::Signal::TokenSlow) continue;  // it signs on
+    if (fault.fault->effect == chaos::FaultEffect::Slows) continue;  // it signs on
     const bool long_enough =
         fault.recover.how == chaos::RecoverHow::None || fault.recover.after_ms >= kLeastLossMs;
     if (!long_enough || fault.victims.front().group != role_name(Role::Signer)) continue;

@@ -45,8 +45,9 @@ bool token_taken(const History& history, const UpDown& e) {
 // When a signer whose key lies in a token provably could not sign: from the first call that the
 // token's own record says met the fault until the tool gave the token back. A slow one signs on.
 std::optional<Interval> without_key(const History& history, const FaultRecord& fault) {
-  if (!chaos::key_in_token(history.experiment.cluster) ||
-      token_fault(fault.signal) == chaos::Signal::TokenSlow)
+  const chaos::FaultKind* kind = token_fault(fault.signal);
+  if (!chaos::key_in_token(history.experiment.cluster) || kind == nullptr ||
+      kind->effect == chaos::FaultEffect::Slows)
     return std::nullopt;
   const auto calls = calls_met(history, fault);
   if (calls.empty()) return std::nullopt;

@@ -3,36 +3,32 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/experiment/sender_rules.h"
+#include "chaos/fault/fault_kind.h"
 
 namespace roulette::chaos {
 namespace {
 
 using nlohmann::json;
 
-json micros(const std::optional<Instant>& at) {
-  return at ? json(at->us) : json(nullptr);
+json or_null(const std::optional<std::int64_t>& value) {
+  return value ? json(*value) : json(nullptr);
 }
 
-json proof(const Strike& strike) {
-  json out{{"send_result", strike.send_result},
-           {"sent_us", strike.sent.us},
-           {"wtermsig", nullptr},
-           {"exit_code", nullptr},
-           {"stopped", strike.paused},
-           {"continued", strike.went_on},
-           {"shutdown_started", strike.wound_down},
-           {"escalated", strike.escalated},
-           {"reaped_us", nullptr}};
-  if (strike.lifted) {
-    out["token_calls"] = strike.met;
-    out["token_back_us"] = strike.lifted->us;
+json proof(const FaultFacts& facts) {
+  json out{{"send_result", facts.send_result},
+           {"sent_us", facts.sent_us},
+           {"wtermsig", or_null(facts.wtermsig)},
+           {"exit_code", or_null(facts.exit_code)},
+           {"stopped", facts.stopped},
+           {"continued", facts.continued},
+           {"shutdown_started", facts.shutdown_started},
+           {"escalated", facts.escalated},
+           {"reaped_us", or_null(facts.reaped_us)}};
+  if (facts.token_back_us) {
+    out["token_calls"] = or_null(facts.token_calls);
+    out["token_back_us"] = *facts.token_back_us;
   }
-  if (!strike.end) return out;
-  out["reaped_us"] = strike.end->at.us;
-  if (strike.end->signal) out["wtermsig"] = *strike.end->signal;
-  if (strike.end->code) out["exit_code"] = *strike.end->code;
-  if (const auto& lost = strike.end->lost) {
+  if (const auto& lost = facts.dropped) {
     out["dropped"] = {{"files", lost->files}, {"writes", lost->writes}, {"bytes", lost->bytes}};
     out["writes_seen"] = lost->writes_seen;
     out["syncs_seen"] = lost->syncs_seen;
@@ -69,7 +65,7 @@ json line_of(const StruckFault& fault, const Victim& victim, const char* trigger
       {"trigger_process", plan.trigger_process ? json(plan.trigger_process->name) : json(nullptr)},
       {"victim", victim.name},
       {"pid", nullptr},
-      {"signal", signal_name(plan.signal)},
+      {"signal", plan.fault->name},
       {"recover", recover_name(plan.recover.how)},
       {"over_budget", plan.over_budget},
       {"fired", false},
@@ -79,6 +75,7 @@ json line_of(const StruckFault& fault, const Victim& victim, const char* trigger
       {"restarted_us", nullptr},
       {"ready_us", nullptr},
       {"why_not", fault.why_not}};
+  if (!plan.fault.parameters.empty()) line["parameters"] = plan.fault.parameters;
   if (fault.hit)
     line["hit"] = {{"t_us", fault.hit->at.us},
                    {"sequence", fault.hit->sequence},
@@ -97,36 +94,32 @@ bool misses_sender(const Sender& sender) {
          sender.relation == SenderRelation::Unknown;
 }
 
-bool proven(const StruckFault& fault, const Strike& strike, const Victims& victims) {
-  const Signal signal = fault.plan.signal;
+bool proven(const StruckFault& fault, const Strike& strike) {
   const RecoverHow recover = fault.plan.recover.how;
-  if (strike.send_result != 0) return false;
+  if (strike.facts.send_result != 0) return false;
   if (!fault.timed() && !fault.hit) return false;
   if (fault.sender && misses_sender(*fault.sender)) return false;
   if (takes_records(recover) && !strike.records_taken) return false;
-  if (signal == Signal::Pause)
-    return strike.paused && (strike.went_on || recover == RecoverHow::None);
-  if (of_token(signal)) return strike.lifted && strike.met > 0;
-  return strike.end && victims.proves(strike.victim, strike.escalated ? Signal::Kill : signal,
-                                      *strike.end, strike.wound_down);
+  return !fault.plan.fault->defect(
+      strike.facts,
+      {strike.victims.reports_exit_status(), strike.victim.group, recover != RecoverHow::None});
 }
 
-std::vector<std::string> record_lines(const StruckFault& fault, const char* trigger,
-                                      const Victims& victims) {
+std::vector<std::string> record_lines(const StruckFault& fault, const char* trigger) {
   std::vector<std::string> lines;
   if (fault.strikes.empty()) {
     for (const Victim& victim : fault.plan.victims)
       lines.push_back(line_of(fault, victim, trigger).dump());
   }
-  for (const Strike& strike : fault.strikes) {
-    json line = line_of(fault, strike.victim, trigger);
-    if (strike.pid) line["pid"] = *strike.pid;
-    line["fired"] = strike.send_result == 0;
-    line["proof"] = proof(strike);
-    line["proven"] = proven(fault, strike, victims);
-    line["restarted_us"] = micros(strike.restarted);
-    line["ready_us"] = micros(strike.ready);
-    if (!strike.stays_away.empty()) line["stays_away"] = strike.stays_away;
+  for (const auto& strike : fault.strikes) {
+    json line = line_of(fault, strike->victim, trigger);
+    if (strike->pid) line["pid"] = *strike->pid;
+    line["fired"] = strike->facts.send_result == 0;
+    line["proof"] = proof(strike->facts);
+    line["proven"] = proven(fault, *strike);
+    line["restarted_us"] = or_null(strike->facts.restarted_us);
+    line["ready_us"] = or_null(strike->facts.ready_us);
+    if (!strike->stays_away.empty()) line["stays_away"] = strike->stays_away;
     lines.push_back(line.dump());
   }
   return lines;

@@ -4,33 +4,22 @@
 // Whether that suffices is the verdict's business.
 #pragma once
 
-#include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "chaos/experiment/schedule.h"
-#include "chaos/target/points.h"
+#include "chaos/fault/injection.h"
 #include "chaos/target/senders.h"
-#include "chaos/target/victims.h"
 
 namespace roulette::chaos {
 
 // What became of one victim.
-struct Strike {
-  Victim victim;
+struct Strike : Injection {
+  using Injection::Injection;
   std::optional<pid_t> pid;
-  int send_result = 0;
-  Instant sent{};
-  bool paused = false, went_on = false, wound_down = false, escalated = false;
-  std::optional<End> end;
-  std::optional<Instant> restarted, ready;
-  // Of a fault that lasts and ends nobody: when it was over, and how often its victim met it.
-  std::optional<Instant> lifted;
-  std::uint64_t met = 0;
-  bool records_taken = false;  // where the fault says so, before the restart
-  std::string stays_away;      // why nobody brings it back
-  bool over = false;           // nothing more will happen to it
+  std::string stays_away;  // why nobody brings it back
 };
 
 struct StruckFault {
@@ -38,7 +27,7 @@ struct StruckFault {
   std::optional<Hit> hit;
   std::optional<Sender> sender;  // of the message, where the hit is one
   bool targets_sender = false;   // then plan.victims is the sender, once that is known
-  std::vector<Strike> strikes;
+  std::vector<std::unique_ptr<Strike>> strikes;
   std::string why_not = "its time did not come before the load ended";
   [[nodiscard]] bool timed() const { return !plan.trigger_process.has_value(); }
 };
@@ -46,9 +35,8 @@ struct StruckFault {
 // The victim is, or may be, an instance that had nothing to do with the message.
 [[nodiscard]] bool misses_sender(const Sender& sender);
 // The proof of its kind is there (rule fault-proof).
-[[nodiscard]] bool proven(const StruckFault& fault, const Strike& strike, const Victims& victims);
+[[nodiscard]] bool proven(const StruckFault& fault, const Strike& strike);
 // Its lines, one a victim. `trigger`: the kind of the rule's trigger, as the file names it.
-[[nodiscard]] std::vector<std::string> record_lines(const StruckFault& fault, const char* trigger,
-                                                    const Victims& victims);
+[[nodiscard]] std::vector<std::string> record_lines(const StruckFault& fault, const char* trigger);
 
 }  // namespace roulette::chaos

@@ -2,15 +2,14 @@
 #include "chaos/run/faults.h"
 
 #include <algorithm>
-#include <cerrno>
 #include <deque>
 #include <functional>
 #include <set>
 #include <utility>
 
-#include "chaos/experiment/sender_rules.h"
+#include "chaos/experiment/fault_rules.h"
+#include "chaos/fault/fault_kind.h"
 #include "chaos/run/fault_record.h"
-#include "common/wire/limits.h"
 
 namespace roulette::chaos {
 namespace {
@@ -20,17 +19,13 @@ constexpr Duration kDeferral = milliseconds(100);  // timed faults try again the
 // Messages of an unknown sender that a fault lets pass. Then it is injected: it proves nothing, but
 // it may still bring out a double payment.
 constexpr std::uint32_t kMaxUnknownSenders = 30;
-constexpr Duration kTermGrace = limits::kDrain + seconds(2);
-constexpr Duration kHangSlack = milliseconds(kTokenHangSlackMs);
 
-enum class Phase : std::uint8_t { Waiting, Armed, Striking, Over };
+enum class Phase : std::uint8_t { Waiting, Armed, Over };  // over: injected, or given up
 
 struct Instance : StruckFault {
   Phase phase = Phase::Waiting;
   std::uint32_t deferrals = 0, unknown_senders = 0;
-  SenderRule sender_rule;
   std::unique_ptr<runtime::Timer> timer;
-  std::vector<std::unique_ptr<runtime::Timer>> strike_timers;
 };
 
 bool strikes(const FaultInstance& plan, const Victim& victim) {
@@ -47,11 +42,6 @@ std::string why_sender_is_missed(const Sender& sender, const std::string& victim
          "own, or write `other_instance: true`";
 }
 
-// Nobody who is struck so runs another instruction of its own.
-bool ends_at_once(Signal signal) {
-  return signal == Signal::Kill || signal == Signal::PowerLoss;
-}
-
 }  // namespace
 
 struct FaultEngine::State {
@@ -65,6 +55,32 @@ struct FaultEngine::State {
   std::vector<FaultInstance> unscheduled = {};
   bool ended = false;
   const Senders* senders = dynamic_cast<const Senders*>(&points);  // none: points are no messages
+
+  class LoggedStrike final : public Strike {
+   public:
+    LoggedStrike(State& state, Instance& instance)
+        : Strike(state.victims, state.points), state_(state), instance_(instance) {}
+    [[nodiscard]] Instant now() const override { return state_.loop.now(); }
+    void after(Duration delay, std::function<void()> action) override {
+      timers_.push_back(std::make_unique<runtime::Timer>(state_.loop, std::move(action)));
+      timers_.back()->arm(now() + delay);
+    }
+    void when_recovery_is_due(std::function<void()> action) override {
+      if (recover.after_ms == kRecoverWhenTold)
+        return state_.when_told.push_back(std::move(action));
+      after(milliseconds(recover.after_ms), std::move(action));
+    }
+    void log(const std::string& moment) override { state_.note(instance_, victim, moment); }
+    void report(const char* event, const Status& status) override {
+      state_.report(event, victim, status);
+    }
+    void doubt(std::string why) override { instance_.why_not = std::move(why); }
+
+   private:
+    State& state_;
+    Instance& instance_;
+    std::vector<std::unique_ptr<runtime::Timer>> timers_;
+  };
 
   // ---- arming ----
 
@@ -117,13 +133,28 @@ struct FaultEngine::State {
 
   // A blow of an earlier fault is under way: whose its end is could not be told.
   bool being_struck(const Victim& victim) const {
+    return any_open(victim, [](const Fault& fault, const Strike& strike) {
+      return !fault->applies_to(FaultTarget::Token) && !strike.facts.reaped_us;
+    });
+  }
+
+  // Asks for each injection at the victim that is not over, until `ask` says yes.
+  bool any_open(const Victim& victim, const std::function<bool(const Fault&, Strike&)>& ask) const {
     for (const Instance& instance : instances) {
-      if (of_token(instance.plan.signal)) continue;
-      for (const Strike& strike : instance.strikes) {
-        if (strike.victim == victim && !strike.over && !strike.end) return true;
+      for (const auto& strike : instance.strikes) {
+        if (strike->victim == victim && !strike->over && ask(instance.plan.fault, *strike))
+          return true;
       }
     }
     return false;
+  }
+
+  void each_open(const Victim& victim,
+                 const std::function<void(const Fault&, Strike&)>& act) const {
+    any_open(victim, [&](const Fault& fault, Strike& strike) {
+      act(fault, strike);
+      return false;
+    });
   }
 
   void defer_timed(Instance& instance) {
@@ -151,7 +182,8 @@ struct FaultEngine::State {
     if (senders == nullptr) return true;
     const std::string& victim = instance.plan.victims.front().name;
     Sender sender = senders->sender(victim);
-    if (misses_sender(sender) && instance.sender_rule.other_instance)
+    const FaultRule* rule = rule_of(instance);
+    if (misses_sender(sender) && rule != nullptr && rule->other_instance)
       sender.relation = SenderRelation::OtherInstanceIntended;
     if (misses_sender(sender)) {
       instance.why_not = why_sender_is_missed(sender, victim);
@@ -160,7 +192,8 @@ struct FaultEngine::State {
         return false;
     }
     instance.sender = std::move(sender);
-    if (instance.targets_sender) use_default_delay(instance);
+    if (instance.targets_sender && rule != nullptr)  // as if the file had named the part
+      instance.plan.recover.after_ms = recovery_delay_ms(experiment, *rule, victim);
     return true;
   }
 
@@ -175,280 +208,35 @@ struct FaultEngine::State {
     return true;
   }
 
-  // As if the file had named the part.
-  void use_default_delay(Instance& instance) const {
-    FaultInstance& plan = instance.plan;
-    if (!experiment.system || instance.sender_rule.has_delay || plan.signal == Signal::Pause)
-      return;
-    for (const PartPlan& part : experiment.system->parts) {
-      if (part.name == plan.victims.front().name && is_restarted_by_others(part))
-        plan.recover.after_ms = 0;
-    }
-  }
-
   void strike_at(Instance& instance, const Victim& by, const Hit& hit) {
     instance.hit = hit;
     note(instance, by, "hit");
-    if (loses_message(instance.plan.signal)) return lose(instance, by, hit);
     strike_all(instance);
+    const FaultEffect effect = instance.plan.fault->effect;
+    if (effect == FaultEffect::Message) return;  // the fault decides what becomes of it
     if (instance.sender && misses_sender(*instance.sender) && instance.why_not.empty())
       instance.why_not = why_sender_is_missed(*instance.sender, instance.plan.victims.front().name);
-    if (strikes(instance.plan, by) && ends_at_once(instance.plan.signal)) return;  // never released
+    if (strikes(instance.plan, by) && effect == FaultEffect::Kills) return;  // never released
     // A victim elsewhere is dead, or stopped, before who passed the point moves on: its blow came
     // first, and SIGKILL and SIGSTOP take effect before the victim runs another instruction of its
     // own.
     points.release(by, hit);
   }
 
-  // Nobody is struck: ended() tells that the message is gone, and the next one passes.
-  void lose(Instance& instance, const Victim& by, const Hit& hit) {
-    instance.phase = Phase::Striking;
-    instance.why_not.clear();
-    Strike& strike = instance.strikes.emplace_back();
-    strike.victim = by;
-    note_sent(instance, strike);
-    const Status lost = points.lose(by, hit);
-    if (lost) return;
-    strike.send_result = -EOPNOTSUPP;
-    instance.why_not = lost.error().message;
-    points.release(by, hit);
-    strike_over(instance, instance.strikes.size() - 1);
-  }
-
-  // ---- striking ----
-
   void strike_all(Instance& instance) {
-    instance.phase = Phase::Striking;
-    instance.why_not.clear();
-    for (const Victim& victim : instance.plan.victims) {
-      Strike& strike = instance.strikes.emplace_back();
-      strike.victim = victim;
-      strike.pid = victims.pid(victim);
-    }
-    for (std::size_t i = 0; i < instance.strikes.size(); ++i) {
-      Strike& strike = instance.strikes[i];
-      const bool lasts = of_token(instance.plan.signal);
-      // Before it strikes, the tool writes down that the victim is down: on a busy disk that takes
-      // long. A signal leaves behind that line; a token's calls may meet their fault before it.
-      if (lasts) note_sent(instance, strike);
-      strike.send_result = victims.strike(strike.victim, instance.plan.signal);
-      if (!lasts) note_sent(instance, strike);
-      if (lasts && strike.send_result == 0)
-        recover_later(instance, [this, &instance, i] { lift(instance, i); });
-      if (strike.send_result != 0) {
-        instance.why_not =
-            strike.send_result == -EAGAIN
-                ? "it was due before a first payment was in a block"
-                : "the signal could not be sent: " + std::to_string(strike.send_result);
-        strike.over = true;
-      }
-    }
-    if (instance.plan.signal == Signal::Term)
-      after(instance, kTermGrace, [this, &instance] { escalate(instance); });
-    finish_if_over(instance);
-  }
-
-  void note_sent(const Instance& instance, Strike& strike) {
-    strike.sent = loop.now();
-    note(instance, strike.victim, "sent");
-  }
-
-  void escalate(Instance& instance) {
-    for (Strike& strike : instance.strikes) {
-      if (strike.over || strike.end) continue;
-      strike.escalated = true;
-      // One that ended just now has its proof from how it did.
-      [[maybe_unused]] const int sent = victims.strike(strike.victim, Signal::Kill);
-    }
-  }
-
-  void after(Instance& instance, Duration delay, std::function<void()> action) {
-    instance.strike_timers.push_back(std::make_unique<runtime::Timer>(loop, std::move(action)));
-    instance.strike_timers.back()->arm(loop.now() + delay);
-  }
-
-  void strike_over(Instance& instance, std::size_t index) {
-    instance.strikes[index].over = true;
-    finish_if_over(instance);
-  }
-
-  void finish_if_over(Instance& instance) {
-    const bool over = std::all_of(instance.strikes.begin(), instance.strikes.end(),
-                                  [](const Strike& s) { return s.over; });
-    if (over) instance.phase = Phase::Over;
-  }
-
-  // ---- faults that last (of tokens) ----
-
-  void lift(Instance& instance, std::size_t index) {
-    Strike& strike = instance.strikes[index];
-    const Signal how = instance.plan.signal;
-    report("token_return_failed", strike.victim, victims.lift(strike.victim, how));
-    strike.lifted = loop.now();
-    strike.met = victims.met(strike.victim, how, strike.sent, *strike.lifted);
-    if (strike.met == 0) instance.why_not = "no call of the token met the fault";
-    note(instance, strike.victim, "token_back");
-    if (strike.end) return restart(instance, index);
-    // Otherwise it has yet to notice; serves() tells.
-    if (victims.serving(strike.victim)) well_again(instance, index);
-  }
-
-  void well_again(Instance& instance, std::size_t index) {
-    instance.strikes[index].ready = loop.now();
-    if (instance.plan.signal != Signal::TokenHangs) return strike_over(instance, index);
-    // Its patience may have ended just before: then its end is seen within the slack.
-    after(instance, kHangSlack, [this, &instance, index] {
-      if (!instance.strikes[index].end) strike_over(instance, index);
-    });
-  }
-
-  [[nodiscard]] bool ended_by_meeting(const Instance& instance, const Strike& strike,
-                                      const End& end) const {
-    const Signal how = instance.plan.signal;
-    return strike.send_result == 0 && victims.ends_by_meeting(strike.victim, how, end) &&
-           victims.met(strike.victim, how, strike.sent, strike.lifted.value_or(loop.now())) > 0;
-  }
-
-  [[nodiscard]] bool explains(const Victim& victim, const End& end) const {
-    for (const Instance& instance : instances) {
-      for (const Strike& strike : instance.strikes) {
-        if (strike.victim == victim && !strike.over && !strike.end &&
-            ended_by_meeting(instance, strike, end))
-          return true;
-      }
-    }
-    return false;
-  }
-
-  // ---- ends and returns ----
-
-  void on_end(const Victim& victim, const End& end) {
-    for (Instance& instance : instances) {
-      for (std::size_t i = 0; i < instance.strikes.size(); ++i) {
-        Strike& strike = instance.strikes[i];
-        if (strike.victim != victim || strike.over || strike.end) continue;
-        // A pause asks for no end: another fault, whose end this is, met the paused victim.
-        if (instance.plan.signal == Signal::Pause) {
-          strike_over(instance, i);
-          continue;
-        }
-        const bool lasts = of_token(instance.plan.signal);
-        if (lasts && !ended_by_meeting(instance, strike, end)) continue;  // it asked for none
-        strike.end = end;
-        note(instance, victim, "reaped");
-        if (loses_message(instance.plan.signal)) strike.ready = end.at;  // it never was away
-        if (!lasts) return recover_after_end(instance, i);
-        strike.ready.reset();
-        if (strike.lifted) restart(instance, i);  // else when the fault is lifted
-        return;
-      }
-    }
-  }
-
-  void recover_after_end(Instance& instance, std::size_t index) {
-    const RecoverHow how = instance.plan.recover.how;
-    if (how == RecoverHow::None) return strike_over(instance, index);
-    // At once: all who are struck together are without shares before the first has its own back.
-    const bool now = how == RecoverHow::Restored;
-    if (now) take_records(instance, instance.strikes[index]);
-    recover_later(instance, [this, &instance, index, now] {
-      if (!now) take_records(instance, instance.strikes[index]);
-      restart(instance, index);
-    });
-  }
-
-  void restart(Instance& instance, std::size_t index) {
-    Strike& strike = instance.strikes[index];
-    const Status back = victims.bring_back(strike.victim);
-    report("restart_failed", strike.victim, back);
-    if (back && instance.plan.recover.how == RecoverHow::Restored)
-      note(instance, strike.victim, "share_restored");
-    strike.restarted = loop.now();
-    note(instance, strike.victim, "restarted");
-  }
-
-  void recover_later(Instance& instance, std::function<void()> action) {
-    const std::uint32_t after_ms = instance.plan.recover.after_ms;
-    if (after_ms == kRecoverWhenTold)
-      when_told.push_back(std::move(action));
-    else
-      after(instance, milliseconds(after_ms), std::move(action));
-  }
-
-  void take_records(Instance& instance, Strike& strike) {
     const FaultInstance& plan = instance.plan;
-    if (!takes_records(plan.recover.how)) return;
-    const Status taken = victims.take_records(strike.victim, plan.recover.how, plan.id);
-    report("take_records_failed", strike.victim, taken);
-    strike.records_taken = taken.ok();
-    if (!taken) instance.why_not = "its records were not taken: " + taken.error().message;
-    if (taken && plan.recover.how == RecoverHow::Restored)
-      note(instance, strike.victim, "share_gone");
-  }
-
-  // It is not on its way back any more, and down for good.
-  void on_stays_away(const Victim& victim, const std::string& why) {
-    for (Instance& instance : instances) {
-      for (Strike& strike : instance.strikes) {
-        if (strike.victim != victim || !strike.restarted || strike.over) continue;
-        strike.over = true;
-        strike.stays_away = why;
-        note(instance, victim, why.empty() ? "quarantined" : "stays_away");
-        finish_if_over(instance);
-      }
+    instance.phase = Phase::Over;
+    instance.why_not.clear();
+    for (const Victim& victim : plan.victims) {
+      Strike& one = *instance.strikes.emplace_back(std::make_unique<LoggedStrike>(*this, instance));
+      one.fault_id = plan.id;
+      one.victim = victim;
+      one.hit = instance.hit;
+      one.recover = plan.recover;
+      one.facts.parameters = plan.fault.parameters;
+      if (plan.fault->effect != FaultEffect::Message) one.pid = victims.pid(victim);
     }
-  }
-
-  void on_serves(const Victim& victim) {
-    for (Instance& instance : instances) {
-      for (std::size_t i = 0; i < instance.strikes.size(); ++i) {
-        Strike& strike = instance.strikes[i];
-        if (strike.victim != victim || strike.ready || strike.over) continue;
-        if (strike.lifted && !strike.restarted) well_again(instance, i);
-        if (!strike.restarted || strike.ready) continue;
-        strike.ready = loop.now();
-        note(instance, victim, "ready");
-        strike_over(instance, i);
-      }
-    }
-  }
-
-  void on_winds_down(const Victim& victim) {
-    for (Instance& instance : instances) {
-      for (Strike& strike : instance.strikes) {
-        if (strike.victim == victim && !strike.over && !strike.end) strike.wound_down = true;
-      }
-    }
-  }
-
-  // ---- pauses ----
-
-  void on_pause(const Victim& victim, bool paused) {
-    for (Instance& instance : instances) {
-      for (std::size_t i = 0; i < instance.strikes.size(); ++i) {
-        const Strike& strike = instance.strikes[i];
-        if (strike.victim != victim || strike.over) continue;
-        if (instance.plan.signal != Signal::Pause) continue;
-        note(instance, victim, paused ? "stopped" : "continued");
-        paused ? on_paused(instance, i) : on_went_on(instance, i);
-      }
-    }
-  }
-
-  void on_paused(Instance& instance, std::size_t index) {
-    instance.strikes[index].paused = true;
-    if (instance.plan.recover.how == RecoverHow::None) return strike_over(instance, index);
-    recover_later(instance, [this, &instance, index] {
-      const Strike& strike = instance.strikes[index];
-      if (!strike.over)
-        report("restart_failed", strike.victim, victims.lift(strike.victim, Signal::Pause));
-    });
-  }
-
-  void on_went_on(Instance& instance, std::size_t index) {
-    instance.strikes[index].went_on = true;
-    instance.strikes[index].ready = loop.now();
-    strike_over(instance, index);
+    for (const auto& one : instance.strikes) plan.fault->inject(*one);
   }
 
   // ---- records ----
@@ -460,7 +248,7 @@ struct FaultEngine::State {
     log.write(event, fields);
   }
 
-  void note(const Instance& instance, const Victim& victim, const char* moment) {
+  void note(const Instance& instance, const Victim& victim, const std::string& moment) {
     runtime::EventFields fields;
     fields.add("fault_id", instance.plan.id)
         .add("name", victim.name)
@@ -475,10 +263,15 @@ struct FaultEngine::State {
     return found == instances.end() ? nullptr : &*found;
   }
 
+  // Null for a fault outside the schedule.
+  [[nodiscard]] const FaultRule* rule_of(const Instance& instance) const {
+    const std::size_t rule = instance.plan.rule;
+    return rule < experiment.faults.size() ? &experiment.faults[rule] : nullptr;
+  }
+
   [[nodiscard]] const char* trigger_kind(const Instance& instance) const {
-    if (instance.plan.rule >= experiment.faults.size())  // struck outside the schedule
-      return instance.timed() ? "at_ms" : "point";
-    const Trigger& trigger = experiment.faults[instance.plan.rule].trigger;
+    if (rule_of(instance) == nullptr) return instance.timed() ? "at_ms" : "point";
+    const Trigger& trigger = rule_of(instance)->trigger;
     if (std::holds_alternative<PointTrigger>(trigger)) return "point";
     if (std::holds_alternative<AtTrigger>(trigger)) return "at_ms";
     if (std::holds_alternative<EveryTrigger>(trigger)) return "every_ms";
@@ -489,12 +282,10 @@ struct FaultEngine::State {
 FaultEngine::FaultEngine(runtime::EventLoop& loop, runtime::EventLog& log, Victims& victims,
                          Points& points, const Experiment& experiment, const Schedule& schedule)
     : state_(new State{loop, log, victims, points, experiment}) {
-  const std::vector<SenderRule> rules = sender_rules(experiment);
   for (const FaultInstance& plan : schedule.instances) {
     Instance& instance = state_->instances.emplace_back();
     instance.plan = plan;
     instance.targets_sender = strikes(plan, {kSender, kSender});
-    if (plan.rule < rules.size()) instance.sender_rule = rules[plan.rule];
   }
 }
 
@@ -508,25 +299,39 @@ void FaultEngine::begin(Instant began) {
 }
 
 bool FaultEngine::explains(const Victim& victim, const End& end) const {
-  return state_->explains(victim, end);
+  return state_->any_open(victim, [&](const Fault& fault, const Strike& one) {
+    return !one.facts.reaped_us && fault->explains(one, end);
+  });
 }
 void FaultEngine::ended(const Victim& victim, const End& end) {
-  state_->on_end(victim, end);
+  state_->any_open(victim, [&](const Fault& fault, Strike& one) {
+    return !one.facts.reaped_us && fault->ended(one, end);
+  });
 }
 void FaultEngine::winds_down(const Victim& victim) {
-  state_->on_winds_down(victim);
+  state_->each_open(victim, [](const Fault&, Strike& one) {
+    if (!one.facts.reaped_us) one.facts.shutdown_started = true;
+  });
 }
 void FaultEngine::paused(const Victim& victim) {
-  state_->on_pause(victim, true);
+  state_->each_open(victim, [](const Fault& fault, Strike& one) { fault->paused(one, true); });
 }
 void FaultEngine::went_on(const Victim& victim) {
-  state_->on_pause(victim, false);
+  state_->each_open(victim, [](const Fault& fault, Strike& one) { fault->paused(one, false); });
 }
 void FaultEngine::serves(const Victim& victim) {
-  state_->on_serves(victim);
+  state_->each_open(victim, [](const Fault& fault, Strike& one) {
+    if (!one.facts.ready_us) fault->serves(one);
+  });
 }
+// It is not on its way back any more, and down for good.
 void FaultEngine::stays_away(const Victim& victim, const std::string& why) {
-  state_->on_stays_away(victim, why);
+  state_->each_open(victim, [&](const Fault&, Strike& one) {
+    if (!one.facts.restarted_us) return;
+    one.over = true;
+    one.stays_away = why;
+    one.log(why.empty() ? "quarantined" : "stays_away");
+  });
 }
 void FaultEngine::hit(const Victim& by, const Hit& hit) {
   state_->on_hit(by, hit);
@@ -555,7 +360,7 @@ bool FaultEngine::proven(std::uint32_t fault_id) const {
   const Instance* instance = state_->by_id(fault_id);
   return instance != nullptr && !instance->strikes.empty() &&
          std::all_of(instance->strikes.begin(), instance->strikes.end(),
-                     [&](const Strike& s) { return chaos::proven(*instance, s, state_->victims); });
+                     [&](const auto& one) { return chaos::proven(*instance, *one); });
 }
 
 void FaultEngine::end() {
@@ -567,22 +372,22 @@ void FaultEngine::end() {
       const std::string unseen = state_->senders ? state_->senders->blind_spots(by.name) : "";
       if (!unseen.empty()) instance.why_not += "; " + unseen;
     }
-    if (instance.phase == Phase::Waiting || instance.phase == Phase::Armed) {
-      instance.timer.reset();
-      instance.phase = Phase::Over;
-    }
+    instance.timer.reset();
+    instance.phase = Phase::Over;
   }
 }
 
 bool FaultEngine::settled() const {
-  return std::all_of(state_->instances.begin(), state_->instances.end(),
-                     [](const Instance& i) { return i.phase == Phase::Over; });
+  return std::all_of(state_->instances.begin(), state_->instances.end(), [](const Instance& i) {
+    return i.phase == Phase::Over &&
+           std::all_of(i.strikes.begin(), i.strikes.end(), [](const auto& s) { return s->over; });
+  });
 }
 
 std::size_t FaultEngine::fired() const {
   std::size_t n = 0;
   for (const Instance& instance : state_->instances) {
-    for (const Strike& strike : instance.strikes) n += strike.send_result == 0 ? 1 : 0;
+    for (const auto& strike : instance.strikes) n += strike->facts.send_result == 0 ? 1 : 0;
   }
   return n;
 }
@@ -590,8 +395,7 @@ std::size_t FaultEngine::fired() const {
 std::vector<std::string> FaultEngine::records() const {
   std::vector<std::string> lines{R"({"format":"roulette-faults","version":1})"};
   for (const Instance& instance : state_->instances) {
-    for (std::string& line :
-         record_lines(instance, state_->trigger_kind(instance), state_->victims))
+    for (std::string& line : record_lines(instance, state_->trigger_kind(instance)))
       lines.push_back(std::move(line));
   }
   return lines;

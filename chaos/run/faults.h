@@ -4,7 +4,7 @@
 // Invariants: nobody is struck but while the blast radius holds (or the rule declares that it goes
 // over); a fault counts as fired only with the proof of its kind (rule fault-proof); every
 // scheduled instance ends as exactly one line a victim in faults.ndjson, the ones that never fired
-// with the reason. What a victim is, and how it is struck, only Victims knows.
+// with the reason. What a victim is only Victims knows, and what a fault does only its kind.
 #pragma once
 
 #include <memory>

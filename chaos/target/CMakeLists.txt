@@ -1,4 +1,3 @@
-# What a run asks of any system under test: headers only.
-add_library(roulette_chaos_target INTERFACE)
-target_link_libraries(roulette_chaos_target INTERFACE roulette_chaos_experiment
-  roulette_chaos_power)
+# What a run and its faults ask of any system under test.
+add_library(roulette_chaos_target STATIC victim.cpp)
+target_link_libraries(roulette_chaos_target PUBLIC roulette_base)

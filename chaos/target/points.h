@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <string>
 
-#include "chaos/experiment/victim.h"
+#include "chaos/target/victim.h"
 #include "common/base/result.h"
 #include "common/base/time.h"
 

@@ -1,10 +1,11 @@
 // Whom a run can strike, and what it sees of them: between a fault and whatever can die.
 //
-// Invariants: strike() touches nobody but the victim that it names; what a watcher is told has
+// Invariants: a call touches nobody but the victim that it names; what a watcher is told has
 // happened, and is told on the loop's thread, never from within a call of Victims. When to strike,
 // how many at once and what follows is the fault engine's business (chaos/run/faults.h).
 #pragma once
 
+#include <cerrno>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -12,9 +13,9 @@
 
 #include <sys/types.h>
 
-#include "chaos/experiment/experiment.h"
-#include "chaos/experiment/victim.h"
-#include "chaos/fault/power/power_watch.h"
+#include "chaos/fault/power/power_loss.h"
+#include "chaos/target/recovery.h"
+#include "chaos/target/victim.h"
 #include "common/base/result.h"
 #include "common/base/time.h"
 
@@ -53,27 +54,31 @@ class Victims {
   [[nodiscard]] virtual std::optional<pid_t> pid(const Victim& victim) const = 0;
   [[nodiscard]] virtual bool serving(const Victim& victim) const = 0;
 
-  // ---- strike ----
-  // 0, or -errno where nothing was done to it.
-  [[nodiscard]] virtual int strike(const Victim& victim, Signal how) = 0;
-  // Whether it was `how` that ended it so (rule fault-proof). `wound_down`: winds_down() was told.
-  [[nodiscard]] virtual bool proves(const Victim& victim, Signal how, const End& end,
-                                    bool wound_down) const = 0;
-  // A fault that lasts, and ends nobody: how often its victim met it, by a record of its own.
-  [[nodiscard]] virtual std::uint64_t met(const Victim&, Signal, Instant /*from*/,
-                                          Instant /*to*/) const {
-    return 0;
+  // Whether an End has the exit code or signal (rule fault-proof).
+  [[nodiscard]] virtual bool reports_exit_status() const { return false; }
+
+  // ---- what faults (chaos/fault) are made of: 0, or -errno where nothing was done ----
+  // SIGKILL, SIGTERM or SIGSTOP.
+  [[nodiscard]] virtual int signal(const Victim& victim, int number) = 0;
+  [[nodiscard]] virtual int cut_power(const Victim&) { return -EOPNOTSUPP; }
+  // `control` is a line for chaos/fault/token/faulty_token.cpp; `fault` is its name in the log.
+  [[nodiscard]] virtual int fail_token(const Victim&, const std::string& /*fault*/,
+                                       const std::string& /*control*/) {
+    return -EOPNOTSUPP;
   }
-  // The one that ends who meets it for too long: whether this is such an end.
-  [[nodiscard]] virtual bool ends_by_meeting(const Victim&, Signal, const End&) const {
-    return false;
+  // How many calls got this answer, by the token's own record.
+  [[nodiscard]] virtual std::int64_t token_calls(const Victim&, const std::string& /*answer*/,
+                                                 Instant /*from*/, Instant /*to*/) const {
+    return 0;
   }
 
   // ---- restore ----
   // Starts it again, or sees to it that whoever restarts it does. serves() tells when it is back.
   [[nodiscard]] virtual Status bring_back(const Victim& victim) = 0;
-  // Ends a pause, or another fault that lasts.
-  [[nodiscard]] virtual Status lift(const Victim& victim, Signal how) = 0;
+  [[nodiscard]] virtual Status resume(const Victim& victim) = 0;  // after SIGSTOP
+  [[nodiscard]] virtual Status restore_token(const Victim& victim) {
+    return Error{ErrorKind::Refused, victim.name + " has no token"};
+  }
   // What take_records(RolledBack) will put it back to; it may go on meanwhile.
   [[nodiscard]] virtual Status keep_records(const Victim& victim) {
     return Error{ErrorKind::Refused, "the records of " + victim.name + " are not ours to keep"};

@@ -220,12 +220,12 @@ void Run::make_experiment() {
   chaos::FaultRule pause;
   pause.target.index = {0, 1};
   pause.trigger = chaos::AtTrigger{4000};
-  pause.signal = chaos::Signal::Pause;
+  pause.fault = chaos::Fault("SIGSTOP");
   pause.recover = {chaos::RecoverHow::Continue, 3000};
   pause.over_budget = true;
   if (in_token()) {
     pause.target.index = {0};
-    pause.signal = chaos::Signal::TokenRefusing;
+    pause.fault = chaos::Fault("token-refusing");
     for (const NamedChecker& named : all_checkers()) {
       if (named.id != std::string("nonce-never-reused")) experiment.require.emplace_back(named.id);
     }
@@ -582,8 +582,8 @@ void Run::make_events() {
 void Run::make_faults() {
   auto& out = files["faults.ndjson"];
   for (const chaos::FaultInstance& instance : chaos::draw_schedule(experiment).instances) {
-    const bool kill = instance.signal == chaos::Signal::Kill;
-    const bool stop = instance.signal == chaos::Signal::Pause;
+    const bool kill = instance.fault.text() == "SIGKILL";
+    const bool stop = instance.fault.text() == "SIGSTOP";
     const double sent = kill ? 12'501 : 14'000;
     for (const chaos::Victim& victim : instance.victims) {
       json proof{{"send_result", 0},
@@ -607,7 +607,7 @@ void Run::make_faults() {
                      {"occurrence", 1},
                      {"victim", victim.name},
                      {"pid", 100},
-                     {"signal", chaos::signal_name(instance.signal)},
+                     {"signal", instance.fault.text()},
                      {"recover", kill ? "restart" : "continue"},
                      {"over_budget", instance.over_budget},
                      {"fired", true},

@@ -104,7 +104,7 @@ std::string sign_again(Run& run) {
 
 // The second fault lets the token hang: its signer ends after two seconds, and is started again.
 void let_it_hang(Run& run) {
-  run.experiment.faults[1].signal = chaos::Signal::TokenHangs;
+  run.experiment.faults[1].fault = chaos::Fault("token-hangs");
   run.experiment.cluster.token_patience_ms = 2000;
   run.facts.schedule_hash = to_hex(chaos::draw_schedule(run.experiment).hash);
   run.event({{"event", "down"}, {"why", "token-refusing"}})["why"] = "token-hangs";

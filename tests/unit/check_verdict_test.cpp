@@ -247,11 +247,11 @@ TEST_CASE("what the tool says it struck besides the schedule must be recorded as
   cell.id = 77;
   cell.victims = {{"signer", victim}};
   cell.point = run.files["faults.ndjson"][0]["point"];
-  cell.signal = chaos::Signal::Kill;
+  cell.fault = chaos::Fault("SIGKILL");
   cell.trigger_process = cell.victims[0];
   run.facts.unscheduled = {cell};
   CHECK_FALSE(has_reason(run.judged(), "fault 77"));
-  run.facts.unscheduled[0].signal = chaos::Signal::Term;
+  run.facts.unscheduled[0].fault = chaos::Fault("SIGTERM");
   CHECK(has_reason(run.judged(), "the signal drawn is SIGTERM"));
   run.facts.unscheduled[0].id = 78;
   CHECK(has_reason(run.judged(), "has no record for " + victim));

@@ -10,6 +10,7 @@
 #include "chaos/experiment/schedule.h"
 #include "chaos/experiment/variables.h"
 #include "chaos/experiment/yaml_tree.h"
+#include "chaos/fault/fault_kind.h"
 
 using namespace roulette;
 using namespace roulette::chaos;
@@ -380,9 +381,9 @@ TEST_CASE("a pause is continued and a kill is restarted, never the reverse", "[p
 
 TEST_CASE("a token fails only where a signer has one, and its signer goes on", "[plan]") {
   const std::string restart = "recover: {how: restart, after_ms: 200}";
-  for (const Signal signal : kSignals) {
-    if (!of_token(signal)) continue;
-    const std::string name = signal_name(signal);
+  for (const auto& kind : fault_table()) {
+    if (!kind->applies_to(FaultTarget::Token)) continue;
+    const std::string name = kind->name;
     INFO(name);
     const auto with = [&](const std::string& cluster, const std::string& recover) {
       std::string text = replaced("signers: 5, threshold: 3", cluster);
@@ -395,7 +396,7 @@ TEST_CASE("a token fails only where a signer has one, and its signer goes on", "
     const std::string sealed = "vault: token, signers: 5, threshold: 3";
     const auto fits = parse_experiment(with(sealed, "recover: {how: continue}"), "f.yaml");
     REQUIRE(fits.ok());
-    CHECK(fits->faults[0].signal == signal);
+    CHECK(fits->faults[0].fault->name == name);
     CHECK(fits->faults[0].recover.how == RecoverHow::Continue);
     CHECK(fits->cluster.faulty_tokens);
     CHECK(fits->cluster.token_patience_ms == 5000);
@@ -424,7 +425,7 @@ TEST_CASE("whoever a power loss can strike is watched, and nobody else", "[plan]
     const auto parsed = parse_experiment(text, "f.yaml");
     INFO((parsed.ok() ? "" : parsed.error().message));
     REQUIRE(parsed.ok());
-    CHECK(parsed->faults[0].signal == Signal::PowerLoss);
+    CHECK(parsed->faults[0].fault.text() == "power-loss");
     return parsed->cluster.lose_power;
   };
   CHECK(read("role: signer, index: [2]") == std::set<ProcessName>{{Role::Signer, 2}});

@@ -3,12 +3,12 @@
 #include <catch2/catch.hpp>
 
 #include <algorithm>
+#include <csignal>
 #include <map>
 #include <set>
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/experiment/sender_rules.h"
 #include "chaos/run/faults.h"
 #include "chaos/target/senders.h"
 
@@ -35,23 +35,24 @@ class System final : public Victims, public Points, public Senders {
   std::vector<Victim> all() const override { return {kPayout, kBooks}; }
   std::optional<pid_t> pid(const Victim&) const override { return 4711; }
   bool serving(const Victim& victim) const override { return !down.contains(victim); }
-  int strike(const Victim& victim, Signal how) override {
-    done.push_back(std::string(signal_name(how)) + " " + victim.name);
+  int signal(const Victim& victim, int number) override {
+    done.push_back((number == SIGSTOP ? "SIGSTOP " : "SIGKILL ") + victim.name);
     down.insert(victim);
-    loop_.post([this, victim, how] {
-      if (how == Signal::Pause) return engine->paused(victim);
+    loop_.post([this, victim, number] {
+      if (number == SIGSTOP) return engine->paused(victim);
       engine->ended(victim, {loop_.now(), {}, {}, {}});
     });
     return 0;
   }
-  bool proves(const Victim&, Signal, const End&, bool) const override { return shows_ends; }
+  // Its ends have no exit status, so they prove nothing where one is promised.
+  bool reports_exit_status() const override { return !shows_ends; }
   Status bring_back(const Victim& victim) override {
     done.push_back("start " + victim.name);
     down.erase(victim);
     loop_.post([this, victim] { engine->serves(victim); });
     return {};
   }
-  Status lift(const Victim& victim, Signal) override {
+  Status resume(const Victim& victim) override {
     done.push_back("continue " + victim.name);
     down.erase(victim);
     loop_.post([this, victim] { engine->went_on(victim); });
@@ -205,7 +206,7 @@ TEST_CASE("shares are gone from all who are struck at once before the first is b
 
 TEST_CASE("a message is lost in place of anybody's death, by the word of who held it") {
   FaultInstance fault = kill_at_message(1);
-  fault.signal = Signal::LoseAnswer;
+  fault.fault = Fault("lose-answer");
   fault.victims = {kTap};
   fault.recover.how = RecoverHow::None;
   Faults run({fault});
@@ -252,7 +253,7 @@ TEST_CASE("a pause is lifted, and records that are not ours to take leave their 
   FaultInstance pause, wipe;
   pause.id = 1;
   pause.victims = {kBooks};
-  pause.signal = Signal::Pause;
+  pause.fault = Fault("SIGSTOP");
   pause.recover = {RecoverHow::Continue, 1};
   wipe.id = 2;
   wipe.victims = {kPayout};

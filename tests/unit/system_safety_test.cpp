@@ -137,7 +137,7 @@ TEST_CASE("nobody is struck before a payment stood on the chain that is judged")
   REQUIRE(started.ok());
   const chaos::Victim payout{"payout", "payout"};
   CHECK(subject->victims().pid(payout) == stage.pid);
-  CHECK(subject->victims().strike(payout, chaos::Signal::Kill) == -EAGAIN);
+  CHECK(subject->victims().signal(payout, SIGKILL) == -EAGAIN);
   subject->abandon();
   CHECK(stage.alive());
 }

@@ -12,7 +12,6 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/experiment/schedule.h"
-#include "chaos/experiment/sender_rules.h"
 #include "chaos/govern/plan_facts.h"
 #include "chaos/process/held_process.h"
 #include "chaos/process/start_apart.h"
@@ -237,9 +236,7 @@ TEST_CASE("the sender is a target of faults at a message, unless a part has that
   CHECK(victim(with_fault("target: {part: sender}" + point)) == chaos::kSender);
   CHECK(victim(with_fault("target: {part: sender}" + timed, "sender")) == "sender");
   CHECK(victim(with_fault("target: sender" + point, "sender")) == chaos::kSender);
-  CHECK(chaos::sender_rules(with_fault("target: {part: a}, other_instance: true" + point).value())
-            .at(0)
-            .other_instance);
+  CHECK(with_fault("target: {part: a}, other_instance: true" + point)->faults.at(0).other_instance);
   const std::pair<std::string, std::string> refused[] = {
       {"target: sender" + timed, "only a message has a sender"},
       {"target: a" + point, "write {part: NAME}"},

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/fault/power/power_loss.h"
 #include "common/base/result.h"
 
 namespace roulette::chaos {
@@ -28,13 +29,6 @@ struct DiskScope {
   // Called on the watcher's threads before each sync and each O_SYNC write, and may block. Returns
   // 0, or -errno to make that call fail.
   std::function<int()> before_sync = {};
-};
-
-// What the fault's record says (docs/RECORDS.md).
-struct PowerLoss {
-  std::uint64_t files = 0, writes = 0, bytes = 0;  // taken back; a changed name counts as a file
-  std::uint64_t writes_seen = 0, syncs_seen = 0;   // of this life, to any file
-  std::string doubt;  // why the files may not be what a disk would hold; empty: they are
 };
 
 class PowerWatch {

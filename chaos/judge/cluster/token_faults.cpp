@@ -8,7 +8,7 @@
 namespace roulette::check {
 namespace {
 
-constexpr std::int64_t kSlackUs = std::int64_t{chaos::kTokenHangSlackMs} * 1000;
+constexpr std::int64_t kSlackUs = chaos::kTokenHangSlack.us;
 // A patience begins before the module writes its line, by what the token's thread takes to begin.
 constexpr std::int64_t kLeadUs = 250'000;
 
@@ -17,25 +17,24 @@ std::int64_t patience_us(const History& history) {
 }
 
 bool hangs(const FaultRecord& fault) {
-  return fault.signal == chaos::signal_name(chaos::Signal::TokenHangs);
+  const chaos::FaultKind* kind = token_fault(fault.signal);
+  return kind != nullptr && kind->times_out;
 }
 
 }  // namespace
 
-std::optional<chaos::Signal> token_fault(const std::string& name) {
-  for (const chaos::Signal known : chaos::kSignals) {
-    if (chaos::of_token(known) && name == chaos::signal_name(known)) return known;
-  }
-  return std::nullopt;
+const chaos::FaultKind* token_fault(const std::string& name) {
+  const chaos::FaultKind* kind = chaos::find_fault(name);
+  return kind != nullptr && kind->applies_to(chaos::FaultTarget::Token) ? kind : nullptr;
 }
 
 std::vector<const TokenAnswer*> calls_met(const History& history, const FaultRecord& fault) {
   std::vector<const TokenAnswer*> out;
-  const std::optional<chaos::Signal> known = token_fault(fault.signal);
+  const chaos::FaultKind* known = token_fault(fault.signal);
   const auto record = history.tokens.find(fault.victim);
   if (!known || !fault.token_back_us || record == history.tokens.end()) return out;
   for (const TokenAnswer& answer : record->second) {
-    if (answer.answer == chaos::token_answer(*known) && answer.t_us >= fault.sent_us &&
+    if (answer.answer == known->token_answer && answer.t_us >= fault.sent_us &&
         answer.t_us <= *fault.token_back_us)
       out.push_back(&answer);
   }

@@ -6,7 +6,7 @@
 #include <map>
 #include <utility>
 
-#include "chaos/experiment/sender_rules.h"
+#include "chaos/fault/fault_kind.h"
 #include "chaos/judge/coverage.h"
 #include "chaos/judge/record_reader.h"
 #include "chaos/judge/system/records.h"
@@ -82,7 +82,7 @@ std::optional<Finding> sender_defect(const History& history, const FaultRecord& 
   if (relation == "other-program" || (relation == "victim" && fault.sender == fault.victim))
     return std::nullopt;
   if (relation == "other-instance-intended") {
-    const auto rules = chaos::sender_rules(history.experiment);
+    const auto& rules = history.experiment.faults;
     if (fault.rule < rules.size() && rules[fault.rule].other_instance) return std::nullopt;
   }
   if (relation == "other-instance" || relation == "other-instance-intended")
@@ -283,12 +283,13 @@ std::map<std::string, std::int64_t> first_accepted(const History& history) {
 }
 
 bool loses_message(const FaultRecord& fault) {
-  return fault.signal == chaos::signal_name(chaos::Signal::LoseRequest) ||
-         fault.signal == chaos::signal_name(chaos::Signal::LoseAnswer);
+  const chaos::FaultKind* kind = chaos::find_fault(fault.signal);
+  return kind != nullptr && kind->effect == chaos::FaultEffect::Message;
 }
 
 bool pauses_victim(const FaultRecord& fault) {
-  return fault.signal == chaos::signal_name(chaos::Signal::Pause);
+  const chaos::FaultKind* kind = chaos::find_fault(fault.signal);
+  return kind != nullptr && kind->effect == chaos::FaultEffect::Pauses;
 }
 
 std::optional<Finding> strike_defect(const History& history, const FaultRecord& fault) {

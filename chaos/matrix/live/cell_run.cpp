@@ -37,15 +37,9 @@ std::string names_of(const std::vector<std::string>& names) {
   return out;
 }
 
-Signal signal_of(CellBlow blow) {
-  switch (blow) {
-    case CellBlow::Term: return Signal::Term;
-    case CellBlow::Kill:
-    case CellBlow::Remove: return Signal::Kill;
-    case CellBlow::Pause: return Signal::Pause;
-    case CellBlow::PowerLoss: return Signal::PowerLoss;
-  }
-  return Signal::Kill;
+Fault fault_of(CellBlow blow) {
+  if (blow == CellBlow::Pause) return Fault("SIGSTOP");
+  return blow == CellBlow::Remove ? Fault("SIGKILL") : Fault(blow_name(blow));
 }
 
 }  // namespace
@@ -254,7 +248,7 @@ CellRun::Trouble CellRun::restart(ProcessName name) {
   kill.id = provocation_id_ = c_.next_fault_id();
   kill.victims = {name};
   kill.point = std::string(role_name(name.role)) + ".process.at_time";
-  kill.signal = Signal::Kill;
+  kill.fault = Fault("SIGKILL");
   kill.recover = {RecoverHow::Restart, 0};
   kill.over_budget = true;
   c_.faults().strike(kill, std::nullopt);
@@ -371,7 +365,7 @@ void CellRun::strike() {
   blow.point = cell_.point.point;
   blow.trigger_process = trigger_;
   blow.occurrence = static_cast<std::uint32_t>(remaining_);
-  blow.signal = signal_of(cell_.blow);
+  blow.fault = fault_of(cell_.blow);
   blow.recover.how = cell_.blow == CellBlow::Pause ? RecoverHow::Continue : RecoverHow::Restart;
   blow.recover.after_ms = held() ? kRecoverWhenTold : kRestartAfterMs;
   blow.over_budget = true;

@@ -103,11 +103,11 @@ class Cluster {
   // (Renewed). Of a replica that is down: its tables are removed, or are what keep_records()
   // kept.
   [[nodiscard]] Status take_records(ProcessName name, RecoverHow how, std::uint64_t fault_id);
-  // Makes a signer's token fail in this way (one of_token()), or no longer.
-  [[nodiscard]] Status set_token(ProcessName signer, std::optional<Signal> how);
+  // Makes a signer's token fail as this line of its control file says; empty: no longer.
+  [[nodiscard]] Status set_token(ProcessName signer, const std::string& line);
   // Calls of it that its module recorded as answered so, from `from` to `to`.
-  [[nodiscard]] std::uint64_t token_calls(ProcessName signer, Signal how, Instant from,
-                                          Instant to) const;
+  [[nodiscard]] std::int64_t token_calls(ProcessName signer, const std::string& answer,
+                                         Instant from, Instant to) const;
   // Fed by the supervisor's hooks.
   void on_event(ProcessName name, const std::string& event, const std::string& args);
 

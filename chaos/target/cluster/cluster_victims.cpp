@@ -15,16 +15,6 @@ std::string arm_line(const Arm& arm) {
   return "arm " + std::to_string(arm.id) + " " + arm.point + " " + std::to_string(arm.passes);
 }
 
-// They have no control channel to say that they began to stop: their orderly exit has to do.
-bool speaks(Role role) {
-  return role != Role::Etcd && role != Role::Bitcoind;
-}
-
-bool lost_its_power(const End& end) {
-  if (end.signal != SIGKILL || !end.lost) return false;
-  return end.lost->doubt.empty() && end.lost->writes_seen + end.lost->syncs_seen > 0;
-}
-
 }  // namespace
 
 ClusterVictims::ClusterVictims(runtime::EventLoop& loop, runtime::EventLog& log,
@@ -65,34 +55,29 @@ bool ClusterVictims::serving(const Victim& victim) const {
 
 // ---- striking ----
 
-int ClusterVictims::strike(const Victim& victim, Signal how) {
+ProcessName ClusterVictims::about_to_strike(const Victim& victim) {
   const ProcessName name = process_of(victim);
   if (name.role == Role::Bitcoind && struck_nodes_.insert(name).second)
     cluster_.note_node_height(name, "before");
-  if (!of_token(how) && !loses_message(how)) struck_.insert(name);
-  switch (how) {
-    case Signal::Kill:
-      return supervisor_.send_signal(name, SIGKILL);
-    case Signal::Term:
-      return supervisor_.send_signal(name, SIGTERM);
-    case Signal::Pause:
-      return supervisor_.send_signal(name, SIGSTOP);
-    case Signal::PowerLoss:
-      return supervisor_.cut_power(name);
-    case Signal::LoseRequest:
-    case Signal::LoseAnswer:
-      return -EOPNOTSUPP;  // of taps
-    case Signal::TokenRemoved:
-    case Signal::TokenSessionLost:
-    case Signal::TokenRefusing:
-    case Signal::TokenSlow:
-    case Signal::TokenHangs:
-      break;
-  }
-  // The process goes on; it counts as down until its token answers again and it says so.
-  const Status set = cluster_.set_token(name, how);
+  struck_.insert(name);
+  return name;
+}
+
+int ClusterVictims::signal(const Victim& victim, int number) {
+  return supervisor_.send_signal(about_to_strike(victim), number);
+}
+
+int ClusterVictims::cut_power(const Victim& victim) {
+  return supervisor_.cut_power(about_to_strike(victim));
+}
+
+// The process goes on; it counts as down until its token answers again and it says so.
+int ClusterVictims::fail_token(const Victim& victim, const std::string& fault,
+                               const std::string& control) {
+  const ProcessName name = process_of(victim);
+  const Status set = cluster_.set_token(name, control);
   if (set) {
-    supervisor_.token_goes(name, signal_name(how));
+    supervisor_.token_goes(name, fault);
     return 0;
   }
   runtime::EventFields fields;
@@ -101,25 +86,9 @@ int ClusterVictims::strike(const Victim& victim, Signal how) {
   return -EIO;
 }
 
-bool ClusterVictims::proves(const Victim& victim, Signal how, const End& end,
-                            bool wound_down) const {
-  const Role role = process_of(victim).role;
-  if (how == Signal::Kill) return end.signal == SIGKILL;
-  if (how == Signal::PowerLoss) return lost_its_power(end);
-  if (how != Signal::Term) return false;
-  // etcd's last act is to send itself the signal again (pkg/osutil).
-  if (role == Role::Etcd && end.signal == SIGTERM) return true;
-  return (wound_down || !speaks(role)) && end.code == 0;
-}
-
-std::uint64_t ClusterVictims::met(const Victim& victim, Signal how, Instant from,
-                                  Instant to) const {
-  return of_token(how) ? cluster_.token_calls(process_of(victim), how, from, to) : 0;
-}
-
-// By contract (docs/CONFIG.md) a signer whose module does not answer for its patience ends so.
-bool ClusterVictims::ends_by_meeting(const Victim&, Signal how, const End& end) const {
-  return how == Signal::TokenHangs && end.code == exit_code(ErrorKind::Preflight);
+std::int64_t ClusterVictims::token_calls(const Victim& victim, const std::string& answer,
+                                         Instant from, Instant to) const {
+  return cluster_.token_calls(process_of(victim), answer, from, to);
 }
 
 // ---- bringing back ----
@@ -170,14 +139,15 @@ Status ClusterVictims::start(ProcessName name) {
   return cluster_.restart(name, lines);
 }
 
-Status ClusterVictims::lift(const Victim& victim, Signal how) {
+Status ClusterVictims::resume(const Victim& victim) {
+  const int sent = supervisor_.send_signal(process_of(victim), SIGCONT);
+  if (sent == 0 || sent == -ESRCH) return {};  // it ended meanwhile, which is told
+  return Error{ErrorKind::Io, "SIGCONT could not be sent: " + std::to_string(sent)};
+}
+
+Status ClusterVictims::restore_token(const Victim& victim) {
   const ProcessName name = process_of(victim);
-  if (how == Signal::Pause) {
-    const int sent = supervisor_.send_signal(name, SIGCONT);
-    if (sent == 0 || sent == -ESRCH) return {};  // it ended meanwhile, which is told
-    return Error{ErrorKind::Io, "SIGCONT could not be sent: " + std::to_string(sent)};
-  }
-  Status given = cluster_.set_token(name, std::nullopt);
+  Status given = cluster_.set_token(name, "");
   supervisor_.token_returns(name);
   return given;
 }

@@ -1,8 +1,7 @@
 // The processes of a cluster as a run strikes them, and the points that they pass.
 //
 // Invariant: what the supervisor tells of a process reaches whoever watches under its name; points
-// that are armed for a process are in its control channel whenever it starts. What counts as the
-// proof of an end is decided here, by what each kind of process can show (rule fault-proof).
+// that are armed for a process are in its control channel whenever it starts.
 #pragma once
 
 #include <map>
@@ -28,15 +27,16 @@ class ClusterVictims final : public Victims, public Points {
   [[nodiscard]] std::vector<Victim> all() const override;
   [[nodiscard]] std::optional<pid_t> pid(const Victim& victim) const override;
   [[nodiscard]] bool serving(const Victim& victim) const override;
-  [[nodiscard]] int strike(const Victim& victim, Signal how) override;
-  [[nodiscard]] bool proves(const Victim& victim, Signal how, const End& end,
-                            bool wound_down) const override;
-  [[nodiscard]] std::uint64_t met(const Victim& victim, Signal how, Instant from,
-                                  Instant to) const override;
-  [[nodiscard]] bool ends_by_meeting(const Victim& victim, Signal how,
-                                     const End& end) const override;
+  [[nodiscard]] bool reports_exit_status() const override { return true; }
+  [[nodiscard]] int signal(const Victim& victim, int number) override;
+  [[nodiscard]] int cut_power(const Victim& victim) override;
+  [[nodiscard]] int fail_token(const Victim& victim, const std::string& fault,
+                               const std::string& control) override;
+  [[nodiscard]] std::int64_t token_calls(const Victim& victim, const std::string& answer,
+                                         Instant from, Instant to) const override;
   [[nodiscard]] Status bring_back(const Victim& victim) override;
-  [[nodiscard]] Status lift(const Victim& victim, Signal how) override;
+  [[nodiscard]] Status resume(const Victim& victim) override;
+  [[nodiscard]] Status restore_token(const Victim& victim) override;
   [[nodiscard]] Status keep_records(const Victim& victim) override;
   [[nodiscard]] Status take_records(const Victim& victim, RecoverHow how,
                                     std::uint32_t fault_id) override;
@@ -64,6 +64,7 @@ class ClusterVictims final : public Victims, public Points {
   void on_stop_continue(ProcessName name, bool stopped);
 
  private:
+  ProcessName about_to_strike(const Victim& victim);
   Status start(ProcessName name);
   [[nodiscard]] KeyBackup backup_of(ProcessName signer) const;
   Status restore_share(ProcessName name);

@@ -106,13 +106,9 @@ class SystemSubject final : public chaos::Subject,
   std::vector<Victim> all() const override;
   std::optional<pid_t> pid(const Victim& victim) const override;
   bool serving(const Victim& victim) const override { return members_.at(victim.name).up; }
-  int strike(const Victim& victim, chaos::Signal how) override;
-  bool proves(const Victim& victim, chaos::Signal how, const chaos::End&, bool) const override {
-    if (chaos::loses_message(how)) return true;  // only its tap tells such an end
-    return members_.at(victim.name).proven;
-  }
+  int signal(const Victim& victim, int number) override;
   Status bring_back(const Victim& victim) override;
-  Status lift(const Victim& victim, chaos::Signal how) override;
+  Status resume(const Victim& victim) override;
 
   // ---- Points
   void arm(const Victim& by, const chaos::Arm& arm) override;
@@ -137,7 +133,7 @@ class SystemSubject final : public chaos::Subject,
     Member(runtime::EventLoop& loop, const chaos::PartPlan& plan, const std::string& log)
         : part(loop, plan, log) {}
     Part part;
-    bool up = false, proven = false, is_node = false;
+    bool up = false, is_node = false;
     bool dying = false, killed = false;  // who is only told to end may need what is held for that
     pid_t paused = 0;                    // or about to be
     bool struck = false;                 // and not back since
@@ -397,12 +393,11 @@ bool SystemSubject::is_node(const Part& part) const {
   return found && runs_bitcoin(*found);
 }
 
-int SystemSubject::strike(const Victim& victim, chaos::Signal how) {
+int SystemSubject::signal(const Victim& victim, int number) {
   if (!open_) return -EAGAIN;
   before_fault();
   keep_taps();
-  if (how == chaos::Signal::Pause) return pause(victim.name);
-  if (how != chaos::Signal::Kill && how != chaos::Signal::Term) return -EOPNOTSUPP;
+  if (number == SIGSTOP) return pause(victim.name);
   Member& member = members_.at(victim.name);
   // A network would have heard of the newest payments; a node alone forgets them.
   member.is_node = is_node(member.part);
@@ -411,9 +406,8 @@ int SystemSubject::strike(const Victim& victim, chaos::Signal how) {
     trouble("part " + victim.name + " did not tell which payments it held when it was struck" +
             (why.empty() ? "" : ": " + why));
   }
-  member.proven = false;
   const Status sent =
-      member.part.strike(how == chaos::Signal::Kill ? SIGKILL : SIGTERM,
+      member.part.strike(number,
                          [this, name = victim.name](const Status& gone) { on_gone(name, gone); });
   chain_->mine_on();
   if (!sent) {
@@ -422,7 +416,7 @@ int SystemSubject::strike(const Victim& victim, chaos::Signal how) {
   }
   member.up = false;
   member.dying = member.struck = true;
-  member.killed = how == chaos::Signal::Kill;
+  member.killed = number == SIGKILL;
   member.awaited = member.started = false;
   return 0;
 }
@@ -455,7 +449,7 @@ void SystemSubject::on_paused(const std::string& name, const Status& paused) {
   if (paused) ends_->paused(victim_of(name));
 }
 
-Status SystemSubject::lift(const Victim& victim, chaos::Signal) {
+Status SystemSubject::resume(const Victim& victim) {
   Member& member = members_.at(victim.name);
   const Status goes_on = member.part.go_on();
   const pid_t pid = std::exchange(member.paused, 0);
@@ -474,7 +468,6 @@ Status SystemSubject::lift(const Victim& victim, chaos::Signal) {
 void SystemSubject::on_gone(const std::string& name, const Status& gone) {
   Member& member = members_.at(name);
   member.dying = false;
-  member.proven = gone.ok();
   if (!gone) trouble(gone.error().message);
   go_on();
   if (gone) ends_->ended(victim_of(name), {loop_.now(), {}, {}, {}});
@@ -624,7 +617,7 @@ void SystemSubject::go_on() {
 // dead.
 void SystemSubject::start_struck() {
   for (auto& [name, member] : members_) {
-    if (member.paused != 0) static_cast<void>(lift(victim_of(name), chaos::Signal::Pause));
+    if (member.paused != 0) static_cast<void>(resume(victim_of(name)));
     const bool tried = member.started && !member.awaited;
     if (!member.struck || tried ||
         !loop_.run_until([&one = member] { return !one.dying; }, kEndLimit))

@@ -1,5 +1,5 @@
 // Back from a victim's name to the process: see victim.h.
-#include "chaos/experiment/victim.h"
+#include "chaos/target/victim.h"
 
 #include "common/base/assert.h"
 #include "common/base/whole_number.h"

@@ -1,0 +1,45 @@
+// Rules held against the table of faults: see fault_rules.h.
+#include "chaos/experiment/fault_rules.h"
+
+#include <algorithm>
+
+#include "chaos/fault/fault_kind.h"
+
+namespace roulette::chaos {
+
+std::optional<PlanDefect> kind_defect(const FaultRule& rule) {
+  const std::string& name = rule.fault->name;
+  if (const auto& fitting = rule.fault->recoveries;
+      std::ranges::count(fitting, rule.recover.how) == 0) {
+    return PlanDefect{"/recover", name + " is not recovered by `" + recover_name(rule.recover.how) +
+                                      "`: leave `recover` out" +
+                                      (fitting.front() == RecoverHow::None
+                                           ? ""
+                                           : std::string(", or write `how: ") +
+                                                 recover_name(fitting.front()) + "`")};
+  }
+  FaultParameters given = rule.fault.parameters;
+  for (const FaultParameter& wanted : rule.fault->parameters) {
+    const auto value = given.extract(wanted.name);
+    if (value && value.mapped() >= wanted.least && value.mapped() <= wanted.most) continue;
+    return PlanDefect{"/" + wanted.name, name + " needs `" + wanted.name + "`, from " +
+                                             std::to_string(wanted.least) + " to " +
+                                             std::to_string(wanted.most)};
+  }
+  if (given.empty()) return std::nullopt;
+  const std::string& other = given.begin()->first;
+  return PlanDefect{"/" + other, name + " has no `" + other + "`: leave it out"};
+}
+
+std::uint32_t recovery_delay_ms(const Experiment& experiment, const FaultRule& rule,
+                                const std::string& victim) {
+  if (!experiment.system || rule.gives_delay || !rule.fault->ends_victim())
+    return rule.recover.after_ms;
+  const bool restarted_by_others =
+      std::ranges::any_of(experiment.system->parts, [&](const PartPlan& part) {
+        return part.name == victim && part.command.empty() && part.start.empty();
+      });
+  return restarted_by_others ? 0 : rule.recover.after_ms;
+}
+
+}  // namespace roulette::chaos

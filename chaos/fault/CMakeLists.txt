@@ -1,0 +1,13 @@
+# The kinds of fault, in the order of docs/FAULTS.md. NAME.cpp defines register_NAME().
+set(kinds kill.cpp terminate.cpp pause.cpp power_loss.cpp token_failure.cpp lose_message.cpp)
+
+foreach(source ${kinds})
+  cmake_path(GET source STEM kind)
+  string(APPEND DECLARATIONS "\nvoid register_${kind}(FaultTable& table);")
+  string(APPEND CALLS "\n  register_${kind}(table);")
+endforeach()
+configure_file(registered_faults.h.in
+  ${CMAKE_BINARY_DIR}/generated/chaos/fault/registered_faults.h @ONLY)
+add_library(roulette_chaos_fault STATIC fault_kind.cpp injection.cpp ${kinds})
+target_include_directories(roulette_chaos_fault PRIVATE ${CMAKE_BINARY_DIR}/generated)
+target_link_libraries(roulette_chaos_fault PUBLIC roulette_chaos_target)

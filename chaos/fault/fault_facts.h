@@ -1,0 +1,39 @@
+// What was done to one victim of a fault and what was seen of it: the fields of its line in
+// faults.ndjson (docs/RECORDS.md) from which its kind proves it. Times are monotonic.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "chaos/fault/fault.h"
+#include "chaos/fault/power/power_loss.h"
+#include "common/base/time.h"
+
+namespace roulette::chaos {
+
+// How late the exit of a signer may be seen whose token hung for longer than its timeout.
+inline constexpr Duration kTokenHangSlack = seconds(1);
+
+struct FaultFacts {
+  FaultParameters parameters;
+  std::int64_t send_result = -1, sent_us = 0;  // the result is 0 or -errno
+  std::optional<std::int64_t> wtermsig, exit_code, reaped_us, restarted_us, ready_us;
+  bool stopped = false, continued = false, shutdown_started = false, escalated = false;
+  std::optional<std::int64_t> token_calls, token_back_us;
+  std::optional<PowerLoss> dropped;
+};
+
+struct ProofTerms {
+  // Whether the target reports how a process ended. Before Linux 6.15 only its parent can.
+  bool exit_status = false;
+  std::string group;     // of the victim: its role in a cluster
+  bool recovers = true;  // false under `recover: {how: none}`
+};
+
+struct ProofDefect {
+  const char* code;        // of a finding
+  std::string doubt = {};  // its argument of that name, if it has one
+};
+
+}  // namespace roulette::chaos

@@ -1,0 +1,68 @@
+// The table, and what a fault does unless its kind says otherwise: see fault_kind.h.
+#include "chaos/fault/fault_kind.h"
+
+#include <algorithm>
+
+#include "chaos/fault/injection.h"
+#include "chaos/fault/registered_faults.h"
+#include "common/base/assert.h"
+
+namespace roulette::chaos {
+
+const FaultTable& fault_table() {
+  static const FaultTable kTable = registered_faults();
+  return kTable;
+}
+
+const FaultKind* find_fault(std::string_view name) {
+  for (const auto& kind : fault_table()) {
+    if (kind->name == name) return kind.get();
+  }
+  return nullptr;
+}
+
+Fault::Fault(std::string_view name) : kind_(find_fault(name)) {
+  ROULETTE_ASSERT(kind_ != nullptr);
+}
+
+std::string Fault::text() const {
+  std::string out = kind_->name;
+  for (const auto& [name, value] : parameters) out += " " + name + "=" + std::to_string(value);
+  return out;
+}
+
+bool FaultKind::applies_to(FaultTarget target) const {
+  return std::find(targets.begin(), targets.end(), target) != targets.end();
+}
+
+bool FaultKind::ended(Injection& run, const End& end) const {
+  if (!ends_victim()) return false;
+  run.record_end(end);
+  run.over = run.recover.how == RecoverHow::None;
+  if (run.over) return true;
+  // At once, so that all victims of the fault are without shares before the first has its own back.
+  const bool at_once = run.recover.how == RecoverHow::Restored;
+  if (at_once) run.take_records();
+  run.when_recovery_is_due([&run, at_once] {
+    if (!at_once) run.take_records();
+    run.restart();
+  });
+  return true;
+}
+
+void FaultKind::serves(Injection& run) const {
+  if (run.facts.restarted_us) run.recovered(last_moment);
+}
+
+std::vector<RecoverHow> restarts() {
+  return {RecoverHow::Restart,    RecoverHow::None,    RecoverHow::Wiped,
+          RecoverHow::RolledBack, RecoverHow::Renewed, RecoverHow::Restored};
+}
+
+std::optional<ProofDefect> not_gone(const FaultFacts& facts) {
+  if (!facts.reaped_us) return ProofDefect{"victim-not-gone"};
+  if (*facts.reaped_us < facts.sent_us) return ProofDefect{"victim-gone-before"};
+  return std::nullopt;
+}
+
+}  // namespace roulette::chaos

@@ -1,0 +1,104 @@
+// The table of faults. Each kind is one file of this folder, named once in its CMakeLists.txt.
+//
+// Invariant: only a kind's own file knows it by name. The parser, the engine, the judge and the
+// help text read its traits and call its functions; tests/unit/fault_table_test.cpp holds the
+// schemas and docs/FAULTS.md against the table.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "chaos/fault/fault.h"
+#include "chaos/fault/fault_facts.h"
+#include "chaos/target/recovery.h"
+
+namespace roulette::chaos {
+
+class Injection;
+struct End;
+
+enum class FaultTarget : std::uint8_t {
+  Process,  // of the built-in cluster
+  Token,    // the PKCS#11 token of one of its signers
+  Part,     // of a user's system
+  Tap,      // the message that a tap holds
+};
+
+// What the fault does to its victim's availability.
+enum class FaultEffect : std::uint8_t {
+  Kills,     // it runs no further instruction
+  Stops,     // it ends by itself
+  Pauses,    // it does nothing until it is resumed
+  Disables,  // it runs, but cannot do its work
+  Slows,     // it does its work, later
+  Message,   // one message is affected, and nothing is down
+};
+
+// A whole number that a rule with this fault must give.
+struct FaultParameter {
+  std::string name;
+  std::uint32_t least = 0, most = 0;
+};
+
+struct FaultTraits {
+  std::string name;     // in experiment files and records
+  std::string summary;  // for the help text and the reference page
+  std::string proof;    // what the records must show, likewise
+  std::string verb;     // before the victim's name: "Kill"
+  std::string noun;     // for counting: "2 kills"
+  FaultEffect effect = FaultEffect::Kills;
+  std::vector<FaultTarget> targets;
+  std::vector<RecoverHow> recoveries;  // the first is the default
+  std::vector<FaultParameter> parameters = {};
+  bool watches_writes = false;  // the victim must run under chaos/fault/power
+  // What the tool's log calls the end of the fault; empty where it logs none.
+  std::string last_moment = "ready";
+  std::string message_side = {};  // "request" or "answer", where it applies to only one
+  std::string tap_fate = {};      // what the tap itself must have recorded of the message
+  std::string token_answer = {};  // what the token itself must have recorded of each call
+  bool times_out = false;         // the victim exits when the fault outlasts its timeout
+};
+
+class FaultKind : public FaultTraits {
+ public:
+  explicit FaultKind(FaultTraits traits) : FaultTraits(std::move(traits)) {}
+  virtual ~FaultKind() = default;
+
+  [[nodiscard]] bool applies_to(FaultTarget target) const;
+  [[nodiscard]] bool ends_victim() const {
+    return effect == FaultEffect::Kills || effect == FaultEffect::Stops;
+  }
+
+  // Must call Injection::sent(), and see to it that the injection is over in the end.
+  virtual void inject(Injection& run) const = 0;
+  // Nothing if the facts prove the fault (rule fault-proof). The run and the judge both ask.
+  [[nodiscard]] virtual std::optional<ProofDefect> defect(const FaultFacts& facts,
+                                                          const ProofTerms& terms) const = 0;
+
+  // What the victim does while the injection is not over. A fault that ends its victim needs none
+  // of these: by default the victim is restarted as `recover` says.
+  // False: this fault did not cause that end, and the next one is asked.
+  virtual bool ended(Injection& run, const End& end) const;
+  virtual void serves(Injection& run) const;
+  virtual void paused(Injection& /*run*/, bool /*stopped*/) const {}
+  // Whether it explains an end that nobody ordered.
+  [[nodiscard]] virtual bool explains(const Injection& /*run*/, const End& /*end*/) const {
+    return false;
+  }
+};
+
+using FaultTable = std::vector<std::unique_ptr<const FaultKind>>;
+[[nodiscard]] const FaultTable& fault_table();
+[[nodiscard]] const FaultKind* find_fault(std::string_view name);  // null: there is none
+
+// For kinds that end their victim.
+[[nodiscard]] std::vector<RecoverHow> restarts();
+// Where exit statuses are not known, all that can be shown: it was there, and is gone.
+[[nodiscard]] std::optional<ProofDefect> not_gone(const FaultFacts& facts);
+
+}  // namespace roulette::chaos

@@ -1,0 +1,49 @@
+// One fault on one victim, from its injection until the victim is back: what a kind of fault works
+// with. The engine (chaos/run/faults.h) provides time and the log, so this module needs neither.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "chaos/fault/fault_facts.h"
+#include "chaos/target/points.h"
+#include "chaos/target/victims.h"
+
+namespace roulette::chaos {
+
+class Injection {
+ public:
+  Injection(Victims& all_victims, Points& all_points) : victims(all_victims), points(all_points) {}
+  virtual ~Injection() = default;
+
+  [[nodiscard]] virtual Instant now() const = 0;
+  virtual void after(Duration delay, std::function<void()> action) = 0;
+  virtual void when_recovery_is_due(std::function<void()> action) = 0;
+  virtual void log(const std::string& moment) = 0;
+  // Logs the event if `status` is an error.
+  virtual void report(const char* event, const Status& status) = 0;
+  // Why the fault did not happen, or cannot be proven.
+  virtual void doubt(std::string why) = 0;
+
+  // Records the time and result (0 or -errno) of the injection. One that failed is over.
+  void sent(int result);
+  void failed(int result);
+  void record_end(const End& end);
+  void take_records();  // where `recover` says so
+  void restart();
+  // The victim works again, and the injection is over.
+  void recovered(const std::string& moment);
+
+  Victims& victims;
+  Points& points;
+  std::uint32_t fault_id = 0;
+  Victim victim;
+  std::optional<Hit> hit;
+  Recover recover;
+  FaultFacts facts;
+  bool records_taken = false;
+  bool over = false;  // nothing more will happen to it
+};
+
+}  // namespace roulette::chaos

@@ -1,0 +1,61 @@
+// SIGSTOP: the victim stands still until it is resumed.
+#include <csignal>
+
+#include "chaos/fault/fault_kind.h"
+#include "chaos/fault/injection.h"
+
+namespace roulette::chaos {
+namespace {
+
+class Pause final : public FaultKind {
+ public:
+  Pause()
+      : FaultKind({.name = "SIGSTOP",
+                   .summary = "Pause the process, and resume it with SIGCONT.",
+                   .proof = "The kernel reported it stopped, and later running.",
+                   .verb = "Pause",
+                   .noun = "pause",
+                   .effect = FaultEffect::Pauses,
+                   .targets = {FaultTarget::Process, FaultTarget::Part},
+                   .recoveries = {RecoverHow::Continue, RecoverHow::None},
+                   .last_moment = "continued"}) {}
+
+  void inject(Injection& run) const override { run.sent(run.victims.signal(run.victim, SIGSTOP)); }
+
+  void paused(Injection& run, bool stopped) const override {
+    if (!stopped) {
+      run.facts.continued = true;
+      return run.recovered(last_moment);
+    }
+    run.log("stopped");
+    run.facts.stopped = true;
+    run.over = run.recover.how == RecoverHow::None;
+    if (run.over) return;
+    run.when_recovery_is_due([&run] {
+      if (!run.over) run.report("restart_failed", run.victims.resume(run.victim));
+    });
+  }
+
+  // Another fault ended the paused victim.
+  bool ended(Injection& run, const End& /*end*/) const override {
+    run.over = true;
+    return false;
+  }
+
+  [[nodiscard]] std::optional<ProofDefect> defect(const FaultFacts& facts,
+                                                  const ProofTerms& terms) const override {
+    if (facts.stopped && facts.continued) return std::nullopt;
+    if (!terms.exit_status) return ProofDefect{"victim-not-paused"};
+    if (!facts.stopped) return ProofDefect{"not-stopped"};
+    if (terms.recovers) return ProofDefect{"not-continued"};
+    return std::nullopt;
+  }
+};
+
+}  // namespace
+
+void register_pause(FaultTable& table) {
+  table.push_back(std::make_unique<Pause>());
+}
+
+}  // namespace roulette::chaos

@@ -1,0 +1,104 @@
+// The schemas and the reference page say what the table of faults says.
+#include <algorithm>
+#include <catch2/catch.hpp>
+#include <fstream>
+#include <nlohmann/json.hpp>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "chaos/fault/fault_kind.h"
+
+using namespace roulette::chaos;
+using nlohmann::json;
+
+namespace {
+
+std::ifstream document(const std::string& name) {
+  std::ifstream file(ROULETTE_SOURCE_DIR "/docs/" + name);
+  REQUIRE(file.good());
+  return file;
+}
+
+// The keys that a rule under `faults` may have.
+json fault_keys(const std::string& schema) {
+  return json::parse(document("schemas/" + schema)).at("definitions").at("fault").at("properties");
+}
+
+std::set<std::string> names_of(const std::vector<FaultTarget>& targets) {
+  std::set<std::string> names;
+  for (const auto& kind : fault_table()) {
+    if (std::ranges::any_of(targets, [&](FaultTarget one) { return kind->applies_to(one); }))
+      names.insert(kind->name);
+  }
+  return names;
+}
+
+std::set<std::string> admitted(const json& key) {
+  return key.at("enum").get<std::set<std::string>>();
+}
+
+std::string row_of(const FaultKind& kind) {
+  const char* const target_names[] = {"cluster process", "signer's token", "part", "tap"};
+  std::string targets;
+  for (const FaultTarget target : kind.targets)
+    targets += (targets.empty() ? "" : ", ") + std::string(target_names[static_cast<int>(target)]);
+  std::string parameters;
+  for (const FaultParameter& one : kind.parameters) {
+    parameters += " `" + one.name + "`: " + std::to_string(one.least) + " to " +
+                  std::to_string(one.most) + ".";
+  }
+  return "| `" + kind.name + "` | " + targets + " | " + kind.summary + parameters + " | `" +
+         recover_name(kind.recoveries.front()) + "` | " + kind.proof + " |";
+}
+
+}  // namespace
+
+TEST_CASE("the schemas admit exactly the faults of the table, each for its targets") {
+  const json cluster = fault_keys("experiment.schema.json");
+  const json system = fault_keys("system.schema.json");
+  CHECK(admitted(cluster.at("signal")) == names_of({FaultTarget::Process, FaultTarget::Token}));
+  CHECK(admitted(system.at("signal")) == names_of({FaultTarget::Part}));
+  CHECK(admitted(system.at("do")) == names_of({FaultTarget::Tap}));
+  CHECK(admitted(cluster.at("recover").at("properties").at("how")) ==
+        std::set<std::string>(kRecoverNames.begin(), kRecoverNames.end()));
+}
+
+TEST_CASE("the schemas give each parameter of a fault the limits of the table") {
+  std::set<std::string> names;
+  for (const auto& kind : fault_table()) {
+    INFO(kind->name);
+    CHECK(names.insert(kind->name).second);
+    for (const FaultTarget target : kind->targets) {
+      const bool of_system = target == FaultTarget::Part || target == FaultTarget::Tap;
+      const json keys = fault_keys(of_system ? "system.schema.json" : "experiment.schema.json");
+      for (const FaultParameter& one : kind->parameters) {
+        CHECK(keys.value(one.name, json()) ==
+              json{{"type", "integer"}, {"minimum", one.least}, {"maximum", one.most}});
+      }
+    }
+  }
+}
+
+TEST_CASE("the reference page has one row for each fault of the table") {
+  std::vector<std::string> expected;
+  for (const auto& kind : fault_table()) expected.push_back(row_of(*kind));
+  std::vector<std::string> rows;
+  std::ifstream page = document("FAULTS.md");
+  for (std::string line; std::getline(page, line) && line != "## Recovery";) {
+    if (line.starts_with("| `")) rows.push_back(line);
+  }
+  CHECK_THAT(rows, Catch::Equals(expected));
+}
+
+TEST_CASE("no fault is proven by a record in which nothing happened") {
+  for (const auto& kind : fault_table()) {
+    for (const bool exit_status : {false, true}) {
+      INFO(kind->name);
+      FaultFacts sent;
+      sent.send_result = 0;
+      for (const FaultParameter& one : kind->parameters) sent.parameters[one.name] = one.least;
+      CHECK(kind->defect(sent, {exit_status, "signer", true}).has_value());
+    }
+  }
+}
