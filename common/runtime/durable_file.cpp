@@ -13,22 +13,10 @@
 #include <string>
 #include <vector>
 
+#include "common/runtime/descriptor.h"
+
 namespace roulette::runtime {
 namespace {
-
-class Descriptor {
- public:
-  explicit Descriptor(int fd) : fd_(fd) {}
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
-  ~Descriptor() {
-    if (fd_ >= 0) ::close(fd_);
-  }
-  [[nodiscard]] int get() const { return fd_; }
-
- private:
-  int fd_;
-};
 
 Error system_error(const std::filesystem::path& path, const char* what) {
   return Error{ErrorKind::Io, path.string() + ": " + what + ": " + std::strerror(errno)};

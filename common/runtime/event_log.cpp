@@ -15,9 +15,9 @@
 #include <cmath>
 #include <cstdio>
 #include <cstring>
-#include <ctime>
 
 #include "common/base/assert.h"
+#include "common/runtime/clock.h"
 
 namespace roulette::runtime {
 namespace {
@@ -38,12 +38,6 @@ bool plain_key(std::string_view key) {
     if (!ok) return false;
   }
   return !key.empty();
-}
-
-std::int64_t clock_us(clockid_t clock) {
-  timespec t{};
-  ::clock_gettime(clock, &t);
-  return std::int64_t{t.tv_sec} * 1000000 + t.tv_nsec / 1000;
 }
 
 }  // namespace

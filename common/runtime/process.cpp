@@ -21,6 +21,7 @@
 #include <string>
 
 #include "common/base/assert.h"
+#include "common/runtime/clock.h"
 #include "common/runtime/event_loop.h"
 
 namespace roulette::runtime {
@@ -129,10 +130,6 @@ BootId draw_boot_id(EntropySource& entropy) {
   return BootId(bytes);
 }
 
-std::int64_t wall_clock_us() {
-  timespec t{};
-  ::clock_gettime(CLOCK_REALTIME, &t);
-  return std::int64_t{t.tv_sec} * 1000000 + t.tv_nsec / 1000;
-}
+std::int64_t wall_clock_us() { return clock_us(CLOCK_REALTIME); }
 
 }  // namespace roulette::runtime
