@@ -104,7 +104,7 @@ bool OrderedLog::snapshots_follow() const {
 // ---- the archive ----
 
 void OrderedLog::keep_page(const Hash32& name, const Bytes& bytes) {
-  if (pages_.emplace(name, bytes).second) ++counts_.archive_pages;
+  pages_.emplace(name, bytes);
 }
 
 const Bytes* OrderedLog::page(const Hash32& name) const {

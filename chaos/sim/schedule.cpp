@@ -4,11 +4,17 @@
 #include "chaos/sim/schedule.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "chaos/experiment/prng.h"
 
 namespace roulette::sim {
 namespace {
+
+bool loses_journal(const Fault& fault) {
+  return (fault.kind == FaultKind::RollBack || fault.kind == FaultKind::Wipe) &&
+         fault.a.role == Role::Signer;
+}
 
 class Drawing {
  public:
@@ -305,10 +311,7 @@ class Drawing {
   // few lose it for that alone, early, so that payments are still to be signed behind it.
   void provisioning() {
     std::vector<Fault> lost;
-    for (const Fault& fault : schedule_.faults) {
-      const bool goes = fault.kind == FaultKind::RollBack || fault.kind == FaultKind::Wipe;
-      if (goes && fault.a.role == Role::Signer) lost.push_back(fault);
-    }
+    std::ranges::copy_if(schedule_.faults, std::back_inserter(lost), loses_journal);
     if (prng_.below(lost.empty() ? 12 : 2) != 0) return;
     if (lost.empty()) {
       Fault wipe = fault_of(prng_.below(2) == 0 ? FaultKind::Wipe : FaultKind::RollBack);
@@ -363,12 +366,7 @@ class Drawing {
     const auto move = std::find_if(schedule_.faults.begin(), schedule_.faults.end(),
                                    [](const Fault& f) { return f.kind == FaultKind::Reprovision; });
     if (move == schedule_.faults.end() || prng_.below(2) == 0) return;
-    const auto lost = std::find_if(schedule_.faults.begin(), schedule_.faults.end(),
-                                   [](const Fault& f) {
-                                     return (f.kind == FaultKind::RollBack ||
-                                             f.kind == FaultKind::Wipe) &&
-                                            f.a.role == Role::Signer;
-                                   });
+    const auto lost = std::ranges::find_if(schedule_.faults, loses_journal);
     if (lost == schedule_.faults.end()) return;
     if (prng_.below(4) != 0) {
       lost->at = milliseconds(prng_.between(1, 80));

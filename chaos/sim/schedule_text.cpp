@@ -5,6 +5,7 @@
 #include <array>
 
 #include "chaos/sim/schedule.h"
+#include "common/base/strings.h"
 #include "common/base/whole_number.h"
 #include "common/crypto/schemes.h"
 #include "common/wire/commands.h"
@@ -191,10 +192,8 @@ std::string_view next_word(std::string_view& text) {
 Result<Fault> parse_fault(std::string_view text, std::size_t line) {
   Fault fault;
   const std::string_view kind = next_word(text);
-  std::size_t i = 0;
-  while (i < kKinds.size() && kind != kKinds[i]) ++i;
-  if (i == kKinds.size()) return refused(line, "no kind of fault: '" + std::string(kind) + "'");
-  fault.kind = static_cast<FaultKind>(i);
+  if (!read_name(kind, kKinds, fault.kind))
+    return refused(line, "no kind of fault: '" + std::string(kind) + "'");
   for (auto word = next_word(text); !word.empty(); word = next_word(text)) {
     const auto equals = word.find('=');
     bool known = false;
@@ -226,11 +225,7 @@ std::optional<SimScheme> scheme_named(std::string_view name) {
   return read(name, scheme) ? std::optional(scheme) : std::nullopt;
 }
 
-std::string scheme_list() {
-  std::string out;
-  for (const char* name : kSchemes) out += (out.empty() ? "" : ", ") + std::string(name);
-  return out;
-}
+std::string scheme_list() { return joined(kSchemes, ", "); }
 
 const char* fault_kind_name(FaultKind kind) { return kKinds[static_cast<std::size_t>(kind)]; }
 

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/sim/required_probes.h"
+#include "common/base/json_text.h"
 
 namespace roulette::sim {
 
@@ -46,15 +47,14 @@ std::string encode_record(const SeedRecord& record) {
   for (const Violation& violation : record.violations) {
     violations.push_back({violation.id, violation.text});
   }
-  return json{{"seed", record.seed},
-              {"withdrawals", record.withdrawals},
-              {"faults", record.faults_fired},
-              {"events", record.events},
-              {"hash", record.trace_hash},
-              {"unseed", record.unseed},
-              {"probes", record.probes},
-              {"violations", std::move(violations)}}
-      .dump(-1, ' ', false, json::error_handler_t::replace);
+  return json_line(json{{"seed", record.seed},
+                        {"withdrawals", record.withdrawals},
+                        {"faults", record.faults_fired},
+                        {"events", record.events},
+                        {"hash", record.trace_hash},
+                        {"unseed", record.unseed},
+                        {"probes", record.probes},
+                        {"violations", std::move(violations)}});
 }
 
 Result<SeedRecord> decode_record(const std::string& text) {

@@ -8,6 +8,8 @@
 #include <charconv>
 #include <set>
 
+#include "common/base/strings.h"
+
 namespace roulette::sim {
 namespace {
 
@@ -27,12 +29,6 @@ Lines split(const std::string& text, char at) {
   return parts;
 }
 
-std::string join(const Lines& lines, const char* with) {
-  std::string text;
-  for (const std::string& line : lines) text += (text.empty() ? "" : with) + line;
-  return text;
-}
-
 struct Text {
   Lines options;
   Lines faults;
@@ -46,7 +42,7 @@ struct Text {
     return text;
   }
   [[nodiscard]] std::string whole() const {
-    return join(options, "\n") + "\n" + join(faults, "\n") + "\n";
+    return joined(options, "\n") + "\n" + joined(faults, "\n") + "\n";
   }
 };
 
@@ -144,7 +140,7 @@ class Shrinker {
         if (word >= words.size()) break;
         words.erase(words.begin() + static_cast<std::ptrdiff_t>(word));
         Text candidate = text_;
-        candidate.faults[fault] = join(words, " ");
+        candidate.faults[fault] = joined(words, " ");
         if (attempt(candidate)) smaller = true;
         else ++word;
       }

@@ -42,10 +42,8 @@ bool Budget::allows_another(Role role) const {
   return false;
 }
 
-bool Budget::may_strike(const Seat& seat) {
-  if (!seat.at_work() || seat.weak > 0 || allows_another(seat.name.role)) return true;
-  ++counts_.skipped_strikes;
-  return false;
+bool Budget::may_strike(const Seat& seat) const {
+  return !seat.at_work() || seat.weak > 0 || allows_another(seat.name.role);
 }
 
 // Never more than may be lost for good, whatever the budget says: the end needs a quorum.

@@ -14,7 +14,7 @@ class Budget : Part {
  public:
   Budget(Ground& ground, const Seats& seats) : Part(ground), seats_(seats) {}
 
-  [[nodiscard]] bool may_strike(const Seat& seat);  // counts what it forbids
+  [[nodiscard]] bool may_strike(const Seat& seat) const;
   [[nodiscard]] bool may_retire(Role role) const;
   [[nodiscard]] bool may_lose_journal(const SignerSeat& signer) const;
   // How many more replicas may be altered or leave for good. Checkpoints promise nothing without a

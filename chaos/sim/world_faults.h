@@ -1,7 +1,7 @@
 // Every kind of fault, from the schedule's element to what happens in the world.
 //
-// Invariant: a fault that the budget forbids does not happen and is counted as skipped; what lasts
-// is one window that ends by itself. A process that a window weakens counts as down for the budget.
+// Invariant: a fault that the budget forbids does not happen; what lasts is one window that ends by
+// itself. A process that a window weakens counts as down for the budget.
 #pragma once
 
 #include "chaos/sim/world_part.h"

@@ -97,10 +97,8 @@ void LogEngine::read_barrier(LedgerSeat& seat, const ledger::ReadBarrier& order)
       if (s->life == life) processes_.step(*s, ledger::Event{ledger::BarrierDone{number, index}});
     });
   };
-  if (windows_.find(FaultKind::NoLeader) != nullptr || windows_.blocked(seat.name, kLog) ||
-      windows_.blocked(kLog, seat.name)) {
+  if (windows_.find(FaultKind::NoLeader) || windows_.separated(seat.name, kLog))
     return answer(kLogDeadline, std::nullopt);
-  }
   agenda_.after(network_.hop(seat.name, kLog), [this, answer, s = &seat] {
     const std::uint64_t head = log_.size();
     answer(network_.hop(kLog, s->name), s->watching ? std::optional(head) : std::nullopt);

@@ -17,34 +17,6 @@ constexpr Duration kReconnect = milliseconds(5);
 constexpr Range kLate{milliseconds(200), milliseconds(600)};  // a segment is sent again
 constexpr Range kRetransmit{{}, milliseconds(200)};   // after a partition heals
 
-signer::Event connected(const signer::Signer&, ConnectionId id, const ProcessName& peer,
-                        BootId boot) {
-  return signer::PeerConnected{id, peer, boot};
-}
-coordinator::Event connected(const coordinator::Coordinator&, ConnectionId id,
-                             const ProcessName& peer, BootId boot) {
-  return coordinator::PeerConnected{id, peer, boot};
-}
-ledger::Event connected(const ledger::Ledger&, ConnectionId id, const ProcessName& peer,
-                        BootId boot) {
-  return ledger::PeerConnected{id, peer, boot};
-}
-signer::Event lost(const signer::Signer&, ConnectionId id) { return signer::PeerLost{id}; }
-coordinator::Event lost(const coordinator::Coordinator&, ConnectionId id) {
-  return coordinator::PeerLost{id};
-}
-ledger::Event lost(const ledger::Ledger&, ConnectionId id) { return ledger::PeerLost{id}; }
-signer::Event received(const signer::Signer&, ConnectionId id, wire::Message&& message) {
-  return signer::MessageReceived{id, std::move(message)};
-}
-coordinator::Event received(const coordinator::Coordinator&, ConnectionId id,
-                            wire::Message&& message) {
-  return coordinator::MessageReceived{id, std::move(message)};
-}
-ledger::Event received(const ledger::Ledger&, ConnectionId id, wire::Message&& message) {
-  return ledger::MessageReceived{id, std::move(message)};
-}
-
 // As the live hosts: a coordinator calls signers and replicas; of equals the higher number calls.
 bool dials(const ProcessName& from, const ProcessName& to) {
   if (from.role == Role::Coordinator && to.role != Role::Coordinator) return true;
@@ -102,7 +74,7 @@ void Network::dial_later(Seat& from, Seat& to, Duration delay) {
 // Nothing is retried here: a boot, a resume, a lost connection and a healed partition dial again.
 void Network::dial(Seat& from, Seat& to) {
   if (!from.up || !to.up || from.paused || to.paused) return;
-  if (windows_.blocked(from.name, to.name) || windows_.blocked(to.name, from.name)) return;
+  if (windows_.separated(from.name, to.name)) return;
   for (const auto& [id, link] : from.links) {
     if (link->ends[0] == &from && link->ends[1] == &to) return;  // it knows of no end yet
   }
@@ -123,10 +95,8 @@ void Network::dial(Seat& from, Seat& to) {
     const Seat& other = *ends[1 - end];
     processes_.when_running(*ends[end],
                             [this, end = ends[end], &other] { witness_.reconnected(*end, other); });
-    Seats::with(*ends[end], [&](auto& concrete) {
-      processes_.step(concrete,
-                      connected(*concrete.machine, link->ids[end], other.name, boots[1 - end]));
-    });
+    processes_.step_any<signer::PeerConnected, coordinator::PeerConnected, ledger::PeerConnected>(
+        *ends[end], link->ids[end], other.name, boots[1 - end]);
   }
 }
 
@@ -187,9 +157,9 @@ void Network::arrive(const LinkPtr& link, std::size_t to) {
   if (receiver.name.role == Role::Coordinator) {
     note_arrival(static_cast<CoordinatorSeat&>(receiver), link->ends[1 - to]->name, *item.message);
   }
-  Seats::with(receiver, [&](auto& concrete) {
-    processes_.step(concrete, received(*concrete.machine, link->ids[to], std::move(*item.message)));
-  });
+  processes_
+      .step_any<signer::MessageReceived, coordinator::MessageReceived, ledger::MessageReceived>(
+          receiver, link->ids[to], std::move(*item.message));
 }
 
 void Network::note_arrival(CoordinatorSeat& receiver, ProcessName from,
@@ -210,9 +180,8 @@ void Network::lose_end(const LinkPtr& link, std::size_t end) {
   seat.links.erase(link->ids[end]);
   processes_.when_running(
       seat, [this, &seat, &other = *link->ends[1 - end]] { witness_.reconnected(seat, other); });
-  Seats::with(seat, [&](auto& concrete) {
-    processes_.step(concrete, lost(*concrete.machine, link->ids[end]));
-  });
+  processes_.step_any<signer::PeerLost, coordinator::PeerLost, ledger::PeerLost>(
+      seat, link->ids[end]);
   if (end == 0) dial_later(seat, *link->ends[1], kReconnect);
 }
 

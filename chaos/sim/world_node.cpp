@@ -113,7 +113,7 @@ bool Node::kill(Duration down) {
     const std::vector<Hash32>& txids = chain_.blocks()[i].txids;
     unmined_.insert(txids.begin(), txids.end());
   }
-  counts_.unmined_blocks += chain_.kill();
+  chain_.kill();
   const std::size_t left = payments(chain_);
   counts_.unmined_payments += before - left;
   if (before > left && height - chain_.blocks().size() >= genesis_.settle_depth) {

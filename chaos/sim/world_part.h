@@ -41,9 +41,7 @@ struct Counts {
   std::size_t stops = 0;
   std::size_t late_stops = 0;  // not drained within the grace
   std::size_t pauses = 0;
-  std::size_t skipped_strikes = 0;  // over the budget
   std::size_t node_kills = 0;
-  std::size_t unmined_blocks = 0;
   std::size_t unmined_payments = 0;
   std::size_t cut_links = 0;
   std::size_t half_open = 0;
@@ -60,9 +58,8 @@ struct Counts {
   std::size_t lies = 0;     // of signers
   std::size_t attacks = 0;  // of coordinators
   std::size_t client_lies = 0;
-  std::size_t altered = 0;    // replicas
-  std::size_t snapshots = 0;  // complete ones
-  std::size_t archive_pages = 0;
+  std::size_t altered = 0;       // replicas
+  std::size_t snapshots = 0;     // complete ones
   std::size_t trims = 0;         // by replicas
   std::size_t forced_trims = 0;  // by faults
   std::size_t damaged_snapshots = 0;

@@ -14,25 +14,6 @@ namespace {
 
 constexpr std::size_t kIdleAlarms = 100;  // in a row, without time passing: a machine that spins
 
-signer::Event deadline(const SignerSeat&) {
-  return signer::DeadlineReached{};
-}
-coordinator::Event deadline(const CoordinatorSeat&) {
-  return coordinator::DeadlineReached{};
-}
-ledger::Event deadline(const LedgerSeat&) {
-  return ledger::DeadlineReached{};
-}
-signer::Event shutdown(const SignerSeat&) {
-  return signer::ShutdownRequested{};
-}
-coordinator::Event shutdown(const CoordinatorSeat&) {
-  return coordinator::ShutdownRequested{};
-}
-ledger::Event shutdown(const LedgerSeat&) {
-  return ledger::ShutdownRequested{};
-}
-
 }  // namespace
 
 // ---- steps ----
@@ -90,7 +71,8 @@ void Processes::set_alarm(SeatType& seat) {
     if (!seat.up || seat.life != life || seat.alarm != at) return;
     seat.alarm.reset();
     if (seat.due && *seat.due <= agenda_.now())
-      step(seat, deadline(seat));
+      step_any<signer::DeadlineReached, coordinator::DeadlineReached, ledger::DeadlineReached>(
+          seat);
     else
       set_alarm(seat);
   });
@@ -204,7 +186,8 @@ void Processes::stop(Seat& seat, Duration down) {
   seat.stop_asked = agenda_.now();
   agenda_.after({}, [this, &seat, life = seat.life] {
     if (seat.life != life || !seat.up) return;
-    Seats::with(seat, [this](auto& concrete) { step(concrete, shutdown(concrete)); });
+    step_any<signer::ShutdownRequested, coordinator::ShutdownRequested, ledger::ShutdownRequested>(
+        seat);
   });
   agenda_.after(limits::kDrain, [this, &seat, life = seat.life] {
     if (seat.life != life || !seat.up) return;

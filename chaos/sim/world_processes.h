@@ -8,6 +8,7 @@
 
 #include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "chaos/sim/world_budget.h"
@@ -45,6 +46,16 @@ class Processes : Part {
   // Does nothing to one that is down; one that is paused takes the event when it goes on.
   template <class SeatType, class Event>
   void step(SeatType& seat, const Event& event);
+  // Steps any seat with the one of these three events that its role takes, made of `fields`.
+  template <class OfSigner, class OfCoordinator, class OfLedger, class... Fields>
+  void step_any(Seat& seat, Fields... fields) {
+    if (seat.name.role == Role::Signer)
+      return step(static_cast<SignerSeat&>(seat), signer::Event{OfSigner{std::move(fields)...}});
+    if (seat.name.role == Role::Ledger)
+      return step(static_cast<LedgerSeat&>(seat), ledger::Event{OfLedger{std::move(fields)...}});
+    step(static_cast<CoordinatorSeat&>(seat),
+         coordinator::Event{OfCoordinator{std::move(fields)...}});
+  }
   void when_running(Seat& seat, std::function<void()> action);
   // Executes the effect as the next numbered place. False: the process is dead now.
   bool at_place(Seat& seat, const char* effect, const char* subject,

@@ -82,8 +82,7 @@ void StoreOrders::read_snapshot(LedgerSeat& seat, const ledger::ReadSnapshot& or
       processes_.step(*s, ledger::Event{answer});
     });
   };
-  const bool silent = windows_.find(FaultKind::NoLeader) != nullptr ||
-                      windows_.blocked(seat.name, kLog) || windows_.blocked(kLog, seat.name);
+  const bool silent = windows_.find(FaultKind::NoLeader) || windows_.separated(seat.name, kLog);
   if (silent) return tell(agenda_.now() + kLogDeadline, {order.order, std::nullopt});
   agenda_.after(draw(options_.engine), [this, s = &seat, tell, order] {
     ledger::SnapshotRead answer{order.order, log_.newest(order.at_most)};
@@ -112,8 +111,7 @@ void StoreOrders::read_page(LedgerSeat& seat, const ledger::ReadPage& order) {
       processes_.step(*s, ledger::Event{answer});
     });
   };
-  const bool silent = windows_.find(FaultKind::NoLeader) != nullptr ||
-                      windows_.blocked(seat.name, kLog) || windows_.blocked(kLog, seat.name);
+  const bool silent = windows_.find(FaultKind::NoLeader) || windows_.separated(seat.name, kLog);
   if (silent) return tell(kLogDeadline, false);
   tell(draw(options_.engine), true);
 }

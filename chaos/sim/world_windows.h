@@ -33,6 +33,9 @@ class Windows : Part {
 
   // Until when partitions let nothing through from one to the other; nothing: they do.
   [[nodiscard]] std::optional<Instant> blocked(ProcessName from, ProcessName to) const;
+  [[nodiscard]] bool separated(ProcessName a, ProcessName b) const {  // in either direction
+    return blocked(a, b) || blocked(b, a);
+  }
   [[nodiscard]] Duration slowed(Duration delay, ProcessName from, ProcessName to) const;
 
   // No fault begins from here on; those that last go on to their ends.
