@@ -5,10 +5,8 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/file.h>
-#include <unistd.h>
 
 #include <string>
-#include <utility>
 
 namespace roulette::runtime {
 
@@ -22,17 +20,6 @@ Result<FolderLock> FolderLock::take(const std::filesystem::path& folder) {
                               ? "another process works in this folder: stop it first"
                               : ::strerror(errno);
   return Error{ErrorKind::Preflight, folder.string() + ": " + why};
-}
-
-FolderLock::FolderLock(FolderLock&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
-
-FolderLock& FolderLock::operator=(FolderLock&& other) noexcept {
-  std::swap(fd_, other.fd_);
-  return *this;
-}
-
-FolderLock::~FolderLock() {
-  if (fd_ >= 0) ::close(fd_);
 }
 
 }  // namespace roulette::runtime

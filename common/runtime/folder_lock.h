@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "common/base/result.h"
+#include "common/runtime/descriptor.h"
 
 namespace roulette::runtime {
 
@@ -14,13 +15,10 @@ class FolderLock {
  public:
   // The folder must exist. Held by another process: ErrorKind::Preflight, naming the folder.
   [[nodiscard]] static Result<FolderLock> take(const std::filesystem::path& folder);
-  FolderLock(FolderLock&& other) noexcept;
-  FolderLock& operator=(FolderLock&& other) noexcept;
-  ~FolderLock();
 
  private:
   explicit FolderLock(int fd) : fd_(fd) {}
-  int fd_ = -1;
+  Descriptor fd_;
 };
 
 }  // namespace roulette::runtime

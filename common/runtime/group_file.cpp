@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/strings.h"
 #include "common/bitcoin/spend.h"
 #include "common/runtime/config_file.h"
 #include "common/runtime/durable_file.h"
@@ -20,10 +21,7 @@ constexpr const char* kFormat = "roulette-group";
 constexpr int kVersion = 1;
 
 std::string known_versions() {
-  std::string out;
-  for (const crypto::SchemeKind& kind : crypto::all_schemes())
-    out += (out.empty() ? "" : ", ") + std::string(kind.facts().version);
-  return out;
+  return joined(crypto::all_schemes(), ", ", [](const auto& kind) { return kind.facts().version; });
 }
 
 }  // namespace

@@ -25,6 +25,7 @@
 #include <vector>
 
 #include "common/base/assert.h"
+#include "common/base/bytes.h"
 #include "common/base/freed_by.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_link.h"
@@ -35,7 +36,6 @@ namespace {
 namespace asio = boost::asio;
 using boost::system::error_code;
 
-constexpr std::string_view kNotSent = "not sent: ";
 constexpr std::string_view kNoGrpc = "not sent: it serves no gRPC";
 constexpr std::string_view kProtocols = "\x02h2\x08http/1.1";  // ALPN's wire format
 constexpr std::size_t kPrefixBytes = 5;  // of a message: whether compressed, and its length
@@ -50,14 +50,6 @@ constexpr std::array<const char*, 17> kStatusNames = {
     "ABORTED",   "OUT_OF_RANGE",   "UNIMPLEMENTED",     "INTERNAL",           "UNAVAILABLE",
     "DATA_LOSS", "UNAUTHENTICATED"};
 
-Error network_error(std::string message) {
-  return {ErrorKind::Network, std::move(message)};
-}
-
-const std::string& host_of(const GrpcClient::Options& options) {
-  return options.host.empty() ? options.address : options.host;
-}
-
 std::string with_prefix(const std::string& message) {
   const auto size = static_cast<std::uint32_t>(message.size());
   std::string out(1, '\0');
@@ -65,20 +57,13 @@ std::string with_prefix(const std::string& message) {
   return out + message;
 }
 
-int digit_of(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 // grpc-message is percent-encoded; what does not parse stays as it is.
 std::string decoded(std::string_view text) {
   std::string out;
   for (std::size_t i = 0; i < text.size(); ++i) {
-    const int high = text[i] == '%' && i + 2 < text.size() ? digit_of(text[i + 1]) : -1;
-    const int low = high >= 0 ? digit_of(text[i + 2]) : -1;
-    out += low >= 0 ? static_cast<char>(high * 16 + low) : text[i];
-    if (low >= 0) i += 2;
+    const auto byte = text[i] == '%' ? array_from_hex<1>(text.substr(i + 1, 2)) : std::nullopt;
+    out += byte ? static_cast<char>(byte->front()) : text[i];
+    if (byte) i += 2;
   }
   return out;
 }

@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "common/base/assert.h"
+#include "common/base/strings.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_link.h"
 
@@ -35,16 +36,9 @@ using asio::ip::tcp;
 using boost::system::error_code;
 using Request = http::request<http::string_body>;
 
-constexpr std::string_view kNotSent = "not sent: ";
 constexpr std::uint32_t kResponseHeaderBytes = 64 * 1024;
 constexpr std::size_t kStreamReadBytes = 64 * 1024;
 constexpr std::size_t kRefusalBodyBytes = 2048;  // of a stream that was answered with an error
-
-Error network_error(std::string message) { return {ErrorKind::Network, std::move(message)}; }
-
-const std::string& host_of(const HttpClient::Options& options) {
-  return options.host.empty() ? options.address : options.host;
-}
 
 Request to_request(const HttpCall& call, const HttpClient::Options& options) {
   Request request(http::string_to_verb(call.method), call.target, 11);
@@ -55,14 +49,6 @@ Request to_request(const HttpCall& call, const HttpClient::Options& options) {
   request.body() = call.body;
   request.prepare_payload();
   return request;
-}
-
-std::string lower(beast::string_view text) {
-  std::string out(text.data(), text.size());
-  for (char& c : out) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return out;
 }
 
 // RFC 9110, 15.2: any number of them can come before the final response. The deadline bounds them.
@@ -77,7 +63,7 @@ HttpResponse header_of(const Message& message) {
   response.status = static_cast<int>(message.result_int());
   response.content_type = std::string(message[http::field::content_type]);
   for (const auto& field : message) {
-    response.headers.emplace_back(lower(field.name_string()), std::string(field.value()));
+    response.headers.emplace_back(lower_case(field.name_string()), std::string(field.value()));
   }
   return response;
 }

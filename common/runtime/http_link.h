@@ -23,6 +23,16 @@
 
 namespace roulette::runtime {
 
+// Begins the message of an error after which no byte of the request has left.
+inline constexpr std::string_view kNotSent = "not sent: ";
+
+inline Error network_error(std::string message) { return {ErrorKind::Network, std::move(message)}; }
+
+template <class Options>
+const std::string& host_of(const Options& options) {
+  return options.host.empty() ? options.address : options.host;
+}
+
 class HttpLink {
  public:
   using Socket =

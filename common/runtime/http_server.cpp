@@ -23,6 +23,8 @@
 #include <vector>
 
 #include "common/base/assert.h"
+#include "common/base/bytes.h"
+#include "common/base/strings.h"
 #include "common/runtime/crowding.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/kill_points.h"
@@ -45,24 +47,15 @@ constexpr std::size_t kDiscardBytes = 64 * 1024;
 constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 enum class Part { Path, Query };
 
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
 // Nothing for a broken escape or a NUL: such a target is answered 400.
 std::optional<std::string> percent_decoded(std::string_view text, Part part) {
   std::string out;
   for (std::size_t i = 0; i < text.size(); ++i) {
     char c = text[i];
     if (c == '%') {
-      if (text.size() - i < 3) return std::nullopt;
-      const int high = hex_digit(text[i + 1]);
-      const int low = hex_digit(text[i + 2]);
-      if (high < 0 || low < 0 || (high == 0 && low == 0)) return std::nullopt;
-      c = static_cast<char>(high * 16 + low);
+      const auto byte = array_from_hex<1>(text.substr(i + 1, 2));
+      if (!byte || byte->front() == 0) return std::nullopt;
+      c = static_cast<char>(byte->front());
       i += 2;
       if (part == Part::Path && (c == '/' || c == '%')) {
         out += c == '/' ? "%2F" : "%25";
@@ -108,14 +101,6 @@ bool split_target(std::string_view target, HttpRequest& request) {
   return true;
 }
 
-std::string lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return out;
-}
-
 std::string_view view(beast::string_view text) { return {text.data(), text.size()}; }
 
 // What makes a request none, or nothing.
@@ -123,7 +108,7 @@ const char* fill_request(const Parser::value_type& message, HttpRequest& request
   const bool head = message.method() == http::verb::head;
   request.method = head ? "GET" : std::string(view(message.method_string()));
   for (const auto& field : message) {
-    request.headers.emplace_back(lower(view(field.name_string())),
+    request.headers.emplace_back(lower_case(view(field.name_string())),
                                  std::string(view(field.value())));
   }
   if (request.header_repeated("host")) return "more than one Host";  // RFC 9112, 3.2

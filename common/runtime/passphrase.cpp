@@ -199,11 +199,4 @@ Result<PassphrasePipe> PassphrasePipe::open(const Passphrase& passphrase) {
   return reading;
 }
 
-PassphrasePipe::PassphrasePipe(PassphrasePipe&& other) noexcept
-    : fd_(std::exchange(other.fd_, -1)) {}
-
-PassphrasePipe::~PassphrasePipe() {
-  if (fd_ >= 0) ::close(fd_);
-}
-
 }  // namespace roulette::runtime

@@ -13,6 +13,7 @@
 
 #include "common/base/result.h"
 #include "common/base/secret.h"
+#include "common/runtime/descriptor.h"
 
 namespace roulette::runtime {
 
@@ -47,13 +48,11 @@ using SignerPassphrases = std::map<std::uint16_t, Passphrase>;
 class PassphrasePipe {
  public:
   [[nodiscard]] static Result<PassphrasePipe> open(const Passphrase& passphrase);
-  PassphrasePipe(PassphrasePipe&& other) noexcept;
-  ~PassphrasePipe();
-  [[nodiscard]] int fd() const { return fd_; }
+  [[nodiscard]] int fd() const { return fd_.get(); }
 
  private:
   explicit PassphrasePipe(int fd) : fd_(fd) {}
-  int fd_;
+  Descriptor fd_;
 };
 
 }  // namespace roulette::runtime
