@@ -8,6 +8,7 @@
 #include "chaos/conform/examiner.h"
 #include "chaos/conform/process_rules.h"
 #include "chaos/conform/request_rules.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos::conform {
 namespace {
@@ -142,8 +143,7 @@ class Examination {
 }  // namespace
 
 Status check_rule_names(const std::vector<std::string>& names) {
-  std::string known;
-  for (const Row& row : kRows) known += (known.empty() ? "" : ", ") + std::string(row.rule);
+  const std::string known = joined(kRows, ", ", &Row::rule);
   for (const std::string& name : names) {
     if (std::ranges::none_of(kRows, [&](const Row& row) { return name == row.rule; }))
       return Error{ErrorKind::Usage, "--rule " + name + ": unknown; the rules are " + known};

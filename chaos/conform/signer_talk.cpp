@@ -5,48 +5,30 @@
 #include <utility>
 
 #include "common/runtime/process.h"
-#include "common/runtime/tls_transport.h"
 #include "common/wire/codec.h"
 
 namespace roulette::chaos::conform {
 
-struct SignerTalk::State {
-  runtime::EventLoop& loop;
-  std::unique_ptr<runtime::TlsTransport> transport;
-  std::optional<ConnectionId> open;
-  bool lost = false;
-  std::string why;
-  std::deque<wire::Message> inbox;
-  std::optional<wire::Hello> greeting;
-  std::optional<wire::SignerStatus> first;
-  std::function<void(const wire::Message&)> heard;
-
-  explicit State(runtime::EventLoop& l) : loop(l) {}
-
-  void take(ByteSpan payload) {
-    auto message = wire::decode_message(payload);
-    if (!message) {
-      why = message.error().message;
-      return transport->close(*open, why);
-    }
-    if (auto* hello = std::get_if<wire::Hello>(&*message)) {
-      greeting = *hello;
-      return;
-    }
-    if (heard) heard(*message);
-    inbox.push_back(std::move(*message));
+void SignerTalk::take(ByteSpan payload) {
+  auto message = wire::decode_message(payload);
+  if (!message) {
+    why_ = message.error().message;
+    return transport_->close(*open_, why_);
   }
-};
-
-SignerTalk::SignerTalk(std::unique_ptr<State> state) : state_(std::move(state)) {}
-SignerTalk::~SignerTalk() = default;
+  if (auto* hello = std::get_if<wire::Hello>(&*message)) {
+    greeting_ = *hello;
+    return;
+  }
+  if (heard_) heard_(*message);
+  inbox_.push_back(std::move(*message));
+}
 
 Result<std::unique_ptr<SignerTalk>> SignerTalk::open(runtime::EventLoop& loop, const Files& files,
                                                      const runtime::TlsIdentity& caller,
                                                      Duration patience,
                                                      const std::function<bool()>& give_up) {
-  auto state = std::make_unique<State>(loop);
-  State* s = state.get();
+  auto talk = std::make_unique<SignerTalk>(loop);
+  SignerTalk* s = talk.get();
   const ProcessName self = caller.self;
   runtime::KernelEntropy entropy;
   const BootId boot = runtime::draw_boot_id(entropy);
@@ -54,54 +36,52 @@ Result<std::unique_ptr<SignerTalk>> SignerTalk::open(runtime::EventLoop& loop, c
   options.identity = caller;
   options.accepts = [](ProcessName peer) { return peer.role == Role::Signer; };
   options.callbacks.on_connected = [s, self, boot](ConnectionId id, ProcessName) {
-    s->open = id;
-    s->transport->send(id, wire::encode_message(wire::Hello{wire::kProtocolMajor,
-                                                            wire::kProtocolMinor, self, boot}));
+    s->open_ = id;
+    s->transport_->send(id, wire::encode_message(wire::Hello{wire::kProtocolMajor,
+                                                             wire::kProtocolMinor, self, boot}));
   };
   options.callbacks.on_frame = [s](ConnectionId, ByteSpan payload) { s->take(payload); };
   options.callbacks.on_lost = [s](ConnectionId, ProcessName peer, const std::string& reason) {
-    if (s->why.empty() || !s->first) s->why = reason;
-    s->open.reset();
-    if (!s->first) return;  // one that is starting: it is called again
-    s->transport->stop_connecting(peer);
-    s->lost = true;
+    if (s->why_.empty() || !s->first_) s->why_ = reason;
+    s->open_.reset();
+    if (!s->first_) return;  // one that is starting: it is called again
+    s->transport_->stop_connecting(peer);
+    s->lost_ = true;
   };
   auto transport = runtime::TlsTransport::create(loop, std::move(options));
   if (!transport) return transport.error();
-  s->transport = std::move(transport).value();
-  s->transport->connect({Role::Signer, 0}, files.host, files.port);
-  std::unique_ptr<SignerTalk> talk(new SignerTalk(std::move(state)));
+  s->transport_ = std::move(transport).value();
+  s->transport_->connect({Role::Signer, 0}, files.host, files.port);
   [[maybe_unused]] const bool heard = loop.run_until(
-      [&] { return s->lost || !s->inbox.empty() || (give_up && give_up()); }, patience);
+      [&] { return s->lost_ || !s->inbox_.empty() || (give_up && give_up()); }, patience);
   const auto* status =
-      s->inbox.empty() ? nullptr : std::get_if<wire::SignerStatus>(&s->inbox.front());
-  if (status == nullptr || !s->greeting)
+      s->inbox_.empty() ? nullptr : std::get_if<wire::SignerStatus>(&s->inbox_.front());
+  if (status == nullptr || !s->greeting_)
     return Error{ErrorKind::Preflight,
                  "the signer at " + files.host + ":" + std::to_string(files.port) +
-                     (s->open ? " does not greet and tell its status" : " cannot be reached") +
-                     (s->why.empty() ? "" : ": " + s->why)};
-  s->first = *status;
-  s->inbox.pop_front();
+                     (s->open_ ? " does not greet and tell its status" : " cannot be reached") +
+                     (s->why_.empty() ? "" : ": " + s->why_)};
+  s->first_ = *status;
+  s->inbox_.pop_front();
   return talk;
 }
 
 void SignerTalk::send(const wire::Message& message) {
-  if (state_->open) state_->transport->send(*state_->open, wire::encode_message(message));
+  if (open_) transport_->send(*open_, wire::encode_message(message));
 }
 
 std::optional<wire::Message> SignerTalk::next() {
-  State& s = *state_;
   [[maybe_unused]] const bool there =
-      s.loop.run_until([&s] { return s.lost || !s.inbox.empty(); }, kPatience);
-  if (s.inbox.empty()) return std::nullopt;
-  wire::Message message = std::move(s.inbox.front());
-  s.inbox.pop_front();
+      loop_.run_until([this] { return lost_ || !inbox_.empty(); }, kPatience);
+  if (inbox_.empty()) return std::nullopt;
+  wire::Message message = std::move(inbox_.front());
+  inbox_.pop_front();
   return message;
 }
 
 std::optional<wire::Message> SignerTalk::answer() {
-  const Instant deadline = state_->loop.now() + kPatience;
-  while (state_->loop.now() < deadline) {
+  const Instant deadline = loop_.now() + kPatience;
+  while (loop_.now() < deadline) {
     auto message = next();
     if (!message || !std::holds_alternative<wire::SignerStatus>(*message)) return message;
   }
@@ -109,23 +89,9 @@ std::optional<wire::Message> SignerTalk::answer() {
 }
 
 bool SignerTalk::answered() const {
-  return state_->lost || std::ranges::any_of(state_->inbox, [](const wire::Message& message) {
+  return lost_ || std::ranges::any_of(inbox_, [](const wire::Message& message) {
            return !std::holds_alternative<wire::SignerStatus>(message);
          });
-}
-
-const wire::Hello& SignerTalk::greeting() const {
-  return *state_->greeting;
-}
-const wire::SignerStatus& SignerTalk::status() const {
-  return *state_->first;
-}
-bool SignerTalk::lost() const {
-  return state_->lost;
-}
-
-void SignerTalk::on_message(std::function<void(const wire::Message&)> heard) {
-  state_->heard = std::move(heard);
 }
 
 Result<bool> closes_connection(runtime::EventLoop& loop, const Files& files,

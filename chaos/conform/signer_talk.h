@@ -7,10 +7,13 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "chaos/conform/conform_files.h"
 #include "common/runtime/event_loop.h"
+#include "common/runtime/tls_transport.h"
 #include "common/wire/messages.h"
 
 namespace roulette::chaos::conform {
@@ -25,7 +28,7 @@ class SignerTalk {
   [[nodiscard]] static Result<std::unique_ptr<SignerTalk>> open(
       runtime::EventLoop& loop, const Files& files, const runtime::TlsIdentity& caller,
       Duration patience = kPatience, const std::function<bool()>& give_up = {});
-  ~SignerTalk();
+  explicit SignerTalk(runtime::EventLoop& loop) : loop_(loop) {}  // not connected: see open()
 
   void send(const wire::Message& message);
   // The next message; nothing: the connection ended, or it says nothing.
@@ -39,17 +42,25 @@ class SignerTalk {
     return std::get<M>(std::move(*message));
   }
 
-  [[nodiscard]] const wire::Hello& greeting() const;
-  [[nodiscard]] const wire::SignerStatus& status() const;  // the first one
-  [[nodiscard]] bool lost() const;
+  [[nodiscard]] const wire::Hello& greeting() const { return *greeting_; }
+  [[nodiscard]] const wire::SignerStatus& status() const { return *first_; }  // the first one
+  [[nodiscard]] bool lost() const { return lost_; }
   [[nodiscard]] bool answered() const;  // answer() would not wait
   // Called the moment a message is there, before anybody waits for it.
-  void on_message(std::function<void(const wire::Message&)> heard);
+  void on_message(std::function<void(const wire::Message&)> heard) { heard_ = std::move(heard); }
 
  private:
-  struct State;
-  explicit SignerTalk(std::unique_ptr<State> state);
-  std::unique_ptr<State> state_;
+  void take(ByteSpan payload);
+
+  runtime::EventLoop& loop_;
+  std::unique_ptr<runtime::TlsTransport> transport_;
+  std::optional<ConnectionId> open_;
+  bool lost_ = false;
+  std::string why_;
+  std::deque<wire::Message> inbox_;
+  std::optional<wire::Hello> greeting_;
+  std::optional<wire::SignerStatus> first_;
+  std::function<void(const wire::Message&)> heard_;
 };
 
 // Connects as `caller` and sends `frames` and a ping. True when the signer closes the connection
