@@ -38,12 +38,10 @@ void ToyChain::append(std::vector<bitcoin::Transaction> transactions) {
 
 void ToyChain::mine() { append(std::exchange(mempool_, {})); }
 
-std::size_t ToyChain::kill() {
-  const std::size_t lost = unflushed();
+void ToyChain::kill() {
   blocks_.resize(flushed_);
   mempool_.clear();
   rebuild_unspent();
-  return lost;
 }
 
 std::vector<bitcoin::Transaction> ToyChain::unknown_to(const ToyChain& other) const {

@@ -32,8 +32,8 @@ class ToyChain {
 
   void mine();
   void flush() { flushed_ = blocks_.size(); }
-  // SIGKILL: the mempool and the blocks since the last flush are gone. Returns how many blocks.
-  std::size_t kill();
+  // SIGKILL: the mempool and the blocks since the last flush are gone.
+  void kill();
 
   void lose_mempool() { mempool_.clear(); }
   // From here on this is another node's view: its own blocks have other hashes.
