@@ -1,20 +1,17 @@
 // From the clock and /proc: see cpu.h.
 #include "chaos/bench/cpu.h"
 
-#include <ctime>
 #include <fstream>
 #include <sstream>
 #include <string>
 
 #include <unistd.h>
 
+#include "common/runtime/clock.h"
+
 namespace roulette::chaos::bench {
 
-double own_cpu_us() {
-  timespec now{};
-  clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &now);
-  return static_cast<double>(now.tv_sec) * 1e6 + static_cast<double>(now.tv_nsec) / 1e3;
-}
+double own_cpu_us() { return static_cast<double>(runtime::clock_us(CLOCK_PROCESS_CPUTIME_ID)); }
 
 // utime + stime of /proc/PID/stat, behind the name, which may hold anything but ends with ')'.
 std::optional<double> cpu_us_of(pid_t pid) {

@@ -5,10 +5,10 @@
 #include <deque>
 #include <filesystem>
 #include <map>
+#include <memory>
 #include <optional>
 
 #include "chaos/bench/cpu.h"
-#include "chaos/bench/steps.h"
 #include "chaos/run/session.h"
 #include "common/bitcoin/script.h"
 #include "common/bitcoin/spend.h"
@@ -27,17 +27,8 @@ constexpr Duration kStartLimit = seconds(30);
 constexpr Duration kSignatureLimit = seconds(20);
 constexpr std::uint32_t kPool = 64;  // nonces kept of each signer
 
-}  // namespace
-
-double SigningRow::latency_quantile_us(double q) const {
-  if (latency_us.empty()) return 0;
-  std::vector<double> sorted = latency_us;
-  std::sort(sorted.begin(), sorted.end());
-  const auto rank = static_cast<std::size_t>(q * static_cast<double>(sorted.size()));
-  return sorted[std::min(rank, sorted.size() - 1)];
-}
-
-struct SignerFleet::State {
+// A running set of signers; destroying it ends its processes and removes its run folder.
+struct SignerFleet {
   struct Wanted {
     Instant since{};
     wire::SignRequest request;
@@ -71,6 +62,12 @@ struct SignerFleet::State {
   // Of the measurement under way.
   SigningRow* row = nullptr;
   std::size_t left = 0, in_flight = 0;
+
+  ~SignerFleet();
+  Status start(const std::string& runs_dir, const SigningSetup& setup,
+               const BinaryOptions& options);
+  // `count` more signatures of the row's setup.
+  Status measure(SigningRow& into, std::size_t count);
 
   bool has_nonces() const { return group->scheme().facts().nonce_size > 0; }
   Instant now() const { return session->loop.now(); }
@@ -257,84 +254,86 @@ struct SignerFleet::State {
   }
 };
 
-SignerFleet::SignerFleet(std::unique_ptr<State> state) : state_(std::move(state)) {}
-
 SignerFleet::~SignerFleet() {
-  const std::string folder = state_->session ? state_->session->run_dir : "";
-  state_->transport.reset();
-  state_->session.reset();
+  const std::string folder = session ? session->run_dir : "";
+  transport.reset();
+  session.reset();
   std::error_code ignored;  // a folder that stays hurts nobody
   if (!folder.empty()) fs::remove_all(folder, ignored);
 }
 
-Result<std::unique_ptr<SignerFleet>> SignerFleet::create(const std::string& runs_dir,
-                                                         const std::string& scheme,
-                                                         std::uint16_t t, std::uint16_t n,
-                                                         const BinaryOptions& options) {
+Status SignerFleet::start(const std::string& runs_dir, const SigningSetup& setup,
+                          const BinaryOptions& options) {
   ClusterPlan plan;
-  plan.scheme = scheme;
-  plan.threshold = t;
-  plan.signers = n;
+  plan.scheme = setup.scheme;
+  plan.threshold = setup.t;
+  plan.signers = setup.n;
   plan.client_signatures = false;  // the tool is the coordinator here, and no client asks
   const Result<Binaries> binaries = Session::preflight(plan, options);
   if (!binaries) return binaries.error();
-  auto session = Session::create(runs_dir, "bench-" + scheme);
-  if (!session) return session.error();
-  std::unique_ptr<SignerFleet> fleet(new SignerFleet(std::make_unique<State>()));
-  State& s = *fleet->state_;
-  s.session = std::move(session).value();
-  if (const Status made = s.session->prepare(plan, 1, *binaries); !made) return made.error();
-  auto group = runtime::read_group_file(fs::path(s.session->run_dir) / "work" / "group.json");
-  if (!group) return group.error();
-  s.group = std::move(group).value();
-  s.wallet_script = runtime::wallet_script_of(*s.group);
-  s.peers.resize(n);
-  for (std::uint16_t i = 0; i < t; ++i) s.ids.emplace_back(i);
-  auto set = s.group->signer_set(s.ids);
-  if (!set) return set.error();
-  s.set = std::move(set).value();
-  if (const Status started = s.session->cluster->start_signers(); !started) return started.error();
-  if (const Status connected = s.connect(); !connected) return connected.error();
-  return fleet;
+  auto created = Session::create(runs_dir, "bench-" + setup.scheme);
+  if (!created) return created.error();
+  session = std::move(created).value();
+  if (const Status made = session->prepare(plan, 1, *binaries); !made) return made.error();
+  auto read = runtime::read_group_file(fs::path(session->run_dir) / "work" / "group.json");
+  if (!read) return read.error();
+  group = std::move(read).value();
+  wallet_script = runtime::wallet_script_of(*group);
+  peers.resize(setup.n);
+  for (std::uint16_t i = 0; i < setup.t; ++i) ids.emplace_back(i);
+  auto chosen = group->signer_set(ids);
+  if (!chosen) return chosen.error();
+  set = std::move(chosen).value();
+  if (const Status started = session->cluster->start_signers(); !started) return started.error();
+  return connect();
 }
 
-Status SignerFleet::measure(SigningRow& row, std::size_t count) {
-  State& s = *state_;
-  s.row = &row;
-  s.left = count;
-  s.in_flight = 0;
-  for (State::Peer& peer : s.peers) peer.pool.clear();
-  if (row.setup.rounds == Rounds::Pooled && s.has_nonces()) {
+Status SignerFleet::measure(SigningRow& into, std::size_t count) {
+  row = &into;
+  left = count;
+  in_flight = 0;
+  for (Peer& peer : peers) peer.pool.clear();
+  if (into.setup.rounds == Rounds::Pooled && has_nonces()) {
     // The pool is filled before the clock starts.
-    for (const SignerId id : s.ids) s.send(id, wire::NonceRequest{kPool});
-    const auto filled = [&s] {
-      return !s.broken.empty() || std::all_of(s.ids.begin(), s.ids.end(), [&s](SignerId id) {
-        return !s.peers[id.value()].pool.empty();
+    for (const SignerId id : ids) send(id, wire::NonceRequest{kPool});
+    const auto filled = [this] {
+      return !broken.empty() || std::all_of(ids.begin(), ids.end(), [this](SignerId id) {
+        return !peers[id.value()].pool.empty();
       });
     };
-    if (!s.session->loop.run_until(filled, kSignatureLimit)) s.fail("no nonces came");
+    if (!session->loop.run_until(filled, kSignatureLimit)) fail("no nonces came");
   }
-  const double signers_before = s.signers_cpu_us();
+  const double signers_before = signers_cpu_us();
   const double own_before = own_cpu_us();
-  const std::size_t signed_before = row.signatures;
-  const Instant began = s.now();
-  for (unsigned i = 0; i < row.setup.in_flight && s.left > 0; ++i) s.want();
-  const auto done = [&s] { return !s.broken.empty() || (s.left == 0 && s.in_flight == 0); };
+  const std::size_t signed_before = into.signatures;
+  const Instant began = now();
+  for (unsigned i = 0; i < into.setup.in_flight && left > 0; ++i) want();
+  const auto done = [this] { return !broken.empty() || (left == 0 && in_flight == 0); };
   while (!done()) {
-    const std::size_t before = row.signatures;
-    const auto moved = [&] { return done() || row.signatures != before; };
-    if (!s.session->loop.run_until(moved, kSignatureLimit)) s.fail("no signature in time");
+    const std::size_t before = into.signatures;
+    const auto moved = [&] { return done() || into.signatures != before; };
+    if (!session->loop.run_until(moved, kSignatureLimit)) fail("no signature in time");
   }
-  row.seconds += static_cast<double>((s.now() - began).us) / 1e6;
-  s.row = nullptr;
-  if (!s.broken.empty())
-    return Error{ErrorKind::Internal, row.setup.scheme + ": " + s.broken};
+  into.seconds += static_cast<double>((now() - began).us) / 1e6;
+  row = nullptr;
+  if (!broken.empty())
+    return Error{ErrorKind::Internal, into.setup.scheme + ": " + broken};
   const double before = static_cast<double>(signed_before);
-  const double now = static_cast<double>(row.signatures);
-  const auto mean = [&](double& of, double used) { of = (of * before + used) / now; };
-  mean(row.signer_cpu_us, s.signers_cpu_us() - signers_before);
-  mean(row.coordinator_cpu_us, own_cpu_us() - own_before);
+  const double after = static_cast<double>(into.signatures);
+  const auto mean = [&](double& of, double used) { of = (of * before + used) / after; };
+  mean(into.signer_cpu_us, signers_cpu_us() - signers_before);
+  mean(into.coordinator_cpu_us, own_cpu_us() - own_before);
   return {};
+}
+
+}  // namespace
+
+double SigningRow::latency_quantile_us(double q) const {
+  if (latency_us.empty()) return 0;
+  std::vector<double> sorted = latency_us;
+  std::sort(sorted.begin(), sorted.end());
+  const auto rank = static_cast<std::size_t>(q * static_cast<double>(sorted.size()));
+  return sorted[std::min(rank, sorted.size() - 1)];
 }
 
 Result<std::vector<SigningRow>> measure_signing(
@@ -346,10 +345,9 @@ Result<std::vector<SigningRow>> measure_signing(
     rows.push_back({setup, 0, 0, {}, 0, 0});
     auto& fleet = fleets[{setup.scheme, setup.t, setup.n}];
     if (fleet) continue;
-    auto made = SignerFleet::create(options.runs_dir, setup.scheme, setup.t, setup.n,
-                                    options.binaries);
-    if (!made) return made.error().with_context(setup.scheme);
-    fleet = std::move(made).value();
+    fleet = std::make_unique<SignerFleet>();
+    const Status started = fleet->start(options.runs_dir, setup, options.binaries);
+    if (!started) return started.error().with_context(setup.scheme);
   }
   for (unsigned visit = 0; visit < options.visits; ++visit) {
     for (std::size_t i = 0; i < rows.size(); ++i) {

@@ -8,7 +8,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -37,25 +36,6 @@ struct SigningRow {
   double coordinator_cpu_us = 0;      // of this process, a signature
   [[nodiscard]] double per_second() const { return static_cast<double>(signatures) / seconds; }
   [[nodiscard]] double latency_quantile_us(double q) const;  // 0 for none
-};
-
-// A running set of signers, made ready when create() returns; destroying it ends its processes.
-class SignerFleet {
- public:
-  // `folder_of_runs`: where its run folder is made; removed again at the end.
-  [[nodiscard]] static Result<std::unique_ptr<SignerFleet>> create(const std::string& runs_dir,
-                                                                   const std::string& scheme,
-                                                                   std::uint16_t t,
-                                                                   std::uint16_t n,
-                                                                   const BinaryOptions& binaries);
-  ~SignerFleet();
-  // `count` more signatures of this setup into the row.
-  [[nodiscard]] Status measure(SigningRow& row, std::size_t count);
-
- private:
-  struct State;
-  explicit SignerFleet(std::unique_ptr<State> state);
-  std::unique_ptr<State> state_;
 };
 
 struct SigningOptions {

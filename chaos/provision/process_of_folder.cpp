@@ -13,6 +13,7 @@
 
 #include "chaos/target/cluster/cluster_folder.h"
 #include "common/base/whole_number.h"
+#include "common/runtime/descriptor.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_client.h"
 
@@ -79,26 +80,21 @@ Status end_next(const fs::path& folder) {
   const std::string name = folder.filename().string();
   runtime::EventLoop loop;
   std::optional<pid_t> pid;
-  int fd = -1;
+  runtime::Descriptor fd;
   // Whoever has just ended by itself is started again, as one that is not there yet.
-  for (const Instant until = loop.now() + kReturn; fd < 0 && loop.now() < until;) {
+  for (const Instant until = loop.now() + kReturn; !fd && loop.now() < until;) {
     pid = process_of(folder);
-    if (pid) fd = static_cast<int>(::syscall(SYS_pidfd_open, *pid, 0));
-    if (fd >= 0 && process_of(folder) != pid) {
-      ::close(fd);
-      fd = -1;
-    }
-    if (fd < 0) [[maybe_unused]]
+    if (pid) fd = runtime::Descriptor(static_cast<int>(::syscall(SYS_pidfd_open, *pid, 0)));
+    if (fd && process_of(folder) != pid) fd = runtime::Descriptor();
+    if (!fd) [[maybe_unused]]
       const bool never = loop.run_until([] { return false; }, kLook);
   }
-  if (fd < 0)
+  if (!fd)
     return Error{ErrorKind::Preflight,
                  name + " does not run, and nobody starts it: see why, then run this again"};
-  const bool told = ::syscall(SYS_pidfd_send_signal, fd, SIGTERM, nullptr, 0) == 0;
-  pollfd ends{fd, POLLIN, 0};
-  const bool ended = told && ::poll(&ends, 1, kStopMs) > 0;
-  ::close(fd);
-  if (ended) return {};
+  const bool told = ::syscall(SYS_pidfd_send_signal, fd.get(), SIGTERM, nullptr, 0) == 0;
+  pollfd ends{fd.get(), POLLIN, 0};
+  if (told && ::poll(&ends, 1, kStopMs) > 0) return {};
   return Error{ErrorKind::Preflight, name + " does not end on SIGTERM: kill process " +
                                          std::to_string(*pid) + ", then run this again"};
 }
