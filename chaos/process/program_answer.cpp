@@ -5,7 +5,6 @@
 #include <cerrno>
 #include <chrono>
 #include <csignal>
-#include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
@@ -13,16 +12,19 @@
 
 #include <fcntl.h>
 #include <poll.h>
-#include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "chaos/fault/power/descriptor.h"
 #include "chaos/process/held_process.h"
+#include "chaos/process/spawner.h"
 #include "chaos/text/quoted_output.h"
 #include "common/runtime/environment.h"
 
 namespace roulette::system {
 namespace {
+
+using chaos::power::Descriptor;
 
 constexpr int kLookForExitMs = 2;
 constexpr Duration kKilledExitLimit = seconds(5);
@@ -77,48 +79,82 @@ Result<std::string> with_interpreter(const std::string& path) {
                path + ": its interpreter " + quoted_command({interpreter}) + " was not found"};
 }
 
+Descriptor open_for_output(const std::string& path) {
+  return Descriptor(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666));
+}
+
 }  // namespace
 
-Result<std::string> program_answer(std::vector<std::string> words, Duration limit) {
-  const auto failed = [&](const std::string& why) {
-    return Error{ErrorKind::Preflight, quoted_command({words[0]}) + ": " + why};
-  };
+ProgramOutput program_output(std::vector<std::string> words, Duration limit, Stderr errors) {
+  ProgramOutput out;
   std::array<int, 2> ends{};
-  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return failed(std::strerror(errno));
-  posix_spawn_file_actions_t files;
-  ::posix_spawn_file_actions_init(&files);
-  ::posix_spawn_file_actions_addopen(&files, 0, "/dev/null", O_RDONLY, 0);
-  ::posix_spawn_file_actions_adddup2(&files, ends[1], 1);
-  ::posix_spawn_file_actions_adddup2(&files, ends[1], 2);
-  std::vector<char*> argv;
-  for (std::string& word : words) argv.push_back(word.data());
-  argv.push_back(nullptr);
-  pid_t pid = -1;
-  const int refused = ::posix_spawnp(&pid, argv[0], &files, nullptr, argv.data(), environ);
-  ::posix_spawn_file_actions_destroy(&files);
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return {.failure = std::strerror(errno)};
+  const Descriptor from(ends[0]);
+  chaos::SpawnRequest request = chaos::like_us(std::move(words));
+  const Descriptor nowhere =
+      errors == Stderr::Discard ? open_for_output("/dev/null") : Descriptor();
+  request.stdout_fd = ends[1];
+  request.stderr_fd = errors == Stderr::Discard ? nowhere.get() : ends[1];
+  request.reads_our_stdin = false;
+  request.lookup = chaos::Lookup::Path;
+  const Result<chaos::Spawned> child = chaos::spawn(request);
   ::close(ends[1]);
-  std::string said;
-  int status = 0;
-  std::string why =
-      refused != 0 ? std::strerror(refused) : await_exit(pid, ends[0], limit, said, status);
-  if (refused == 0 && !why.empty() && !kill_child(pid))
-    why += "; process " + std::to_string(pid) + " could not be killed";
-  ::close(ends[0]);
-  if (!why.empty()) return failed(why);
-  if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return said;
-  const std::string last = quoted_output(said, 1, words);
-  return failed(last.empty() ? "it failed: it " + exit_in_words(status) : last);
+  if (!child) return {.failure = child.error().message};
+  out.failure = await_exit(child->pid, from.get(), limit, out.text, out.wait_status);
+  if (!out.failure.empty() && !kill_child(child->pid))
+    out.failure += "; process " + std::to_string(child->pid) + " could not be killed";
+  return out;
+}
+
+Result<std::string> program_answer(const std::vector<std::string>& words, Duration limit) {
+  const ProgramOutput out = program_output(words, limit, Stderr::Keep);
+  if (out.succeeded()) return out.text;
+  std::string why = out.failure.empty() ? quoted_output(out.text, 1, words) : out.failure;
+  if (why.empty()) why = "it failed: it " + exit_in_words(out.wait_status);
+  return Error{ErrorKind::Preflight, quoted_command({words[0]}) + ": " + why};
+}
+
+Status run_into(const std::vector<std::string>& words, const std::filesystem::path& file) {
+  const std::string errors_file = file.string() + ".stderr";
+  const Descriptor out = open_for_output(file);
+  const Descriptor errors = out ? open_for_output(errors_file) : Descriptor();
+  if (!errors) return Error{ErrorKind::Preflight, file.string() + ": " + std::strerror(errno)};
+  chaos::SpawnRequest request = chaos::like_us(words);
+  request.stdout_fd = out.get();
+  request.stderr_fd = errors.get();
+  const Result<chaos::Spawned> child = chaos::spawn(request);
+  if (!child) return Error{ErrorKind::Preflight, words[0] + ": " + child.error().message};
+  int status = -1;
+  while (::waitpid(child->pid, &status, 0) < 0 && errno == EINTR) {
+  }
+  if (status != 0) return Error{ErrorKind::Preflight, last_error_line(errors_file)};
+  ::unlink(errors_file.c_str());
+  return {};
+}
+
+std::string last_error_line(const std::filesystem::path& file) {
+  std::ifstream in(file);
+  std::string last = "no reason given";
+  for (std::string line; std::getline(in, line);) {
+    if (!line.empty()) last = line;
+  }
+  return last;
+}
+
+std::optional<std::filesystem::path> program_on_path(const std::string& name) {
+  std::istringstream folders(runtime::environment_value("PATH").value_or("/bin:/usr/bin"));
+  for (std::string folder; std::getline(folders, folder, ':');) {
+    const auto candidate = std::filesystem::path(folder.empty() ? "." : folder) / name;
+    if (is_executable(candidate)) return candidate;
+  }
+  return std::nullopt;
 }
 
 Result<std::string> find_program(const std::string& program) {
   const bool has_path = program.find('/') != std::string::npos;
   if (has_path && is_executable(program)) return with_interpreter(program);
-  const std::string path = runtime::environment_value("PATH").value_or("/bin:/usr/bin");
-  std::istringstream folders(has_path ? "" : path);
-  for (std::string folder; std::getline(folders, folder, ':');) {
-    const std::string candidate = (folder.empty() ? "." : folder) + "/" + program;
-    if (is_executable(candidate)) return with_interpreter(candidate);
-  }
+  if (const auto found = has_path ? std::nullopt : program_on_path(program))
+    return with_interpreter(*found);
   std::error_code error;
   std::string why = has_path ? "No such file or directory" : "not found on PATH";
   if (std::filesystem::exists(program, error))

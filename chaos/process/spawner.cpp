@@ -1,6 +1,7 @@
-// fork and exec on a thread of its own: see spawner.h.
+// fork and exec: see spawner.h.
 #include "chaos/process/spawner.h"
 
+#include <array>
 #include <condition_variable>
 #include <cstring>
 #include <mutex>
@@ -8,113 +9,144 @@
 
 #include <fcntl.h>
 #include <linux/close_range.h>
-#include <signal.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "chaos/fault/power/descriptor.h"
 #include "chaos/fault/power/write_filter.h"
+#include "chaos/process/program_answer.h"
 
 namespace roulette::chaos {
 namespace {
 
 constexpr int kControlFd = 3;
+constexpr int kFirstSpareFd = 10;
 
-// What the child tells when it could not become the program; step 0 comes with a listener.
+// Why the child could not become the program. The child is a copy of this process, so a pointer to
+// a literal is valid in both. A message without a step only carries the listener.
 struct Failure {
-  int step = 0;
-  int error = 0;
+  const char* step = nullptr;
+  long error = 0;
 };
-constexpr const char* kSteps[] = {"",
-                                  "setpgid",
-                                  "PR_SET_PDEATHSIG",
-                                  "the tool is gone",
-                                  "chdir",
-                                  "open of the output file",
-                                  "open of /dev/null",
-                                  "dup2",
-                                  "close_range",
-                                  "execve",
-                                  "the seccomp filter that power loss needs",
-                                  "PR_SET_TIMERSLACK"};
 
+// Everything that needs an allocation is prepared before fork.
 struct ChildPlan {
-  std::vector<char*> argv;
-  std::vector<char*> envp;
-  const char* work_dir;
-  const char* output_path;
-  int control_fd;
-  int report_fd;
-  pid_t parent;
-  bool watched;
-  unsigned timer_slack_us;
+  const SpawnRequest& request;
+  std::string file;
+  std::vector<char*> argv, envp;
+  pid_t parent = 0;
+  int report_fd = -1;
+  sigset_t callers_mask = {};
+
+  void require(bool done, const char* step) const {
+    if (done) return;
+    const Failure failure{step, errno};
+    // No write(2): behind the filter that would wait for an answer.
+    [[maybe_unused]] const auto sent = send(report_fd, &failure, sizeof failure, MSG_NOSIGNAL);
+    _exit(127);
+  }
 };
 
-[[noreturn]] void fail_in_child(int report_fd, int step) {
-  const Failure failure{step, errno};
-  // No write(2): behind the filter that would wait for an answer.
-  [[maybe_unused]] const auto sent = send(report_fd, &failure, sizeof failure, MSG_NOSIGNAL);
-  _exit(127);
-}
-
-union OneDescriptor {
-  cmsghdr align;
-  char room[CMSG_SPACE(sizeof(int))];
+// A Failure with room for one descriptor.
+struct Report {
+  Report() = default;
+  Report(const Report&) = delete;
+  Report& operator=(const Report&) = delete;
+  Failure failure;
+  iovec body{&failure, sizeof failure};
+  alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> room{};
+  msghdr message{nullptr, 0, &body, 1, room.data(), room.size(), 0};
 };
 
-// Sends `fd` along with a Failure that is none.
 bool send_descriptor(int report_fd, int fd) {
-  Failure none;
-  iovec body{&none, sizeof none};
-  OneDescriptor control{};
-  msghdr message{};
-  message.msg_iov = &body;
-  message.msg_iovlen = 1;
-  message.msg_control = &control;
-  message.msg_controllen = sizeof control.room;
-  cmsghdr* header = CMSG_FIRSTHDR(&message);
+  Report report;
+  cmsghdr* header = CMSG_FIRSTHDR(&report.message);
   header->cmsg_level = SOL_SOCKET;
   header->cmsg_type = SCM_RIGHTS;
   header->cmsg_len = CMSG_LEN(sizeof fd);
   std::memcpy(CMSG_DATA(header), &fd, sizeof fd);
-  return sendmsg(report_fd, &message, MSG_NOSIGNAL) == static_cast<ssize_t>(sizeof none);
+  return sendmsg(report_fd, &report.message, MSG_NOSIGNAL) == static_cast<ssize_t>(sizeof(Failure));
+}
+
+// The child starts with all signals blocked. Our handlers are removed before any is unblocked:
+// they write to descriptors that the child shares with us.
+void set_signals(ChildPlan& plan) {
+  for (int number = 1; number < NSIG; ++number) {
+    struct sigaction action {};
+    if (sigaction(number, nullptr, &action) == 0 && action.sa_handler != SIG_IGN)
+      signal(number, SIG_DFL);
+  }
+  if (plan.request.isolation == Isolation::Supervised) {
+    signal(SIGPIPE, SIG_DFL);
+    sigemptyset(&plan.callers_mask);
+  }
+  sigprocmask(SIG_SETMASK, &plan.callers_mask, nullptr);
+}
+
+void set_descriptors(ChildPlan& plan) {
+  const SpawnRequest& request = plan.request;
+  std::array<int, kControlFd + 1> sources{-1, request.stdout_fd.value_or(-1),
+                                          request.stderr_fd.value_or(-1),
+                                          request.control_fd.value_or(-1)};
+  if (!request.output_path.empty()) {
+    sources[1] = sources[2] =
+        open(request.output_path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    plan.require(sources[1] >= 0, "open of the output file: ");
+  }
+  if (!request.reads_our_stdin) {
+    sources[0] = open("/dev/null", O_RDONLY | O_CLOEXEC);
+    plan.require(sources[0] >= 0, "open of /dev/null: ");
+  }
+  // Out of the way of the low numbers first, so that no dup2 overwrites one that is still needed.
+  const auto move_up = [&plan](int& fd) {
+    if (fd < 0) return;
+    const int spare = fcntl(fd, F_DUPFD_CLOEXEC, kFirstSpareFd);
+    plan.require(spare >= 0, "dup2: ");
+    fd = spare;
+  };
+  move_up(plan.report_fd);
+  for (int& fd : sources) move_up(fd);
+  int target = 0;
+  for (const int fd : sources) {
+    plan.require(fd < 0 || dup2(fd, target) >= 0, "dup2: ");
+    ++target;
+  }
+  if (request.isolation != Isolation::Supervised) return;
+  const unsigned first = request.control_fd ? kControlFd + 1 : kControlFd;
+  plan.require(syscall(SYS_close_range, first, ~0U, CLOSE_RANGE_CLOEXEC) == 0, "close_range: ");
 }
 
 // Only async-signal-safe calls: the tool has threads.
-[[noreturn]] void become(const ChildPlan& plan) {
-  sigset_t none;
-  sigemptyset(&none);
-  sigprocmask(SIG_SETMASK, &none, nullptr);
-  signal(SIGPIPE, SIG_DFL);
-  if (setpgid(0, 0) != 0) fail_in_child(plan.report_fd, 1);
-  if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0) fail_in_child(plan.report_fd, 2);
-  if (getppid() != plan.parent) fail_in_child(plan.report_fd, 3);  // died between fork and prctl
-  if (chdir(plan.work_dir) != 0) fail_in_child(plan.report_fd, 4);
-  const int output = open(plan.output_path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-  if (output < 0) fail_in_child(plan.report_fd, 5);
-  const int null = open("/dev/null", O_RDONLY | O_CLOEXEC);
-  if (null < 0) fail_in_child(plan.report_fd, 6);
-  // Out of the way of the low numbers first, so that no dup2 overwrites one that is still needed.
-  const int report = fcntl(plan.report_fd, F_DUPFD_CLOEXEC, 10);
-  const int control = plan.control_fd < 0 ? -1 : fcntl(plan.control_fd, F_DUPFD_CLOEXEC, 10);
-  const int out = fcntl(output, F_DUPFD_CLOEXEC, 10);
-  const int in = fcntl(null, F_DUPFD_CLOEXEC, 10);
-  if (report < 0 || out < 0 || in < 0 || (plan.control_fd >= 0 && control < 0))
-    fail_in_child(plan.report_fd, 7);
-  if (dup2(in, 0) < 0 || dup2(out, 1) < 0 || dup2(out, 2) < 0) fail_in_child(report, 7);
-  if (control >= 0 && dup2(control, kControlFd) < 0) fail_in_child(report, 7);
-  const unsigned first = control >= 0 ? kControlFd + 1 : kControlFd;
-  if (syscall(SYS_close_range, first, ~0U, CLOSE_RANGE_CLOEXEC) != 0) fail_in_child(report, 8);
-  if (plan.timer_slack_us > 0 && prctl(PR_SET_TIMERSLACK, plan.timer_slack_us * 1000UL) != 0)
-    fail_in_child(report, 11);
-  if (plan.watched) {
-    const int listener = install_write_filter();
-    if (listener < 0 || !send_descriptor(report, listener)) fail_in_child(report, 10);
+[[noreturn]] void become(ChildPlan& plan) {
+  const SpawnRequest& request = plan.request;
+  if (request.isolation == Isolation::Supervised) plan.require(setpgid(0, 0) == 0, "setpgid: ");
+  if (request.isolation == Isolation::Session) plan.require(setsid() >= 0, "setsid: ");
+  set_signals(plan);
+  if (request.death_signal != 0) {
+    plan.require(prctl(PR_SET_PDEATHSIG, request.death_signal) == 0, "PR_SET_PDEATHSIG: ");
+    plan.require(getppid() == plan.parent, "the tool is gone: ");  // between fork and prctl
   }
-  execve(plan.argv[0], plan.argv.data(), plan.envp.data());
-  fail_in_child(report, 9);
+  if (!request.work_dir.empty()) plan.require(chdir(request.work_dir.c_str()) == 0, "chdir: ");
+  set_descriptors(plan);
+  if (rlimit locks{}; request.file_locks_limit && getrlimit(RLIMIT_LOCKS, &locks) == 0) {
+    locks.rlim_cur = *request.file_locks_limit;
+    setrlimit(RLIMIT_LOCKS, &locks);  // fails under a hard limit: roots_of() then finds none
+  }
+  if (const unsigned long slack_ns = request.timer_slack_us * 1000UL; slack_ns > 0)
+    plan.require(prctl(PR_SET_TIMERSLACK, slack_ns) == 0, "PR_SET_TIMERSLACK: ");
+  if (request.watched) {
+    const int listener = install_write_filter();
+    plan.require(listener >= 0 && send_descriptor(plan.report_fd, listener),
+                 "the seccomp filter that power loss needs: ");
+  }
+  const auto exec = request.lookup == Lookup::Shell ? execvpe : execve;
+  exec(plan.file.c_str(), plan.argv.data(), plan.envp.data());
+  plan.require(false, request.isolation == Isolation::Supervised ? "execve: " : "");
+  _exit(127);
 }
 
 std::vector<char*> pointers(const std::vector<std::string>& texts) {
@@ -124,69 +156,88 @@ std::vector<char*> pointers(const std::vector<std::string>& texts) {
   return out;
 }
 
-// The child's next word; nothing once it has become the program. A listener that came goes into
+// The child's next message; nothing once it has become the program. A listener that came goes into
 // `listener`.
-std::optional<Failure> hear(int report_fd, int& listener) {
-  Failure failure;
-  iovec body{&failure, sizeof failure};
-  OneDescriptor control{};
-  msghdr message{};
-  message.msg_iov = &body;
-  message.msg_iovlen = 1;
-  message.msg_control = &control;
-  message.msg_controllen = sizeof control.room;
+std::optional<Failure> hear(int report_fd, power::Descriptor& listener) {
+  Report report;
   ssize_t got = 0;
   do {
-    got = recvmsg(report_fd, &message, MSG_CMSG_CLOEXEC);
+    got = recvmsg(report_fd, &report.message, MSG_CMSG_CLOEXEC);
   } while (got < 0 && errno == EINTR);
-  if (got != static_cast<ssize_t>(sizeof failure)) return std::nullopt;
-  if (const cmsghdr* header = CMSG_FIRSTHDR(&message); header != nullptr)
-    std::memcpy(&listener, CMSG_DATA(header), sizeof listener);
-  return failure;
+  if (got != static_cast<ssize_t>(sizeof(Failure))) return std::nullopt;
+  if (const cmsghdr* header = CMSG_FIRSTHDR(&report.message); header != nullptr) {
+    int fd = -1;
+    std::memcpy(&fd, CMSG_DATA(header), sizeof fd);
+    listener = power::Descriptor(fd);
+  }
+  return report.failure;
 }
 
-Result<Spawned> fork_and_exec(const SpawnRequest& request) {
-  int report[2];
-  if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, report) != 0)
-    return Error{ErrorKind::Io, std::string("socketpair: ") + strerror(errno)};
-  const ChildPlan plan{pointers(request.argv),
-                       pointers(request.environment),
-                       request.work_dir.c_str(),
-                       request.output_path.c_str(),
-                       request.control_fd.value_or(-1),
-                       report[1],
-                       getpid(),
-                       request.watched,
-                       request.timer_slack_us};
-  const pid_t pid = fork();
-  if (pid == 0) become(plan);
-  close(report[1]);
-  if (pid < 0) {
-    close(report[0]);
-    return Error{ErrorKind::Io, std::string("fork: ") + strerror(errno)};
-  }
-  int listener = -1;
-  std::optional<Failure> failure = hear(report[0], listener);
-  if (failure && failure->step == 0) failure = hear(report[0], listener);
-  close(report[0]);
-  if (failure) {
-    if (listener >= 0) close(listener);
-    waitpid(pid, nullptr, 0);
-    return Error{ErrorKind::Preflight,
-                 request.argv[0] + ": " + kSteps[failure->step] + ": " + strerror(failure->error)};
-  }
+Result<Spawned> spawn_with_pidfd(const SpawnRequest& request) {
+  Result<Spawned> child = spawn(request);
+  if (!child) return child.error().with_context(request.argv[0]);
   // Not reaped yet, so the number cannot have been given to another process.
-  const int pidfd = static_cast<int>(syscall(SYS_pidfd_open, pid, 0));
-  if (pidfd < 0) {
-    if (listener >= 0) close(listener);
-    kill(pid, SIGKILL);
-    waitpid(pid, nullptr, 0);
-    return Error{ErrorKind::Preflight, std::string("pidfd_open: ") + strerror(errno)};
-  }
-  return Spawned{pid, pidfd, listener};
+  child->pidfd = static_cast<int>(syscall(SYS_pidfd_open, child->pid, 0));
+  if (child->pidfd >= 0) return child;
+  const Error error{ErrorKind::Preflight, std::string("pidfd_open: ") + strerror(errno)};
+  if (child->listener >= 0) close(child->listener);
+  kill(child->pid, SIGKILL);
+  waitpid(child->pid, nullptr, 0);
+  return error;
 }
 
 }  // namespace
+
+std::vector<std::string> own_environment() {
+  std::vector<std::string> out;
+  for (char** entry = environ; *entry != nullptr; ++entry) out.emplace_back(*entry);
+  return out;
+}
+
+SpawnRequest like_us(std::vector<std::string> argv) {
+  return {.argv = std::move(argv),
+          .environment = own_environment(),
+          .reads_our_stdin = true,
+          .isolation = Isolation::None,
+          .lookup = Lookup::Shell,
+          .death_signal = 0};
+}
+
+Result<Spawned> spawn(const SpawnRequest& request) {
+  ROULETTE_ASSERT(!request.argv.empty());
+  ChildPlan plan{request, request.argv[0], pointers(request.argv), pointers(request.environment),
+                 getpid()};
+  if (request.lookup == Lookup::Path && plan.file.find('/') == std::string::npos)
+    plan.file = system::program_on_path(plan.file).value_or("");  // execve("") gives ENOENT
+  std::array<int, 2> ends{};
+  if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0)
+    return Error{ErrorKind::Io, std::string("socketpair: ") + strerror(errno)};
+  const power::Descriptor reports(ends[0]);
+  plan.report_fd = ends[1];
+  sigset_t all;
+  sigfillset(&all);
+  pthread_sigmask(SIG_SETMASK, &all, &plan.callers_mask);
+  const pid_t pid = fork();
+  if (pid == 0) become(plan);
+  const int fork_error = errno;
+  pthread_sigmask(SIG_SETMASK, &plan.callers_mask, nullptr);
+  close(ends[1]);
+  if (pid < 0) return Error{ErrorKind::Io, std::string("fork: ") + strerror(fork_error)};
+  power::Descriptor listener;
+  std::optional<Failure> failure = hear(reports.get(), listener);
+  if (failure && failure->step == nullptr) failure = hear(reports.get(), listener);
+  if (!failure) return Spawned{pid, -1, listener.release()};
+  listener = power::Descriptor();
+  waitpid(pid, nullptr, 0);
+  return Error{ErrorKind::Preflight,
+               std::string(failure->step) + strerror(static_cast<int>(failure->error))};
+}
+
+Error become_program(const std::vector<std::string>& argv) {
+  const std::vector<char*> words = pointers(argv);
+  execv(words[0], words.data());
+  return {ErrorKind::Preflight, argv[0] + ": " + strerror(errno)};
+}
 
 struct Spawner::State {
   std::mutex mutex;
@@ -201,7 +252,7 @@ struct Spawner::State {
     while (true) {
       changed.wait(lock, [this] { return ending || (request != nullptr && !answer); });
       if (ending) return;
-      answer = fork_and_exec(*request);
+      answer = spawn_with_pidfd(*request);
       changed.notify_all();
     }
   }
@@ -221,7 +272,6 @@ Spawner::~Spawner() {
 }
 
 Result<Spawned> Spawner::spawn(const SpawnRequest& request) {
-  ROULETTE_ASSERT(!request.argv.empty());
   std::unique_lock lock(state_->mutex);
   state_->request = &request;
   state_->changed.notify_all();

@@ -12,31 +12,14 @@
 #include <set>
 
 #include <fcntl.h>
-#include <sys/resource.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
+#include "chaos/fault/power/descriptor.h"
+#include "chaos/process/spawner.h"
 #include "chaos/text/quoted_output.h"
 #include "common/runtime/process.h"
 
 namespace roulette::system {
 namespace {
-
-// Between fork and exec: no allocation, no lock.
-[[noreturn]] void become(char* const* argv, const char* log, Lineage lineage, int report) {
-  rlimit locks{};
-  if (lineage != Lineage::None && ::getrlimit(RLIMIT_LOCKS, &locks) == 0) {
-    locks.rlim_cur = static_cast<rlim_t>(lineage);
-    ::setrlimit(RLIMIT_LOCKS, &locks);  // fails under a hard limit: roots_of() then finds none
-  }
-  const int in = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
-  const int out = ::open(log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-  if (in >= 0 && out >= 0 && ::setsid() >= 0 && ::dup2(in, 0) >= 0 && ::dup2(out, 1) >= 0 &&
-      ::dup2(out, 2) >= 0)
-    ::execvp(argv[0], argv);
-  const int error = errno;
-  ::_exit(::write(report, &error, sizeof error) < 0 ? 126 : 127);
-}
 
 bool is_of(Lineage lineage, pid_t pid) {
   const std::string number = " " + std::to_string(static_cast<std::uint64_t>(lineage)) + " ";
@@ -58,25 +41,18 @@ Lineage new_lineage() {
 }
 
 Result<pid_t> start_apart(std::vector<std::string> words, const std::string& log, Lineage lineage) {
-  const auto failed = [&](int error) {
-    return Error{ErrorKind::Preflight, quoted_command({words[0]}) + ": " + std::strerror(error)};
-  };
-  std::vector<char*> argv;
-  for (std::string& word : words) argv.push_back(word.data());
-  argv.push_back(nullptr);
-  std::array<int, 2> report{};
-  if (::pipe2(report.data(), O_CLOEXEC) != 0) return failed(errno);
-  const pid_t pid = ::fork();
-  if (pid == 0) become(argv.data(), log.c_str(), lineage, report[1]);
-  int error = pid < 0 ? errno : 0;
-  ::close(report[1]);
-  // A successful exec closes the pipe unwritten.
-  while (::read(report[0], &error, sizeof error) < 0 && errno == EINTR) {
-  }
-  ::close(report[0]);
-  if (error == 0) return pid;
-  if (pid > 0) ::waitpid(pid, nullptr, 0);
-  return failed(error);
+  const std::string name = quoted_command({words[0]});
+  const chaos::power::Descriptor out(
+      ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
+  if (!out) return Error{ErrorKind::Preflight, name + ": " + std::strerror(errno)};
+  chaos::SpawnRequest request = chaos::like_us(std::move(words));
+  request.stdout_fd = request.stderr_fd = out.get();
+  request.reads_our_stdin = false;
+  request.isolation = chaos::Isolation::Session;
+  if (lineage != Lineage::None) request.file_locks_limit = static_cast<std::uint64_t>(lineage);
+  const Result<chaos::Spawned> child = chaos::spawn(request);
+  if (!child) return Error{ErrorKind::Preflight, name + ": " + child.error().message};
+  return child->pid;
 }
 
 std::vector<HeldProcess> roots_of(Lineage lineage) {
