@@ -1,10 +1,8 @@
-# Sources of one target are compiled several at a time: most of a compiler's work here is reading
-# headers, and a group reads them once. Included last, when all targets are there.
+# Compiles the sources of the tool and its tests several at a time: most of a compiler's work here
+# is reading headers, and a group reads them once. Included last, when all targets exist.
 #
-# tools/source_groups.py says who goes with whom. ROULETTE_ALONE keeps a source out. It is on all
-# that compute with a secret: a file of its own keeps a compiler from seeing through. It is also the
-# remedy where a name clashes all the same, which is an error of the compiler.
-define_property(SOURCE PROPERTY ROULETTE_ALONE BRIEF_DOCS "Compiled by itself")
+# tools/source_groups.py chooses the groups. The daemons and common/ are never grouped: each of
+# their sources is compiled by itself, exactly as written.
 
 function(roulette_compile_together folder list)
   get_property(below DIRECTORY ${folder} PROPERTY SUBDIRECTORIES)
@@ -26,7 +24,7 @@ function(roulette_compile_together folder list)
     foreach(source ${sources})
       cmake_path(ABSOLUTE_PATH source BASE_DIRECTORY ${folder} OUTPUT_VARIABLE place)
       set(own)
-      foreach(property COMPILE_DEFINITIONS COMPILE_OPTIONS ROULETTE_ALONE)
+      foreach(property COMPILE_DEFINITIONS COMPILE_OPTIONS)
         get_source_file_property(value ${place} DIRECTORY ${folder} ${property})
         if(value)
           set(own TRUE)

@@ -10,13 +10,6 @@ add_library(roulette_crypto STATIC bip340_scheme.cpp
 target_link_libraries(roulette_crypto PUBLIC roulette_base
   PRIVATE secp256k1 OpenSSL::Crypto ${SODIUM_LIBRARY})
 
-# Each is compiled by itself (tools/together.cmake), but those that at most hand a secret on.
-get_target_property(alone roulette_crypto SOURCES)
-list(REMOVE_ITEM alone bip340_scheme.cpp chilldkg_coordinator.cpp chilldkg_messages.cpp
-  chilldkg_session.cpp ecdsa.cpp frost_scheme.cpp hsm_scheme.cpp key_proof.cpp musig2_scheme.cpp
-  schemes.cpp signature_form.cpp single_scheme.cpp trial.cpp)
-set_source_files_properties(${alone} ct_check.cpp ct_keys.cpp PROPERTIES ROULETTE_ALONE TRUE)
-
 # Run by tools/check-constant-time under valgrind. Builds without valgrind/memcheck.h too, and then
 # says so when it is run.
 add_executable(ct_check ct_check.cpp)

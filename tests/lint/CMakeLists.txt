@@ -13,6 +13,8 @@ lint_test("lint: the usual linters report what is planted, in new files only"
   ${CMAKE_CURRENT_SOURCE_DIR}/linters_test.py)
 lint_test("lint: sources that could take each other's names are compiled apart"
   ${CMAKE_CURRENT_SOURCE_DIR}/source_groups_test.py)
+lint_test("lint: the daemons and common/ are compiled from their sources as written"
+  ${CMAKE_CURRENT_SOURCE_DIR}/as_written_test.py ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
 lint_test("lint: every finding has a template that fits its arguments"
   ${CMAKE_CURRENT_SOURCE_DIR}/wording_test.py)
 lint_test("lint: the summary of a test run is honest"
