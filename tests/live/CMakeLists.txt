@@ -14,3 +14,10 @@ include(package_tests.cmake)
 include(parts_tests.cmake)
 include(serve_tests.cmake)
 include(hidden_bugs_tests.cmake)
+
+# For `tools/test --quick`: a run of the cluster, a bug found in a user's service, old bundles.
+set_property(TEST "live: a short run under kills ends pass"
+  "live: a payout service that broadcasts before it records pays twice, and is found out"
+  "live: a node's wallet that is asked in JSON-RPC 2.0 and pays passes"
+  "live: passed and failed bundles of earlier releases are authentic to both verifiers"
+  APPEND PROPERTY LABELS quick)
