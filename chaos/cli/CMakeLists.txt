@@ -4,21 +4,20 @@
 add_executable(roulette-first-run first_run.cpp)
 target_link_libraries(roulette-first-run PRIVATE roulette_one_run ${ROULETTE_ALLOCATOR})
 
-add_executable(roulette bench.cpp bench_service.cpp carry.cpp clean.cpp client_signature.cpp
-  conform.cpp deploy.cpp deploy_key.cpp discover.cpp doctor.cpp evidence.cpp explain.cpp govern.cpp
-  import.cpp init.cpp judge.cpp lever.cpp main.cpp manual.cpp mutants.cpp node.cpp pay.cpp
-  postmortem.cpp programme.cpp renew.cpp replay.cpp report.cpp reprovision.cpp running_cluster.cpp
-  serve.cpp setup.cpp shrunk.cpp sim.cpp sim_ceremonies.cpp tap.cpp trace.cpp up.cpp up_status.cpp)
+# Listing a file here registers its command (command.h).
+add_executable(roulette bench.cpp bundle.cpp clean.cpp client_signature.cpp command.cpp compare.cpp
+  completion.cpp conform.cpp deploy.cpp discover.cpp doctor.cpp escalate.cpp explain.cpp govern.cpp
+  help.cpp import.cpp init.cpp judge.cpp key.cpp killpoints.cpp lever.cpp main.cpp man.cpp
+  matrix.cpp mutants.cpp node.cpp pay.cpp postmortem.cpp programme.cpp renew.cpp replay.cpp
+  report.cpp reprovision.cpp run.cpp serve.cpp setup.cpp sim.cpp tap.cpp trace.cpp up.cpp verify.cpp
+  version.cpp)
 target_compile_definitions(roulette PRIVATE ROULETTE_VERSION="${PROJECT_VERSION}")
 set_source_files_properties(doctor.cpp PROPERTIES
   COMPILE_DEFINITIONS ROULETTE_SECP256K1_VERSION="${SECP256K1_VERSION}")
-target_link_libraries(roulette PRIVATE roulette_one_run roulette_chaos_bench roulette_chaos_conform
-  roulette_chaos_discover roulette_chaos_evidence roulette_chaos_signing roulette_chaos_experiment
-  roulette_chaos_govern roulette_chaos_import roulette_chaos_judge roulette_chaos_matrix
-  roulette_chaos_live_matrix roulette_chaos_process roulette_chaos_programme
-  roulette_chaos_provision roulette_chaos_run roulette_chaos_serve roulette_chaos_sim
-  roulette_chaos_strategy roulette_chaos_tap roulette_chaos_cluster roulette_chaos_system
-  roulette_chaos_text roulette_crypto nlohmann_json::nlohmann_json ${ROULETTE_ALLOCATOR})
-if(ROULETTE_MUTANTS)
-  target_sources(roulette PRIVATE mutants_live.cpp)
-endif()
+target_link_libraries(roulette PRIVATE roulette_chaos_bench_report roulette_chaos_cluster
+  roulette_chaos_conform roulette_chaos_discover roulette_chaos_evidence roulette_chaos_govern
+  roulette_chaos_import roulette_chaos_judge roulette_chaos_operate roulette_chaos_process
+  roulette_chaos_programme roulette_chaos_provision roulette_chaos_run roulette_chaos_serve
+  roulette_chaos_signing roulette_chaos_strategy roulette_chaos_sweep roulette_chaos_system
+  roulette_chaos_tap roulette_chaos_text roulette_chaos_trace roulette_crypto
+  nlohmann_json::nlohmann_json ${ROULETTE_ALLOCATOR})

@@ -1,4 +1,4 @@
-// `roulette clean`: deletes run folders that nobody needs. See commands.h.
+// `roulette clean`: deletes run folders that nobody needs.
 //
 // Invariant: only folders that carry a run's name and a run's files directly below --runs are
 // touched, never through a link; one that a process works in is left, by its lock. Without --yes it
@@ -13,7 +13,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/cli/commands.h"
+#include "chaos/cli/command.h"
 #include "common/runtime/folder_lock.h"
 
 namespace roulette::chaos {
@@ -21,6 +21,12 @@ namespace {
 
 namespace fs = std::filesystem;
 using nlohmann::json;
+
+struct CleanOptions {
+  std::string runs_dir = "runs";
+  std::size_t keep = 10;
+  bool failed = false, yes = false;
+};
 
 struct FoundRun {
   fs::path path;
@@ -91,8 +97,6 @@ std::string megabytes(std::uintmax_t bytes) {
   return std::to_string((bytes + 999'999) / 1'000'000) + " MB";
 }
 
-}  // namespace
-
 int clean_command(const CleanOptions& options) {
   std::error_code failed;
   if (!fs::is_directory(options.runs_dir, failed)) {
@@ -131,4 +135,16 @@ int clean_command(const CleanOptions& options) {
   return whole ? 0 : exit_code(ErrorKind::Io);
 }
 
+const Registration kCleanCommand(Task::Results, "clean", [](Command& c) {
+  c.summary = "Delete old run folders";
+  c.details = "Runs that are in use are always kept.";
+  c.example = "roulette clean --keep 5 --yes";
+  auto& o = c.runs(clean_command);
+  c.number("--keep N", o.keep, "Keep this many of the newest runs");
+  c.toggle("--failed", o.failed, "Delete failed runs too");
+  c.toggle("--yes", o.yes, "Delete; without this flag, only list what would be deleted");
+  add_runs_folder(c, o.runs_dir, "Look for runs in this folder");
+});
+
+}  // namespace
 }  // namespace roulette::chaos

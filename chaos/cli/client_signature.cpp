@@ -1,14 +1,21 @@
-// `roulette client-signature`: the header field of one request. See commands.h.
+// `roulette client-signature`: the header field of one request.
 #include <iostream>
 
-#include "chaos/cli/commands.h"
-#include "chaos/cli/running_cluster.h"
+#include "chaos/cli/command.h"
+#include "chaos/operate/running_cluster.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/payment_uri.h"
+#include "common/bitcoin/transaction.h"
 #include "common/wire/idempotency_key.h"
 
 namespace roulette::chaos {
 namespace {
+
+struct ClientSignatureOptions {
+  std::string key_file, cluster, client = "roulette";
+  std::string idempotency_key, account, address;
+  std::int64_t amount_sat = 0;
+};
 
 Result<std::string> header_of(const ClientSignatureOptions& options) {
   const auto usage = [](const std::string& what) { return Error{ErrorKind::Usage, what}; };
@@ -26,8 +33,6 @@ Result<std::string> header_of(const ClientSignatureOptions& options) {
   return signer->header({*idempotency_key, options.account, *script, options.amount_sat});
 }
 
-}  // namespace
-
 int client_signature_command(const ClientSignatureOptions& options) {
   const Result<std::string> header = header_of(options);
   if (!header) return report_error(header.error());
@@ -35,4 +40,24 @@ int client_signature_command(const ClientSignatureOptions& options) {
   return kExitPass;
 }
 
+const Registration kClientSignatureCommand(Task::Operate, "client-signature", [](Command& c) {
+  c.summary = "Print the Client-Signature header for one payment request";
+  c.example =
+      "roulette client-signature --key-file client.pem --cluster ID --idempotency-key order-17 "
+      "--account alice --address ADDRESS --amount-sat 50000";
+  auto& o = c.runs(client_signature_command);
+  c.text("--key-file FILE", o.key_file,
+         "Sign with this Ed25519 PEM key; `up` prints it as client.key_file")
+      .required();
+  c.text("--cluster ID", o.cluster, "Sign for this cluster; `up` prints it as client.cluster_id")
+      .required();
+  c.text("--client NAME", o.client, "Sign as this client");
+  c.text("--idempotency-key KEY", o.idempotency_key, "Sign the request with this key").required();
+  c.text("--account NAME", o.account, "Pay from this account").required();
+  c.text("--address ADDRESS", o.address, "Pay to this address or bitcoin: URI").required();
+  c.number("--amount-sat SAT", o.amount_sat, "Pay this many satoshis", 1, bitcoin::kMaxMoneySat)
+      .required();
+});
+
+}  // namespace
 }  // namespace roulette::chaos

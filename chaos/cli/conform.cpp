@@ -1,4 +1,4 @@
-// `roulette conform signer`: whether somebody's signer keeps the rules. See commands.h.
+// `roulette conform signer`: whether somebody's signer keeps the rules.
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
@@ -6,9 +6,10 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/cli/commands.h"
+#include "chaos/cli/command.h"
 #include "chaos/conform/signer_rules.h"
 #include "chaos/conform/signer_talk.h"
+#include "chaos/govern/governed.h"
 #include "chaos/process/own_files.h"
 #include "chaos/text/shell_word.h"
 #include "common/base/whole_number.h"
@@ -20,6 +21,12 @@ namespace {
 
 namespace fs = std::filesystem;
 using nlohmann::json;
+
+struct ConformOptions {
+  std::string address, folder, command, scheme = "frost";
+  std::vector<std::string> rules;
+  bool sealed = false, json = false;
+};
 
 const char* word(conform::Outcome outcome) {
   switch (outcome) {
@@ -102,9 +109,9 @@ struct Scratch {
   }
 };
 
-}  // namespace
-
 int conform_command(const ConformOptions& options) {
+  if (const Status allowed = refuse_if_required_or_stopped("conform"); !allowed)
+    return report_error(allowed.error());
   if (!options.command.empty() && !options.address.empty())
     return report_error(
         {ErrorKind::Usage, "ADDRESS:PORT is of a signer that runs: leave --command out"});
@@ -173,4 +180,29 @@ int conform_command(const ConformOptions& options) {
   return code;
 }
 
+const Registration kConformCommand(Task::Test, "conform", [](Command& c) {
+  c.summary = "Test whether another implementation follows the protocol";
+  c.example = "roulette conform signer";
+});
+
+const Registration kConformSignerCommand(Task::Test, "conform signer", [](Command& c) {
+  c.summary = "Test a signer against each rule of the protocol";
+  c.details = "Without ADDRESS or --command, it tests roulette-signer. See docs/PROTOCOL.md.";
+  c.example = "roulette conform signer --command ./my-signer";
+  c.exit_codes = "1: a rule is broken. 2 also means that a rule was inconclusive or not tested.";
+  c.reads_planted_bug = true;
+  auto& o = c.runs(conform_command);
+  c.text("ADDRESS", o.address, "ADDRESS:PORT of a running signer that uses the files in --files");
+  c.text("--files FOLDER", o.folder, "Keep the signer's files here; created if it is missing")
+      .by_default("a temporary folder");
+  c.text("--command COMMAND", o.command, "Start the signer with this command line");
+  c.toggle("--sealed", o.sealed, "Give it roulette-signer's configuration, with a sealed share");
+  c.text("--scheme NAME", o.scheme, "Test this signing scheme");
+  c.text("--rule NAME", o.rules, "Test only this rule; the exit code is then never 0")
+      .one_value_each()
+      .by_default("all");
+  c.toggle("--json", o.json, "Print the result as JSON");
+});
+
+}  // namespace
 }  // namespace roulette::chaos

@@ -1,17 +1,29 @@
-// `roulette deploy`: the files of a cluster on several machines. See commands.h.
+// `roulette deploy`: the files of a cluster on several machines.
 #include <arpa/inet.h>
 
 #include <iostream>
 #include <set>
 
-#include "chaos/cli/commands.h"
+#include "chaos/cli/command.h"
 #include "chaos/experiment/cluster_shape.h"
+#include "chaos/govern/acts.h"
+#include "chaos/govern/governed.h"
+#include "chaos/provision/deployed_key.h"
 #include "chaos/provision/deployment.h"
 #include "common/etcd/version.h"
 #include "common/runtime/process.h"
 
 namespace roulette::chaos {
 namespace {
+
+struct DeployOptions {
+  ClusterPlan plan;
+  std::optional<std::uint16_t> signers, threshold;
+  std::vector<std::string> hosts, host_keys;
+  std::string out, operator_address, key_proof, state_dir = "/var/lib/roulette";
+  std::uint16_t first_port = 7100;
+  std::optional<int> passphrase_fd;
+};
 
 constexpr std::size_t kMostHosts = 64;
 constexpr std::uint32_t kPortsAtMost = 2 * (128 + 8 + 7 + 7 + 2);
@@ -57,9 +69,28 @@ Result<runtime::SignerPassphrases> read_passphrases(const DeployOptions& options
                                           runtime::PassphraseUse::Seals);
 }
 
-}  // namespace
+int say_members(const DeployOptions& options) {
+  const auto hash = give_members(options.out, options.host_keys);
+  if (!hash) return report_error(hash.error());
+  std::cerr << "written: members.json of each signer and coordinator, with the hash "
+            << to_hex(*hash)
+            << ". Next: `roulette-signer members` at each signer. When all operators have compared "
+               "the hash that it prints, they give it to `roulette-signer ceremony --members-hash`"
+            << std::endl;
+  return kExitPass;
+}
 
-int deploy_command(const DeployOptions& options) {
+int say_address(const DeployOptions& options) {
+  const auto address = take_key(options.out, options.key_proof);
+  if (!address) return report_error(address.error());
+  std::cerr << "written: the wallet, for ledgers, coordinators and client. Every signer keeps its "
+               "recovery data and has signed a test. The address:"
+            << std::endl;
+  std::cout << *address << std::endl;
+  return kExitPass;
+}
+
+int write_files(const DeployOptions& options) {
   ClusterPlan plan = options.plan;
   set_shape(plan, options.signers, options.threshold);
   if (const Status sense = check(options, plan); !sense) return report_error(sense.error());
@@ -88,4 +119,36 @@ int deploy_command(const DeployOptions& options) {
   return kExitPass;
 }
 
+int deploy_command(const DeployOptions& options) {
+  return run_logged(govern::acts::kProvisioned, "deploy", options.out, [&] {
+    if (!options.host_keys.empty()) return say_members(options);
+    return options.key_proof.empty() ? write_files(options) : say_address(options);
+  });
+}
+
+const Registration kDeployCommand(Task::Operate, "deploy", [](Command& c) {
+  c.summary = "Write the configuration and keys of a cluster on several machines";
+  c.details = "It starts nothing. See docs/DEPLOY.md.";
+  c.example = "roulette deploy cluster --hosts 10.0.0.1,10.0.0.2,10.0.0.3";
+  c.exit_codes = "2 also means that the key proof is not valid.";
+  auto& o = c.runs(deploy_command);
+  o.plan.coordinators = 3;
+  o.plan.nodes = 2;
+  c.text("OUT", o.out, "Folder to create").required();
+  c.text("--hosts ADDRESS", o.hosts, "Spread the cluster over these IPv4 hosts").comma_separated();
+  add_cluster_shape(c, o.plan, o.signers, o.threshold);
+  c.number("--passphrase-fd FD", o.passphrase_fd,
+           "Read the shares' passphrases from this file descriptor: one line, or one per signer")
+      .needs("--hosts");
+  c.text("--operator ADDRESS", o.operator_address, "Let this address call the Bitcoin nodes too");
+  c.text("--state-dir FOLDER", o.state_dir, "Keep the processes' state here on each machine");
+  c.number("--first-port PORT", o.first_port, "Assign ports upwards from this one");
+  c.text("--host-keys FILE", o.host_keys,
+         "Continue --keys dkg with the output of each signer's make-host-key")
+      .excludes({"--hosts"});
+  c.text("--key-proof FILE", o.key_proof, "Finish --keys dkg with the coordinator's key-proof.json")
+      .excludes({"--hosts", "--host-keys"});
+});
+
+}  // namespace
 }  // namespace roulette::chaos

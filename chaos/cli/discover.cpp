@@ -1,223 +1,35 @@
-// `roulette discover`: an experiment file out of what runs on this machine. See commands.h.
-//
-// Invariant: it only looks. Which of the programs found takes payments is the reader's to say: the
-// likeliest stand as parts, all others in the comments above.
-#include <algorithm>
-#include <array>
-#include <cstdio>
-#include <filesystem>
+// `roulette discover`: drafts an experiment from what runs on this machine.
 #include <iostream>
-#include <map>
 
-#include <unistd.h>
-
-#include "chaos/cli/commands.h"
-#include "chaos/discover/container_names.h"
-#include "chaos/discover/running_here.h"
-#include "chaos/discover/safe_command.h"
-#include "chaos/discover/system_draft.h"
-#include "common/runtime/environment.h"
+#include "chaos/cli/command.h"
+#include "chaos/cli/init.h"
+#include "chaos/discover/discovered_draft.h"
 
 namespace roulette::chaos {
 namespace {
 
-namespace fs = std::filesystem;
-
-constexpr std::size_t kMostUnits = 200;
-
-// Where an engine may listen, in the order in which its own clients look.
-std::vector<std::string> engines(const DiscoverOptions& options) {
-  if (!options.engine.empty()) return {options.engine};
-  std::vector<std::string> out{"/var/run/docker.sock", "/run/podman/podman.sock"};
-  if (const auto folder = runtime::environment_folder("XDG_RUNTIME_DIR"))
-    out.push_back(*folder / "podman/podman.sock");
-  return out;
-}
-
-// Every line is said: what may not be asked is not the same as nothing there.
-std::map<std::string, std::string> containers(const DiscoverOptions& options,
-                                              std::vector<std::string>& told) {
-  std::map<std::string, std::string> out;
-  for (const std::string& socket : engines(options)) {
-    std::error_code error;
-    if (options.engine.empty() && !fs::exists(socket, error)) continue;
-    const auto names = container_names(socket);
-    if (names)
-      out.insert(names->begin(), names->end());
-    else
-      told.push_back("containers: " + names.error().message);
-  }
-  return out;
-}
-
-// Running services by systemd's own list; nothing where there is no systemd.
-std::vector<std::string> units() {
-  std::vector<std::string> out;
-  std::FILE* pipe = ::popen(
-      "timeout 10 systemctl list-units --type=service --state=running "
-      "--plain --no-legend --no-pager </dev/null 2>/dev/null",
-      "re");
-  if (pipe == nullptr) return out;
-  std::array<char, 512> line{};
-  while (out.size() < kMostUnits && std::fgets(line.data(), line.size(), pipe) != nullptr) {
-    const std::string text = line.data();
-    const std::string name = text.substr(0, text.find(' '));
-    if (name.ends_with(".service")) out.push_back(name);
-  }
-  ::pclose(pipe);
-  return out;
-}
-
-std::string joined(const std::vector<std::string>& words, const std::string& between) {
-  std::string out;
-  for (const std::string& word : words) out += (out.empty() ? "" : between) + word;
-  return out;
-}
-
-std::string program_of(const RunningProcess& process) {
-  if (!process.executable.empty()) return process.executable;
-  if (process.words.empty()) return "a program that may not be seen";
-  // A process may overwrite its command line with one text, arguments included.
-  return process.words.front().substr(0, process.words.front().find_first_of(" :=@"));
-}
-
-std::string described(const RunningProcess& process, const std::string& container) {
-  std::string out = joined(process.listens, ", ") + "  " + program_of(process) + ", process " +
-                    std::to_string(process.pid) + " of user " + std::to_string(process.uid);
-  if (!container.empty())
-    out += ", container " + container;
-  else if (!process.unit.empty())
-    out += ", unit " + process.unit;
-  return out;
-}
-
-DraftPart part_of(const RunningProcess& process, const std::string& container) {
-  DraftPart out;
-  out.notes = {described(process, container)};
-  if (!container.empty()) {
-    out.name = part_name(container);
-    out.lines = {"container: " + yaml_text(container)};
-  } else if (!process.unit.empty()) {
-    out.name = part_name(process.unit.substr(0, process.unit.rfind('.')));
-    out.lines = {"systemd: " + yaml_text(process.unit)};
-  } else {
-    out.name = part_name(fs::path(program_of(process)).filename().string());
-    const SafeCommand command = safe_command(process);
-    std::string start;
-    for (const std::string& word : command.words)
-      start += (start.empty() ? "" : ", ") + yaml_text(word);
-    out.notes.push_back("of no unit: let it write its process number to a file, and name that");
-    out.lines = {"pid_file: " + yaml_text("/run/" + out.name + ".pid"),
-                 "executable: " + yaml_text(program_of(process))};
-    if (!command.complete)
-      out.lines.emplace_back(
-          "# *** may be a secret. This file goes into bundles: name a script that supplies it.");
-    if (!start.empty())
-      out.lines.push_back((command.complete ? "start: [" : "# start: [") + start + "]");
-  }
-  out.lines.push_back("ready: {tcp: " + yaml_text(process.listens.front()) + "}");
-  return out;
-}
-
-bool is_node(const RunningProcess& process, const std::vector<BitcoinNode>& nodes) {
-  return std::any_of(nodes.begin(), nodes.end(),
-                     [&](const BitcoinNode& node) { return node.pid == process.pid; });
-}
-
-std::string container_of(const RunningProcess& process,
-                         const std::map<std::string, std::string>& names) {
-  const auto found = names.find(process.container);
-  return found == names.end() ? process.container : found->second;
-}
-
-void add_node(const std::vector<BitcoinNode>& nodes, SystemDraft& draft,
-              std::vector<std::string>& told) {
-  const BitcoinNode* chosen = nullptr;
-  for (const BitcoinNode& node : nodes) {
-    const std::string process = "process " + std::to_string(node.pid);
-    if (!node.doubt.empty()) {
-      told.push_back("Bitcoin node, " + process + ": " + node.doubt);
-      draft.chain_notes.push_back(told.back());
-    }
-    if (!node.regtest)
-      draft.chain_notes.push_back(process +
-                                  (node.doubt.empty() ? " is a node on another network than regtest"
-                                                      : " is not known to be on regtest") +
-                                  ": never used");
-    else if (chosen == nullptr)
-      chosen = &node;
-    else
-      draft.chain_notes.push_back("another one: " + node.rpc + ", " + node.cookie);
-  }
-  if (chosen == nullptr) {
-    draft.chain_notes.push_back("none was found here: `roulette node FOLDER` starts one");
-    return;
-  }
-  draft.rpc = chosen->rpc;
-  draft.cookie = chosen->cookie;
-  draft.chain_notes.push_back("found: process " + std::to_string(chosen->pid));
-  if (!draft.cookie.empty()) return;
-  draft.cookie = "rpc-credentials";
-  told.emplace_back("the node writes no cookie: put USER:PASSWORD into the file rpc-credentials");
-  draft.chain_notes.push_back(told.back());
-}
-
-// Who talks to the node is likely to be who pays.
-std::vector<const RunningProcess*> likeliest(const RunningHere& here, const SystemDraft& draft,
-                                             const std::vector<BitcoinNode>& nodes) {
-  std::vector<const RunningProcess*> others, talking;
-  const std::string port = draft.rpc.substr(draft.rpc.rfind(':') + 1);
-  for (const RunningProcess& process : here.listeners) {
-    // A tap stands before somebody's service, and is none.
-    if (is_node(process, nodes) || fs::path(program_of(process)).filename() == "roulette") continue;
-    others.push_back(&process);
-    if (std::any_of(process.talks_to.begin(), process.talks_to.end(),
-                    [&](std::uint16_t one) { return std::to_string(one) == port; }))
-      talking.push_back(&process);
-  }
-  if (!talking.empty()) return talking;
-  if (others.size() > 1) others.resize(1);
-  return others;
-}
-
-}  // namespace
+struct DiscoverOptions {
+  std::string file = "experiment.yaml", proc = "/proc", engine;
+};
 
 int discover_command(const DiscoverOptions& options) {
-  const Result<RunningHere> here = look_around(options.proc);
-  if (!here) return report_error(here.error());
-  SystemDraft draft;
-  draft.notes = {"", "What listens here, as `roulette discover` found it:"};
-  std::vector<std::string> told;
-  const auto names = containers(options, told);
-  for (const RunningProcess& process : here->listeners)
-    draft.notes.push_back("  " + described(process, container_of(process, names)));
-  if (!here->nobodys.empty())
-    draft.notes.push_back("  " + joined(here->nobodys, ", ") +
-                          "  of others' processes: ask as root to see whose");
-  if (const auto running = units(); !running.empty()) {
-    draft.notes.push_back("Running units:");
-    for (const std::string& unit : running) draft.notes.push_back("  " + unit);
-  }
-  if (!names.empty()) draft.notes.push_back("Running containers:");
-  for (const auto& [id, name] : names) draft.notes.push_back("  " + name);
-  for (const std::string& line : told) draft.notes.push_back(line);
-
-  const std::vector<BitcoinNode> nodes = bitcoin_nodes(*here);
-  add_node(nodes, draft, told);
-  for (const RunningProcess* process : likeliest(*here, draft, nodes)) {
-    DraftPart part = part_of(*process, container_of(*process, names));
-    const auto same = std::find_if(draft.parts.begin(), draft.parts.end(),
-                                   [&](const DraftPart& one) { return one.name == part.name; });
-    if (same != draft.parts.end()) continue;  // a second process of one unit or container
-    if (draft.parts.empty()) draft.service = process->listens.front();
-    draft.parts.push_back(std::move(part));
-  }
-  for (const std::string& line : told) std::cerr << line << "\n";
-  return write_begun_file("discover", options.program, options.file, system_file(draft),
-                          std::to_string(here->listeners.size()) + " programs that listen, " +
-                              std::to_string(nodes.size()) + " Bitcoin nodes, " +
-                              std::to_string(names.size()) +
-                              " containers; say there how payments are asked for");
+  const Result<Discovery> found = discover_draft(options.proc, options.engine);
+  if (!found) return report_error(found.error());
+  for (const std::string& line : found->warnings) std::cerr << line << "\n";
+  return write_draft(options.file, system_file(found->draft),
+                     found->summary + "; say there how payments are asked for");
 }
 
+const Registration kDiscoverCommand(Task::Write, "discover", [](Command& c) {
+  c.summary = "Draft an experiment file from the services that run on this machine";
+  c.details = "It only reads, and changes nothing but the file that it writes.";
+  c.example = "roulette discover payout.yaml";
+  auto& o = c.runs(discover_command);
+  c.text("FILE", o.file, "Experiment file to create; it must not exist");
+  c.text("--proc FOLDER", o.proc, "Read processes from this mount of /proc");
+  c.text("--engine SOCKET", o.engine, "Ask this Docker or Podman socket for container names")
+      .by_default("the standard sockets");
+});
+
+}  // namespace
 }  // namespace roulette::chaos

@@ -1,5 +1,4 @@
-// `roulette doctor` and `roulette version`: what a run needs, each line ok or the remedy. See
-// commands.h.
+// `roulette doctor`: what a run needs, each line ok or the remedy.
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
@@ -10,22 +9,22 @@
 #include <unistd.h>
 #include <nlohmann/json.hpp>
 
-#include "chaos/cli/commands.h"
-#include "chaos/cli/governed.h"
+#include "chaos/cli/command.h"
+#include "chaos/govern/governed.h"
 #include "chaos/process/own_files.h"
 #include "chaos/tap/standing_taps.h"
+#include "chaos/target/cluster/cluster.h"
 #include "chaos/target/cluster/environment.h"
 #include "chaos/target/cluster/node_version.h"
 #include "chaos/target/cluster/remote_etcd.h"
 #include "chaos/target/cluster/supervisor.h"
 #include "chaos/target/system/left_parts.h"
-#include "common/crypto/schemes.h"
 #include "common/etcd/version.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/ports.h"
 
-#if !defined(ROULETTE_VERSION) || !defined(ROULETTE_SECP256K1_VERSION)
-#error "ROULETTE_VERSION and ROULETTE_SECP256K1_VERSION come from the build"
+#ifndef ROULETTE_SECP256K1_VERSION
+#error "ROULETTE_SECP256K1_VERSION comes from the build"
 #endif
 
 namespace roulette::chaos {
@@ -33,6 +32,12 @@ namespace {
 
 using nlohmann::json;
 namespace fs = std::filesystem;
+
+struct DoctorOptions {
+  std::string runs_dir = "runs";
+  bool json = false;
+  BinaryOptions binaries;
+};
 
 struct Finding {
   std::string what;
@@ -174,8 +179,6 @@ void left_by_runs(std::vector<Finding>& out) {
                                        tap.listen)});
 }
 
-}  // namespace
-
 int doctor_command(const DoctorOptions& options) {
   std::vector<Finding> findings{kernel(), memory_lock(), ports(), disk(options.runs_dir),
                                 commit(options.runs_dir)};
@@ -204,31 +207,16 @@ int doctor_command(const DoctorOptions& options) {
   return ready ? kExitPass : kExitInconclusive;
 }
 
-namespace {
-
-json scheme_versions() {
-  json out = json::object();
-  for (const crypto::SchemeKind& kind : crypto::all_schemes())
-    out[std::string(kind.facts().name)] = kind.facts().version;
-  return out;
-}
+const Registration kDoctorCommand(Task::Install, "doctor", [](Command& c) {
+  c.summary = "Check that this machine has what a run needs, and suggest fixes";
+  c.details = "Also lists the taps and processes that runs left behind.";
+  c.example = "roulette doctor";
+  c.reads_planted_bug = true;
+  auto& o = c.runs(doctor_command);
+  c.toggle("--json", o.json, "Print the result as JSON");
+  add_runs_folder(c, o.runs_dir);
+  add_binaries_or_remote_etcd(c, o.binaries);
+});
 
 }  // namespace
-
-int version_command(bool as_json) {
-  if (as_json)
-    std::cout << json{{"roulette", ROULETTE_VERSION},
-                      {"scheme", crypto::frost_scheme().facts().version},
-                      {"schemes", scheme_versions()},
-                      {"mutants", planted_bugs().size()}}
-                     .dump()
-              << std::endl;
-  else
-    std::cout << "roulette " ROULETTE_VERSION "\nschemes: " << crypto::scheme_names()
-              << " (frost: " << crypto::frost_scheme().facts().version << ")\nmutants: "
-              << (planted_bugs().empty() ? "none" : std::to_string(planted_bugs().size()))
-              << std::endl;
-  return kExitPass;
-}
-
 }  // namespace roulette::chaos

@@ -1,5 +1,5 @@
 // `roulette explain RUN`: why a run has its verdict, and the first violation as a story across
-// processes. See commands.h.
+// processes.
 //
 // Judges nothing: the verdict is the checkers', the story stands in the records (run_story.h).
 #include <cstdio>
@@ -9,7 +9,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/cli/commands.h"
+#include "chaos/cli/command.h"
 #include "chaos/judge/run_journal.h"
 #include "chaos/judge/verdict_summary.h"
 #include "chaos/judge/wording.h"
@@ -21,6 +21,12 @@ namespace {
 using nlohmann::json;
 namespace fs = std::filesystem;
 using programme::Moment;
+
+struct ExplainOptions {
+  std::string run_dir;
+  bool json = false;
+};
+
 constexpr std::size_t kMostLines = 80;
 
 // Of `verdict.reasons[index]`.
@@ -73,8 +79,6 @@ void print_text(const check::Verdict& verdict, const std::string& run_dir,
   std::printf("  (it names no withdrawal: docs/INVARIANTS.md says what is compared)\n");
 }
 
-}  // namespace
-
 int explain_command(const ExplainOptions& options) {
   const std::string run_dir = fs::path(options.run_dir).lexically_normal().string();
   const Result<check::Verdict> verdict = check::judge_finished(run_dir);
@@ -105,4 +109,14 @@ int explain_command(const ExplainOptions& options) {
   return kExitPass;
 }
 
+const Registration kExplainCommand(Task::Results, "explain", [](Command& c) {
+  c.summary = "Explain a verdict, with the timeline of the first violation";
+  c.example = "roulette explain runs/RUN";
+  c.exit_codes = "0: the run was explained, whatever its verdict.";
+  auto& o = c.runs(explain_command);
+  c.text("RUN", o.run_dir, "Run folder").required();
+  c.toggle("--json", o.json, "Print the result as JSON");
+});
+
+}  // namespace
 }  // namespace roulette::chaos

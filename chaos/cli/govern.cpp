@@ -1,17 +1,19 @@
-// `roulette govern`: people, plans, approvals and the log that has them. See governed.h.
+// `roulette govern`: people, plans, approvals and the log that has them.
 #include <ctime>
 #include <filesystem>
 #include <iostream>
 #include <set>
 
-#include "chaos/cli/governed.h"
+#include "chaos/cli/command.h"
 #include "chaos/evidence/signing/operator_key.h"
 #include "chaos/experiment/experiment_input.h"
 #include "chaos/govern/acts.h"
 #include "chaos/govern/audit_log.h"
+#include "chaos/govern/governed.h"
 #include "chaos/govern/lever.h"
 #include "chaos/govern/people_change.h"
 #include "chaos/govern/requirement.h"
+#include "chaos/strategy/one_run.h"
 #include "chaos/strategy/planned.h"
 #include "chaos/text/terminal_text.h"
 #include "common/crypto/hash.h"
@@ -22,6 +24,17 @@ namespace {
 
 namespace fs = std::filesystem;
 using nlohmann::json;
+
+struct GovernOptions {
+  std::string folder, key;
+  std::vector<std::string> people, remove;
+  std::uint32_t approvals = 2;
+  std::optional<std::uint32_t> new_approvals;
+  bool clusters_too = false, search = false;
+  std::uint64_t plan = 0;  // or a proposal
+  std::string from, until, act, file, reason;
+  RunOptions run;  // what is planned
+};
 
 constexpr std::size_t kMostNotedBytes = std::size_t{64} << 20;
 constexpr std::size_t kMostKeyBytes = 4096;
@@ -150,8 +163,6 @@ int tell_change(const govern::Standing& standing, std::uint64_t number) {
   return kExitPass;
 }
 
-}  // namespace
-
 int govern_init_command(const GovernOptions& options) {
   govern::People people;
   people.approvals_needed = options.approvals;
@@ -234,9 +245,8 @@ int govern_plan_command(const GovernOptions& options) {
   const auto until = read_time("--until", options.until, *from + kUsualWindowS);
   if (!until) return report_error(until.error());
   // A search writes out what each of its steps requires.
-  Result<Experiment> experiment = options.search
-                                      ? load_experiment_input(options.run.paths.front())
-                                      : complete_experiment(options.run.paths.front(), options.run);
+  Result<Experiment> experiment = options.search ? load_experiment_input(options.file)
+                                                 : complete_experiment(options.file, options.run);
   if (experiment && options.search && options.run.seed) experiment->seed = *options.run.seed;
   if (!experiment) return report_error(experiment.error());
   Result<json> drawn = planned(seat->folder, *experiment, options.search);
@@ -318,4 +328,98 @@ int govern_note_command(const GovernOptions& options) {
   return kExitPass;
 }
 
+const Registration kGovernCommand(Task::Govern, "govern", [](Command& c) {
+  c.summary = "Manage who may run experiments: roles, approvals and the audit log";
+  c.example = "roulette govern status --govern governance";
+});
+
+const Registration kGovernInitCommand(Task::Govern, "govern init", [](Command& c) {
+  c.summary = "Create a governance folder";
+  c.example =
+      "roulette govern init governance --person ada:operator:ada.pem --person bo:approver:bo.pem "
+      "--approvals 1";
+  auto& o = c.runs(govern_init_command);
+  c.text("FOLDER", o.folder, "Governance folder; created if it is missing").required();
+  c.text("--person NAME:ROLE:KEY", o.people,
+         "Add a viewer, operator, approver or auditor; KEY is 64 hex digits or a PEM file")
+      .required()
+      .one_value_each();
+  c.number("--approvals N", o.approvals, "Require this many different approvers for a run", 1, 100);
+  c.toggle("--clusters-too", o.clusters_too, "Require approval for the built-in cluster too");
+  add_operator_key(c, o.key);
+});
+
+const Registration kGovernStatusCommand(Task::Govern, "govern status", [](Command& c) {
+  c.summary = "Show the people, the lever and the open plans";
+  c.example = "roulette govern status";
+  add_governance_folder(c, c.runs(govern_status_command).folder);
+});
+
+const Registration kGovernLogCommand(Task::Govern, "govern log", [](Command& c) {
+  c.summary = "Print and verify the audit log";
+  c.example = "roulette govern log";
+  c.exit_codes = "1: the log was altered.";
+  add_governance_folder(c, c.runs(govern_log_command).folder);
+});
+
+const Registration kGovernPlanCommand(Task::Govern, "govern plan", [](Command& c) {
+  c.summary = "Request approval for one run of an experiment";
+  c.details = "Give the same --seed, --duration and --var as you will give to `roulette run`.";
+  c.example = "roulette govern plan experiment.yaml --until 2027-01-15T18:00:00Z";
+  auto& o = c.runs(govern_plan_command);
+  c.text("FILE", o.file, "Experiment file").required();
+  c.number("--seed N", o.run.seed, "Draw the schedule from this seed")
+      .by_default("seed in the file");
+  c.number("--duration SECONDS", o.run.duration_s, "Run the load for this long")
+      .by_default("duration_s in the file");
+  c.text("--var NAME=VALUE", o.run.variables, "Override a variable of the file's configuration")
+      .one_value_each();
+  c.toggle("--search", o.search, "Request approval for a whole `roulette escalate` of the file");
+  c.text("--from TIME", o.from, "Allow the run from this time, in UTC").by_default("now");
+  c.text("--until TIME", o.until, "Allow faults until this time").by_default("a day after --from");
+  add_seat(c, o.folder, o.key);
+});
+
+const Registration kGovernApproveCommand(Task::Govern, "govern approve", [](Command& c) {
+  c.summary = "Show a plan and sign it as an approver";
+  c.example = "roulette govern approve 4";
+  auto& o = c.runs(govern_approve_command);
+  c.number("PLAN", o.plan, "Number of the plan").required();
+  add_seat(c, o.folder, o.key);
+});
+
+const Registration kGovernChangeCommand(Task::Govern, "govern change", [](Command& c) {
+  c.summary = "Propose a change of people or roles, for the others to sign";
+  c.example = "roulette govern change --remove bo --reason \"left the team\"";
+  auto& o = c.runs(govern_change_command);
+  c.text("--person NAME:ROLE:KEY", o.people, "Add a person, or change a role or key")
+      .one_value_each();
+  c.text("--remove NAME", o.remove, "Remove a person").one_value_each();
+  c.number("--approvals N", o.new_approvals, "Require this many different approvers for a run")
+      .by_default("unchanged");
+  c.text("--reason TEXT", o.reason, "Record this reason").free_text();
+  add_seat(c, o.folder, o.key);
+});
+
+const Registration kGovernAgreeCommand(Task::Govern, "govern agree", [](Command& c) {
+  c.summary = "Sign a proposed change of people or roles";
+  c.example = "roulette govern agree 7";
+  auto& o = c.runs(govern_agree_command);
+  c.number("PROPOSAL", o.plan, "Number of the proposal").required();
+  add_seat(c, o.folder, o.key);
+});
+
+const Registration kGovernNoteCommand(Task::Govern, "govern note", [](Command& c) {
+  c.summary = "Record a manual action in the audit log";
+  c.example = "roulette govern note tokens-changed tokens.txt";
+  auto& o = c.runs(govern_note_command);
+  c.text("ACT", o.act, "provisioned or tokens-changed")
+      .required()
+      .one_of({"provisioned", "tokens-changed"});
+  c.text("FILE", o.file, "File that resulted from the action; its SHA-256 is logged").required();
+  c.text("--reason TEXT", o.reason, "Record this reason").free_text();
+  add_seat(c, o.folder, o.key);
+});
+
+}  // namespace
 }  // namespace roulette::chaos

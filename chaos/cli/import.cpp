@@ -1,144 +1,36 @@
-// `roulette import`: the kills of another chaos tool's file as an experiment on a system. See
-// commands.h and docs/IMPORTING.md.
-//
-// Invariant: nothing is written while a field is refused, unless --partly was given. Every remark
-// is printed and also kept as a comment in the new file.
-#include <algorithm>
+// `roulette import`: converts another chaos tool's file into an experiment.
 #include <iostream>
-#include <map>
-#include <tuple>
 
-#include "chaos/cli/commands.h"
-#include "chaos/discover/system_draft.h"
-#include "chaos/import/foreign_plan.h"
-#include "chaos/text/safe_message.h"
-#include "chaos/text/terminal_text.h"
+#include "chaos/cli/command.h"
+#include "chaos/cli/init.h"
+#include "chaos/import/imported_draft.h"
 
 namespace roulette::chaos {
 namespace {
 
-constexpr std::int64_t kUndisturbedMs = 5000;   // as the draft has it
-constexpr std::int64_t kAfterwardsMs = 25'000;  // for the last target to come back and pay
-constexpr int kEndlessRounds = 3;
-
-// One entry for each fault, at its time in the run.
-std::vector<ForeignKill> unrolled(ForeignPlan& plan) {
-  // A file of schedules alone is idle until the first of them fires.
-  std::int64_t idle_ms = kForeignHourMs;
-  for (const ForeignKill& kill : plan.kills)
-    idle_ms = std::min(idle_ms, kill.scheduled ? kill.at_ms : 0);
-  std::vector<ForeignKill> out;
-  for (ForeignKill kill : plan.kills) {
-    kill.at_ms += kUndisturbedMs - idle_ms;
-    int rounds = 0;
-    for (; rounds < (kill.every_ms > 0 ? kEndlessRounds : 1) && kill.at_ms <= kForeignHourMs;
-         ++rounds, kill.at_ms += kill.every_ms)
-      out.push_back(kill);
-    if (rounds == 0)
-      plan.refused.push_back({kill.line, "this fault comes too late: a run ends within an hour"});
-    else if (kill.every_ms > 0)
-      plan.differs.push_back({kill.line, "this repeats without end; the run has its first " +
-                                             std::to_string(rounds) + " rounds"});
-  }
-  std::ranges::stable_sort(out, {}, &ForeignKill::at_ms);
-  return out;
-}
-
-std::string signal_of(const ForeignKill& kill) {
-  if (kill.pause_ms == 0) return kill.asks ? "SIGTERM" : "SIGKILL";
-  return "SIGSTOP, recover: {how: continue, after_ms: " + std::to_string(kill.pause_ms) + "}";
-}
-
-// Removes the faults that a part could not receive, and reports them.
-void refuse_clashes(std::vector<ForeignKill>& kills, ForeignPlan& plan) {
-  std::map<std::pair<bool, std::string>, ForeignKill> latest;
-  std::vector<ForeignKill> kept;
-  for (const ForeignKill& kill : kills) {
-    const auto [entry, first] = latest.try_emplace({kill.unit, kill.name}, kill);
-    const ForeignKill& before = entry->second;
-    const std::string both = "'" + kill.name + "' of line " + std::to_string(before.line);
-    const bool elsewhere =
-        !before.space.empty() && !kill.space.empty() && before.space != kill.space;
-    if (elsewhere || before.engine != kill.engine) {
-      plan.refused.push_back({kill.line, both + " is in another namespace or engine"});
-    } else if (!first && kill.at_ms == before.at_ms && signal_of(kill) == signal_of(before)) {
-      plan.differs.push_back({kill.line, both + " gets this fault at the same time: it is one"});
-    } else if (!first && kill.at_ms < before.at_ms + std::max<std::int64_t>(1, before.pause_ms)) {
-      plan.refused.push_back({kill.line, both + " is still down at this time: add a delay"});
-    } else {
-      kept.push_back(entry->second = kill);
-    }
-  }
-  kills = std::move(kept);
-}
-
-void add_faults(const std::vector<ForeignKill>& kills, SystemDraft& draft) {
-  std::map<std::pair<bool, std::string>, std::string> parts;  // by kind and name in the file
-  std::int64_t end_ms = 0;
-  for (const ForeignKill& kill : kills) {
-    const auto [part, fresh] = parts.try_emplace({kill.unit, kill.name});
-    if (fresh) {
-      part->second = unused_part_name(
-          kill.unit ? kill.name.substr(0, kill.name.rfind('.')) : kill.name, draft);
-      draft.parts.push_back(
-          {part->second, {}, {(kill.unit ? "systemd: " : "container: ") + yaml_text(kill.name)}});
-      if (!kill.engine.empty())
-        draft.parts.back().lines.push_back("engine: " + yaml_text(kill.engine));
-    }
-    draft.faults.push_back(
-        "{target: {part: " + part->second + "}, trigger: {at_ms: " + std::to_string(kill.at_ms) +
-        "}, signal: " + signal_of(kill) + "}  # line " + std::to_string(kill.line));
-    end_ms = std::max(end_ms, kill.at_ms + kill.pause_ms);
-  }
-  draft.duration_s = static_cast<std::uint32_t>((end_ms + kAfterwardsMs) / 1000);
-}
-
-void report_remarks(const std::string& file, const ForeignPlan& plan, SystemDraft& draft) {
-  for (const auto& [remarks, shown, written] :
-       {std::tuple(&plan.aside, "left aside  ", "left aside: "),
-        std::tuple(&plan.differs, "differs     ", "DIFFERS: "),
-        std::tuple(&plan.refused, "refused     ", "REFUSED: ")}) {
-    std::set<std::pair<int, std::string>> by_line;
-    for (const Remark& remark : *remarks) by_line.emplace(remark.line, remark.what);
-    for (const auto& [line, what] : by_line) {
-      const std::string text =
-          visible_line(file + ":" + std::to_string(line) + ": " + safe_message(what));
-      std::cerr << shown << text << "\n";
-      draft.notes.push_back(written + text);
-    }
-  }
-}
-
-}  // namespace
+struct ImportOptions {
+  std::string file, out = "experiment.yaml";
+  bool partly = false;
+};
 
 int import_command(const ImportOptions& options) {
-  const Result<std::string> text = read_input_file(options.file);
-  if (!text) return report_error(text.error());
-  Result<ForeignPlan> plan = read_foreign_plan(*text, options.file);
-  if (!plan) return report_error(plan.error());
-  std::vector<ForeignKill> kills = unrolled(*plan);
-  if (kills.size() > kMostForeignKills)
-    return report_error({ErrorKind::Usage, options.file + ": a run has at most " +
-                                               std::to_string(kMostForeignKills) +
-                                               " faults, and this file has more: split it"});
-  refuse_clashes(kills, *plan);
-  SystemDraft draft;
-  if (!plan->title.empty()) draft.title = safe_message(plan->title);
-  draft.notes = {"", "Imported. All times are 5 s later than in the original: see undisturbed_s.",
-                 "A kill at a message of your service finds more: trigger: {point: "
-                 "node-rpc.sendrawtransaction.answer.before}"};
-  report_remarks(options.file, *plan, draft);
-  if (!plan->refused.empty() && (!options.partly || kills.empty()))
-    return report_error(
-        {ErrorKind::Usage, std::string("nothing was written: fix these lines") +
-                               (kills.empty() ? "" : ", or skip them with --partly")});
-  if (!plan->refused.empty())
-    draft.notes.emplace_back("Faults after a refused step may come earlier than in the original.");
-  add_faults(kills, draft);
-  return write_begun_file("import", options.program, options.out, system_file(draft),
-                          std::to_string(kills.size()) + " kills of " +
-                              std::to_string(draft.parts.size()) +
-                              " parts; say there how payments are asked for");
+  const Result<SystemDraft> draft = import_draft(options.file, options.partly, std::cerr);
+  if (!draft) return report_error(draft.error());
+  return write_draft(options.out, system_file(*draft),
+                     std::to_string(draft->faults.size()) + " kills of " +
+                         std::to_string(draft->parts.size()) +
+                         " parts; say there how payments are asked for");
 }
 
+const Registration kImportCommand(Task::Write, "import", [](Command& c) {
+  c.summary = "Convert a Chaos Toolkit, Pumba, Chaos Mesh or Litmus file to an experiment";
+  c.example = "roulette import pod-kill.yaml --out payout.yaml";
+  c.exit_codes = "64 also means that a field cannot be converted.";
+  auto& o = c.runs(import_command);
+  c.text("FILE", o.file, "Experiment, manifest, or script of Pumba commands").required();
+  c.text("--out FILE", o.out, "Create this experiment file; it must not exist");
+  c.toggle("--partly", o.partly, "Skip the steps that cannot be converted");
+});
+
+}  // namespace
 }  // namespace roulette::chaos

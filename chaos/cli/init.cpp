@@ -1,12 +1,26 @@
-// `roulette init`: an experiment file to begin with. See commands.h.
+// `roulette init`: an experiment file to begin with.
 //
 // Invariant: what it writes is valid as it stands (tests/live), and a file that exists is never
 // written over.
-#include "chaos/cli/commands.h"
+#include <cerrno>
+#include <cstring>
+#include <iostream>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "chaos/cli/command.h"
+#include "chaos/cli/init.h"
 #include "chaos/discover/system_draft.h"
+#include "chaos/text/shell_word.h"
 
 namespace roulette::chaos {
 namespace {
+
+struct InitOptions {
+  std::string file = "experiment.yaml";
+  bool system = false;
+};
 
 constexpr std::string_view kTemplate =
     R"(# An experiment of Quorum Roulette: a cluster, a load, who is killed when, what must hold.
@@ -69,12 +83,40 @@ extensions:
     expect: progress
 )";
 
+int init_command(const InitOptions& options) {
+  return write_draft(options.file, options.system ? system_file({}) : std::string(kTemplate),
+                     "a starter experiment; its comments explain every key");
+}
+
+const Registration kInitCommand(Task::Write, "init", [](Command& c) {
+  c.summary = "Write a starter experiment file";
+  c.example = "roulette init --system payout.yaml";
+  auto& o = c.runs(init_command);
+  c.text("FILE", o.file, "Experiment file to create; it must not exist");
+  c.toggle("--system", o.system, "Target your own payout service, not the built-in cluster");
+});
+
 }  // namespace
 
-int init_command(const InitOptions& options) {
-  return write_begun_file("init", options.program, options.file,
-                          options.system ? system_file({}) : std::string(kTemplate),
-                          "an experiment to begin with; every key is explained there");
+int write_draft(const std::string& file, std::string_view text, const std::string& summary) {
+  const auto failed = [&](ErrorKind kind, const std::string& why) {
+    return report_error({kind, "cannot create " + file + ": " + why});
+  };
+  const int fd = ::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+  if (fd < 0 && errno == EEXIST)
+    return failed(ErrorKind::Usage, "it already exists; choose another name");
+  if (fd < 0) return failed(ErrorKind::Preflight, ::strerror(errno));
+  const ssize_t written = ::write(fd, text.data(), text.size());
+  const bool whole = written == static_cast<ssize_t>(text.size()) && ::fsync(fd) == 0;
+  const int why = errno;
+  if (::close(fd) != 0 || !whole) {
+    ::unlink(file.c_str());  // a file that is cut short may be valid, with fewer faults
+    return failed(ErrorKind::Io, ::strerror(why));
+  }
+  std::cout << file << ": " << summary << "\n"
+            << "next: " << shell_word(program_name()) << " run " << shell_word(file)
+            << " --dry-run\n";
+  return kExitPass;
 }
 
 }  // namespace roulette::chaos

@@ -1,10 +1,10 @@
-// `roulette judge`: a finished run judged again from its folder. See commands.h.
+// `roulette judge`: a finished run judged again from its folder.
 #include <filesystem>
 #include <fstream>
 #include <iostream>
 #include <sstream>
 
-#include "chaos/cli/commands.h"
+#include "chaos/cli/command.h"
 #include "chaos/judge/judged_run.h"
 #include "chaos/judge/run_journal.h"
 #include "chaos/judge/stated_verdict.h"
@@ -13,13 +13,16 @@
 namespace roulette::chaos {
 namespace {
 
+struct JudgeOptions {
+  std::string run_dir;
+  bool json = false, without_signature = false;
+};
+
 Result<check::Verdict> judge_unsigned(const std::string& run_dir) {
   Result<check::JudgedRun> judged = check::judge_folder_again(run_dir);
   if (!judged) return judged.error();
   return std::move(judged->verdict);
 }
-
-}  // namespace
 
 int judge_command(const JudgeOptions& options) {
   const std::string run_dir = std::filesystem::path(options.run_dir).lexically_normal().string();
@@ -28,7 +31,7 @@ int judge_command(const JudgeOptions& options) {
   if (!verdict) return report_error(verdict.error());
   const std::string text = check::verdict_json(*verdict);
   if (options.json) std::cout << text << std::flush;
-  print_verdict(*verdict, run_dir, options.program);
+  print_verdict(*verdict, run_dir, program_name());
   std::ostringstream recorded;
   if (std::ifstream file(run_dir + "/verdict.json", std::ios::binary); file)
     recorded << file.rdbuf();
@@ -40,4 +43,17 @@ int judge_command(const JudgeOptions& options) {
   return check::verdict_exit_code(verdict->verdict);
 }
 
+const Registration kJudgeCommand(Task::Results, "judge", [](Command& c) {
+  c.summary = "Derive the verdict of a finished run again from its records";
+  c.details =
+      "For a run of an older release, the worse of its recorded and its current result counts.";
+  c.example = "roulette judge runs/RUN";
+  auto& o = c.runs(judge_command);
+  c.text("RUN", o.run_dir, "Run folder").required();
+  c.toggle("--json", o.json, "Print the result as JSON");
+  c.toggle("--without-signature", o.without_signature,
+           "Let records that you edited on purpose pass without identity.dsse.json");
+});
+
+}  // namespace
 }  // namespace roulette::chaos

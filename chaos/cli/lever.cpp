@@ -1,14 +1,20 @@
-// `roulette lever`: the emergency stop of all experiments. See governed.h.
+// `roulette lever`: the emergency stop of all experiments.
 #include <filesystem>
 #include <iostream>
 
-#include "chaos/cli/governed.h"
+#include "chaos/cli/command.h"
 #include "chaos/govern/audit_log.h"
+#include "chaos/govern/governed.h"
 #include "chaos/govern/lever.h"
 #include "chaos/govern/requirement.h"
 
 namespace roulette::chaos {
 namespace {
+
+struct LeverOptions {
+  std::string folder, key, reason;
+  std::vector<std::string> words;  // the rest of a reason that was not quoted
+};
 
 std::string whole_reason(const LeverOptions& options) {
   std::string reason = options.reason;
@@ -41,8 +47,6 @@ void warn_if_runs_obey_another(const std::string& folder) {
     std::cerr << "runs on this machine obey " << required->front().folder.string()
               << " and go on: stop them with `roulette lever engage` without --govern\n";
 }
-
-}  // namespace
 
 // The stop comes before anything that can fail or wait: the key, the log and its lock.
 int lever_engage_command(const LeverOptions& options) {
@@ -89,4 +93,38 @@ int lever_status_command(const LeverOptions& options) {
   return kExitPass;
 }
 
+void add_reason_and_seat(Command& c, LeverOptions& o) {
+  c.text("WORDS", o.words, "More words of the reason");
+  c.text("--reason TEXT", o.reason, "Record this reason, which may be empty").free_text();
+  add_seat(c, o.folder, o.key);
+}
+
+const Registration kLeverCommand(Task::Govern, "lever", [](Command& c) {
+  c.summary = "Engage, release or check the emergency stop for all experiments";
+  c.example = "roulette lever status";
+});
+
+const Registration kLeverEngageCommand(Task::Govern, "lever engage", [](Command& c) {
+  c.summary = "Stop the running experiment and block new ones";
+  c.details = "Every role may do this, with or without a key.";
+  c.example = "roulette lever engage --reason \"production incident\"";
+  add_reason_and_seat(c, c.runs(lever_engage_command));
+});
+
+const Registration kLeverReleaseCommand(Task::Govern, "lever release", [](Command& c) {
+  c.summary = "Allow experiments again";
+  c.details = "The person who engaged the lever cannot release it.";
+  c.example = "roulette lever release --reason \"incident resolved\"";
+  add_reason_and_seat(c, c.runs(lever_release_command));
+});
+
+const Registration kLeverStatusCommand(Task::Govern, "lever status", [](Command& c) {
+  c.summary = "Show whether the lever is engaged, and by whom";
+  c.example = "roulette lever status";
+  c.exit_codes = "1: the lever is engaged.";
+  auto& o = c.runs(lever_status_command);
+  add_seat(c, o.folder, o.key);
+});
+
+}  // namespace
 }  // namespace roulette::chaos

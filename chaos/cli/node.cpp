@@ -1,157 +1,19 @@
-// `roulette node`: a Bitcoin node on regtest with a funded wallet, for somebody's own service to
-// talk to. See commands.h.
-//
-// Invariant: this process becomes the node, so whoever signals it signals the node, also while that
-// makes its coins; nothing is mined or made in a folder whose wallet has some.
-#include <signal.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
-#include <unistd.h>
-
-#include <cerrno>
-#include <cstring>
-#include <filesystem>
-#include <fstream>
-#include <iostream>
-
-#include <nlohmann/json.hpp>
-
-#include "chaos/cli/commands.h"
-#include "chaos/process/own_files.h"
-#include "chaos/target/cluster/node.h"
-#include "chaos/text/shell_word.h"
-#include "common/runtime/ports.h"
+// `roulette node`: a funded Bitcoin node on regtest.
+#include "chaos/cli/command.h"
+#include "chaos/operate/regtest_node.h"
 
 namespace roulette::chaos {
 namespace {
 
-namespace fs = std::filesystem;
-using nlohmann::json;
-
-constexpr const char* kWallet = "payouts";
-constexpr int kBlocks = 200;       // a coin can be spent 100 blocks later: half of them at once
-constexpr int kBlocksAtOnce = 10;  // an answer has to come in time on a busy machine, too
-constexpr Duration kStartLimit = seconds(120);
-constexpr Duration kAnswerLimit = seconds(60);
-constexpr Duration kLook = milliseconds(100);
-
-Status fund(Node& node) {
-  const Result<json> wallets = node.wait("listwallets", json::array(), kAnswerLimit);
-  if (!wallets) return wallets.error();
-  if (wallets->empty()) {
-    // Loaded again by each later start.
-    const json made = {kWallet, false, false, "", false, true, true};
-    if (const auto wallet = node.wait("createwallet", made, kAnswerLimit); !wallet)
-      return wallet.error();
-  }
-  const Result<json> coins = node.wait("getbalance", json::array(), kAnswerLimit);
-  if (!coins) return coins.error();
-  if (coins->get<double>() > 0) return {};
-  const Result<json> address = node.wait("getnewaddress", json::array(), kAnswerLimit);
-  if (!address) return address.error();
-  for (int i = 0; i < kBlocks; i += kBlocksAtOnce) {
-    const auto mined = node.wait("generatetoaddress", {kBlocksAtOnce, *address}, kAnswerLimit);
-    if (!mined) return mined.error();
-  }
-  return {};
-}
-
-std::vector<std::string> words_of(const std::vector<std::string>& bitcoind, const fs::path& folder,
-                                  std::uint16_t port) {
-  std::vector<std::string> words = bitcoind;
-  for (const std::string& word :
-       {std::string("-regtest"), "-datadir=" + folder.string(), std::string("-listen=0"),
-        "-rpcport=" + std::to_string(port), std::string("-fallbackfee=0.0001"),
-        std::string("-printtoconsole=0")})
-    words.push_back(word);
-  return words;
-}
-
-Error become(std::vector<std::string> words) {
-  std::vector<char*> argv;
-  for (std::string& word : words) argv.push_back(word.data());
-  argv.push_back(nullptr);
-  ::execv(argv[0], argv.data());
-  return {ErrorKind::Preflight, words[0] + ": " + strerror(errno)};
-}
-
-Status fund_at(std::uint16_t port, const fs::path& cookie, pid_t process) {
-  runtime::EventLoop loop;
-  Node node(loop, {"127.0.0.1", port}, cookie.string());
-  const auto ended = [process] { return ::waitpid(process, nullptr, WNOHANG) == process; };
-  const auto pause = [&loop] {
-    [[maybe_unused]] const bool early = loop.run_until([] { return false; }, kLook);
-  };
-  Instant deadline = loop.now() + kStartLimit;
-  Result<json> answer = node.wait("getblockcount", json::array(), kAnswerLimit);
-  while (!answer && loop.now() < deadline) {
-    if (ended())
-      return Error{ErrorKind::Preflight, "bitcoind has ended; it said why above, or in debug.log"};
-    pause();
-    answer = node.wait("getblockcount", json::array(), kAnswerLimit);
-  }
-  if (!answer) return answer.error();
-  if (const Status funded = fund(node); !funded) return funded;
-  if (const auto stops = node.wait("stop", json::array(), kAnswerLimit); !stops)
-    return stops.error();
-  for (deadline = loop.now() + kStartLimit; loop.now() < deadline; pause()) {
-    if (ended()) return {};
-  }
-  return Error{ErrorKind::Preflight, "process " + std::to_string(process) + " does not end"};
-}
-
-// At a port that nobody knows, and ended once: who reaches the node finds coins, and a kill takes
-// none of their blocks, which bitcoind writes down when it ends.
-Status fund_first(const std::vector<std::string>& bitcoind, const fs::path& folder) {
-  const Result<std::vector<std::uint16_t>> port = runtime::free_ports(1);
-  if (!port) return port.error();
-  const pid_t child = ::fork();
-  if (child < 0) return Error{ErrorKind::Preflight, std::string("fork: ") + strerror(errno)};
-  if (child == 0) {
-    ::prctl(PR_SET_PDEATHSIG, SIGTERM);
-    const Error error = become(words_of(bitcoind, folder, port->front()));
-    std::cerr << "error: " << error.message << std::endl;
-    ::_exit(1);
-  }
-  const Status funded = fund_at(port->front(), folder / "regtest/.cookie", child);
-  // Not if it was reaped: its pid may be another process's.
-  if (!funded && ::waitpid(child, nullptr, WNOHANG) == 0) ::kill(child, SIGTERM);
-  return funded;
-}
-
-// How to talk to this node, where there is a bitcoin-cli.
-std::string cli_line(const fs::path& folder, std::uint16_t port) {
-  std::optional<fs::path> cli = find_on_path("bitcoin-cli");
-  for (const fs::path& deps : deps_folders()) {
-    const fs::path launcher = deps / "bin/bitcoin-cli";
-    if (!cli && ::access(launcher.c_str(), X_OK) == 0) cli = launcher;
-  }
-  if (!cli) return "";
-  return "try: " + shell_word(cli->string()) + " -regtest " +
-         shell_word("-datadir=" + folder.string()) + " -rpcport=" + std::to_string(port) +
-         " getbalance\n";
-}
+const Registration kNodeCommand(Task::Write, "node", [](Command& c) {
+  c.summary = "Run a regtest Bitcoin node with a funded wallet for your own service";
+  c.details = "The process becomes bitcoind, and exits with its exit code.";
+  c.example = "roulette node regtest-data --port 18443";
+  auto& o = c.runs(node_command);
+  c.text("FOLDER", o.folder, "Data folder; created if it is missing").required();
+  c.number("--port PORT", o.port, "Serve RPC on this port of 127.0.0.1", 1, 65535);
+  c.text("--bitcoind PATH", o.bitcoind, "Use this bitcoind").by_default("found automatically");
+});
 
 }  // namespace
-
-int node_command(const NodeOptions& options) {
-  const Result<std::vector<std::string>> found = find_bitcoind(options.bitcoind);
-  if (!found) return report_error(found.error());
-  std::error_code error;
-  const fs::path folder = fs::absolute(options.folder, error);
-  fs::create_directories(folder, error);
-  if (error) return report_error({ErrorKind::Preflight, folder.string() + ": " + error.message()});
-  const fs::path funded = folder / "funded";
-  if (!fs::exists(funded, error)) {
-    if (const Status done = fund_first(*found, folder); !done)
-      return report_error(done.error().with_context("the node's wallet"));
-    if (!(std::ofstream(funded) << "its wallet has coins\n"))
-      return report_error({ErrorKind::Preflight, funded.string() + " cannot be written"});
-  }
-  std::cout << "regtest node at http://127.0.0.1:" << options.port << ", its wallet has coins\n"
-            << "cookie: " << (folder / "regtest/.cookie").string() << "\n"
-            << cli_line(folder, options.port) << std::flush;
-  return report_error(become(words_of(*found, folder, options.port)));
-}
-
 }  // namespace roulette::chaos

@@ -1,14 +1,19 @@
-// `roulette postmortem RUN`: post-mortem and runbook of a failed run, as drafts. See commands.h.
+// `roulette postmortem RUN`: post-mortem and runbook of a failed run, as drafts.
 #include <filesystem>
 #include <iostream>
 
-#include "chaos/cli/commands.h"
+#include "chaos/cli/command.h"
 #include "chaos/programme/postmortem.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos {
+namespace {
 
 namespace fs = std::filesystem;
+
+struct PostmortemOptions {
+  std::string run_dir, out_dir = ".";
+};
 
 // Drafts are edited: one that is there is never written over, and the run's folder, which `clean`
 // may delete, is no place for them.
@@ -37,4 +42,14 @@ int postmortem_command(const PostmortemOptions& options) {
   return kExitPass;
 }
 
+const Registration kPostmortemCommand(Task::Results, "postmortem", [](Command& c) {
+  c.summary = "Draft a post-mortem and a runbook for a failed run, in Markdown";
+  c.example = "roulette postmortem runs/RUN --out incidents";
+  c.exit_codes = "2 also means that the run did not fail.";
+  auto& o = c.runs(postmortem_command);
+  c.text("RUN", o.run_dir, "Run folder").required();
+  c.text("--out FOLDER", o.out_dir, "Write the drafts into this existing folder");
+});
+
+}  // namespace
 }  // namespace roulette::chaos

@@ -1,10 +1,10 @@
-// `roulette programme FOLDER`: a year's bundles as one page and one file. See commands.h.
+// `roulette programme FOLDER`: a year's bundles as one page and one file.
 #include <algorithm>
 #include <ctime>
 #include <filesystem>
 #include <iostream>
 
-#include "chaos/cli/commands.h"
+#include "chaos/cli/command.h"
 #include "chaos/experiment/desktop_files.h"
 #include "chaos/programme/programme.h"
 #include "common/runtime/durable_file.h"
@@ -14,6 +14,10 @@ namespace {
 
 namespace fs = std::filesystem;
 using programme::Gravity;
+
+struct ProgrammeOptions {
+  std::string folder, as_of;
+};
 
 constexpr char kProgrammeFile[] = "programme.yaml";
 constexpr char kPage[] = "programme.html";
@@ -63,8 +67,6 @@ void print_concerns(const programme::Programme& made) {
             << " not shown" << std::endl;
 }
 
-}  // namespace
-
 int programme_command(const ProgrammeOptions& options) {
   const fs::path folder = options.folder;
   const auto file = read_file(folder);
@@ -92,4 +94,15 @@ int programme_command(const ProgrammeOptions& options) {
   return made.count(Gravity::Missing) > 0 ? kExitInconclusive : kExitPass;
 }
 
+const Registration kProgrammeCommand(Task::Evidence, "programme", [](Command& c) {
+  c.summary = "Summarise a year's bundles: services, objectives, findings and retests";
+  c.details = "Writes programme.html and programme.json into the folder.";
+  c.example = "roulette programme evidence/2026 --as-of 2026-12-31";
+  c.exit_codes = "1: a finding needs action.";
+  auto& o = c.runs(programme_command);
+  c.text("FOLDER", o.folder, "Folder with the bundles and programme.yaml").required();
+  c.text("--as-of DATE", o.as_of, "Check deadlines as of this day, YYYY-MM-DD").by_default("today");
+});
+
+}  // namespace
 }  // namespace roulette::chaos

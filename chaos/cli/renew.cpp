@@ -1,20 +1,26 @@
-// `roulette renew`: the signers of a cluster make new shares of its key. See commands.h.
-#include <filesystem>
+// `roulette renew`: the signers of a cluster make new shares of its key.
 #include <iostream>
 
 #include <sys/socket.h>
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/cli/commands.h"
+#include "chaos/cli/command.h"
+#include "chaos/govern/acts.h"
+#include "chaos/govern/governed.h"
+#include "chaos/process/own_files.h"
 #include "chaos/provision/renewal.h"
 #include "chaos/target/cluster/cluster_folder.h"
 
 namespace roulette::chaos {
+namespace {
 
 using nlohmann::json;
 
-namespace {
+struct RenewOptions : RenewalPlan {
+  std::optional<int> control_fd;  // of the run whose processes it renews (restoration.h)
+  bool json = false;
+};
 
 // Whoever runs the processes restarts them, too. One that is gone took them along.
 Status ask_to_restart(int fd, const std::string& process, std::uint32_t epoch) {
@@ -31,21 +37,11 @@ Status ask_to_restart(int fd, const std::string& process, std::uint32_t epoch) {
   return Error{ErrorKind::Preflight, process + " was not started again: the run is over"};
 }
 
-}  // namespace
-
-int renew_command(const RenewOptions& options) {
-  std::error_code failed;
-  const auto beside = std::filesystem::read_symlink("/proc/self/exe", failed).parent_path();
-  RenewalPlan plan;
-  plan.run_dir = options.run_dir;
-  plan.lost = options.lost;
-  plan.replaced = options.replaced;
-  plan.signers = options.signers;
-  plan.threshold = options.threshold;
-  plan.passphrase_fd = options.passphrase_fd;
-  plan.signer = (beside / "roulette-signer").string();
-  plan.coordinator = (beside / "roulette-coordinator").string();
-  plan.ledger = (beside / "roulette-ledger").string();
+int renew(const RenewOptions& options) {
+  RenewalPlan plan = options;
+  plan.signer = (own_folder() / "roulette-signer").string();
+  plan.coordinator = (own_folder() / "roulette-coordinator").string();
+  plan.ledger = (own_folder() / "roulette-ledger").string();
   if (options.control_fd)
     plan.restart = [fd = *options.control_fd](const std::string& process, std::uint32_t epoch) {
       return ask_to_restart(fd, process, epoch);
@@ -67,4 +63,31 @@ int renew_command(const RenewOptions& options) {
   return kExitPass;
 }
 
+int renew_command(const RenewOptions& options) {
+  // A run starts this command as one of its steps, and has its own entries in the audit log.
+  if (options.control_fd) return renew(options);
+  return run_logged(govern::acts::kProvisioned, "renew", options.run_dir,
+                    [&] { return renew(options); });
+}
+
+const Registration kRenewCommand(Task::Operate, "renew", [](Command& c) {
+  c.summary = "Replace the key shares or the signers of a running cluster";
+  c.details = "The key stays the same, and payments continue. See docs/PROVISIONING.md.";
+  c.example = "roulette renew runs/RUN --lost 2";
+  c.exit_codes = "2 also means that it did not finish: run it again.";
+  c.reads_planted_bug = true;
+  auto& o = c.runs(renew_command);
+  c.text("RUN_DIR", o.run_dir, "Folder of the cluster").required();
+  c.number("--lost N", o.lost, "Restore this signer, whose share or journal is lost");
+  c.number("--replace N", o.replaced, "Replace this signer with a new one");
+  c.number("--signers N", o.signers, "Grow to this many signers", 1, 128).by_default("unchanged");
+  c.number("--threshold N", o.threshold, "Require this many signers", 1, 128)
+      .by_default("unchanged");
+  c.number("--passphrase-fd FD", o.passphrase_fd,
+           "Read the shares' passphrases from this file descriptor: one line, or one per signer");
+  c.number("--control-fd FD", o.control_fd, "").hidden();
+  c.toggle("--json", o.json, "Print the result as JSON");
+});
+
+}  // namespace
 }  // namespace roulette::chaos

@@ -9,10 +9,12 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/cli/carry.h"
-#include "chaos/cli/commands.h"
-#include "chaos/cli/shrunk.h"
+#include "chaos/cli/command.h"
+#include "chaos/cli/replay.h"
 #include "chaos/sim/narrate.h"
+#include "chaos/sweep/carry.h"
+#include "chaos/sweep/shrunk.h"
+#include "chaos/sweep/sweep.h"
 
 namespace roulette::chaos {
 namespace {
@@ -25,11 +27,8 @@ Result<sim::ScheduleFile> wanted(const ReplayOptions& options) {
   }
   if (!options.file.empty()) return read_schedule_file(options.file);
   sim::ScheduleFile file;
-  const auto scheme = sim::scheme_named(options.scheme);
-  if (!scheme) {
-    return Error{ErrorKind::Usage, "--scheme " + options.scheme + ": unknown; " +
-                                       sim::scheme_list()};
-  }
+  const auto scheme = simulated_scheme(options.scheme);
+  if (!scheme) return scheme.error();
   file.scheme = options.scheme;
   file.schedule = sim::draw_schedule(*options.seed, *scheme);
   return file;
@@ -40,18 +39,14 @@ void print_json(const sim::SeedRecord& record, const char* verdict) {
   for (const sim::Violation& violation : record.violations) {
     violations.push_back({{"id", violation.id}, {"text", violation.text}});
   }
-  char hash[17];
-  char unseed[17];
-  std::snprintf(hash, sizeof hash, "%016" PRIx64, record.trace_hash);
-  std::snprintf(unseed, sizeof unseed, "%016" PRIx64, record.unseed);
   std::cout << json{{"verdict", verdict},
                     {"seed", record.seed},
                     {"withdrawals", record.withdrawals},
                     {"faults_fired", record.faults_fired},
                     {"probes", record.probes},
                     {"violations", std::move(violations)},
-                    {"trace_hash", hash},
-                    {"unseed", unseed}}
+                    {"trace_hash", hex64(record.trace_hash)},
+                    {"unseed", hex64(record.unseed)}}
                    .dump(-1, ' ', false, json::error_handler_t::replace)
             << std::endl;
 }
@@ -95,19 +90,33 @@ int print_experiment(const sim::ScheduleFile& file) {
   return kExitPass;
 }
 
+const Registration kReplayCommand(Task::Test, "replay", [](Command& c) {
+  c.summary = "Run one simulator schedule again and print what happens";
+  c.example = "roulette replay --seed 42";
+  c.exit_codes = "1: an invariant was violated.";
+  c.reads_planted_bug = true;
+  auto& o = c.runs(replay_command);
+  c.text("FILE", o.file, "Schedule file, as `roulette sim` writes it");
+  c.number("--seed N", o.seed, "Draw the schedule from this seed instead of reading FILE");
+  c.text("--scheme NAME", o.scheme, "With --seed, sign with one of " + sim::scheme_list());
+  c.toggle("--all", o.all, "Print heartbeats, pings and polls too");
+  c.toggle("--json", o.json, "Print only the result, as JSON");
+  c.toggle("--as-experiment", o.as_experiment, "Print the faults as a file for `roulette run`");
+  c.toggle("--shrink", o.shrink, "Write the smallest schedule that fails in the same way");
+  c.text("--out FOLDER", o.out_dir, "Write the shrunk schedule here");
+});
+
 }  // namespace
 
 int replay_command(const ReplayOptions& options) {
   auto file = wanted(options);
   if (!file) return report_error(file.error());
   if (options.as_experiment) return print_experiment(*file);
+  sim::Trace::Listener tell;
   if (!options.json) {
     std::printf("%s\n", sim::to_text(file->schedule).c_str());
     // A line is out before the next one happens.
     (void)std::setvbuf(stdout, nullptr, _IOLBF, BUFSIZ);
-  }
-  sim::Trace::Listener tell;
-  if (!options.json) {
     tell = [all = options.all](const sim::TraceLine& line) {
       if (all || sim::worth_telling(line)) std::printf("%s\n", sim::narrate(line).c_str());
     };

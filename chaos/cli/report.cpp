@@ -1,4 +1,4 @@
-// `roulette report`: one HTML page of a finished run. See commands.h.
+// `roulette report`: one HTML page of a finished run.
 //
 // The page is made by chaos/evidence/web/render.mjs (Node.js, ECharts) of report.json, which is
 // made here from the records.
@@ -6,10 +6,12 @@
 #include <filesystem>
 #include <iostream>
 
-#include "chaos/cli/commands.h"
+#include "chaos/cli/command.h"
+#include "chaos/cli/report.h"
 #include "chaos/evidence/attached.h"
 #include "chaos/evidence/bundle_files.h"
 #include "chaos/process/own_files.h"
+#include "chaos/target/cluster/cluster.h"
 #include "chaos/target/cluster/export.h"
 #include "common/runtime/durable_file.h"
 
@@ -17,6 +19,12 @@ namespace roulette::chaos {
 namespace {
 
 namespace fs = std::filesystem;
+
+struct ReportOptions {
+  std::string run_dir, out_file, web_dir;
+  std::string matrix, mutants, compare;  // results to attach
+  bool pdf = false;
+};
 
 constexpr int kProgramLimitS = 120;
 constexpr std::size_t kMaxAttached = std::size_t{64} << 20;
@@ -33,8 +41,8 @@ Status run_program(const std::string& what, std::vector<std::string> argv, const
   return done ? done : Error{ErrorKind::Preflight, done.error().message};
 }
 
-Result<fs::path> web_folder(const ReportOptions& options) {
-  if (!options.web_dir.empty()) return fs::path(options.web_dir);
+Result<fs::path> web_folder(const std::string& given) {
+  if (!given.empty()) return fs::path(given);
   if (const auto found = shipped(Shipped::ReportPage)) return *found;
   return Error{ErrorKind::Preflight,
                "this program stands apart from its installation and from its checkout, where a "
@@ -112,34 +120,51 @@ Result<std::string> report_model(const std::string& run_dir) {
   return Error{ErrorKind::Internal, "no report among what a run gives"};
 }
 
-}  // namespace
-
-std::string report_page(const ReportOptions& options) {
-  return options.out_file.empty() ? (fs::path(options.run_dir) / "report.html").string()
-                                  : options.out_file;
+int report_command(const ReportOptions& options) {
+  if (const Status attached = attach(options); !attached) return report_error(attached.error());
+  const std::string page = options.out_file.empty()
+                               ? (fs::path(options.run_dir) / "report.html").string()
+                               : options.out_file;
+  if (const Status made = make_report(options.run_dir, page, options.web_dir); !made)
+    return report_error(made.error());
+  std::cout << page << "\n";
+  if (!options.pdf) return kExitPass;
+  const Status printed = print_to_pdf(page);
+  return printed ? kExitPass : report_error(printed.error());
 }
 
-Status make_report(const ReportOptions& options) {
-  const Result<fs::path> web = web_folder(options);
+const Registration kReportCommand(Task::Results, "report", [](Command& c) {
+  c.summary = "Write a finished run as one HTML page";
+  c.details =
+      "Needs Node.js. Attached files are copied to RUN/attached/, shown on the page and bundled.";
+  c.example = "roulette report runs/RUN --pdf";
+  auto& o = c.runs(report_command);
+  c.text("RUN", o.run_dir, "Run folder").required();
+  c.text("--out FILE", o.out_file, "Write the page here").by_default("RUN/report.html");
+  c.toggle("--pdf", o.pdf, "Also print it to an A4 PDF with Chromium");
+  c.text("--matrix FILE", o.matrix, "Attach this matrix.json");
+  c.text("--mutants FILE", o.mutants, "Attach this output of `roulette mutants --json`");
+  c.text("--compare FILE", o.compare, "Attach this compare.json");
+  c.text("--web FOLDER", o.web_dir, "Render report.html with render.mjs from this folder")
+      .or_environment("ROULETTE_WEB")
+      .by_default("the installed one");
+});
+
+}  // namespace
+
+Status make_report(const std::string& run_dir, const std::string& page,
+                   const std::string& web_dir) {
+  const Result<fs::path> web = web_folder(web_dir);
   if (!web) return web.error();
-  const Result<std::string> model = report_model(options.run_dir);
+  const Result<std::string> model = report_model(run_dir);
   if (!model) return model.error();
-  const std::string page = report_page(options), beside = page + ".json";
+  const std::string beside = page + ".json";
   if (const Status written = runtime::write_file_durably(beside, as_bytes(*model), 0644); !written)
     return written;
   Status rendered = render(*web, beside, page);
   std::error_code ignored;
   fs::remove(beside, ignored);
   return rendered;
-}
-
-int report_command(const ReportOptions& options) {
-  if (const Status attached = attach(options); !attached) return report_error(attached.error());
-  if (const Status made = make_report(options); !made) return report_error(made.error());
-  std::cout << report_page(options) << "\n";
-  if (!options.pdf) return kExitPass;
-  const Status printed = print_to_pdf(report_page(options));
-  return printed ? kExitPass : report_error(printed.error());
 }
 
 }  // namespace roulette::chaos

@@ -1,10 +1,13 @@
-// `roulette reprovision`: a stopped cluster moves to a new share epoch. See commands.h.
+// `roulette reprovision`: a stopped cluster moves to a new share epoch.
 #include <filesystem>
 #include <iostream>
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/cli/commands.h"
+#include "chaos/cli/command.h"
+#include "chaos/govern/acts.h"
+#include "chaos/govern/governed.h"
+#include "chaos/process/own_files.h"
 #include "chaos/provision/reprovision.h"
 #include "chaos/target/cluster/cluster_folder.h"
 #include "common/runtime/process.h"
@@ -14,17 +17,15 @@ namespace {
 
 using nlohmann::json;
 
+struct ReprovisionOptions : ReprovisionPlan {
+  bool retire = false, json = false;
+};
+
 ReprovisionPlan plan_of(const ReprovisionOptions& options) {
-  std::error_code failed;
-  const auto beside =
-      std::filesystem::read_symlink("/proc/self/exe", failed).parent_path();
-  ReprovisionPlan plan;
+  ReprovisionPlan plan = options;
   plan.run_dir = std::filesystem::absolute(options.run_dir).string();
-  plan.lost = options.signers;
-  plan.without_ledger = options.without_ledger;
-  plan.passphrase_fd = options.passphrase_fd;
-  plan.signer = (beside / "roulette-signer").string();
-  plan.ledger = (beside / "roulette-ledger").string();
+  plan.signer = (own_folder() / "roulette-signer").string();
+  plan.ledger = (own_folder() / "roulette-ledger").string();
   if (!options.json)
     plan.on_step = [](const std::string& step) { std::cerr << step << std::endl; };
   return plan;
@@ -42,10 +43,8 @@ int retire(const ReprovisionOptions& options) {
   return kExitPass;
 }
 
-}  // namespace
-
-int reprovision_command(const ReprovisionOptions& options) {
-  if (options.retire && !options.signers.empty())
+int change_epoch(const ReprovisionOptions& options) {
+  if (options.retire && !options.lost.empty())
     return report_error({ErrorKind::Usage, "--retire goes alone: it erases, and moves no signer"});
   if (options.retire) return retire(options);
   runtime::KernelEntropy entropy;
@@ -67,4 +66,28 @@ int reprovision_command(const ReprovisionOptions& options) {
   return kExitPass;
 }
 
+int reprovision_command(const ReprovisionOptions& options) {
+  return run_logged(govern::acts::kProvisioned, "reprovision", options.run_dir,
+                    [&] { return change_epoch(options); });
+}
+
+const Registration kReprovisionCommand(Task::Operate, "reprovision", [](Command& c) {
+  c.summary = "Restore signers that lost their journals, in a stopped cluster";
+  c.details = "The cluster moves to a new share epoch. See docs/PROVISIONING.md.";
+  c.example = "roulette reprovision runs/RUN --signer 2";
+  c.reads_planted_bug = true;
+  auto& o = c.runs(reprovision_command);
+  c.text("RUN_DIR", o.run_dir, "Folder of the stopped cluster").required();
+  c.number("--signer N", o.lost, "Restore this signer, whose journal is lost");
+  c.number("--passphrase-fd FD", o.passphrase_fd,
+           "Read the shares' passphrases from this file descriptor: one line, or one per signer");
+  c.toggle("--without-ledger", o.without_ledger,
+           "Continue even if no ledger replica is readable; a rolled-back journal that you did not "
+           "name is then trusted");
+  c.toggle("--retire", o.retire,
+           "Erase the shares of earlier epochs, once the new shares have signed a payment");
+  c.toggle("--json", o.json, "Print the result as JSON");
+});
+
+}  // namespace
 }  // namespace roulette::chaos

@@ -1,10 +1,13 @@
-// `roulette serve`: the live page, until it is told to stop. See commands.h.
+// `roulette serve`: the live page, until it is told to stop.
+#include <cstdlib>
 #include <filesystem>
 #include <iostream>
 
-#include "chaos/cli/governed.h"
+#include "chaos/cli/command.h"
+#include "chaos/govern/governed.h"
 #include "chaos/process/own_files.h"
 #include "chaos/serve/console.h"
+#include "chaos/strategy/one_run.h"
 #include "chaos/strategy/planned.h"
 #include "chaos/target/cluster/environment.h"
 
@@ -12,6 +15,12 @@ namespace roulette::chaos {
 namespace {
 
 namespace fs = std::filesystem;
+
+struct ServeOptions {
+  std::string runs_dir = "runs", experiments = ".", token_file, govern;
+  std::uint16_t port = 7180;
+  std::vector<std::string> origins;
+};
 
 // As browsers write it in Origin: scheme and host, nothing behind them.
 Status check_origin(const std::string& origin) {
@@ -39,9 +48,9 @@ serve::Deeds deeds_under(const fs::path& rules) {
           [rules](const nlohmann::json& plan) { return checked_plan(rules, plan); }};
 }
 
-}  // namespace
-
 int serve_command(const ServeOptions& options) {
+  // The runs that it starts obey the same folder.
+  if (!options.govern.empty()) ::setenv(kGovernVariable, options.govern.c_str(), 1);
   for (const std::string& origin : options.origins)
     if (const Status good = check_origin(origin); !good) return report_error(good.error());
   const Result<std::string> runs = runs_folder(options.runs_dir);
@@ -84,4 +93,23 @@ int serve_command(const ServeOptions& options) {
   return kExitPass;
 }
 
+const Registration kServeCommand(Task::Run, "serve", [](Command& c) {
+  c.summary = "Serve a live page on 127.0.0.1 to watch, start, stop and compare runs";
+  c.details =
+      "Prints a one-time link and runs until SIGINT or SIGTERM. Under a governance folder, people "
+      "sign in with their keys.";
+  c.example = "roulette serve --port 7180";
+  auto& o = c.runs(serve_command);
+  c.number("--port PORT", o.port, "Listen on this port; 0 picks a free one");
+  c.text("--experiments FOLDER", o.experiments, "Offer your experiment files from this folder");
+  c.text("--origin URL", o.origins,
+         "Allow your proxy's origin, such as https://console.example.org")
+      .one_value_each();
+  c.text("--token-file FILE", o.token_file, "Keep the access token here; created if it is missing")
+      .by_default("serve.token in --runs");
+  add_runs_folder(c, o.runs_dir);
+  add_governance_folder(c, o.govern);
+});
+
+}  // namespace
 }  // namespace roulette::chaos

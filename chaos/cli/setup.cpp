@@ -1,4 +1,4 @@
-// `roulette setup`: etcd and bitcoind for a machine that has none. See commands.h.
+// `roulette setup`: etcd and bitcoind for a machine that has none.
 //
 // What is fetched, from where and how it is checked stands in tools/fetch-deps, which this becomes.
 #include <cerrno>
@@ -7,8 +7,9 @@
 
 #include <unistd.h>
 
-#include "chaos/cli/commands.h"
+#include "chaos/cli/command.h"
 #include "chaos/process/own_files.h"
+#include "chaos/target/cluster/cluster.h"
 #include "chaos/target/cluster/environment.h"
 #include "chaos/target/cluster/node_version.h"
 
@@ -29,8 +30,6 @@ std::string programs_of_the_machine(const std::filesystem::path& fetched) {
   return node && *node >= kOldestNode ? words : "";
 }
 
-}  // namespace
-
 int setup_command() {
   const auto folder = fetched_folder();
   if (!folder)
@@ -50,4 +49,13 @@ int setup_command() {
   return report_error({ErrorKind::Preflight, fetch->string() + ": " + strerror(errno)});
 }
 
+const Registration kSetupCommand(Task::Install, "setup", [](Command& c) {
+  c.summary = "Download etcd and bitcoind if this machine has none";
+  c.details = "Run as root, it installs them for all users.";
+  c.example = "roulette setup";
+  c.reads_planted_bug = true;
+  c.action = setup_command;
+});
+
+}  // namespace
 }  // namespace roulette::chaos

@@ -1,4 +1,4 @@
-// `roulette tap`: a proxy on this machine whose messages a run can wait for. See commands.h.
+// `roulette tap`: a proxy on this machine whose messages a run can wait for.
 #include <cerrno>
 #include <csignal>
 #include <cstring>
@@ -7,11 +7,16 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-#include "chaos/cli/commands.h"
+#include "chaos/cli/command.h"
 #include "chaos/tap/standing_taps.h"
 #include "chaos/tap/tap.h"
 
 namespace roulette::chaos {
+namespace {
+
+struct TapOptions {
+  std::string listen, to;
+};
 
 int tap_serve_command(const TapOptions& options) {
   const Result<std::string> control = system::tap_control(options.listen);
@@ -50,4 +55,30 @@ int tap_stop_command(const TapOptions& options) {
   return stopped ? kExitPass : report_error(stopped.error());
 }
 
+const Registration kTapCommand(Task::Write, "tap", [](Command& c) {
+  c.summary = "Manage the proxies that let a run inject a fault at a chosen message";
+  c.example = "roulette tap list";
+});
+
+const Registration kTapServeCommand(Task::Write, "tap serve", [](Command& c) {
+  c.summary = "Run a fault-injection proxy in the foreground";
+  c.example = "roulette tap serve 127.0.0.1:18500 127.0.0.1:18443";
+  auto& o = c.runs(tap_serve_command);
+  c.text("LISTEN", o.listen, "Address that your program connects to, 127.0.0.1:PORT").required();
+  c.text("TO", o.to, "Address that connections are forwarded to, 127.0.0.1:PORT").required();
+});
+
+const Registration kTapListCommand(Task::Write, "tap list", [](Command& c) {
+  c.summary = "List the proxies that run on this machine";
+  c.example = "roulette tap list";
+  c.action = tap_list_command;
+});
+
+const Registration kTapStopCommand(Task::Write, "tap stop", [](Command& c) {
+  c.summary = "Stop a proxy and close its connections";
+  c.example = "roulette tap stop 127.0.0.1:18500";
+  c.text("LISTEN", c.runs(tap_stop_command).listen, "Address that it listens on").required();
+});
+
+}  // namespace
 }  // namespace roulette::chaos

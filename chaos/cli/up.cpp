@@ -1,11 +1,11 @@
-// `roulette up`: a cluster that stays until it is told to stop. See commands.h.
+// `roulette up`: a cluster that stays until it is told to stop.
 #include <filesystem>
 #include <iostream>
 
-#include "chaos/cli/commands.h"
-#include "chaos/cli/running_cluster.h"
-#include "chaos/cli/up_status.h"
+#include "chaos/cli/command.h"
 #include "chaos/experiment/cluster_shape.h"
+#include "chaos/operate/running_cluster.h"
+#include "chaos/operate/up_status.h"
 #include "chaos/run/session.h"
 #include "chaos/target/cluster/remote_etcd.h"
 #include "chaos/text/shell_word.h"
@@ -13,6 +13,15 @@
 
 namespace roulette::chaos {
 namespace {
+
+struct UpOptions {
+  ClusterPlan plan;
+  std::optional<std::uint16_t> signers, threshold;
+  std::string runs_dir = "runs";
+  std::uint32_t coins = 400;
+  bool json = false, keep = false, no_restart = false, no_client_signatures = false;
+  BinaryOptions binaries;
+};
 
 constexpr Duration kStartLimit = seconds(60);
 constexpr Duration kLookForMembers = milliseconds(200);
@@ -44,10 +53,9 @@ std::string first_payment(const std::string& program, const std::string& run_dir
   return shell_word(tool) + " pay --run " + shell_word(run_dir);
 }
 
-}  // namespace
-
 int up_command(const UpOptions& options) {
   ClusterPlan plan = options.plan;
+  plan.client_signatures = !options.no_client_signatures;
   if (names_members(options.binaries)) {
     if (plan.log != "etcd")
       return report_error(Error{ErrorKind::Usage, "--log sqlite uses no etcd: leave --etcd out"});
@@ -121,7 +129,7 @@ int up_command(const UpOptions& options) {
   else
     std::cerr << "ready: " << s.cluster->up_json() << std::endl;
   std::cerr << "stop with Ctrl-C or SIGTERM; a first payment, from another terminal:\n  "
-            << first_payment(options.program, s.run_dir) << std::endl;
+            << first_payment(program_name(), s.run_dir) << std::endl;
   status_line.emplace(s.loop, *s.supervisor, *s.cluster, *health);
   if (!stopping) s.loop.run();
   status_line.reset();
@@ -131,4 +139,26 @@ int up_command(const UpOptions& options) {
   return kExitPass;
 }
 
+const Registration kUpCommand(Task::Operate, "up", [](Command& c) {
+  c.summary = "Start a funded cluster and keep it running until SIGINT or SIGTERM";
+  c.example = "roulette up --signers 3 --threshold 2";
+  c.reads_planted_bug = true;
+  auto& o = c.runs(up_command);
+  add_cluster_shape(c, o.plan, o.signers, o.threshold);
+  c.text("--vault KIND", o.plan.vault, "Seal each share with a file, or with a SoftHSM token");
+  c.text("--log KIND", o.plan.log, "Keep the ledger's log in etcd, or in sqlite with one replica");
+  c.number("--coins N", o.coins, "Fund the wallet with this many coins");
+  c.number("--block-interval-ms MS", o.plan.block_interval_ms, "Mine a block this often");
+  c.number("--snapshot-interval N", o.plan.snapshot_interval,
+           "Take a snapshot every N ledger entries, a multiple of 64; 0 takes none");
+  c.toggle("--no-client-signatures", o.no_client_signatures, "Accept unsigned requests");
+  c.toggle("--no-restart", o.no_restart, "Do not restart a process that exits");
+  c.toggle("--keep", o.keep, "Leave the cluster's keys in your own etcd at the end");
+  c.toggle("--json", o.json, "Print one line of JSON when the cluster is ready");
+  add_runs_folder(c, o.runs_dir);
+  add_binaries_or_remote_etcd(c, o.binaries);
+  add_guest_signer(c, o.binaries);
+});
+
+}  // namespace
 }  // namespace roulette::chaos

@@ -1,5 +1,5 @@
 # Drafts an experiment from what runs on this machine.
 add_library(roulette_chaos_discover STATIC bitcoind_settings.cpp container_names.cpp
-  running_here.cpp safe_command.cpp system_draft.cpp)
+  discovered_draft.cpp running_here.cpp safe_command.cpp system_draft.cpp)
 target_link_libraries(roulette_chaos_discover PUBLIC roulette_chaos_experiment roulette_chaos_text
   roulette_runtime PRIVATE nlohmann_json::nlohmann_json)

@@ -1,19 +1,11 @@
 // See system_draft.h.
 #include "chaos/discover/system_draft.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <cctype>
-#include <cerrno>
-#include <cstring>
-#include <iostream>
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/text/exit_code.h"
-#include "chaos/text/shell_word.h"
 #include "chaos/text/terminal_text.h"
 
 namespace roulette::chaos {
@@ -158,28 +150,6 @@ std::string yaml_text(const std::string& text) {
   for (std::size_t at = 0; (at = out.find("${", at)) != std::string::npos;)
     out.replace(at, 1, "\\u0024");  // not a variable
   return out;
-}
-
-int write_begun_file(const std::string& command, const std::string& program,
-                     const std::string& file, std::string_view text, const std::string& what) {
-  const auto failed = [&](ErrorKind kind, const std::string& why) {
-    std::cerr << "roulette " << command << ": " << file << ": " << why << "\n";
-    return exit_code(kind);
-  };
-  const int fd = ::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
-  if (fd < 0 && errno == EEXIST)
-    return failed(ErrorKind::Usage, "stands there already; nothing was written");
-  if (fd < 0) return failed(ErrorKind::Preflight, ::strerror(errno));
-  const ssize_t written = ::write(fd, text.data(), text.size());
-  const bool whole = written == static_cast<ssize_t>(text.size()) && ::fsync(fd) == 0;
-  const int why = errno;
-  if (::close(fd) != 0 || !whole) {
-    ::unlink(file.c_str());  // a file that is cut short may be valid, with fewer faults
-    return failed(ErrorKind::Io, ::strerror(why));
-  }
-  std::cout << file << ": " << what << "\n"
-            << "next: " << shell_word(program) << " run " << shell_word(file) << " --dry-run\n";
-  return 0;
 }
 
 }  // namespace roulette::chaos

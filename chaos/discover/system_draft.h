@@ -39,9 +39,4 @@ struct SystemDraft {
 // Text as a YAML value that means just this text.
 [[nodiscard]] std::string yaml_text(const std::string& text);
 
-// Writes a file that must not exist, and says what to type next. The command's exit code.
-[[nodiscard]] int write_begun_file(const std::string& command, const std::string& program,
-                                   const std::string& file, std::string_view text,
-                                   const std::string& what);
-
 }  // namespace roulette::chaos

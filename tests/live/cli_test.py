@@ -129,12 +129,13 @@ class Cli(unittest.TestCase):
         """`--help` ends a command behind its flags: a number is read, and nothing starts."""
         tried = 0
         for words in manual_test.all_commands():
-            help_text = roulette(*words, "--help").stdout
-            for flag, kind in re.findall(r"^  (--[a-z-]+) (UINT|INT|FLOAT)\b", help_text, re.M):
+            for flag, value, _ in manual_test.options_of(*words):
+                if value not in manual_test.NUMBERS:
+                    continue
                 tried += 1
                 hexadecimal = roulette(*words, flag, "0x10", "--help")
                 self.assertEqual(hexadecimal.returncode, 64, (words, flag))
-                self.assertIn(f"{flag}: '0x10' is no ", hexadecimal.stderr, words)
+                self.assertIn(f"{flag}: '0x10' is no", hexadecimal.stderr, words)
                 eight = roulette(*words, flag, "008", "--help")  # in octal there is no 8
                 bounds = re.search("'008' is no whole number from ([0-9]+) to ([0-9]+)",
                                    eight.stderr)
@@ -184,6 +185,17 @@ class Cli(unittest.TestCase):
             self.assertIn("--help`", done.stderr)
             self.assertEqual(re.findall("did you mean ([^?]+)", done.stderr), [meant] * bool(meant),
                              done.stderr)
+
+    def test_flags_that_go_together(self):
+        for words, said in ((["compare", "none.yaml", "--csv", "--json"], "excludes"),
+                            (["matrix"], "--live or --sim"),
+                            (["deploy", "out", "--passphrase-fd", 0], "requires --hosts"),
+                            (["bench", "step"], "'step' is not one of steps, signing, service"),
+                            (["clean", "--keep", 1, "--keep", 2], "--keep"),
+                            (["key"], "roulette key --help")):
+            done = roulette(*words, timeout=20)
+            self.assertEqual((done.returncode, done.stdout), (64, ""), words)
+            self.assertIn(said, done.stderr)
 
     def test_init(self):
         file = fresh_runs("init") / "mine.yaml"

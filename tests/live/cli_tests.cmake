@@ -42,6 +42,14 @@ tool_test(NAME "clean deletes run folders only, and none that is in use" TIMEOUT
   COMMAND cli_test.py Cli.test_clean)
 tool_test(NAME "man page and completion hold every command and flag" TIMEOUT 60
   COMMAND manual_test.py Manual.test_manual)
+tool_test(NAME "the reference page of the commands is current" TIMEOUT 30
+  COMMAND manual_test.py Manual.test_reference_page)
+tool_test(NAME "every command has an example that it accepts" TIMEOUT 120
+  COMMAND manual_test.py Manual.test_examples)
+tool_test(NAME "help names the value and the default of every flag" TIMEOUT 120
+  COMMAND manual_test.py Manual.test_defaults)
+tool_test(NAME "flags that exclude or need each other are checked" TIMEOUT 60
+  COMMAND cli_test.py Cli.test_flags_that_go_together)
 tool_test(NAME "every number that is typed is decimal" TIMEOUT 300
   COMMAND cli_test.py Cli.test_every_number)
 tool_test(NAME "amounts and addresses mean what was typed" TIMEOUT 60

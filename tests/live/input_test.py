@@ -6,7 +6,6 @@ import json
 import lzma
 import os
 import pty
-import re
 import subprocess
 import sys
 import unittest
@@ -105,9 +104,8 @@ class Input(unittest.TestCase):
         """`--help` ends a command after its flags were read, so nothing starts."""
         tried = 0
         for words in manual_test.all_commands():
-            help_text = self.tool(*words, "--help").stdout
-            for flag in re.findall(r"^  (--[a-z-]+) TEXT", help_text, re.M):
-                if flag == "--reason":
+            for flag, value, _ in manual_test.options_of(*words):
+                if not value or flag == "--reason":
                     continue
                 tried += 1
                 done = self.tool(*words, flag, "", "--help")

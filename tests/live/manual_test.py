@@ -1,28 +1,34 @@
-"""The man page and the shell completion hold every command and flag that --help names.
+"""Help, the man page, the shell completion and docs/COMMANDS.md describe the same commands.
 
 Invariant: --help is the measure; bash, and groff where there is one, read what was made of the same
 commands.
 """
 import re
+import shlex
 import subprocess
 import unittest
 
 import run_tool
 
 FLAG = re.compile(r"(?<![\w-])--?[a-z][a-z0-9-]*")
+NUMBERS = {"N", "SECONDS", "MINUTES", "MS", "SAT", "PORT", "FD", "PERCENT"}  # names of values
+
+
+def options_of(*command):
+    """[(flag, name of its value or "", text)] by --help."""
+    text = run_tool.roulette(*command, "--help").stdout
+    options = text.partition("\nOptions:\n")[2].partition("\n\n")[0]
+    rows = re.findall(r"^  (--[a-z0-9-]+)(?: ([A-Z:=]+))?(.*(?:\n   .*)*)", options, re.MULTILINE)
+    return [(flag, value, " ".join(words.split())) for flag, value, words in rows]
 
 
 def help_of(*command):
     """(names of subcommands, flags) by --help; flags only from the column of names."""
-    text = run_tool.roulette(*command, "--help").stdout
-    _, _, below = text.partition("Subcommands:\n")
-    names = re.findall(r"^  ([a-z][a-z-]*)", below.partition("\n\n")[0], re.MULTILINE)
-    options = text.partition("Options:\n")[2].partition("Subcommands:\n")[0]
+    above, _, below = run_tool.roulette(*command, "--help").stdout.partition("\nOptions:\n")
     flags = set()
-    for line in options.splitlines():
-        if line.startswith("  -"):
-            flags |= set(FLAG.findall(re.split(r" {2,}| [A-Z]", line.strip())[0]))
-    return names, flags
+    for term in re.findall(r"^  (-\S+(?: --\S+)?)", below, re.MULTILINE):
+        flags |= set(FLAG.findall(term))
+    return re.findall(r"^  ([a-z][a-z-]*)", above, re.MULTILINE), flags
 
 
 def all_commands():
@@ -67,6 +73,41 @@ class Manual(unittest.TestCase):
             inner = {w[-1] for w in commands if w and w[:-1] == words}
             if inner:
                 self.assertEqual(self.complete(script, *words, ""), inner)
+
+    def test_reference_page(self):
+        self.assertEqual((run_tool.ROOT / "docs/COMMANDS.md").read_text(),
+                         run_tool.roulette("man", "--markdown").stdout,
+                         "run: roulette man --markdown > docs/COMMANDS.md")
+
+    def test_examples(self):
+        """`--help` ends a command after its values were read, so nothing starts."""
+        commands = all_commands()
+        for words in commands:
+            with self.subTest(words):
+                text = run_tool.roulette(*words, "--help").stdout
+                self.assertRegex(text, r"\A[A-Z][a-z]+")
+                example = re.search(r"\nExample:\n.*?roulette ([^|)\n]*)", text)[1]
+                typed = shlex.split(example)
+                self.assertEqual(tuple(typed[:len(words)]), words)
+                inner = max((w for w in commands if tuple(typed[:len(w)]) == w), key=len)
+                self.assertLessEqual(set(FLAG.findall(example)), commands[inner])
+                self.assertEqual(run_tool.roulette(*typed, "--help").returncode, 0)
+                for word in typed:
+                    if word.startswith("chaos/"):
+                        self.assertTrue((run_tool.ROOT / word).exists(), word)
+                for page in re.findall(r"docs/[\w/-]+\.md", text):
+                    self.assertTrue((run_tool.ROOT / page).exists(), page)
+
+    def test_defaults(self):
+        self.assertIn(("--keep", "N", "Keep this many of the newest runs (default: 10)"),
+                      options_of("clean"))
+        for words in all_commands():
+            for flag, value, text in options_of(*words):
+                # A flag that takes a value refuses to go without one.
+                done = run_tool.roulette(*words, "--help", flag)
+                self.assertEqual(done.returncode, 64 if value else 0, (words, flag))
+                if value:
+                    self.assertRegex(text, r"\((required|default: \S)", (words, flag))
 
 
 if __name__ == "__main__":

@@ -101,7 +101,7 @@ roulette_test(NAME test_mutants TIER sim TIMEOUT 300
 # The live hunt: each released daemon's own objects with the planted ones, in a folder that nothing
 # installs. The hunt starts the daemons that lie beside it.
 set(planted_folder ${CMAKE_BINARY_DIR}/tests/planted-bugs)
-add_executable(planted-hunt planted_hunt.cpp ${CMAKE_SOURCE_DIR}/chaos/cli/mutants_live.cpp
+add_executable(planted-hunt planted_hunt.cpp ${CMAKE_SOURCE_DIR}/chaos/sweep/mutants_live.cpp
   ${CMAKE_SOURCE_DIR}/chaos/process/fan_out.cpp ${CMAKE_SOURCE_DIR}/common/base/mutants.cpp)
 target_link_libraries(planted-hunt PRIVATE roulette_one_run roulette_chaos_run roulette_chaos_system
   nlohmann_json::nlohmann_json)

@@ -4,13 +4,12 @@
 #include <string_view>
 #include <vector>
 
-#include "chaos/cli/mutants.h"
+#include "chaos/sweep/mutants.h"
 
 int main(int argc, char** argv) {
   using namespace roulette;
   if (argc < 3) return chaos::report_error({ErrorKind::Usage, "planted-hunt RUNS_DIR NAME..."});
   chaos::MutantOptions options;
-  options.program = "roulette";
   options.runs_dir = argv[1];
   std::vector<const mutants::Mutant*> wanted;
   for (const std::string_view name : std::vector(argv + 2, argv + argc)) {

@@ -1,18 +1,17 @@
-// `roulette key`, `roulette bundle` and `roulette verify`. See commands.h.
+// `roulette verify`: checks a bundle and prints what could be shown.
 #include <algorithm>
 #include <filesystem>
 #include <iostream>
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/cli/commands.h"
+#include "chaos/cli/command.h"
+#include "chaos/discover/joined.h"
 #include "chaos/evidence/bundle.h"
 #include "chaos/evidence/signing/operator_key.h"
 #include "chaos/evidence/views.h"
-#include "chaos/judge/stated_verdict.h"
 #include "chaos/judge/verdict_summary.h"
 #include "common/runtime/durable_file.h"
-#include "common/runtime/process.h"
 
 namespace roulette::chaos {
 namespace {
@@ -20,22 +19,15 @@ namespace {
 namespace fs = std::filesystem;
 using nlohmann::json;
 
+struct VerifyOptions {
+  std::string bundle, authority;
+  std::optional<std::string> trust, governance;
+  std::uint32_t min_rules = 1;
+  bool json = false;
+};
+
 constexpr std::size_t kMaxBundle = std::size_t{8} << 30;
-
-Result<fs::path> key_path(const std::string& given) {
-  if (!given.empty()) return fs::path(given);
-  return evidence::default_key_path();
-}
-
-constexpr std::size_t kMaxSmallFile = 1 << 20;
-
-// Empty for no name.
-Result<std::string> small_file(const std::string& path) {
-  if (path.empty()) return std::string();
-  const auto content = runtime::read_whole_file(path, kMaxSmallFile);
-  if (!content) return Error{ErrorKind::Usage, content.error().message};
-  return std::string(content->begin(), content->end());
-}
+constexpr std::size_t kMaxCertificate = 1 << 20;
 
 bool is_fingerprint(const std::string& text) {
   constexpr std::string_view kPrefix = "SHA256:";
@@ -59,17 +51,9 @@ std::string signer_words(const evidence::Verification& found) {
 
 std::string audit_words(const evidence::Verification& found) {
   if (!found.audit) return "nobody's rules";
-  std::string names;
-  for (const std::string& name : found.audit->approvers)
-    names += (names.empty() ? "" : ", ") + name;
+  const std::string names = joined(found.audit->approvers, ", ");
   return "the audit log " + found.audit->fingerprint + ", run by " + found.audit->who +
          (names.empty() ? ", no approval needed" : ", approved by " + names);
-}
-
-std::string file_names(const std::vector<std::string>& files) {
-  std::string names;
-  for (const std::string& name : files) names += (names.empty() ? "" : " ") + name;
-  return names;
 }
 
 // All that is said of the verdict is derived from the records, never quoted from the bundle.
@@ -81,7 +65,7 @@ void print_derived(const evidence::Verification& found) {
   if (!found.older_text.empty())
     std::cout << "written by an earlier release: result, statuses and counts were compared; the "
                  "wording of these files is covered by the signature only: "
-              << file_names(found.older_text) << "\n";
+              << joined(found.older_text, " ") << "\n";
   std::cout << "verdict, derived again from the records: " << check::verdict_name(verdict.verdict)
             << "\n"
             << verdict.headline << "\n";
@@ -115,7 +99,7 @@ void print_unchecked(const evidence::Verification& found) {
                  "findings (`roulette explain` prints them)";
   std::cout << ": records, verdict, hashes, chains and signatures were checked, and by their "
                "hashes alone: "
-            << file_names(found.unchecked) << "\n";
+            << joined(found.unchecked, " ") << "\n";
 }
 
 // A part that could not be looked at is no 0.
@@ -153,82 +137,7 @@ json as_json(const evidence::Verification& found) {
           {"findings", found.findings}};
 }
 
-}  // namespace
-
-int key_new_command(const KeyOptions& options) {
-  const Result<fs::path> path = key_path(options.path);
-  if (!path) return report_error(path.error());
-  runtime::KernelEntropy entropy;
-  const auto key = evidence::make_operator_key(*path, entropy);
-  if (!key) return report_error(key.error());
-  std::cout << path->string() << "\n" << evidence::fingerprint(key->public_key()) << "\n";
-  return kExitPass;
-}
-
-int key_show_command(const KeyOptions& options) {
-  const Result<fs::path> path = key_path(options.path);
-  if (!path) return report_error(path.error());
-  const auto key = evidence::read_operator_key(*path);
-  if (!key) return report_error(key.error());
-  const auto pem = evidence::public_key_pem(key->public_key());
-  if (!pem) return report_error(pem.error());
-  std::cout << evidence::fingerprint(key->public_key()) << "\n" << *pem;
-  return kExitPass;
-}
-
-// For the reader, not for the proof: a bundle does without it, and says why. A statement that has
-// its time stamp is of the files that there were.
-Status add_missing_report(const BundleOptions& options) {
-  ReportOptions report;
-  report.run_dir = options.run_dir;
-  report.web_dir = options.web_dir;
-  std::error_code unused;
-  if (!options.time_stamp.empty()) return {};
-  if (!fs::exists(report_page(report), unused)) return make_report(report);
-  // The page of an earlier release shows that release's views.
-  const auto verdict =
-      runtime::read_whole_file(fs::path(options.run_dir) / "verdict.json", kMaxBundle);
-  if (!verdict ||
-      check::stated_wording(std::string(verdict->begin(), verdict->end())) >= evidence::kViews)
-    return {};
-  return make_report(report);
-}
-
-int bundle_command(const BundleOptions& options) {
-  const Result<fs::path> path = key_path(options.key);
-  if (!path) return report_error(path.error());
-  const auto key = evidence::read_operator_key(*path);
-  if (!key) return report_error(key.error());
-  const auto stamp = small_file(options.time_stamp);
-  if (!stamp) return report_error(stamp.error());
-  const Status report = add_missing_report(options);
-  const auto bundle = evidence::make_bundle(options.run_dir, *key, *stamp);
-  if (!bundle) return report_error(bundle.error());
-  const std::string out =
-      options.out_file.empty()
-          ? (fs::path(options.run_dir) / "").parent_path().string() + ".tar"
-          : options.out_file;
-  const Status written = runtime::write_file_durably(out, as_bytes(bundle->archive), 0644);
-  if (!written)
-    return report_error({ErrorKind::Preflight, out + ": " + written.error().message});
-  if (!report) std::cerr << "bundled without report.html: " << report.error().message << "\n";
-  std::cerr << bundle->files << " files, verdict "
-            << check::verdict_name(bundle->verdict.verdict) << ", signed by "
-            << evidence::fingerprint(key->public_key()) << "\n";
-  for (const std::string& line : check::other_result_lines(bundle->verdict))
-    std::cerr << line << "\n";
-  std::cout << out << "\n";
-  return kExitPass;
-}
-
 int verify_command(const VerifyOptions& options) {
-  // An unset variable of a script is nobody to trust.
-  for (const auto& [flag, value] : {std::pair{"--trust", &options.trust},
-                                    std::pair{"--tsa", &options.authority},
-                                    std::pair{"--governance", &options.governance}}) {
-    if (*value && (*value)->empty())
-      return report_error({ErrorKind::Usage, std::string(flag) + " names nothing"});
-  }
   if (options.governance && !is_fingerprint(*options.governance))
     return report_error({ErrorKind::Usage, "--governance " + *options.governance +
                                                ": no fingerprint (SHA256: and 64 digits)"});
@@ -238,16 +147,19 @@ int verify_command(const VerifyOptions& options) {
     if (!named) return report_error(named.error());
     trusted = *named;
   }
-  const auto authority = small_file(options.authority.value_or(""));
-  if (!authority) return report_error(authority.error());
+  const auto authority = options.authority.empty()
+                             ? Bytes()
+                             : runtime::read_whole_file(options.authority, kMaxCertificate);
+  if (!authority) return report_error({ErrorKind::Usage, authority.error().message});
   if (fs::is_directory(options.bundle))
     return report_error(
         {ErrorKind::Usage, options.bundle + ": a folder: `roulette bundle` makes the file of it"});
   const auto archive = runtime::read_whole_file(options.bundle, kMaxBundle);
   if (!archive) return report_error({ErrorKind::Preflight, archive.error().message});
   const auto found = evidence::verify_bundle(
-      {reinterpret_cast<const char*>(archive->data()), archive->size()}, trusted, *authority,
-      options.governance.value_or(""), options.min_rules);
+      {reinterpret_cast<const char*>(archive->data()), archive->size()}, trusted,
+      std::string(authority->begin(), authority->end()), options.governance.value_or(""),
+      options.min_rules);
   if (!found) return report_error(found.error().with_context(options.bundle));
   const int code = verify_code(*found);
   if (options.json) {
@@ -260,4 +172,24 @@ int verify_command(const VerifyOptions& options) {
   return code;
 }
 
+const Registration kVerifyCommand(Task::Evidence, "verify", [](Command& c) {
+  c.summary = "Check a bundle's contents and signatures, and derive its verdict again";
+  c.example = "roulette verify runs/RUN.tar --trust operator.pub.pem";
+  c.exit_codes =
+      "0: the bundle is intact, whatever its run's verdict. 1: it is not authentic. 2 also means "
+      "that only a part could be checked.";
+  auto& o = c.runs(verify_command);
+  c.text("BUNDLE", o.bundle, "Bundle file").required();
+  c.text("--trust KEY", o.trust, "Require this signer: a fingerprint or a key file")
+      .by_default("any signer, which shows consistency only");
+  c.text("--tsa FILE", o.authority,
+         "Require a time stamp by the authority with this PEM certificate");
+  c.text("--governance FINGERPRINT", o.governance,
+         "Require that this audit log allowed the run; `govern init` prints the fingerprint");
+  c.number("--min-rules N", o.min_rules, "Refuse a verdict under an older version of the rules", 1,
+           1'000'000);
+  c.toggle("--json", o.json, "Print the result as JSON");
+});
+
+}  // namespace
 }  // namespace roulette::chaos

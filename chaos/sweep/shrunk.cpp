@@ -1,7 +1,7 @@
 // See shrunk.h.
 //
 // Invariant: files are written whole (temporary file, fsync, rename) or not at all.
-#include "chaos/cli/shrunk.h"
+#include "chaos/sweep/shrunk.h"
 
 #include <algorithm>
 #include <chrono>

@@ -1,15 +1,15 @@
 // Names of points on both sides, and the two directions: see carry.h.
 //
 // Invariant: an experiment that is returned was accepted by the parser that `roulette run` uses.
-#include "chaos/cli/carry.h"
+#include "chaos/sweep/carry.h"
 
 #include <algorithm>
 #include <filesystem>
 
-#include "chaos/cli/shrunk.h"
 #include "chaos/experiment/experiment.h"
 #include "chaos/judge/record_reader.h"
 #include "chaos/judge/wording.h"
+#include "chaos/sweep/shrunk.h"
 #include "common/base/whole_number.h"
 #include "common/runtime/kill_point_table.h"
 

@@ -1,5 +1,5 @@
 // work/up.json, written by `up` and read by its clients: see running_cluster.h.
-#include "chaos/cli/running_cluster.h"
+#include "chaos/operate/running_cluster.h"
 
 #include <algorithm>
 #include <filesystem>

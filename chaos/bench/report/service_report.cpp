@@ -1,5 +1,4 @@
-// `roulette bench service`: one ordinary run a row, and what their records say side by side. See
-// commands.h.
+// `roulette bench service`: one ordinary run a row, and what their records say side by side.
 //
 // Invariant: a row that could not be measured ends the command with its reason and its run folder
 // stays; the folders of the others are removed, as no figure needs them again.
@@ -10,9 +9,9 @@
 #include <unistd.h>
 #include <nlohmann/json.hpp>
 
+#include "chaos/bench/report/report.h"
 #include "chaos/bench/service.h"
-#include "chaos/cli/bench_service.h"
-#include "chaos/cli/commands.h"
+#include "chaos/strategy/one_run.h"
 
 namespace roulette::chaos {
 namespace {
@@ -69,10 +68,6 @@ Result<ServiceRow> measure(const ServiceSetup& setup, const BenchOptions& option
   fs::remove_all(end->run_dir, failed);
   if (failed) return Error{ErrorKind::Io, end->run_dir + ": cannot be removed"};
   return row;
-}
-
-double rounded(double value) {
-  return static_cast<double>(static_cast<std::int64_t>(value * 1000 + 0.5)) / 1000;
 }
 
 json json_of(const check::Quantiles& q) {

@@ -1,5 +1,5 @@
 // See up_status.h.
-#include "chaos/cli/up_status.h"
+#include "chaos/operate/up_status.h"
 
 #include <cstdio>
 

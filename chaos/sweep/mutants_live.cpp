@@ -5,7 +5,7 @@
 // of its own, which is killed when it takes too long, and its children with it. The bug is on in
 // the daemons alone: they get it through their environment (common/runtime/planted_bug.h), the tool
 // and its checkers are clean. What fires is the row's cell, an experiment in `--cells`.
-#include "chaos/cli/mutants.h"
+#include "chaos/sweep/mutants.h"
 
 #include <algorithm>
 #include <cstdio>
@@ -15,9 +15,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/judge/judged_run.h"
-#include "chaos/judge/run_journal.h"
-#include "chaos/process/fan_out.h"
+#include "chaos/discover/joined.h"
+#include "chaos/judge/history.h"
+#include "chaos/strategy/one_run.h"
 #include "common/runtime/planted_bug.h"
 
 namespace roulette::chaos {
@@ -77,24 +77,24 @@ std::string run_with_bug(const Mutant& mutant, const MutantOptions& options) {
     return json{{"broke", "the environment takes no bug"}}.dump();
   RunOptions run;
   run.runs_dir = (fs::path(options.runs_dir) / mutant.name).string();
-  run.program = options.program;
   run.binaries = options.binaries;
   if (!mutant.control()) run.heal_s = kHealSeconds;
   run.overtime_s = mutant.control() ? kControlOvertimeSeconds : kBugOvertimeSeconds;
   const fs::path cell = fs::path(options.cells_dir) / (std::string(mutant.live_cell) + ".yaml");
-  const auto began = std::chrono::steady_clock::now();
-  const Result<RunEnd> end = run_experiment(cell.string(), run);
+  const double began_s = now_s();
+  const Result<Experiment> experiment = experiment_of(cell.string(), run);
+  if (!experiment) return json{{"broke", experiment.error().message}}.dump();
+  const Result<RunEnd> end = run_experiment(*experiment, run);
   if (!end) return json{{"broke", end.error().message}}.dump();
-  const std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
   json out{{"verdict", check::verdict_name(end->verdict.verdict)},
-           {"seconds", took.count()},
+           {"seconds", now_s() - began_s},
            {"run_dir", end->run_dir},
            {"reasons", end->verdict.reasons},
            {"failed", json::array()}};
   if (mutant.live_must_fail == "ledger-replicas-agree") {
-    const auto records = check::judge_folder_records(end->run_dir);
-    if (!records) return json{{"broke", records.error().message}}.dump();
-    out["diverged"] = !records->history.events.diverged.empty();
+    const auto history = check::load_history(end->run_dir, *experiment);
+    if (!history) return json{{"broke", history.error().message}}.dump();
+    out["diverged"] = !history->events.diverged.empty();
   }
   for (const check::InvariantResult& invariant : end->verdict.invariants) {
     if (invariant.status == check::InvariantStatus::Fail)
@@ -116,8 +116,7 @@ Result<LiveRow> hunt(const Mutant& mutant, const MutantOptions& options) {
 }
 
 void print(const LiveRow& row, std::FILE* to) {
-  std::string ids;
-  for (const std::string& id : row.failed()) ids += (ids.empty() ? "" : " ") + id;
+  const std::string ids = joined(row.failed(), " ");
   std::fprintf(to, "%-26s %-12s %8.1f  %-22s %s\n", std::string(row.mutant->name).c_str(),
                row.judged(), row.end.value("seconds", 0.0),
                std::string(row.mutant->live_cell).c_str(),
@@ -176,9 +175,8 @@ int hunt_live(const MutantOptions& options, const std::vector<const Mutant*>& wa
   const int code = interrupted() || rows.empty() ? kExitInconclusive
                    : good == rows.size()         ? kExitPass
                                                  : kExitFail;
-  const char* word = code == kExitPass ? "pass" : code == kExitFail ? "fail" : "inconclusive";
   std::fprintf(to, "%zu bugs and %zu controls on real processes, %zu as expected: %s\n", bugs,
-               rows.size() - bugs, good, word);
+               rows.size() - bugs, good, verdict_word(code));
   if (options.json)
     std::cout << json{{"mutants", list}, {"pass", code == kExitPass}}.dump() << std::endl;
   return code;

@@ -3,7 +3,6 @@
 // Invariant: `pass` needs as many ceremonies as were asked for, kills that hit and every kind of
 // lie; a single one is told line by line. What one means stands in chaos/sim/ceremony_world.h.
 #include <algorithm>
-#include <chrono>
 #include <cinttypes>
 #include <cstdio>
 #include <iostream>
@@ -11,9 +10,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/cli/commands.h"
-#include "chaos/process/fan_out.h"
 #include "chaos/sim/ceremony_world.h"
+#include "chaos/sweep/sweep.h"
 
 namespace roulette::chaos {
 namespace {
@@ -21,7 +19,6 @@ namespace {
 using nlohmann::json;
 using sim::CeremonyPlan;
 
-constexpr std::uint64_t kDefaultCeremonies = 1000;
 constexpr std::uint64_t kEveryLieFrom = 1000;  // smaller sweeps may miss one by chance
 constexpr std::size_t kShown = 10;
 
@@ -59,13 +56,9 @@ std::string why_inconclusive(const Sum& sum, std::uint64_t ran, std::uint64_t wa
 
 }  // namespace
 
-int sim_ceremonies(const SimOptions& options) {
-  const auto began = std::chrono::steady_clock::now();
-  const auto seconds = [&] {
-    return std::chrono::duration<double>(std::chrono::steady_clock::now() - began).count();
-  };
-  const std::uint64_t wanted =
-      options.schedules.value_or(options.minutes ? UINT64_MAX / 2 : kDefaultCeremonies);
+int sweep_ceremonies(const SweepOptions& options) {
+  const double began_s = now_s();
+  const std::uint64_t wanted = options.wanted();
   Sum sum;
   const auto object = [&](json violation) {
     if (sum.violations.size() < kShown)
@@ -86,11 +79,9 @@ int sim_ceremonies(const SimOptions& options) {
   hooks.broke = [&](std::uint64_t piece, const std::string& why) {
     object({{"seed", options.seed + piece}, {"id", "process-ended"}, {"text", why}});
   };
-  hooks.go_on = [&] {
-    return !interrupted() && !(options.minutes && seconds() > *options.minutes * 60);
-  };
+  hooks.go_on = [&] { return !interrupted() && !options.out_of_time(now_s() - began_s); };
   (void)interrupted();
-  const unsigned jobs = options.jobs == 0 ? usable_cores() : options.jobs;
+  const unsigned jobs = options.processes();
   const auto ran = fan_out({wanted, jobs, 120}, hooks);
   if (!ran) return report_error(ran.error());
 
@@ -98,12 +89,12 @@ int sim_ceremonies(const SimOptions& options) {
   const int code = !sum.violations.empty() ? kExitFail
                    : why.empty()           ? kExitPass
                                            : kExitInconclusive;
-  const char* verdict = code == kExitPass ? "pass" : code == kExitFail ? "fail" : "inconclusive";
+  const char* verdict = verdict_word(code);
   std::fprintf(stderr,
                "%" PRIu64 " ceremonies from seed %" PRIu64 ", %" PRIu64 " kills, %" PRIu64
                " with a liar, %" PRIu64 " messages in %.1f s with %u jobs\n%s%s%s\n",
                *ran, options.seed, sum.kills, *ran - std::min(*ran, sum.lies[0]), sum.heard,
-               seconds(), jobs, verdict, why.empty() ? "" : ": ", why.c_str());
+               now_s() - began_s, jobs, verdict, why.empty() ? "" : ": ", why.c_str());
   if (!sum.violations.empty())
     std::fprintf(stderr, "next: roulette sim --ceremonies --schedules 1 --seed %" PRIu64 "\n",
                  sum.violations[0]["seed"].get<std::uint64_t>());
@@ -115,7 +106,7 @@ int sim_ceremonies(const SimOptions& options) {
                       {"kills", sum.kills},
                       {"messages", sum.heard},
                       {"violations", sum.violations},
-                      {"seconds", seconds()}}
+                      {"seconds", now_s() - began_s}}
                      .dump()
               << std::endl;
   return code;

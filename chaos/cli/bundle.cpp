@@ -1,0 +1,83 @@
+// `roulette bundle`: a finished run as one signed file.
+#include <filesystem>
+#include <iostream>
+
+#include "chaos/cli/command.h"
+#include "chaos/cli/report.h"
+#include "chaos/evidence/bundle.h"
+#include "chaos/evidence/signing/operator_key.h"
+#include "chaos/evidence/views.h"
+#include "chaos/judge/stated_verdict.h"
+#include "chaos/judge/verdict_summary.h"
+#include "common/runtime/durable_file.h"
+
+namespace roulette::chaos {
+namespace {
+
+namespace fs = std::filesystem;
+
+struct BundleOptions {
+  std::string run_dir, key, out_file, time_stamp, web_dir;
+};
+
+constexpr std::size_t kMaxVerdict = std::size_t{8} << 30, kMaxTimeStamp = 1 << 20;
+
+// The page is for the reader, not part of the proof: a bundle can do without it, and says why.
+// A time stamp covers the files that existed when it was requested, so none may be added.
+Status add_missing_report(const BundleOptions& options) {
+  if (!options.time_stamp.empty()) return {};
+  const fs::path run = options.run_dir, page = run / "report.html";
+  if (std::error_code unused; fs::exists(page, unused)) {
+    // The page of an earlier release shows that release's views.
+    const auto verdict = runtime::read_whole_file(run / "verdict.json", kMaxVerdict);
+    if (!verdict ||
+        check::stated_wording(std::string(verdict->begin(), verdict->end())) >= evidence::kViews)
+      return {};
+  }
+  return make_report(options.run_dir, page.string(), options.web_dir);
+}
+
+int bundle_command(const BundleOptions& options) {
+  const Result<fs::path> path =
+      options.key.empty() ? evidence::default_key_path() : fs::path(options.key);
+  if (!path) return report_error(path.error());
+  const auto key = evidence::read_operator_key(*path);
+  if (!key) return report_error(key.error());
+  const auto stamp = options.time_stamp.empty()
+                         ? Bytes()
+                         : runtime::read_whole_file(options.time_stamp, kMaxTimeStamp);
+  if (!stamp) return report_error({ErrorKind::Usage, stamp.error().message});
+  const Status report = add_missing_report(options);
+  const auto bundle =
+      evidence::make_bundle(options.run_dir, *key, std::string(stamp->begin(), stamp->end()));
+  if (!bundle) return report_error(bundle.error());
+  const std::string out = options.out_file.empty()
+                              ? (fs::path(options.run_dir) / "").parent_path().string() + ".tar"
+                              : options.out_file;
+  const Status written = runtime::write_file_durably(out, as_bytes(bundle->archive), 0644);
+  if (!written) return report_error({ErrorKind::Preflight, out + ": " + written.error().message});
+  if (!report) std::cerr << "bundled without report.html: " << report.error().message << "\n";
+  std::cerr << bundle->files << " files, verdict " << check::verdict_name(bundle->verdict.verdict)
+            << ", signed by " << evidence::fingerprint(key->public_key()) << "\n";
+  for (const std::string& line : check::other_result_lines(bundle->verdict))
+    std::cerr << line << "\n";
+  std::cout << out << "\n";
+  return kExitPass;
+}
+
+const Registration kBundleCommand(Task::Evidence, "bundle", [](Command& c) {
+  c.summary = "Pack a finished run into one signed file that an auditor can verify";
+  c.example = "roulette bundle runs/RUN --out evidence.tar";
+  auto& o = c.runs(bundle_command);
+  c.text("RUN", o.run_dir, "Run folder").required();
+  c.text("--out FILE", o.out_file, "Write the bundle here").by_default("RUN.tar");
+  c.text("--time-stamp FILE", o.time_stamp,
+         "Include this RFC 3161 response for the bundle's statement.dsse.json");
+  add_operator_key(c, o.key);
+  c.text("--web FOLDER", o.web_dir, "Render report.html with render.mjs from this folder")
+      .or_environment("ROULETTE_WEB")
+      .by_default("the installed one");
+});
+
+}  // namespace
+}  // namespace roulette::chaos

@@ -1,0 +1,36 @@
+// `roulette compare`: runs one experiment for each signing scheme or variant.
+#include "chaos/cli/command.h"
+#include "chaos/strategy/compare_strategy.h"
+#include "common/crypto/schemes.h"
+
+namespace roulette::chaos {
+namespace {
+
+const Registration kCompareCommand(Task::Run, "compare", [](Command& c) {
+  c.summary = "Compare signing schemes or variants under the same load and faults";
+  c.example = "roulette compare chaos/experiments/compare-signer-kill.yaml --schemes frost,single";
+  c.exit_codes = "1: a run failed.";
+  c.reads_planted_bug = true;
+  auto& o = c.runs(compare_command);
+  c.text("FILE", o.path, "Experiment file").required();
+  c.text("--schemes NAME", o.schemes,
+         "Run only these, with the first as the reference: " + crypto::scheme_names() +
+             ", or variants in the file")
+      .comma_separated()
+      .by_default("all");
+  c.number("--repeat N", o.repeat, "Run each one this many times, in turns", 1, 100);
+  c.number("--seed N", o.seed, "Draw the schedule from this seed").by_default("seed in the file");
+  c.number("--duration SECONDS", o.duration_s, "Run the load for this long")
+      .by_default("duration_s in the file");
+  c.toggle("--dry-run", o.dry_run, "Print the variants and their schedules; start nothing");
+  c.toggle("--json", o.json, "Print compare.json");
+  c.toggle("--csv", o.csv, "Print compare.csv").excludes({"--json"});
+  c.toggle("--keep", o.keep, "Keep work/ of every run");
+  c.text("--out FOLDER", o.out_dir, "Write compare.json, compare.csv and compare.txt here")
+      .by_default("a new folder in --runs");
+  add_runs_folder(c, o.runs_dir);
+  add_binaries(c, o.binaries);
+});
+
+}  // namespace
+}  // namespace roulette::chaos

@@ -1,0 +1,158 @@
+// See help.h.
+#include "chaos/cli/help.h"
+
+#include <sstream>
+#include <utility>
+
+#include "chaos/discover/joined.h"
+
+namespace roulette::chaos {
+namespace {
+
+constexpr std::size_t kColumns = 100;
+constexpr std::size_t kCommandColumn = 20, kTextColumn = 26;
+
+// `text` after `head`, wrapped, with every line of it starting at column `indent`.
+std::string wrapped(std::string head, const std::string& text, std::size_t indent) {
+  std::string out;
+  if (!head.empty() && head.size() + 2 > indent) out = std::exchange(head, "") + "\n";
+  head.resize(indent, ' ');
+  std::istringstream words(text);
+  for (std::string word; words >> word;) {
+    if (head.size() + 1 + word.size() > kColumns)
+      out += std::exchange(head, std::string(indent, ' ')) + "\n";
+    head += (head.size() > indent ? " " : "") + word;
+  }
+  return out + head + "\n";
+}
+
+std::string term_of(const Flag& flag) {
+  const std::string value = flag.value_name.empty() ? "" : " " + flag.value_name;
+  return flag.name + value + (flag.is_list && !flag.takes_one_each ? "..." : "");
+}
+
+std::string text_of(const Flag& flag) {
+  std::vector<std::string> notes;
+  const std::string variable = flag.variable.empty() ? "" : "$" + flag.variable + ", or ";
+  if (flag.is_required)
+    notes.emplace_back("required");
+  else if (flag.toggled == nullptr)
+    notes.push_back("default: " + variable +
+                    (flag.default_text.empty() ? "none" : flag.default_text));
+  if (flag.splits_at_commas) notes.emplace_back("comma-separated");
+  if (flag.takes_one_each) notes.emplace_back("repeatable");
+  if (!flag.needed.empty()) notes.push_back("needs " + flag.needed);
+  if (!flag.excluded.empty()) notes.push_back("not with " + joined(flag.excluded, ", "));
+  return flag.help + (notes.empty() ? "" : " (" + joined(notes, "; ") + ")");
+}
+
+}  // namespace
+
+Manual whole_manual() {
+  Command program;
+  program.summary =
+      "Inject faults into a payout service or signing cluster and check every payment";
+  program.details =
+      "Quorum Roulette kills processes while they pay, then checks from independent records that "
+      "no payment was lost, partial or made twice.";
+  program.example = "roulette run --help";
+  program.exit_codes =
+      "0: success or pass. 1: fail. 2: inconclusive, or a prerequisite is missing. 64: invalid "
+      "file or flag. 70: internal error, or stdout could not be written.";
+  Manual manual = declare_commands();
+  manual.insert(manual.begin(), program);
+  return manual;
+}
+
+std::vector<const Command*> subcommands(const Manual& manual, const Command& parent) {
+  std::vector<const Command*> found;
+  for (const Command& command : manual)
+    if (full_name(command) == full_name(parent) + " " + last_word(command))
+      found.push_back(&command);
+  return found;
+}
+
+std::vector<std::string> subcommand_names(const Manual& manual, const Command& parent) {
+  std::vector<std::string> names;
+  for (const Command* inner : subcommands(manual, parent)) names.push_back(last_word(*inner));
+  return names;
+}
+
+std::vector<std::string> flag_names(const Command& command) {
+  std::vector<std::string> names{"-h", "--help"};
+  if (command.name.empty()) names.emplace_back("--version");
+  for (const Flag& flag : command.flags)
+    if (!flag.positional() && !flag.is_hidden) names.push_back(flag.name);
+  return names;
+}
+
+std::string full_name(const Command& command) {
+  return command.name.empty() ? "roulette" : "roulette " + command.name;
+}
+
+std::string last_word(const Command& command) {
+  return command.name.substr(command.name.rfind(' ') + 1);
+}
+
+std::string usage(const Command& command) {
+  std::string line = full_name(command) + (command.action ? " [OPTIONS]" : " COMMAND");
+  for (const Flag& flag : command.flags)
+    if (flag.positional())
+      line += flag.is_required ? " " + term_of(flag) : " [" + term_of(flag) + "]";
+  return line;
+}
+
+std::string description(const Command& command) {
+  return command.summary + "." + (command.details.empty() ? "" : " " + command.details);
+}
+
+const char* title(Task task) {
+  switch (task) {
+    case Task::Write:
+      return "Set up an experiment";
+    case Task::Run:
+      return "Run experiments";
+    case Task::Results:
+      return "Read and manage results";
+    case Task::Evidence:
+      return "Produce evidence for auditors";
+    case Task::Govern:
+      return "Approve and stop experiments";
+    case Task::Operate:
+      return "Operate the built-in cluster";
+    case Task::Test:
+      return "Test and measure the signing protocol";
+    case Task::Install:
+      return "Install and check the tool";
+  }
+  return "";
+}
+
+std::vector<HelpRow> argument_rows(const Command& command) {
+  std::vector<HelpRow> rows;
+  for (const Flag& flag : command.flags)
+    if (!flag.is_hidden) rows.push_back({term_of(flag), text_of(flag)});
+  if (command.name.empty()) rows.push_back({"--version", "Print the version"});
+  rows.push_back({"-h, --help", "Print help"});
+  return rows;
+}
+
+std::string help_text(const Manual& manual, const Command& command) {
+  std::string out = wrapped("", description(command), 0) + "\nUsage: " + usage(command) + "\n";
+  std::string heading;
+  for (const Command* inner : subcommands(manual, command)) {
+    const std::string wanted = command.name.empty() ? title(inner->task) : "Commands";
+    if (std::exchange(heading, wanted) != wanted) out += "\n" + heading + ":\n";
+    out += wrapped("  " + last_word(*inner), inner->summary, kCommandColumn);
+  }
+  out += "\nOptions:\n";
+  for (const HelpRow& row : argument_rows(command))
+    out += wrapped("  " + row.term, row.text, kTextColumn);
+  out += "\nExample:\n  " + command.example + "\n\nExit codes:\n" +
+         wrapped("", manual.front().exit_codes, 2);
+  if (!command.name.empty() && !command.exit_codes.empty())
+    out += wrapped("", "For this command, " + command.exit_codes, 2);
+  return out;
+}
+
+}  // namespace roulette::chaos

@@ -1,0 +1,53 @@
+// `roulette key`: the operator's key, which signs bundles and audit log entries.
+#include <filesystem>
+#include <iostream>
+
+#include "chaos/cli/command.h"
+#include "chaos/evidence/signing/operator_key.h"
+#include "common/runtime/process.h"
+
+namespace roulette::chaos {
+namespace {
+
+namespace fs = std::filesystem;
+
+int key_new_command(const std::string& file) {
+  const Result<fs::path> path = file.empty() ? evidence::default_key_path() : fs::path(file);
+  if (!path) return report_error(path.error());
+  runtime::KernelEntropy entropy;
+  const auto key = evidence::make_operator_key(*path, entropy);
+  if (!key) return report_error(key.error());
+  std::cout << path->string() << "\n" << evidence::fingerprint(key->public_key()) << "\n";
+  return kExitPass;
+}
+
+int key_show_command(const std::string& file) {
+  const Result<fs::path> path = file.empty() ? evidence::default_key_path() : fs::path(file);
+  if (!path) return report_error(path.error());
+  const auto key = evidence::read_operator_key(*path);
+  if (!key) return report_error(key.error());
+  const auto pem = evidence::public_key_pem(key->public_key());
+  if (!pem) return report_error(pem.error());
+  std::cout << evidence::fingerprint(key->public_key()) << "\n" << *pem;
+  return kExitPass;
+}
+
+const Registration kKeyCommand(Task::Evidence, "key", [](Command& c) {
+  c.summary = "Create or show the operator key that signs bundles";
+  c.example = "roulette key new";
+});
+
+const Registration kKeyNewCommand(Task::Evidence, "key new", [](Command& c) {
+  c.summary = "Create an operator key; an existing one is never overwritten";
+  c.example = "roulette key new --key operator.pem";
+  add_operator_key(c, c.runs(key_new_command));
+});
+
+const Registration kKeyShowCommand(Task::Evidence, "key show", [](Command& c) {
+  c.summary = "Print the fingerprint and the public key";
+  c.example = "roulette key show";
+  add_operator_key(c, c.runs(key_show_command));
+});
+
+}  // namespace
+}  // namespace roulette::chaos

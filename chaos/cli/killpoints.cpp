@@ -1,0 +1,36 @@
+// `roulette killpoints`: the places in the built-in cluster where a fault can be injected.
+#include <iostream>
+
+#include "chaos/cli/command.h"
+#include "common/runtime/ceremony_points.h"
+#include "common/runtime/kill_point_table.h"
+
+namespace roulette::chaos {
+namespace {
+
+struct KillpointsOptions {
+  bool ceremony = false, json = false;
+};
+
+int killpoints_command(const KillpointsOptions& options) {
+  if (options.json && !options.ceremony) {
+    std::cout << runtime::kill_points_json() << std::endl;
+    return kExitPass;
+  }
+  for (const runtime::KillPoint& point :
+       options.ceremony ? runtime::list_ceremony_points() : runtime::list_kill_points())
+    std::cout << point.point << "\n";
+  return kExitPass;
+}
+
+const Registration kKillpointsCommand(Task::Write, "killpoints", [](Command& c) {
+  c.summary = "List the points in the built-in cluster where a fault can be injected";
+  c.example = "roulette killpoints --json";
+  c.reads_planted_bug = true;
+  auto& o = c.runs(killpoints_command);
+  c.toggle("--ceremony", o.ceremony, "List the points of key generation and renewal, as text");
+  c.toggle("--json", o.json, "Print the list as JSON");
+});
+
+}  // namespace
+}  // namespace roulette::chaos

@@ -1,0 +1,15 @@
+// The HTML page of a run, for `roulette report` and `roulette bundle`.
+#pragma once
+
+#include <string>
+
+#include "common/base/result.h"
+
+namespace roulette::chaos {
+
+// Writes `page` and prints nothing. `web_dir` holds render.mjs; empty: the installed one.
+// Preflight, with the remedy, if this machine lacks something.
+[[nodiscard]] Status make_report(const std::string& run_dir, const std::string& page,
+                                 const std::string& web_dir);
+
+}  // namespace roulette::chaos

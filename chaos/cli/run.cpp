@@ -1,0 +1,37 @@
+// `roulette run`: runs experiments, each to a verdict.
+#include "chaos/cli/command.h"
+#include "chaos/strategy/repeat_strategy.h"
+
+namespace roulette::chaos {
+namespace {
+
+const Registration kRunCommand(Task::Run, "run", [](Command& c) {
+  c.summary = "Run experiments: apply load, inject faults and print a verdict";
+  c.example = "roulette run chaos/experiments/mid-round-kills.yaml --seed 7";
+  c.exit_codes = "1: the verdict is `fail`, or the run is worse than its --baseline.";
+  c.reads_planted_bug = true;
+  auto& o = c.runs(run_command);
+  o.program = program_name();
+  c.text("PATH", o.paths, "Experiment files, or folders of them").required();
+  c.number("--seed N", o.seed, "Draw the schedule from this seed").by_default("seed in the file");
+  c.number("--duration SECONDS", o.duration_s, "Run the load for this long")
+      .by_default("duration_s in the file");
+  c.text("--var NAME=VALUE", o.variables, "Override a variable of the file's configuration")
+      .one_value_each();
+  c.number("--repeat N", o.repeat, "Run each experiment this many times", 1, 100);
+  c.toggle("--dry-run", o.dry_run, "Print the fault schedule and check the setup; start nothing");
+  c.toggle("--json", o.json, "Print verdict.json");
+  c.toggle("--keep", o.keep, "Keep work/, the processes' folders and logs, after the run");
+  c.text("--baseline PATH", o.baselines,
+         "Fail if slower or less resilient than this bundle, run or folder of them")
+      .one_value_each();
+  c.text("--trust KEY", o.trust,
+         "Accept only baselines signed by this key: a fingerprint or a file");
+  add_runs_folder(c, o.runs_dir);
+  add_seat(c, o.govern, o.key);
+  add_binaries_or_remote_etcd(c, o.binaries);
+  add_guest_signer(c, o.binaries);
+});
+
+}  // namespace
+}  // namespace roulette::chaos
