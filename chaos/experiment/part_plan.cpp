@@ -3,13 +3,14 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 
 #include <nlohmann/json.hpp>
 
 #include "chaos/experiment/experiment.h"
+#include "chaos/experiment/request_template.h"
+#include "chaos/experiment/web_address.h"
 #include "chaos/fault/fault_kind.h"
-#include "common/base/whole_number.h"
+#include "chaos/text/words.h"
 
 namespace roulette::chaos {
 namespace {
@@ -21,22 +22,8 @@ constexpr std::array<std::string_view, 10> kOtherUnitTypes = {
     ".socket", ".device", ".mount", ".automount", ".swap",
     ".target", ".path",   ".timer", ".slice",     ".scope"};
 
-bool made_of(std::string_view text, std::string_view punctuation) {
-  return !text.empty() && std::all_of(text.begin(), text.end(), [&](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
-           punctuation.find(c) != std::string_view::npos;
-  });
-}
-
-std::string_view authority_of(std::string_view url) {
-  const std::size_t begin = url.find("://");
-  if (begin == std::string_view::npos) return {};
-  url.remove_prefix(begin + 3);
-  return url.substr(0, url.find_first_of("/?#"));
-}
-
-std::string comparable_host(std::string host) {
-  for (char& c : host) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+std::string comparable_host(std::string_view written) {
+  const std::string host = lower_case(written);
   const bool local = host == "localhost" || host == "::1" || host == "::" || host == "0.0.0.0";
   return local ? "127.0.0.1" : host;
 }
@@ -70,8 +57,7 @@ ProbePlan read_probe(const json& object) {
   const json body = object.value("body", json::object());
   for (const auto& [pointer, value] : body.items()) out.body[pointer] = value.dump();
   out.contains = object.value("contains", "");
-  const json tls = object.value("tls", json::object());
-  out.tls = {tls.value("ca", ""), tls.value("cert", ""), tls.value("key", "")};
+  out.tls = read_tls(object);
   out.command = object.value("command", out.command);
   out.timeout_ms = object.value("timeout_ms", out.timeout_ms);
   return out;
@@ -123,14 +109,9 @@ std::optional<PlanDefect> ready_defect(const PartPlan& part, const std::string& 
 }  // namespace
 
 std::optional<HostPort> split_address(std::string_view address) {
-  const std::size_t colon = address.rfind(':');
-  if (colon == std::string_view::npos) return std::nullopt;
-  std::string_view host = address.substr(0, colon);
-  const bool bracketed = host.starts_with('[') && host.ends_with(']');
-  if (bracketed) host = host.substr(1, host.size() - 2);
-  const auto port = read_whole_number<std::uint16_t>(address.substr(colon + 1), 1);
-  if (!port || !made_of(host, bracketed ? ":.%" : ".-_")) return std::nullopt;
-  return HostPort{std::string(host), *port};
+  const AddressParts parts(address);
+  if (!parts.port || !is_word_of(parts.host, parts.bracketed ? ":.%" : ".-_")) return std::nullopt;
+  return HostPort{std::string(parts.host), *parts.port};
 }
 
 std::string address_of_url(std::string_view url) {
@@ -138,8 +119,7 @@ std::string address_of_url(std::string_view url) {
   if (!tls && !url.starts_with("http://")) return "";
   std::string_view authority = authority_of(url);
   authority.remove_prefix(authority.rfind('@') + 1);
-  const bool has_port = authority.find(':') != std::string_view::npos && !authority.ends_with(']');
-  return std::string(authority) + (has_port ? "" : tls ? ":443" : ":80");
+  return std::string(authority) + (AddressParts(authority).port_text ? "" : tls ? ":443" : ":80");
 }
 
 bool same_address(std::string_view a, std::string_view b) {

@@ -2,12 +2,12 @@
 #include "chaos/experiment/request_checks.h"
 
 #include <algorithm>
-#include <cctype>
 
 #include <nlohmann/json.hpp>
 
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/text/secret_text.h"
+#include "chaos/text/words.h"
 
 namespace roulette::chaos {
 namespace {
@@ -54,16 +54,15 @@ Found other_sending_defect(const std::string& url, const json& object, const std
   return sending_defect(request, at);
 }
 
-bool is_secret_header(std::string name, const json& value) {
+bool is_secret_header(const std::string& name, const json& value) {
   if (!value.is_string())  // a file's name has no colon, but "user:password" has
     return value.value("basic", "").find(':') != std::string::npos;
   const std::string text = value.get<std::string>();
   if (text.find('{') != std::string::npos) return false;
-  for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
   constexpr std::string_view kParts[] = {"auth",   "cookie", "key",     "token",
                                          "secret", "passw",  "macaroon"};
   return has_written_secret(text) || std::ranges::any_of(kParts, [&](std::string_view part) {
-           return name.find(part) != std::string::npos;
+           return lower_case(name).find(part) != std::string::npos;
          });
 }
 

@@ -3,13 +3,13 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 
 #include <nlohmann/json.hpp>
 
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/web_address.h"
 #include "chaos/text/secret_text.h"
+#include "chaos/text/words.h"
 
 namespace roulette::chaos {
 namespace {
@@ -25,23 +25,9 @@ bool is_placeholder(std::string_view text) {
   return std::ranges::find(kPlaceholders, text) != kPlaceholders.end();
 }
 
-// Letters, digits and `others`.
-bool is_word(std::string_view text, std::string_view others) {
-  return !text.empty() && std::ranges::all_of(text, [&](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
-           others.find(c) != std::string_view::npos;
-  });
-}
-
 bool has_control(std::string_view text) {
   return std::ranges::any_of(text,
                              [](unsigned char c) { return (c < 0x20 && c != '\t') || c == 0x7f; });
-}
-
-std::string lower_case(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return out;
 }
 
 PlanDefect unknown_placeholder(const std::string& found, const std::string& at) {
@@ -58,7 +44,7 @@ Found placeholder_defect(const std::string& text, const std::string& at,
     const std::size_t end = text.find('}', from);
     if (end == std::string::npos) break;
     const std::string found = text.substr(from, end - from + 1);
-    if (is_word(found.substr(1, found.size() - 2), others) && !is_placeholder(found))
+    if (is_word_of(found.substr(1, found.size() - 2), others) && !is_placeholder(found))
       return unknown_placeholder(found, at);
   }
   return std::nullopt;
@@ -131,7 +117,7 @@ Found encoding_defect(const json& body, const std::string& content_type, const s
 }
 
 Found header_defect(const std::string& name, const HeaderValue& value, const std::string& at) {
-  if (!is_word(name, "!#$%&'*+-.^_`|~"))  // RFC 9110, 5.6.2
+  if (!is_word_of(name, "!#$%&'*+-.^_`|~"))  // RFC 9110, 5.6.2
     return PlanDefect{at, "a header's name has a character that HTTP does not allow"};
   const std::string place = at + "/" + name, lowered = lower_case(name);
   if (lowered == "content-length" || lowered == "transfer-encoding")
@@ -156,7 +142,7 @@ std::optional<HeaderValue> secret_placeholder(std::string_view text) {
   if ((!file && !text.starts_with("{env:")) || !text.ends_with('}')) return std::nullopt;
   text.remove_prefix(text.find(':') + 1);
   text.remove_suffix(1);
-  if (!is_word(text, file ? "_./~@+-" : "_")) return std::nullopt;
+  if (!is_word_of(text, file ? "_./~@+-" : "_")) return std::nullopt;
   return HeaderValue{file ? HeaderValue::From::File : HeaderValue::From::Environment,
                      std::string(text)};
 }

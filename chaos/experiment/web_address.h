@@ -1,16 +1,29 @@
-// The server of an http:// or https:// URL in an experiment file (RFC 3986, section 3).
+// The one reader of HOST:PORT, and of the server in an http:// or https:// URL (RFC 3986, 3.2).
 //
 // Invariant: no error quotes the URL, because it may contain a password. A URL with a user or a
 // password is refused: the experiment file goes into evidence bundles.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "common/base/result.h"
 
 namespace roulette::chaos {
+
+// HOST, HOST:PORT or [IPV6]:PORT, taken apart. Which hosts are allowed is the caller's rule.
+struct AddressParts {
+  explicit AddressParts(std::string_view address);
+  std::string_view host;  // without brackets
+  bool bracketed = false;
+  std::optional<std::string_view> port_text;
+  std::optional<std::uint16_t> port;  // if that is a number from 1 to 65535
+};
+
+// "user@db:80" of "http://user@db:80/ready"; empty for a text without "://".
+[[nodiscard]] std::string_view authority_of(std::string_view url);
 
 struct WebAddress {
   bool tls = false;

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <map>
 #include <optional>
 #include <span>
@@ -17,6 +16,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "chaos/text/words.h"
 #include "common/base/freed_by.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/limits.h"
@@ -72,8 +72,7 @@ std::size_t take_header(char* data, std::size_t, std::size_t size, void* pointer
     transfer.header_complete = false;
     transfer.response.headers.clear();
   } else if (const std::size_t colon = line.find(':'); colon != std::string_view::npos) {
-    std::string name(line.substr(0, colon));
-    for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    const std::string name = chaos::lower_case(line.substr(0, colon));
     transfer.response.headers.emplace_back(name, runtime::trimmed(line.substr(colon + 1)));
   }
   return size;

@@ -10,7 +10,6 @@
 #include <filesystem>
 #include <fstream>
 #include <set>
-#include <sstream>
 #include <utility>
 
 #include <poll.h>
@@ -18,6 +17,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "chaos/process/proc_files.h"
 #include "common/base/whole_number.h"
 
 namespace roulette::system {
@@ -38,45 +38,17 @@ Error missing(const std::string& what) {
   return {ErrorKind::Preflight, what};
 }
 
-std::string proc(pid_t pid, const char* name) {
-  return "/proc/" + std::to_string(pid) + "/" + name;
-}
-
-std::string read_line(const std::string& path) {
-  std::ifstream in(path);
-  std::string line;
-  std::getline(in, line);
-  return line;
-}
-
-struct Stat {
-  char state = '?';
-  pid_t parent = 0;
-  std::uint64_t flags = 0, start_ticks = 0;
-};
-
-// proc(5): the name stands in parentheses and may hold anything, parentheses too.
-bool read_stat(pid_t pid, Stat& out) {
-  const std::string line = read_line(proc(pid, "stat"));
-  const std::size_t name_end = line.rfind(')');
-  if (name_end == std::string::npos) return false;
-  std::istringstream rest(line.substr(name_end + 1));
-  std::string skipped;
-  rest >> out.state >> out.parent;
-  for (int field = 5; field < 9; ++field) rest >> skipped;
-  rest >> out.flags;
-  for (int field = 10; field < 22; ++field) rest >> skipped;
-  rest >> out.start_ticks;
-  return !rest.fail();
+// As in `stat` of /proc: 'T' is stopped, 'Z' a zombie; 'X' also where the process is gone.
+char state_of(pid_t pid) {
+  const std::optional<ProcStat> stat = proc_stat(pid);
+  return stat ? stat->state : 'X';
 }
 
 bool is_ancestor(pid_t pid) {
   pid_t at = ::getpid();
   for (int i = 0; i < kMaxAncestors && at > 0; ++i) {
     if (at == pid) return true;
-    Stat stat;
-    if (!read_stat(at, stat)) return false;
-    at = stat.parent;
+    at = proc_stat(at).value_or(ProcStat{}).parent;
   }
   return false;
 }
@@ -148,14 +120,14 @@ Result<HeldProcess> HeldProcess::hold_unread(pid_t pid) {
     return refused(name + ": too many open files; raise the limit (ulimit -n)");
   if (pidfd < 0) return missing(name + ": " + std::strerror(errno));
   HeldProcess held(pidfd, {});
-  Stat stat;
-  if (!read_stat(pid, stat) || stat.state == 'Z' || stat.state == 'X')
-    return missing(name + " has ended");
+  const ProcStat stat = proc_stat(pid).value_or(ProcStat{'X'});
+  if (stat.state == 'Z' || stat.state == 'X') return missing(name + " has ended");
   if ((stat.flags & kKernelThread) != 0) return refused(name + " is the kernel's");
   if (is_ancestor(pid)) return refused(name + " is this program, or started it");
   struct stat owner {};
-  if (::stat(proc(pid, "").c_str(), &owner) != 0) return missing(name + " has ended");
-  const std::string cgroup = read_line(proc(pid, "cgroup"));
+  if (::stat(proc_folder(pid).c_str(), &owner) != 0) return missing(name + " has ended");
+  const std::vector<std::string> groups = proc_lines(proc_folder(pid) / "cgroup");
+  const std::string cgroup = groups.empty() ? "" : groups.front();
   held.facts_ = {pid, stat.parent, stat.start_ticks, owner.st_uid, {}, cgroup};
   // Alive still: what was read is this process's, and nobody's who got its number later.
   if (held.gone()) return missing(name + " has ended");
@@ -167,7 +139,7 @@ Result<HeldProcess> HeldProcess::hold(pid_t pid) {
   if (!held) return held;
   const std::string name = "process " + std::to_string(pid);
   std::error_code error;
-  held->facts_.executable = fs::read_symlink(proc(pid, "exe"), error).string();
+  held->facts_.executable = fs::read_symlink(proc_folder(pid) / "exe", error).string();
   if (held->gone() || error == std::errc::no_such_file_or_directory)
     return missing(name + " has ended");
   if (!error) return held;
@@ -188,14 +160,13 @@ Status HeldProcess::signal(int number) const {
 }
 
 bool HeldProcess::stopped() const {
-  Stat stat;
-  return read_stat(facts_.pid, stat) && stat.state == 'T' && !gone();
+  return state_of(facts_.pid) == 'T' && !gone();
 }
 
 Result<ProcessFacts> own_facts() {
-  Stat stat;
-  if (!read_stat(::getpid(), stat)) return missing("/proc/self/stat cannot be read");
-  return ProcessFacts{::getpid(), stat.parent, stat.start_ticks, ::getuid(), {}, {}};
+  const std::optional<ProcStat> stat = proc_stat(::getpid());
+  if (!stat) return missing("/proc/self/stat cannot be read");
+  return ProcessFacts{::getpid(), stat->parent, stat->start_ticks, ::getuid(), {}, {}};
 }
 
 Result<pid_t> parse_pid(std::string_view text) {
@@ -211,12 +182,10 @@ Result<pid_t> parse_pid(std::string_view text) {
 
 std::vector<ProcessFacts> list_processes() {
   std::vector<ProcessFacts> out;
-  std::error_code error;
-  for (fs::directory_iterator i("/proc", error), end; !error && i != end; i.increment(error)) {
-    const Result<pid_t> pid = parse_pid(i->path().filename().string());
-    Stat stat;
-    if (pid && read_stat(*pid, stat) && stat.state != 'Z')
-      out.push_back({*pid, stat.parent, stat.start_ticks, 0, {}, {}});
+  for (const pid_t pid : proc_pids()) {
+    const std::optional<ProcStat> stat = proc_stat(pid);
+    if (pid > 1 && stat && stat->state != 'Z')
+      out.push_back({pid, stat->parent, stat->start_ticks, 0, {}, {}});
   }
   return out;
 }
@@ -276,8 +245,7 @@ Result<std::vector<HeldProcess>> stop_tree(HeldProcess root) {
 
 bool stands_still(const std::vector<HeldProcess>& tree) {
   const auto waits_in_vfork = [&tree](const HeldProcess& held) {
-    Stat stat;
-    return read_stat(held.facts().pid, stat) && stat.state == 'D' &&
+    return state_of(held.facts().pid) == 'D' &&
            std::any_of(tree.begin(), tree.end(), [&held](const HeldProcess& child) {
              return child.facts().parent == held.facts().pid && child.stopped();
            });

@@ -1,8 +1,10 @@
 // Finding what belongs to this program: see own_files.h.
 #include "chaos/process/own_files.h"
 
-#include <cstdlib>
+#include <cerrno>
+#include <cstring>
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/runtime/environment.h"
@@ -79,6 +81,18 @@ std::vector<fs::path> deps_folders() {
   if (const auto folder = user_deps()) add(*folder);
   add(kMachineDeps);
   return out;
+}
+
+Result<std::string> private_folder(const std::string& name) {
+  const fs::path base = runtime::environment_folder("XDG_RUNTIME_DIR").value_or("/tmp");
+  const std::string folder = base / (name + "-" + std::to_string(::getuid()));
+  if (::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST)
+    return Error{ErrorKind::Preflight, folder + ": " + std::strerror(errno)};
+  struct stat found {};
+  if (::lstat(folder.c_str(), &found) == 0 && S_ISDIR(found.st_mode) &&
+      found.st_uid == ::getuid() && (found.st_mode & 0077) == 0)
+    return folder;
+  return Error{ErrorKind::Preflight, folder + " is not a folder that you alone can use: remove it"};
 }
 
 }  // namespace roulette::chaos

@@ -11,6 +11,8 @@
 #include <string>
 #include <vector>
 
+#include "common/base/result.h"
+
 namespace roulette::chaos {
 
 // Of the running executable, links resolved.
@@ -27,5 +29,9 @@ enum class Shipped : std::uint8_t { ReportPage, LivePage, Experiments, FetchDeps
 // machine's. An installed program looks for no checkout: to be called in somebody's folder is no
 // reason to run what lies there.
 [[nodiscard]] std::vector<std::filesystem::path> deps_folders();
+
+// A folder that only this user can use, below XDG_RUNTIME_DIR or /tmp; made where there is none.
+// Anybody else who could write there could control our taps.
+[[nodiscard]] Result<std::string> private_folder(const std::string& name);
 
 }  // namespace roulette::chaos

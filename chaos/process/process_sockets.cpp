@@ -1,67 +1,23 @@
-// See process_sockets.h. The files are described in proc(5).
+// See process_sockets.h.
 #include "chaos/process/process_sockets.h"
 
 #include <algorithm>
-#include <array>
-#include <charconv>
-#include <filesystem>
-#include <fstream>
-#include <sstream>
-#include <string_view>
 #include <utility>
 
-#include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <unistd.h>
 
-#include "chaos/tap/tap_address.h"
-#include "common/base/whole_number.h"
+#include "chaos/process/proc_files.h"
 
 namespace roulette::system {
 namespace {
 
-namespace fs = std::filesystem;
-
 constexpr std::size_t kMaxAncestry = 1024;
-constexpr std::size_t kHexWord = 8;
 // The kernel may skip a socket in its table while others come and go.
 constexpr int kTableReadings = 2;
 
-std::string folder_of(pid_t pid) {
-  return "/proc/" + std::to_string(pid);
-}
-
-template <class Number>
-Number hex_number(std::string_view text) {
-  Number number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number, 16);
-  return number;
-}
-
-// "0100007F:1F90": the address in 32-bit words, each in this machine's byte order, and the port.
-std::string table_address(std::string_view text) {
-  const std::size_t colon = std::min(text.find(':'), text.size() - 1);
-  std::array<std::uint32_t, 4> address{};
-  for (std::size_t i = 0; i < address.size() && i * kHexWord < colon; ++i)
-    address.at(i) = hex_number<std::uint32_t>(text.substr(i * kHexWord, kHexWord));
-  return socket_address(colon == kHexWord ? AF_INET : AF_INET6, address.data(),
-                        hex_number<std::uint16_t>(text.substr(colon + 1)))
-      .text();
-}
-
 std::string port_of(const std::string& address) {
   return address.substr(address.rfind(':') + 1);
-}
-
-pid_t parent_of(pid_t pid) {
-  std::ifstream in(folder_of(pid) + "/stat");
-  std::string line;
-  std::getline(in, line, '\0');
-  std::istringstream rest(line.substr(line.rfind(')') + 1));  // the name may hold anything
-  char state = 0;
-  pid_t parent = 0;
-  rest >> state >> parent;
-  return parent;
 }
 
 }  // namespace
@@ -70,38 +26,20 @@ ProcessSockets::ProcessSockets(const std::vector<pid_t>& others) {
   std::vector<pid_t> members{::getpid()};
   members.insert(members.end(), others.begin(), others.end());
   std::set<std::string> networks;
-  std::error_code error;
   for (const pid_t pid : members) {
-    const std::string folder = folder_of(pid);
-    if (!networks.insert(fs::read_symlink(folder + "/ns/net", error).string()).second) continue;
+    if (!networks.insert(proc_link(proc_folder(pid) / "ns/net")).second) continue;
     for (int i = 0; i < kTableReadings; ++i) {
-      read_table(folder + "/net/tcp", networks.size() - 1);
-      read_table(folder + "/net/tcp6", networks.size() - 1);
+      for (const TcpSocket& one : tcp_sockets(proc_folder(pid)))
+        sockets_[one.inode] = {networks.size() - 1, one.local.text(), one.remote.text(), one.state};
     }
   }
-  for (fs::directory_iterator i("/proc", error), end; !error && i != end; i.increment(error)) {
-    if (const auto pid = read_whole_number<pid_t>(i->path().filename().string(), 1))
-      parents_[*pid] = parent_of(*pid);
-  }
+  for (const pid_t pid : proc_pids()) parents_[pid] = proc_stat(pid).value_or(ProcStat{}).parent;
   // Newest first: a forking server hands a connection to its child.
   search_order_ = processes();
   std::reverse(search_order_.begin(), search_order_.end());
   std::stable_partition(search_order_.begin(), search_order_.end(), [&](pid_t pid) {
     return std::ranges::any_of(others, [&](pid_t root) { return descends_from(pid, root); });
   });
-}
-
-void ProcessSockets::read_table(const std::string& path, std::size_t network) {
-  std::ifstream in(path);
-  for (std::string line; std::getline(in, line);) {
-    std::istringstream row(line);
-    std::string skip, local, remote, state;
-    std::uint64_t inode = 0;  // stays 0 for the heading, and for a socket that nobody has open
-    row >> skip >> local >> remote >> state >> skip >> skip >> skip >> skip >> skip >> inode;
-    if (inode == 0) continue;
-    sockets_[inode] = {network, table_address(local), table_address(remote),
-                       hex_number<unsigned>(state)};
-  }
 }
 
 std::vector<pid_t> ProcessSockets::processes() const {
@@ -124,18 +62,8 @@ bool ProcessSockets::descends_from(pid_t pid, pid_t root) const {
 }
 
 const std::set<std::uint64_t>& ProcessSockets::sockets_of(pid_t pid) {
-  constexpr std::string_view kPrefix = "socket:[";
   const auto [known, is_new] = open_.try_emplace(pid);
-  if (!is_new) return known->second;
-  std::error_code error;
-  for (fs::directory_iterator i(folder_of(pid) + "/fd", error), end; !error && i != end;
-       i.increment(error)) {
-    std::error_code closed;
-    const std::string link = fs::read_symlink(i->path(), closed).string();
-    if (!link.starts_with(kPrefix)) continue;
-    const std::string number = link.substr(kPrefix.size(), link.size() - kPrefix.size() - 1);
-    if (const auto inode = read_whole_number<std::uint64_t>(number)) known->second.insert(*inode);
-  }
+  if (is_new) known->second = socket_inodes(proc_folder(pid));
   return known->second;
 }
 

@@ -27,7 +27,7 @@ class ProcessSockets {
   [[nodiscard]] bool descends_from(pid_t pid, pid_t root) const;  // or is it
 
   // The process with this end of a connection, in this network namespace; 0: none was found.
-  // Addresses are written as by SocketAddress::text().
+  // Addresses are written as by TcpEnd::text().
   [[nodiscard]] pid_t owner(const std::string& local, const std::string& remote);
   // A process that listens on the port of this address; 0: none was found.
   [[nodiscard]] pid_t listener(const std::string& address);
@@ -42,7 +42,6 @@ class ProcessSockets {
     std::string local, remote;
     unsigned state = 0;
   };
-  void read_table(const std::string& path, std::size_t network);
   const std::set<std::uint64_t>& sockets_of(pid_t pid);
   pid_t owner_of(std::uint64_t inode);
   std::optional<std::uint64_t> other_end(const Socket& socket) const;

@@ -19,6 +19,7 @@
 #include "chaos/process/held_process.h"
 #include "chaos/process/spawner.h"
 #include "chaos/text/quoted_output.h"
+#include "chaos/text/words.h"
 #include "common/runtime/environment.h"
 
 namespace roulette::system {
@@ -142,8 +143,8 @@ std::string last_error_line(const std::filesystem::path& file) {
 }
 
 std::optional<std::filesystem::path> program_on_path(const std::string& name) {
-  std::istringstream folders(runtime::environment_value("PATH").value_or("/bin:/usr/bin"));
-  for (std::string folder; std::getline(folders, folder, ':');) {
+  const std::string path = runtime::environment_value("PATH").value_or("/bin:/usr/bin");
+  for (const std::string& folder : chaos::split_at(path, ':')) {
     const auto candidate = std::filesystem::path(folder.empty() ? "." : folder) / name;
     if (is_executable(candidate)) return candidate;
   }

@@ -7,7 +7,8 @@
 #include <fstream>
 #include <functional>
 #include <string_view>
-#include <utility>
+
+#include "chaos/process/proc_files.h"
 
 namespace roulette::system {
 namespace {
@@ -166,13 +167,9 @@ ProgramIdentity identify_program(std::string executable, std::vector<std::string
 }
 
 ProgramIdentity program_of(pid_t pid) {
-  const std::string folder = "/proc/" + std::to_string(pid);
-  std::error_code error;
-  const std::string executable = fs::read_symlink(folder + "/exe", error).string();
-  CommandLine words;
-  std::ifstream in(folder + "/cmdline", std::ios::binary);
-  for (std::string word; std::getline(in, word, '\0');) words.push_back(word);
-  ProgramIdentity program = identify_program(executable, std::move(words));
+  const std::string folder = proc_folder(pid);
+  ProgramIdentity program =
+      identify_program(proc_link(folder + "/exe"), proc_lines(folder + "/cmdline", '\0'));
   // As the process sees its files, which may be those of a container.
   if (!program.file.empty())
     program.content =

@@ -8,12 +8,12 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
-#include <fstream>
 #include <set>
 
 #include <fcntl.h>
 
 #include "chaos/fault/power/descriptor.h"
+#include "chaos/process/proc_files.h"
 #include "chaos/process/spawner.h"
 #include "chaos/text/quoted_output.h"
 #include "common/runtime/process.h"
@@ -23,8 +23,7 @@ namespace {
 
 bool is_of(Lineage lineage, pid_t pid) {
   const std::string number = " " + std::to_string(static_cast<std::uint64_t>(lineage)) + " ";
-  std::ifstream limits("/proc/" + std::to_string(pid) + "/limits");
-  for (std::string line; std::getline(limits, line);) {
+  for (const std::string& line : proc_lines(proc_folder(pid) / "limits")) {
     if (line.starts_with("Max file locks")) return line.find(number) != std::string::npos;
   }
   return false;

@@ -3,12 +3,12 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <charconv>
 #include <utility>
 
 #include <zlib.h>
 
+#include "chaos/text/words.h"
 #include "common/runtime/http_message.h"
 
 namespace roulette::system {
@@ -31,12 +31,9 @@ bool read_number(std::string_view text, Number& out, int base) {
 // The members of a field's list, in small letters (RFC 9110, 5.6.1).
 std::vector<std::string> members_of(std::string_view list) {
   std::vector<std::string> members;
-  for (std::size_t from = 0; from < list.size();) {
-    const std::size_t end = std::min(list.find(',', from), list.size());
-    std::string member(runtime::trimmed(list.substr(from, end - from)));
-    for (char& c : member) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  for (const std::string& written : chaos::split_at(list, ',')) {
+    std::string member = chaos::lower_case(runtime::trimmed(written));
     if (!member.empty() && member != "identity") members.push_back(std::move(member));
-    from = end + 1;
   }
   return members;
 }
@@ -132,9 +129,7 @@ bool HttpFramer::may_be_http() const {
   if (line == "\r") return true;
   if (kind_ == Kind::Response) return "HTTP/1."sv.starts_with(line.substr(0, 7));
   const std::string_view verb = line.substr(0, line.find(' '));
-  return verb.size() <= kMaxVerbBytes && std::ranges::all_of(verb, [](unsigned char c) {
-           return std::isalnum(c) != 0 || c == '-' || c == '_';
-         });
+  return verb.empty() || (verb.size() <= kMaxVerbBytes && chaos::is_word_of(verb, "-_"));
 }
 
 void HttpFramer::on_line(std::string_view line) {

@@ -2,7 +2,6 @@
 #include "chaos/tap/rpc_message.h"
 
 #include <algorithm>
-#include <cctype>
 #include <functional>
 #include <map>
 #include <set>
@@ -11,6 +10,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/text/words.h"
 #include "common/base/bytes.h"
 
 namespace roulette::system {
@@ -230,9 +230,7 @@ RpcRequest request_of(const HttpSeen& request) {
   out.unread = read_calls(request, out.calls);
   out.rpc = !out.calls.empty();
   if (out.rpc) return out;
-  std::string verb = request.verb.substr(0, kMaxPlainMethodBytes);
-  for (char& c : verb) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  out.calls.push_back({verb, "", false});
+  out.calls.push_back({chaos::lower_case(request.verb.substr(0, kMaxPlainMethodBytes)), "", false});
   return out;
 }
 

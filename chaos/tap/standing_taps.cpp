@@ -14,10 +14,10 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/process/own_files.h"
 #include "chaos/process/start_apart.h"
 #include "chaos/tap/tap.h"
 #include "chaos/tap/tap_address.h"
-#include "chaos/target/system/left_parts.h"
 
 namespace roulette::system {
 namespace {
@@ -88,7 +88,7 @@ Status check_free(const SocketAddress& address) {
 Result<std::string> tap_control(const std::string& listen) {
   const Result<std::vector<SocketAddress>> addresses = loopback_addresses(listen);
   if (!addresses) return addresses.error();
-  const Result<std::string> folder = private_folder(kFolder);
+  const Result<std::string> folder = chaos::private_folder(kFolder);
   if (!folder) return folder.error();
   return *folder + "/" + addresses->front().text();
 }
@@ -109,7 +109,7 @@ Result<int> connect_tap(const std::string& control) {
 
 std::vector<StandingTap> standing_taps() {
   std::vector<StandingTap> out;
-  const Result<std::string> folder = private_folder(kFolder);
+  const Result<std::string> folder = chaos::private_folder(kFolder);
   if (!folder) return out;
   std::error_code error;
   for (fs::directory_iterator i(*folder, error), end; !error && i != end; i.increment(error)) {

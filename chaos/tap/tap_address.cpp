@@ -1,41 +1,45 @@
 // See tap_address.h.
 #include "chaos/tap/tap_address.h"
 
-#include <algorithm>
-#include <array>
-#include <cctype>
 #include <cstring>
 
 #include <arpa/inet.h>
-#include <netinet/in.h>
 
-#include "common/base/whole_number.h"
+#include "chaos/experiment/web_address.h"
+#include "chaos/process/proc_files.h"
+#include "chaos/text/words.h"
 
 namespace roulette::system {
 namespace {
 
 constexpr std::size_t kMappedPrefixBytes = 12;  // ::ffff:0:0/96
 
-std::vector<SocketAddress> addresses_of_host(std::string host, std::uint16_t port) {
-  std::transform(host.begin(), host.end(), host.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  if (host.ends_with('.')) host.pop_back();
-  in_addr four{htonl(INADDR_LOOPBACK)};
-  in6_addr six = in6addr_loopback;
-  // RFC 6761, 6.3, and the usual names of /etc/hosts.
-  if (host == "localhost" || host.ends_with(".localhost") || host == "localhost.localdomain")
-    return {socket_address(AF_INET, &four, port), socket_address(AF_INET6, &six, port)};
-  if (host == "ip6-localhost" || host == "ip6-loopback") host = "[::1]";
-  if (host.starts_with('[') && host.ends_with(']')) {
-    if (::inet_pton(AF_INET6, host.substr(1, host.size() - 2).c_str(), &six) != 1) return {};
-    if (IN6_IS_ADDR_LOOPBACK(&six)) return {socket_address(AF_INET6, &six, port)};
-    if (!IN6_IS_ADDR_V4MAPPED(&six)) return {};
-    std::memcpy(&four, &six.s6_addr[kMappedPrefixBytes], sizeof four);
-  } else if (::inet_pton(AF_INET, host.c_str(), &four) != 1) {
-    return {};
+template <class Address>
+SocketAddress stored(const Address& address) {
+  SocketAddress out;
+  std::memcpy(&out.storage, &address, sizeof address);
+  return out;
+}
+
+std::vector<SocketAddress> addresses_of_host(const chaos::AddressParts& parts, std::uint16_t port) {
+  std::string host = chaos::lower_case(parts.host);
+  sockaddr_in four{AF_INET, htons(port), {htonl(INADDR_LOOPBACK)}, {}};
+  sockaddr_in6 six{AF_INET6, htons(port), 0, in6addr_loopback, 0};
+  if (parts.bracketed) {
+    if (::inet_pton(AF_INET6, host.c_str(), &six.sin6_addr) != 1) return {};
+    if (IN6_IS_ADDR_LOOPBACK(&six.sin6_addr)) return {stored(six)};
+    if (!IN6_IS_ADDR_V4MAPPED(&six.sin6_addr)) return {};
+    std::memcpy(&four.sin_addr, &six.sin6_addr.s6_addr[kMappedPrefixBytes], sizeof four.sin_addr);
+  } else {
+    if (host.ends_with('.')) host.pop_back();
+    // RFC 6761, 6.3, and the usual names of /etc/hosts.
+    if (host == "localhost" || host.ends_with(".localhost") || host == "localhost.localdomain")
+      return {stored(four), stored(six)};
+    if (host == "ip6-localhost" || host == "ip6-loopback") return {stored(six)};
+    if (::inet_pton(AF_INET, host.c_str(), &four.sin_addr) != 1) return {};
   }
-  if ((ntohl(four.s_addr) >> IN_CLASSA_NSHIFT) != IN_LOOPBACKNET) return {};
-  return {socket_address(AF_INET, &four, port)};
+  if ((ntohl(four.sin_addr.s_addr) >> IN_CLASSA_NSHIFT) != IN_LOOPBACKNET) return {};
+  return {stored(four)};
 }
 
 std::string end_of_socket(int socket, int (*get)(int, sockaddr*, socklen_t*)) {
@@ -52,41 +56,15 @@ socklen_t SocketAddress::size() const {
 }
 
 std::string SocketAddress::text() const {
-  const auto written = [](int family, const void* address, in_port_t port) {
-    std::array<char, INET6_ADDRSTRLEN> buffer{};
-    ::inet_ntop(family, address, buffer.data(), buffer.size());
-    const std::string host = buffer.data();
-    return (family == AF_INET ? host : "[" + host + "]") + ":" + std::to_string(ntohs(port));
-  };
   if (storage.ss_family == AF_INET) {
     sockaddr_in four{};
     std::memcpy(&four, &storage, sizeof four);
-    return written(AF_INET, &four.sin_addr, four.sin_port);
+    return tcp_end(AF_INET, &four.sin_addr, ntohs(four.sin_port)).text();
   }
   if (storage.ss_family != AF_INET6) return "";
   sockaddr_in6 six{};
   std::memcpy(&six, &storage, sizeof six);
-  if (IN6_IS_ADDR_V4MAPPED(&six.sin6_addr))
-    return written(AF_INET, &six.sin6_addr.s6_addr[kMappedPrefixBytes], six.sin6_port);
-  return written(AF_INET6, &six.sin6_addr, six.sin6_port);
-}
-
-SocketAddress socket_address(int family, const void* address, std::uint16_t port) {
-  SocketAddress out;
-  if (family == AF_INET) {
-    sockaddr_in four{};
-    four.sin_family = AF_INET;
-    four.sin_port = htons(port);
-    std::memcpy(&four.sin_addr, address, sizeof four.sin_addr);
-    std::memcpy(&out.storage, &four, sizeof four);
-  } else {
-    sockaddr_in6 six{};
-    six.sin6_family = AF_INET6;
-    six.sin6_port = htons(port);
-    std::memcpy(&six.sin6_addr, address, sizeof six.sin6_addr);
-    std::memcpy(&out.storage, &six, sizeof six);
-  }
-  return out;
+  return tcp_end(AF_INET6, &six.sin6_addr, ntohs(six.sin6_port)).text();
 }
 
 std::string local_address(int socket) {
@@ -106,12 +84,10 @@ Result<std::vector<SocketAddress>> loopback_addresses(std::string_view text) {
   if (text.ends_with('/')) text.remove_suffix(1);
   if (text.find('/') != std::string_view::npos) return refuse("a tap's address is not a URL");
   const std::string quoted = "'" + std::string(text) + "'";
-  const std::size_t colon = text.rfind(':');
-  if (colon == std::string_view::npos || text.ends_with(']'))
-    return refuse(quoted + " has no host or no port");
-  const auto port = read_whole_number<std::uint16_t>(text.substr(colon + 1), 1);
-  if (!port) return refuse("the port of " + quoted + " is not a number from 1 to 65535");
-  std::vector<SocketAddress> found = addresses_of_host(std::string(text.substr(0, colon)), *port);
+  const chaos::AddressParts parts(text);
+  if (!parts.port_text) return refuse(quoted + " has no host or no port");
+  if (!parts.port) return refuse("the port of " + quoted + " is not a number from 1 to 65535");
+  std::vector<SocketAddress> found = addresses_of_host(parts, *parts.port);
   if (found.empty()) return refuse(quoted + " is not a loopback address, as a tap needs");
   return found;
 }

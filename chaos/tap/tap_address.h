@@ -22,8 +22,6 @@ struct SocketAddress {
   [[nodiscard]] std::string text() const;
 };
 
-// `address` has 4 or 16 bytes, in network order.
-[[nodiscard]] SocketAddress socket_address(int family, const void* address, std::uint16_t port);
 // The text of a socket's two ends; empty if it has none.
 [[nodiscard]] std::string local_address(int socket);
 [[nodiscard]] std::string remote_address(int socket);

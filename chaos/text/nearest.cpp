@@ -6,7 +6,11 @@
 namespace roulette::chaos {
 namespace {
 
-// Damerau and Levenshtein, each letter swapped once at most.
+constexpr std::size_t kLongestWord = 64;  // no command or flag is longer
+constexpr std::size_t kLeastBeginning = 4;
+
+}  // namespace
+
 std::size_t edits_between(const std::string& a, const std::string& b) {
   std::vector<std::vector<std::size_t>> cost(a.size() + 1, std::vector<std::size_t>(b.size() + 1));
   for (std::size_t i = 0; i <= a.size(); ++i) cost[i][0] = i;
@@ -21,11 +25,6 @@ std::size_t edits_between(const std::string& a, const std::string& b) {
   }
   return cost[a.size()][b.size()];
 }
-
-constexpr std::size_t kLongestWord = 64;  // no command or flag is longer
-constexpr std::size_t kLeastBeginning = 4;
-
-}  // namespace
 
 std::optional<std::string> nearest_word(const std::string& typed,
                                         const std::vector<std::string>& known) {

@@ -15,4 +15,7 @@ namespace roulette::chaos {
 [[nodiscard]] std::optional<std::string> nearest_word(const std::string& typed,
                                                       const std::vector<std::string>& known);
 
+// Damerau and Levenshtein, each letter swapped once at most.
+[[nodiscard]] std::size_t edits_between(const std::string& a, const std::string& b);
+
 }  // namespace roulette::chaos

@@ -2,16 +2,14 @@
 #include "chaos/text/quoted_output.h"
 
 #include <algorithm>
-#include <cctype>
 #include <filesystem>
 #include <fstream>
-#include <sstream>
 
 #include <unistd.h>
 
-#include "chaos/text/safe_message.h"
 #include "chaos/text/secret_text.h"
-#include "common/base/utf8.h"
+#include "chaos/text/terminal_text.h"
+#include "chaos/text/words.h"
 
 namespace roulette::system {
 namespace {
@@ -24,9 +22,7 @@ constexpr std::size_t kShortestSecret = 4;  // a shorter value would match ordin
 
 // Values that the command or the environment gives under a secret's name.
 std::vector<std::string> known_secrets(const std::vector<std::string>& command) {
-  std::string joined;
-  for (const std::string& word : command) joined += word + " ";
-  std::vector<std::string> out = chaos::named_secrets(joined);
+  std::vector<std::string> out = chaos::named_secrets(chaos::join(command, " ") + " ");
   for (char** variable = environ; *variable != nullptr; ++variable) {
     const std::string_view text = *variable, name = text.substr(0, text.find('='));
     if (name != text && name != "PWD" && name != "OLDPWD" && chaos::names_a_secret(name))
@@ -40,10 +36,9 @@ std::vector<std::string> known_secrets(const std::vector<std::string>& command) 
 
 // Keys in hex, base58 or base64.
 std::string without_long_words(std::string line) {
-  const auto in_key = [](unsigned char c) { return std::isalnum(c) != 0 || c == '+'; };
   for (std::size_t at = 0; at < line.size();) {
     std::size_t end = at;
-    while (end < line.size() && in_key(static_cast<unsigned char>(line[end]))) ++end;
+    while (end < line.size() && chaos::is_word_of(line.substr(end, 1), "+")) ++end;
     if (end - at >= kShortestKey) {
       line.replace(at, end - at, chaos::kHidden);
       end = at;
@@ -56,12 +51,8 @@ std::string without_long_words(std::string line) {
 std::string without_controls(std::string_view text) {
   std::string out;
   while (!text.empty()) {
-    const auto first = static_cast<unsigned char>(text.front());
-    const std::size_t length = first < 0x80 ? 1 : utf8_sequence_length(text);
-    const bool c1 = length == 2 && first == 0xc2 && static_cast<unsigned char>(text[1]) < 0xa0;
-    const bool control = length == 0 || first < 0x20 || first == 0x7f || c1;
-    out += control ? std::string_view(" ") : text.substr(0, length);
-    text.remove_prefix(std::max<std::size_t>(length, 1));
+    const chaos::Character c = chaos::take_character(text);
+    out += !c.valid || c.is_control() ? " " : c.bytes;
   }
   return out.erase(out.find_last_not_of(' ') + 1);
 }
@@ -78,18 +69,13 @@ std::string masked(std::string line, const std::vector<std::string>& secrets) {
 }  // namespace
 
 std::string quoted_command(const std::vector<std::string>& command) {
-  std::string out;
-  for (const std::string& word : command) out += (out.empty() ? "" : " ") + word;
-  return masked(out, {});
+  return masked(chaos::join(command, " "), {});
 }
 
 std::string quoted_output(const std::string& text, std::size_t lines,
                           const std::vector<std::string>& command) {
-  std::vector<std::string> all;
-  std::istringstream in(text);
-  for (std::string line; std::getline(in, line);) {
-    if (line.find_first_not_of(" \t\r") != std::string::npos) all.push_back(line);
-  }
+  std::vector<std::string> all = chaos::split_at(text, '\n');
+  std::erase_if(all, [](const auto& line) { return line.find_first_not_of(" \t\r") == line.npos; });
   if (all.empty()) return "";
   const std::vector<std::string> secrets = known_secrets(command);
   std::string out;

@@ -3,18 +3,18 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <span>
 #include <utility>
 
-#include "common/base/utf8.h"
+#include "chaos/text/terminal_text.h"
+#include "chaos/text/words.h"
 
 namespace roulette::chaos {
 namespace {
 
 using namespace std::string_view_literals;
 
-constexpr std::string_view kStars = "***";
+constexpr auto kNowhere = std::string_view::npos;
 constexpr std::size_t kShortSecretBytes = 6;  // shorter ones occur inside ordinary words
 constexpr std::size_t kTokenBytes = 16;       // shorter values can be ordinary words
 
@@ -25,25 +25,18 @@ constexpr std::array kAlwaysSecret = {"password"sv,   "passwd"sv,  "passphrase"s
 constexpr std::array kOftenSecret = {"token"sv,       "auth"sv,     "authorization"sv, "cookie"sv,
                                      "credential"sv,  "pwd"sv,      "pass"sv,          "macaroon"sv,
                                      "credentials"sv, "sessionid"sv};
+// Too vague to refuse a file for, but enough to hide a value: parts and endings of names.
+constexpr std::array kMaybeSecretParts = {
+    "pass"sv,   "pwd"sv,  "secret"sv,   "token"sv,    "auth"sv, "credential"sv, "cookie"sv,
+    "bearer"sv, "priv"sv, "mnemonic"sv, "macaroon"sv, "dsn"sv,  "hook"sv,       "descriptor"sv};
+constexpr std::array kMaybeSecret = {"key"sv, "pin"sv, "pw"sv, "wif"sv, "seed"sv, "sig"sv};
 constexpr std::array kFileEndings = {".cookie"sv, ".pem"sv,  ".key"sv,
                                      ".txt"sv,    ".json"sv, ".macaroon"sv};
 // JSON web tokens, and extended private keys (BIP 32).
 constexpr std::array kTokenBeginnings = {"eyJ"sv, "xprv"sv, "tprv"sv};
 
-bool is_alphanumeric(char c) {
-  return std::isalnum(static_cast<unsigned char>(c)) != 0;
-}
-
-std::string folded(std::string_view name) {
-  std::string out;
-  for (const char c : name) {
-    if (is_alphanumeric(c)) out += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  }
-  return out;
-}
-
 bool has_ending(std::string_view name, std::span<const std::string_view> endings) {
-  const std::string word = folded(name);
+  const std::string word = folded_name(name);
   return std::ranges::any_of(endings, [&](std::string_view one) { return word.ends_with(one); });
 }
 
@@ -79,7 +72,7 @@ std::string_view value_after(std::string_view text, std::string_view name, std::
 std::string_view url_password(std::string_view text, std::size_t at) {
   const std::string_view server = text.substr(at, first_of(text, "/ \t\r\n\"", at) - at);
   const std::size_t colon = server.find(':'), sign = server.rfind('@');
-  if (sign == std::string_view::npos || colon > sign) return {};
+  if (sign == kNowhere || colon > sign) return {};
   return server.substr(colon + 1, sign - colon - 1);
 }
 
@@ -134,7 +127,7 @@ bool is_reference(std::string_view value) {
 std::string with_hidden(std::string_view text, std::string_view secret) {
   std::string out;
   std::size_t done = 0;
-  for (std::size_t at = 0; (at = text.find(secret, at)) != std::string_view::npos;) {
+  for (std::size_t at = 0; (at = text.find(secret, at)) != kNowhere;) {
     const std::size_t end = at + secret.size();
     const bool inside_word = (at > 0 && is_alphanumeric(text[at - 1])) ||
                              (end < text.size() && is_alphanumeric(text[end]));
@@ -142,17 +135,58 @@ std::string with_hidden(std::string_view text, std::string_view secret) {
       ++at;
       continue;
     }
-    out.append(text.substr(done, at - done)).append(kStars);
+    out.append(text.substr(done, at - done)).append(kHidden);
     at = done = end;
   }
   return out.append(text.substr(done));
 }
 
-// C0 and C1 controls, line and paragraph separators, and what changes the direction of text.
-bool is_control(std::string_view character) {
-  return character < " " || (character >= "\x7f" && character < "\xc2\xa0") ||
-         (character >= "\xe2\x80\xa8" && character <= "\xe2\x80\xae") ||
-         (character >= "\xe2\x81\xa6" && character <= "\xe2\x81\xa9");
+// Hides from `begin` to the end of the word, but for the punctuation of the sentence around it.
+void hide_tail(std::string& word, std::size_t begin) {
+  const std::size_t end = word.find_last_not_of("\"'`:,;)") + 1;
+  if (end > begin) word.replace(begin, end - begin, kHidden);
+}
+
+void hide_in_url(std::string& word) {
+  const std::size_t scheme = word.find("://");
+  if (scheme == kNowhere) return;
+  const std::size_t host = scheme + 3;
+  // People do not escape their passwords: '/', '?' and '@' occur in them.
+  const std::size_t at = word.rfind('@');
+  if (at != kNowhere && at > host && (word.find(':', host) < at || word.find('/', host) > at))
+    word.replace(host, at - host, kHidden);
+  if (const std::size_t query = word.find('?', host); query != kNowhere) hide_tail(word, query + 1);
+}
+
+void hide_in_word(std::string& word) {
+  hide_in_url(word);
+  const std::size_t at = word.rfind('@');
+  const std::size_t colon = word.find(':');
+  if (word.find("://") == kNowhere && at != kNowhere && colon < at)
+    word.replace(colon + 1, at - colon - 1, kHidden);
+  for (std::size_t mark = 1; (mark = word.find_first_of("=:", mark)) != kNowhere; ++mark) {
+    std::size_t name = mark;
+    while (name > 0 && is_word_of(word.substr(name - 1, 1), "_-.")) --name;
+    // A colon is a file's line or a sentence's, unless the word is quoted: 'password:x'.
+    if (word[mark] == ':' && (name == 0 || word[name - 1] != '\'')) continue;
+    const std::string_view value = std::string_view(word).substr(mark + 1);
+    if (value.starts_with("VALUE") || value.starts_with("\"$")) continue;  // part of a remedy
+    if (names_a_secret(std::string_view(word).substr(name, mark - name)))
+      return hide_tail(word, mark + 1);
+  }
+}
+
+std::string word_by_word(std::string_view text, void (*hide)(std::string&)) {
+  std::string out;
+  while (!text.empty()) {
+    const std::size_t end = std::min(text.find_first_of(" \t\n"), text.size());
+    std::string word(text.substr(0, end));
+    hide(word);
+    out += word;
+    out += text.substr(end, 1);
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return out;
 }
 
 }  // namespace
@@ -161,11 +195,19 @@ bool is_secret_name(std::string_view name) {
   return has_ending(name, kAlwaysSecret) || has_ending(name, kOftenSecret);
 }
 
+bool names_a_secret(std::string_view name) {
+  const std::string lower = lower_case(name);
+  const auto is_part = [&](std::string_view part) { return lower.find(part) != kNowhere; };
+  const auto is_ending = [&](std::string_view ending) { return lower.ends_with(ending); };
+  return is_secret_name(name) || std::ranges::any_of(kMaybeSecretParts, is_part) ||
+         std::ranges::any_of(kMaybeSecret, is_ending);
+}
+
 bool is_written_secret(std::string_view name, std::string_view value) {
   if (value.empty() || is_reference(value)) return false;
   return has_ending(name, kAlwaysSecret) ||
          (has_ending(name, kOftenSecret) && value.size() >= kTokenBytes &&
-          value.find('$') == std::string_view::npos);
+          value.find('$') == kNowhere);
 }
 
 bool has_written_secret(std::string_view text) {
@@ -190,10 +232,18 @@ std::string without_secrets(std::string text, std::vector<std::string> known) {
   std::size_t done = 0;
   for (const NamedValue& found : named_values(text)) {
     const auto at = static_cast<std::size_t>(found.value.data() - text.data());
-    out.append(text, done, at - done).append(kStars);
+    out.append(text, done, at - done).append(kHidden);
     done = at + found.value.size();
   }
   return out.append(text, done);
+}
+
+std::string without_url_secrets(std::string_view text) {
+  return word_by_word(text, hide_in_url);
+}
+
+std::string safe_message(std::string_view text) {
+  return word_by_word(text, hide_in_word);
 }
 
 std::string quoted_line(std::string text, std::vector<std::string> known) {
@@ -202,11 +252,9 @@ std::string quoted_line(std::string text, std::vector<std::string> known) {
   std::string out;
   std::size_t cut = 0;  // the last character boundary that leaves room for kCut
   for (std::string_view rest = text; !rest.empty();) {
-    const bool ascii = static_cast<unsigned char>(rest.front()) < 0x80;
-    const std::size_t size = ascii ? 1 : utf8_sequence_length(rest);
-    std::string_view character = size == 0 ? "?" : rest.substr(0, size);
-    rest.remove_prefix(std::max<std::size_t>(size, 1));
-    if (is_control(character)) character = " ";
+    const Character next = take_character(rest);
+    std::string_view character = next.valid ? next.bytes : "?";
+    if (next.valid && next.acts_on_terminal()) character = " ";
     if (character == " " && (out.empty() || out.ends_with(' '))) continue;
     if (out.size() + character.size() > kMaxQuotedBytes) return out.substr(0, cut).append(kCut);
     out += character;

@@ -19,29 +19,17 @@ namespace {
 
 constexpr std::string_view kEraseLine = "\r\033[K";
 
-// C0, DEL and C1; the characters with the Unicode property Bidi_Control; U+2028 and U+2029.
-bool acts_on_terminal(std::uint32_t c) {
-  return c < 0x20 || (c >= 0x7f && c <= 0x9f) || c == 0x61c || c == 0x200e || c == 0x200f ||
-         (c >= 0x2028 && c <= 0x202e) || (c >= 0x2066 && c <= 0x2069);
-}
-
 // Moves the first character of `text` to `out`. A stream keeps its layout, and those bytes of a
 // file name in another encoding that no terminal takes for a control.
 void move_character(std::string_view& text, bool stream, std::string& out) {
-  const auto first = static_cast<std::uint8_t>(text[0]);
-  const std::size_t length = first < 0x80 ? 1 : utf8_sequence_length(text);
-  std::uint32_t c = length > 1 ? first & (0x7fU >> length) : first;
-  for (std::size_t i = 1; i < length; ++i)
-    c = c << 6 | (static_cast<std::uint8_t>(text[i]) & 0x3fU);
-  const bool layout = c == '\n' || c == '\t' || text.starts_with("\r\n");
-  const std::string_view character = text.substr(0, std::max<std::size_t>(length, 1));
-  text.remove_prefix(character.size());
-  if (stream ? layout || !acts_on_terminal(c) : length != 0 && !acts_on_terminal(c)) {
-    out += character;
+  const bool layout = text[0] == '\n' || text[0] == '\t' || text.starts_with("\r\n");
+  const Character c = take_character(text);
+  if (stream ? layout || !c.acts_on_terminal() : c.valid && !c.acts_on_terminal()) {
+    out += c.bytes;
     return;
   }
   std::array<char, 16> escaped{};
-  std::snprintf(escaped.data(), escaped.size(), length == 0 ? "\\x%02x" : "\\u%04x", c);
+  std::snprintf(escaped.data(), escaped.size(), c.valid ? "\\u%04x" : "\\x%02x", c.code);
   out += escaped.data();
 }
 
@@ -120,6 +108,17 @@ class FilteredOutput final : public std::streambuf {
 };
 
 }  // namespace
+
+Character take_character(std::string_view& text) {
+  const auto first = static_cast<std::uint8_t>(text[0]);
+  const std::size_t length = first < 0x80 ? 1 : utf8_sequence_length(text);
+  Character c{text.substr(0, std::max<std::size_t>(length, 1)),
+              length > 1 ? first & (0x7fU >> length) : first, length != 0};
+  for (const char byte : c.bytes.substr(1))
+    c.code = c.code << 6 | (static_cast<std::uint8_t>(byte) & 0x3fU);
+  text.remove_prefix(c.bytes.size());
+  return c;
+}
 
 void filter_terminal_output() {
   // Never destroyed: exit() flushes the streams after the destructors have run.
