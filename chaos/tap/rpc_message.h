@@ -13,6 +13,8 @@
 
 namespace roulette::system {
 
+inline constexpr std::size_t kMaxPipelined = 256;  // requests without an answer
+inline constexpr std::size_t kCallBytes = 256;     // that one call takes until it is answered
 inline constexpr std::size_t kMaxBatchCalls = 100'000;
 inline constexpr std::size_t kMaxBatchMethods = 256;  // different ones
 inline constexpr std::size_t kMaxRpcMethodBytes = 256;

@@ -6,7 +6,6 @@
 #include <cstring>
 #include <ctime>
 #include <list>
-#include <map>
 #include <set>
 #include <utility>
 #include <vector>
@@ -25,17 +24,16 @@
 #include "chaos/process/held_process.h"
 #include "chaos/tap/tap_address.h"
 #include "chaos/tap/tap_link.h"
+#include "chaos/tap/tap_route.h"
 
 namespace roulette::system {
 namespace {
 
 using nlohmann::json;
 
-constexpr std::size_t kMaxOrderBytes = 4096;          // a line of the holder's
-constexpr std::size_t kMaxUntold = 4 * 1024 * 1024;   // for a holder that does not read
-constexpr std::int64_t kHalfOpenUs = 60 * 1'000'000;  // one side is done, the other says nothing
-constexpr std::int64_t kHalfOpenAskingUs = 900 * 1'000'000;  // and has a request to answer
-constexpr rlim_t kSpareFiles = 128;  // for the control channel and paused processes
+constexpr std::size_t kMaxOrderBytes = 4096;         // a line of the holder's
+constexpr std::size_t kMaxUntold = 4 * 1024 * 1024;  // for a holder that does not read
+constexpr rlim_t kSpareFiles = 128;                  // for the control channel and paused processes
 
 std::int64_t now_us() {
   timespec now{};
@@ -139,7 +137,6 @@ struct Tap::State final : TapGate {
   std::size_t most_links = room_for_links();
   std::set<std::string> warned, reported;  // limits: to its user, and to the present holder
   std::list<TapLink> links;
-  std::map<const TapLink*, std::int64_t> half_over;  // since when
   std::list<Speaker> speakers;
   Speaker* holder = nullptr;
   std::int64_t lease_until = 0;
@@ -170,12 +167,12 @@ struct Tap::State final : TapGate {
     return used < kMaxTapMemory;
   }
   bool holds(TapLink& link, const TapMessage& message,
-             const std::vector<std::string>& done) override {
+             const std::vector<std::string>& names) override {
     if (lapsed()) return false;  // nobody would say when it goes on
     Point* hit = nullptr;
     for (Point& point : points) {
       const bool counts = point.answer == message.answer && point.holds == nullptr &&
-                          std::find(done.begin(), done.end(), point.method) != done.end();
+                          std::ranges::count(names, point.method) > 0;
       // A message can be held once: who would hold it too waits for the next one.
       if (!counts || (hit != nullptr && point.passes + 1 >= point.occurrence)) continue;
       if (++point.passes >= point.occurrence) hit = &point;
@@ -213,8 +210,9 @@ struct Tap::State final : TapGate {
     if (of != nullptr) {
       const int client = of->holds->client(), server = of->holds->server();
       line["point"] = of->id;
-      line["route"] = {remote_address(client), local_address(client), local_address(server),
-                       remote_address(server)};
+      const TapRoute route{remote_address(client), local_address(client), local_address(server),
+                           remote_address(server)};
+      line["route"] = {route.client, route.tap_in, route.tap_out, route.server};
     }
     say(*holder, line);
   }
@@ -237,7 +235,7 @@ struct Tap::State final : TapGate {
     std::erase_if(points, [&](const Point& other) { return other.id == point.id; });
     if (point.holds == nullptr) return;
     if (!lose) return point.holds->release(point.answer);
-    point.holds->lose();
+    point.holds->lose(point.answer);
     point.message.fate = "lost";
     tell("lost", point.message, &point);
   }
@@ -379,23 +377,6 @@ struct Tap::State final : TapGate {
     if (socket >= 0) speakers.push_back({socket, "", ""});
   }
 
-  // Gone: what is over, and what has been half over without a word for long.
-  void sweep(std::int64_t now) {
-    for (auto link = links.begin(); link != links.end();) {
-      const std::int64_t since =
-          link->half_over() ? half_over.try_emplace(&*link, now).first->second : now;
-      const bool late = now - since > (link->awaits_answer() ? kHalfOpenAskingUs : kHalfOpenUs);
-      const bool held = std::any_of(points.begin(), points.end(),
-                                    [&](const Point& point) { return point.holds == &*link; });
-      if (held || !(link->over() || late)) {
-        ++link;
-        continue;
-      }
-      half_over.erase(&*link);
-      link = links.erase(link);
-    }
-  }
-
   void turn(int stop_fd) {
     std::vector<pollfd> sockets;
     std::vector<TapLink*> of_link;
@@ -443,7 +424,7 @@ struct Tap::State final : TapGate {
     }
     const std::int64_t now = now_us();
     if (lapsed() && keeps_somebody()) end_lease();
-    sweep(now);
+    links.remove_if([now](TapLink& link) { return link.can_be_closed(now); });
   }
 
   void on_speaker(const pollfd& socket) {

@@ -13,6 +13,8 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/tap/standing_taps.h"
+#include "chaos/tap/tap_protocol.h"
+#include "chaos/text/words.h"
 
 namespace roulette::system {
 namespace {
@@ -153,10 +155,11 @@ std::string TapHolder::blind_spots() const {
   if (state_->outdated) return tap + " " + kOutdatedTap;
   if (state_->unread.empty())
     return state_->saw_message ? "" : tap + " saw no traffic: is your program pointed at it?";
-  std::string kinds;
-  for (const std::string& what : state_->unread) kinds += (kinds.empty() ? "" : "; ") + what;
-  return tap + " passed traffic that it cannot read (" + kinds +
-         "): a fault can wait only for a readable HTTP/1.x message, or for a time (`at_ms`)";
+  std::vector<std::string> readable;
+  for (const TapProtocolKind& protocol : tap_protocols()) readable.emplace_back(protocol.name);
+  return tap + " passed traffic that it cannot read (" + chaos::join(state_->unread, "; ") +
+         "): a fault can wait only for a readable " + chaos::join(readable, " or ") +
+         " message, or for a time (`at_ms`)";
 }
 
 void TapHolder::arm(std::int64_t point, const std::string& method, bool answer,

@@ -9,10 +9,14 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/base/assert.h"
+
 namespace roulette::system {
 namespace {
 
 constexpr std::size_t kReadBytes = 64 * 1024;
+constexpr std::int64_t kHalfOpenUs = 60 * 1'000'000;  // one side is done, the other says nothing
+constexpr std::int64_t kHalfOpenAskingUs = 900 * 1'000'000;  // and has a request to answer
 
 // The other side hears a reset, as it would from the real one.
 void reset(int socket) {
@@ -22,23 +26,34 @@ void reset(int socket) {
 
 }  // namespace
 
-TapLink::TapLink(int client, int server, TapGate& gate)
-    : client_(client), server_(server), gate_(gate) {}
+TapLink::TapLink(int client, int server, TapGate& gate, std::span<const TapProtocolKind> protocols)
+    : client_(client), server_(server), gate_(gate), untried_(protocols) {}
 
 TapLink::~TapLink() {
   ::close(client_);
   ::close(server_);
 }
 
-std::size_t TapLink::memory(const Pipe& pipe) {
-  return pipe.withheld.size() + pipe.behind.size() + pipe.out.size() +
-         pipe.framer.seen().body.size();
-}
 std::size_t TapLink::memory() const {
-  return memory(up_) + memory(down_) + asked_calls_ * kCallBytes;
+  std::size_t bytes = protocol_ ? protocol_->memory() : 0;
+  for (const Pipe* pipe : {&up_, &down_})
+    bytes += pipe->withheld.size() + pipe->behind.size() + pipe->out.size();
+  return bytes;
 }
+
 bool TapLink::over() const {
   return lost_ || (over(up_) && over(down_));
+}
+
+bool TapLink::can_be_closed(std::int64_t now_us) {
+  const bool held = up_.held || down_.held;
+  if (held || !(over(up_) || over(down_)))
+    half_closed_since_us_.reset();
+  else if (!half_closed_since_us_)
+    half_closed_since_us_ = now_us;
+  const bool asking = protocol_ && protocol_->awaits_answer();
+  const std::int64_t waited_us = now_us - half_closed_since_us_.value_or(now_us);
+  return !held && (over() || waited_us > (asking ? kHalfOpenAskingUs : kHalfOpenUs));
 }
 
 short TapLink::wants(int socket) const {
@@ -82,106 +97,52 @@ void TapLink::read(Pipe& pipe, int from) {
 }
 
 void TapLink::take(Pipe& pipe, std::string_view data) {
-  if (blind_.empty() && !gate_.has_room()) go_blind("more data at once than a tap keeps in memory");
-  while (!data.empty()) {
-    if (pipe.held) {
-      pipe.behind.append(data);
-      return;
-    }
-    if (!blind_.empty()) {
-      gate_.unread(blind_);  // a connection may be older than the run that holds the tap
+  if ((protocol_ || !untried_.empty()) && !gate_.has_room()) {
+    untried_ = {};
+    give_up("more data at once than a tap keeps in memory");
+  }
+  while (!data.empty() && !pipe.held) {
+    for (; !protocol_ && !untried_.empty(); untried_ = untried_.subspan(1))
+      protocol_ = untried_.front().open(direction_of(pipe), data);
+    if (!protocol_) {
+      gate_.unread(why_unread_);  // a connection may be older than the run that holds the tap
       pipe.out.append(data);
       return;
     }
-    if (pipe.framer.between()) begin(pipe);
-    // Line by line until the body begins, so that a head can go on alone.
-    const std::size_t line_end = pipe.framer.in_body() ? data.npos : data.find('\n');
-    const std::size_t taken =
-        pipe.framer.feed(line_end == data.npos ? data : data.substr(0, line_end + 1));
-    if (pipe.withholds)
-      withhold(pipe, data.substr(0, taken));
-    else
-      pipe.out.append(data.substr(0, taken));
-    data.remove_prefix(taken);
-    if (pipe.framer.lost())
-      go_blind(pipe.framer.why_lost());
-    else if (pipe.framer.complete())
-      &pipe == &up_ ? on_request(pipe) : on_answer(pipe);
+    Framed framed = protocol_->read(direction_of(pipe), data);
+    ROULETTE_ASSERT(framed.taken > 0 || !framed.gave_up.empty() || framed.successor);
+    if (framed.begins) {
+      let_go(pipe);  // bytes between messages
+      pipe.withholds = gate_.waits_for(&pipe == &down_);
+    }
+    withhold(pipe, data.substr(0, framed.taken));
+    data.remove_prefix(framed.taken);
+    act_on(pipe, std::move(framed));
   }
-}
-
-void TapLink::begin(Pipe& pipe) {
-  const bool answer = &pipe == &down_;
-  let_go(pipe);  // an empty line
-  pipe.withholds = gate_.waits_for(answer);
-  pipe.head_sent = false;
-  if (answer) pipe.framer.answers_head(!asked_.empty() && asked_.front().head);
+  pipe.behind.append(data);
 }
 
 void TapLink::withhold(Pipe& pipe, std::string_view data) {
-  pipe.withheld.append(data);
-  if (pipe.withheld.size() > kMaxWithheld) {
-    gate_.unread("a message of more than " + std::to_string(kMaxWithheld >> 20) + " MiB");
-    return let_go(pipe);
-  }
-  // Both may wait for the other side: a client of another protocol, and one that expects
-  // "100 Continue" before it sends its body.
-  const bool expects = pipe.framer.seen().waits && pipe.framer.in_body() && !pipe.head_sent;
-  if (!expects && !(&pipe == &up_ && pipe.framer.in_first_line())) return;
-  pipe.head_sent = expects;
-  pipe.out += std::exchange(pipe.withheld, {});
-}
-
-void TapLink::on_request(Pipe& pipe) {
-  const HttpSeen seen = pipe.framer.take();
-  Asked asked{request_of(seen), seen.verb == "HEAD"};
-  if (!asked.request.unread.empty()) gate_.unread(asked.request.unread);
-  TapMessage message;
-  message.method = asked.request.methods_text();
-  message.bytes = static_cast<std::int64_t>(seen.bytes);
-  const std::vector<std::string> methods = asked.request.methods();
-  if (std::exchange(answered_early_, false)) {
-    let_go(pipe);  // it was refused already, so it is no point
-  } else {
-    asked_calls_ += asked.request.calls.size();
-    asked_.push_back(std::move(asked));
-  }
-  judge(pipe, std::move(message), methods);
-  if (asked_.size() > kMaxPipelined)
-    go_blind("more than " + std::to_string(kMaxPipelined) + " pipelined requests");
-}
-
-void TapLink::on_answer(Pipe& pipe) {
-  const HttpSeen seen = pipe.framer.take();
-  if (seen.status < 200) return let_go(pipe);  // the answer itself follows
-  if (asked_.empty()) {
-    // A server may refuse a request before its end, and close an idle connection with a 408.
-    if (seen.status < 300) return go_blind("an answer before the end of its request");
-    answered_early_ = !up_.framer.in_first_line();
-    return let_go(pipe);
-  }
-  const RpcRequest request = std::move(asked_.front().request);
-  asked_.pop_front();
-  asked_calls_ -= request.calls.size();
-  RpcAnswer answer = answer_of(request, seen);
-  if (!answer.unread.empty()) gate_.unread(answer.unread);
-  TapMessage message;
-  message.answer = true;
-  message.method = request.methods_text();
-  message.status = seen.status;
-  message.bytes = static_cast<std::int64_t>(seen.bytes);
-  message.txid = std::move(answer.txid);
-  judge(pipe, std::move(message), answer.done);
-}
-
-void TapLink::judge(Pipe& pipe, TapMessage message, const std::vector<std::string>& done) {
-  message.fate = "passed";
-  if (pipe.withholds && gate_.holds(*this, message, done)) {
-    pipe.held = true;
-    return;
-  }
-  gate_.passed(message);
+  (pipe.withholds ? pipe.withheld : pipe.out).append(data);
+  if (pipe.withheld.size() <= kMaxWithheld) return;
+  gate_.unread("a message of more than " + std::to_string(kMaxWithheld >> 20) + " MiB");
   let_go(pipe);
+}
+
+void TapLink::act_on(Pipe& pipe, Framed framed) {
+  if (framed.urgent) pipe.out += std::exchange(pipe.withheld, {});
+  if (!framed.unread.empty()) gate_.unread(framed.unread);
+  if (std::optional<TapMessage>& message = framed.message) {
+    message->answer = &pipe == &down_;
+    message->fate = "passed";
+    pipe.held = pipe.withholds && gate_.holds(*this, *message, framed.points);
+    if (!pipe.held) {
+      gate_.passed(*message);
+      let_go(pipe);
+    }
+  }
+  if (!framed.gave_up.empty()) give_up(std::move(framed.gave_up));
+  if (framed.successor) change_protocol(std::move(framed.successor));
 }
 
 void TapLink::let_go(Pipe& pipe) {
@@ -189,22 +150,22 @@ void TapLink::let_go(Pipe& pipe) {
   pipe.withholds = false;
 }
 
-void TapLink::go_blind(std::string why) {
-  blind_ = std::move(why);
-  gate_.unread(blind_);
+void TapLink::change_protocol(std::unique_ptr<TapProtocol> next) {
+  protocol_ = std::move(next);
   for (Pipe* pipe : {&up_, &down_}) {
     if (!pipe->held) let_go(*pipe);
-    static_cast<void>(pipe->framer.take());  // nobody reads on
   }
-  asked_.clear();
-  asked_calls_ = 0;
+}
+
+void TapLink::give_up(std::string why) {
+  why_unread_ = std::move(why);
+  gate_.unread(why_unread_);
+  change_protocol(nullptr);
 }
 
 void TapLink::on_end(Pipe& pipe) {
   pipe.ended = true;
-  if (pipe.held) return;
-  pipe.framer.end();
-  if (blind_.empty() && &pipe == &down_ && pipe.framer.complete()) on_answer(pipe);
+  if (protocol_ && !pipe.held) act_on(pipe, protocol_->end(direction_of(pipe)));
   if (!pipe.held) let_go(pipe);
 }
 
@@ -224,7 +185,8 @@ bool TapLink::client_hung_up() const {
   return ::poll(&closed, 1, 0) == 1;
 }
 
-void TapLink::lose() {
+void TapLink::lose(bool answer) {
+  (answer ? down_ : up_).held = false;
   lost_ = true;
   ::shutdown(client_, SHUT_RDWR);
   ::shutdown(server_, SHUT_RDWR);

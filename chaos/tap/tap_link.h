@@ -2,26 +2,24 @@
 // held back where somebody waits for them.
 //
 // Invariant: what goes out is what came in, in order; only lose() takes anything away, and then the
-// connection ends on both sides. No byte of a held message's body has passed. Once the bytes are
-// not HTTP that it can read, that is reported, and they pass as they come from then on.
+// connection ends on both sides. No byte of a held message's body has passed. It knows no protocol
+// (tap_protocol.h). Bytes that no protocol reads are reported, and pass as they come.
 #pragma once
 
 #include <cstdint>
-#include <deque>
+#include <memory>
+#include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "chaos/judge/system/records.h"
-#include "chaos/tap/http_framer.h"
-#include "chaos/tap/rpc_message.h"
+#include "chaos/tap/tap_protocol.h"
 
 namespace roulette::system {
 
-inline constexpr std::size_t kMaxWithheld = 2 * kMaxKeptBody;  // of one message
+inline constexpr std::size_t kMaxWithheld = 32 * 1024 * 1024;  // of one message
 inline constexpr std::size_t kMaxUnsent = 256 * 1024;          // then its source is not read
-inline constexpr std::size_t kMaxPipelined = 256;
-inline constexpr std::size_t kCallBytes = 256;  // that one call takes until it is answered
 
 class TapLink;
 
@@ -33,9 +31,9 @@ class TapGate {
   [[nodiscard]] virtual bool waits_for(bool answer) = 0;
   // Memory for messages is left.
   [[nodiscard]] virtual bool has_room() = 0;
-  // A whole message that can still be held; `done` are the methods that count. True: it is held.
+  // A whole message that can still be held; `points` are its names. True: it is held.
   [[nodiscard]] virtual bool holds(TapLink& link, const TapMessage& message,
-                                   const std::vector<std::string>& done) = 0;
+                                   const std::vector<std::string>& points) = 0;
   virtual void passed(const TapMessage& message) = 0;
   // Traffic passed that no point can wait for. `what` is one of a few fixed texts.
   virtual void unread(const std::string& what) = 0;
@@ -44,7 +42,8 @@ class TapGate {
 class TapLink {
  public:
   // Takes both sockets, which do not block; `server` is still connecting.
-  TapLink(int client, int server, TapGate& gate);
+  TapLink(int client, int server, TapGate& gate,
+          std::span<const TapProtocolKind> protocols = tap_protocols());
   ~TapLink();
   TapLink(const TapLink&) = delete;
   TapLink& operator=(const TapLink&) = delete;
@@ -56,54 +55,48 @@ class TapLink {
   void ready(int socket, short events);
 
   void release(bool answer);  // what is held goes on
-  void lose();                // what is held is gone, and so is the connection
+  void lose(bool answer);     // what is held is gone, and so is the connection
   // Who asked says no more: it is dead, or waits for its answer all the same (RFC 9112, 9.6).
   [[nodiscard]] bool client_hung_up() const;
-  [[nodiscard]] bool awaits_answer() const { return !asked_.empty(); }
   [[nodiscard]] bool over() const;
-  [[nodiscard]] bool half_over() const { return over(up_) || over(down_); }
+  // It is over, or has been half closed for long. Never while a message is held, and that time does
+  // not count. To be asked in every turn of the loop.
+  [[nodiscard]] bool can_be_closed(std::int64_t now_us);
   [[nodiscard]] std::size_t memory() const;
 
  private:
   struct Pipe {
-    explicit Pipe(HttpFramer::Kind kind) : framer(kind) {}
-    HttpFramer framer;
     std::string withheld;  // the message under way, or the one that is held
     std::string behind;    // what came after the one that is held
     std::string out;
     bool withholds = false, held = false;
-    bool head_sent = false;  // ahead of a body that is withheld
-    bool ended = false;      // its source says no more
-    bool shut = false;       // and its destination knows
-    bool dead = false;       // its destination takes no more
-  };
-  struct Asked {
-    RpcRequest request;
-    bool head = false;
+    bool ended = false;  // its source says no more
+    bool shut = false;   // and its destination knows
+    bool dead = false;   // its destination takes no more
   };
   static bool over(const Pipe& pipe) { return pipe.shut || (pipe.dead && pipe.ended); }
-  static std::size_t memory(const Pipe& pipe);
+  [[nodiscard]] Direction direction_of(const Pipe& pipe) const {
+    return &pipe == &up_ ? Direction::ToServer : Direction::ToClient;
+  }
 
   void on_connected();
   void read(Pipe& pipe, int from);
   void take(Pipe& pipe, std::string_view data);
-  void begin(Pipe& pipe);
   void withhold(Pipe& pipe, std::string_view data);
-  void on_request(Pipe& pipe);
-  void on_answer(Pipe& pipe);
-  void judge(Pipe& pipe, TapMessage message, const std::vector<std::string>& done);
-  void let_go(Pipe& pipe);
+  void act_on(Pipe& pipe, Framed framed);
+  static void let_go(Pipe& pipe);
   void on_end(Pipe& pipe);
-  void go_blind(std::string why);
+  void change_protocol(std::unique_ptr<TapProtocol> next);
+  void give_up(std::string why);
   void write(Pipe& pipe, int to);
 
   int client_, server_;
   TapGate& gate_;
-  Pipe up_{HttpFramer::Kind::Request}, down_{HttpFramer::Kind::Response};
-  std::deque<Asked> asked_;
-  std::size_t asked_calls_ = 0;  // of all of them
-  std::string blind_;            // why it has stopped reading along, if it has
-  bool answered_early_ = false;  // the request under way has its answer already
+  Pipe up_, down_;
+  std::unique_ptr<TapProtocol> protocol_;
+  std::span<const TapProtocolKind> untried_;
+  std::string why_unread_ = "an unknown protocol";  // while there is no protocol
+  std::optional<std::int64_t> half_closed_since_us_;
   bool connecting_ = true, lost_ = false;
 };
 

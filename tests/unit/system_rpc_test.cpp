@@ -11,6 +11,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "chaos/tap/rpc_message.h"
 #include "chaos/tap/tap_address.h"
 #include "chaos/tap/tap_link.h"
 

@@ -16,6 +16,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/experiment/prng.h"
+#include "chaos/tap/rpc_message.h"
 #include "chaos/tap/tap.h"
 #include "chaos/tap/tap_holder.h"
 #include "chaos/tap/tap_link.h"
