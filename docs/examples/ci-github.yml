@@ -1,5 +1,5 @@
 # GitHub Actions: a change to your payout service fails when it pays twice, or is slower or weaker than the branch it
-# goes to. Copy to .github/workflows/resilience.yml. It wants two things in your repository:
+# goes to. Copy to .github/workflows/resilience.yml. It needs two things in your repository:
 #   tests/chaos/      experiments on your service (`roulette init --system`), whose parts start by `command`
 #   tools/roulette.deb  the package that `tools/package` makes (docs/INSTALLING.md), or fetch it from where you keep it
 name: resilience
@@ -26,7 +26,7 @@ jobs:
           apt-get update
           apt-get install -y ./change/tools/roulette.deb
           roulette setup
-      # The same machine runs both builds: latencies of another one say nothing.
+      # Run both builds on the same machine, so that their latencies are comparable.
       - name: Baseline, by the build of the target branch
         working-directory: base
         run: ROULETTE_RUNS=/tmp/base roulette run ../change/tests/chaos --repeat 3

@@ -1,5 +1,5 @@
 # GitLab CI: a change to your payout service fails when it pays twice, or is slower or weaker than the branch it goes
-# to. Include it in .gitlab-ci.yml. It wants two things in your repository:
+# to. Include it in .gitlab-ci.yml. It needs two things in your repository:
 #   tests/chaos/      experiments on your service (`roulette init --system`), whose parts start by `command`
 #   tools/roulette.deb  the package that `tools/package` makes (docs/INSTALLING.md), or fetch it from where you keep it
 resilience:
@@ -15,7 +15,7 @@ resilience:
     - apt-get install -y git ./tools/roulette.deb
     - roulette setup
   script:
-    # The same machine runs both builds: latencies of another one say nothing.
+    # Run both builds on the same machine, so that their latencies are comparable.
     - git worktree add /tmp/base "origin/$CI_MERGE_REQUEST_TARGET_BRANCH_NAME"
     - (cd /tmp/base && ROULETTE_RUNS=/tmp/base-runs roulette run "$CI_PROJECT_DIR/tests/chaos" --repeat 3)
     - roulette run tests/chaos --repeat 3 --baseline /tmp/base-runs

@@ -1,10 +1,10 @@
-# What `roulette programme FOLDER` needs to know beside the bundles in that folder.
+# Input for `roulette programme FOLDER`: the facts that are not in that folder's bundles.
 format: roulette-programme
 version: 1
 title: Resilience tests of 2026
 from: 2026-01-01
 to: 2026-12-31
-# trust: "SHA256:..."              as `roulette key show` prints it: whose bundles count
+# trust: "SHA256:..."              as `roulette key show` prints it: the key that may sign bundles
 services:
   payouts:
     operated_by: Ana Example

@@ -75,3 +75,11 @@ tool_test(NAME "no level of a search is entered without a verified run of the on
   COMMAND escalate_test.py $<TARGET_FILE:small_bundle> Ladder.test_ladder Ladder.test_no_budget)
 tool_test(NAME "a search raises what strikes a payout service to the end of its budget" TIMEOUT 250
   WAITS COMMAND escalate_test.py $<TARGET_FILE:small_bundle> Ladder.test_search)
+tool_test(NAME "the tutorial on the built-in cluster works as written" TIMEOUT 200
+  WAITS COMMAND tutorial_test.py Tutorial.test_cluster)
+tool_test(NAME "the tutorial on a payout service works as written" TIMEOUT 300
+  WAITS COMMAND tutorial_test.py Tutorial.test_service)
+tool_test(NAME "the worked example of a failure works as written" TIMEOUT 300
+  WAITS COMMAND tutorial_test.py Tutorial.test_failure)
+tool_test(NAME "a tutorial's sample output must match the real one" TIMEOUT 20
+  COMMAND tutorial_test.py Tutorial.test_samples)
