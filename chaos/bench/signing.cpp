@@ -10,6 +10,7 @@
 
 #include "chaos/bench/cpu.h"
 #include "chaos/run/session.h"
+#include "chaos/stats/quantile.h"
 #include "common/bitcoin/script.h"
 #include "common/bitcoin/spend.h"
 #include "common/bitcoin/transaction.h"
@@ -329,11 +330,7 @@ Status SignerFleet::measure(SigningRow& into, std::size_t count) {
 }  // namespace
 
 double SigningRow::latency_quantile_us(double q) const {
-  if (latency_us.empty()) return 0;
-  std::vector<double> sorted = latency_us;
-  std::sort(sorted.begin(), sorted.end());
-  const auto rank = static_cast<std::size_t>(q * static_cast<double>(sorted.size()));
-  return sorted[std::min(rank, sorted.size() - 1)];
+  return stats::quantile(latency_us, q, stats::Tie::Upper);
 }
 
 Result<std::vector<SigningRow>> measure_signing(

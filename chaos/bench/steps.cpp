@@ -4,7 +4,6 @@
 // those rows make a batch of nonces first and take the thread's CPU clock around the batch.
 #include "chaos/bench/steps.h"
 
-#include <algorithm>
 #include <ctime>
 #include <functional>
 #include <map>
@@ -14,6 +13,7 @@
 
 #include "chaos/bench/module_peer.h"
 #include "chaos/experiment/prng.h"
+#include "chaos/stats/quantile.h"
 #include "common/base/assert.h"
 #include "common/crypto/hash.h"
 #include "common/crypto/schemes.h"
@@ -307,16 +307,8 @@ void fill_ratios(StepsReport& report) {
 
 }  // namespace
 
-double median(std::span<const double> values) {
-  if (values.empty()) return 0;
-  std::vector<double> sorted(values.begin(), values.end());
-  std::sort(sorted.begin(), sorted.end());
-  const std::size_t middle = sorted.size() / 2;
-  return sorted.size() % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
-}
-
 double StepRow::median_us() const {
-  return median(us);
+  return stats::median(us);
 }
 
 Result<StepsReport> measure_steps(const StepsOptions& options) {

@@ -8,7 +8,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <span>
 #include <string>
 #include <vector>
 
@@ -56,7 +55,5 @@ struct StepsReport {
 
 // Fails when Google Benchmark reports an error for a row.
 [[nodiscard]] Result<StepsReport> measure_steps(const StepsOptions& options);
-
-[[nodiscard]] double median(std::span<const double> values);  // 0 for none
 
 }  // namespace roulette::chaos::bench
