@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "chaos/govern/acts.h"
+#include "common/base/json_text.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/folder_lock.h"
@@ -199,13 +200,13 @@ Result<Entry> compose(const Seat& seat, const crypto::Ed25519PublicKey& key, con
   const auto who = log.standing.signer(key);
   if (!who)
     return refused(seat.folder.string() +
-                   ": your key is of none of its people (`roulette govern "
-                   "status` lists them; --key names another key)");
+                   ": your key is not registered here (`roulette govern status` lists the "
+                   "people; --key selects another key)");
   const std::int64_t now = now_of(seat), last = log.standing.last_at();
   if (now + kClockSlackS < last)
     return refused("this machine's clock is " + std::to_string(last - now) +
                    " s behind the last entry of " + (seat.folder / kLogFile).string() +
-                   ": put one of them right");
+                   ": correct the clock");
   Entry entry;
   entry.number = log.entries.size() + 1;
   entry.at = std::max(now, last);
@@ -229,7 +230,7 @@ Result<WholeLog> whole_log(const fs::path& folder) {
   Reading log = read_log(*text);
   if (!log.findings.empty())
     return refused((folder / log.findings.front()).string() +
-                   " (whoever changed it has to answer for that; nothing runs on a damaged log)");
+                   " (nothing runs on a damaged log: find out who changed it, and restore it)");
   text->resize(text->size() - log.torn_bytes);
   return WholeLog{std::move(text).value(), std::move(log)};
 }
@@ -265,7 +266,7 @@ Result<Draft> draw_up(const Seat& seat, const crypto::Ed25519PublicKey& key, std
 
 Status check_room(const std::string& log, const std::string& line) {
   if (line.size() <= kLongestEntry && log.size() + line.size() < kMostLogBytes) return {};
-  return refused("an entry or the log would be too long: begin another governance folder");
+  return refused("the entry or the log would be too long: create a new governance folder");
 }
 
 }  // namespace
@@ -278,12 +279,16 @@ std::string Reading::fingerprint() const {
   return entries.empty() ? "" : "SHA256:" + to_hex(entries.front().hash);
 }
 
+Facts fixed_facts(json facts) {
+  return [facts = std::move(facts)](const Standing&) -> Result<json> { return facts; };
+}
+
 Reading read_log(std::string_view text) {
   return LogReader().read(text);
 }
 
 Result<std::string> entry_line(const json& entry, const crypto::Ed25519Key& key) {
-  const std::string text = entry.dump(-1, ' ', false, json::error_handler_t::replace);
+  const std::string text = json_line(entry);
   const auto signature = key.sign(as_bytes(signed_text(text)));
   if (!signature) return signature.error();
   return spelled(text, *signature);
@@ -292,9 +297,9 @@ Result<std::string> entry_line(const json& entry, const crypto::Ed25519Key& key)
 Result<std::string> log_text(const fs::path& folder) {
   const auto content = runtime::read_whole_file(folder / kLogFile, kMostLogBytes);
   if (!content)
-    return refused(
-        folder.string() +
-        " is no governance folder (`roulette govern init` makes one): " + content.error().message);
+    return refused(folder.string() +
+                   " is not a governance folder (`roulette govern init` creates one): " +
+                   content.error().message);
   return std::string(content->begin(), content->end());
 }
 
@@ -311,7 +316,7 @@ Result<std::string> draft_entry(const Seat& seat, const crypto::Ed25519PublicKey
   if (!held) return held.error();
   const auto draft = draw_up(seat, key, act, facts);
   if (!draft) return draft.error();
-  return draft->object.dump(-1, ' ', false, json::error_handler_t::replace);
+  return json_line(draft->object);
 }
 
 Result<Written> add_signed_entry(const Seat& seat, const std::string& text, ByteSpan signature,
@@ -328,7 +333,7 @@ Result<Written> add_signed_entry(const Seat& seat, const std::string& text, Byte
   if (!read.findings.empty()) return refused("not written: " + read.findings.front());
   Entry& entry = read.entries.back();
   if (const std::int64_t now = now_of(seat); std::abs(now - entry.at) > kClockSlackS)
-    return refused("it was drafted at another time: draft it again");
+    return refused("the draft is too old, or its time is in the future: request a new draft");
   if (const Status written = append_line(seat.folder / kLogFile, before->lines.size(), line + "\n");
       !written)
     return written.error();
@@ -360,11 +365,11 @@ Status found_log(const Seat& seat, const People& people) {
   const fs::path path = seat.folder / kLogFile;
   std::error_code error;
   if (fs::exists(path, error))
-    return Error{ErrorKind::Usage, path.string() + " exists: a log is never begun again"};
+    return Error{ErrorKind::Usage, path.string() + " already exists: choose a new folder"};
   const Person* who = people.by_key(seat.key->public_key());
   if (who == nullptr)
     return Error{ErrorKind::Usage,
-                 "your own key is of none of these people: who founds the folder signs that"};
+                 "your own key must belong to one of the people: it signs the first entry"};
   const Result<std::string> line = entry_line({{"number", 1},
                                                {"at", now_of(seat)},
                                                {"who", who->name},

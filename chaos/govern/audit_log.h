@@ -52,6 +52,7 @@ struct Written {
 };
 // The facts of an act, given what the log says now. An error of it is the act's refusal.
 using Facts = std::function<Result<nlohmann::json>(const Standing& standing)>;
+[[nodiscard]] Facts fixed_facts(nlohmann::json facts);  // that do not depend on the log
 // Preflight, with why, when the rules do not allow it, the log is damaged or cannot be written.
 // `then`: the act itself, where nobody else may write before it is done.
 [[nodiscard]] Result<Written> write_entry(const Seat& seat, std::string_view act,

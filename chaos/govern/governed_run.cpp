@@ -10,6 +10,7 @@
 #include "chaos/govern/chosen_plan.h"
 #include "chaos/govern/lever.h"
 #include "chaos/govern/plan_facts.h"
+#include "common/base/strings.h"
 #include "common/crypto/hash.h"
 
 namespace roulette::govern {
@@ -17,12 +18,6 @@ namespace {
 
 namespace fs = std::filesystem;
 using nlohmann::json;
-
-std::string joined(const std::set<std::string>& names) {
-  std::string out;
-  for (const std::string& name : names) out += (out.empty() ? "" : ", ") + name;
-  return out;
-}
 
 // Empty where there is no such file.
 std::string digest_of(const fs::path& path) {
@@ -39,14 +34,15 @@ std::string digest_of(const fs::path& path) {
 
 // Who was refused tries again; an auditor sees both.
 Error refuse(const Seat& seat, const json& deed, const std::string& why) {
-  const auto logged = write_entry(seat, acts::kRefused, [&](const Standing&) -> Result<json> {
-    return json{{"name", deed.at("name")}, {"experiment", deed.at("experiment")}, {"why", why}};
-  });
+  const auto logged = write_entry(
+      seat, acts::kRefused,
+      fixed_facts(
+          {{"name", deed.at("name")}, {"experiment", deed.at("experiment")}, {"why", why}}));
   return Error{ErrorKind::Preflight,
                "refused by " + seat.folder.string() + ": " + why +
                    (logged || logged.error().message == why
                         ? ""
-                        : "; and the audit log has no entry of that: " + logged.error().message)};
+                        : "; the refusal could not be logged: " + logged.error().message)};
 }
 
 Status held_back(const Seat& seat, const json& deed) {
@@ -57,7 +53,7 @@ Status held_back(const Seat& seat, const json& deed) {
   if (!lever) return {};
   return refuse(
       seat, deed,
-      "the lever is " + *lever + " (another person releases it: `roulette lever release`)");
+      "the lever is " + *lever + " (another person must release it: `roulette lever release`)");
 }
 
 Facts facts_of(const Seat& seat, const json& deed) {
@@ -96,20 +92,19 @@ Result<std::unique_ptr<GovernedRun>> GovernedRun::begin(const Seat& seat,
   if (plan == 0) return run;
   const Plan& used = entry->standing.plans().at(plan);
   run->until_ = used.facts.at("until").get<std::int64_t>();
-  run->told_ += ", plan " + std::to_string(plan) + " approved by " + joined(used.approvers);
+  run->told_ += ", plan " + std::to_string(plan) + " approved by " + joined(used.approvers, ", ");
   return run;
 }
 
 std::optional<std::string> GovernedRun::must_stop(bool striking) const {
   if (const auto says = lever_says(seat_.folder)) return "the lever was engaged: " + *says;
-  if (striking && until_ && now_of(seat_) >= *until_) return "the time window of its plan is over";
+  if (striking && until_ && now_of(seat_) >= *until_) return "the plan has expired";
   return std::nullopt;
 }
 
 Status GovernedRun::stopped(const std::string& why) const {
-  const auto entry = write_entry(seat_, acts::kStopped, [&](const Standing&) -> Result<json> {
-    return json{{"run", entry_}, {"why", why}};
-  });
+  const auto entry =
+      write_entry(seat_, acts::kStopped, fixed_facts({{"run", entry_}, {"why", why}}));
   return entry ? Status{} : entry.error();
 }
 
@@ -118,12 +113,11 @@ Result<std::string> GovernedRun::ended(const std::string& run_dir,
   // Not when the run stops: a person who has a key signs a moment after engaging the lever.
   if (const Status noted = note_found_lever(seat_); !noted) return noted.error();
   const std::string digest = digest_of(fs::path(run_dir) / "history.ndjson");
-  auto entry = write_entry(seat_, acts::kEnded, [&](const Standing&) -> Result<json> {
-    return json{{"run", entry_},
-                {"folder", fs::path(run_dir).filename().string()},
-                {"history", digest},
-                {"interruption", interruption}};
-  });
+  const json facts{{"run", entry_},
+                   {"folder", fs::path(run_dir).filename().string()},
+                   {"history", digest},
+                   {"interruption", interruption}};
+  auto entry = write_entry(seat_, acts::kEnded, fixed_facts(facts));
   if (!entry) return entry.error();
   return std::move(entry->log);
 }

@@ -148,7 +148,8 @@ std::optional<std::string> lever_says(const fs::path& folder) {
   int why = 0;
   for (const char* file : {kLeverFile, kLatchFile}) {
     if (exists(folder / file, why)) return stored_reason(folder);
-    if (why != ENOENT) return "it cannot be looked at: " + std::string(std::strerror(why));
+    if (why != ENOENT)
+      return "the lever file cannot be checked: " + std::string(std::strerror(why));
   }
   // Moving the folder away does not release the lever.
   if (!exists(folder / kLogFile, why)) return "the governance folder is gone or holds no log";
@@ -202,9 +203,7 @@ Status note_found_lever(const Seat& seat) {
 
 Status release_lever(const Seat& seat, const std::string& reason) {
   if (const Status noted = note_found_lever(seat); !noted) return noted;
-  const auto facts = [&](const Standing&) -> Result<json> {
-    return json{{"reason", reason_line(reason)}};
-  };
+  const Facts facts = fixed_facts({{"reason", reason_line(reason)}});
   // Under the log's lock, so that it cannot remove the files of the next stop.
   const auto entry =
       write_entry(seat, acts::kLeverReleased, facts, [&] { return remove_lever(seat.folder); });

@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/govern/acts.h"
+#include "common/base/strings.h"
 
 namespace roulette::govern {
 namespace {
@@ -24,23 +25,22 @@ Error wrong(const std::string& what) {
 
 bool is_name(const std::string& name) {
   constexpr std::string_view kAllowed = "abcdefghijklmnopqrstuvwxyz0123456789-_.";
-  return !name.empty() && name.size() <= kLongestName &&
-         name.find_first_not_of(kAllowed) == std::string::npos;
+  return name.size() <= kLongestName && consists_of(name, kAllowed);
 }
 
 Result<Person> read_person(const json& object) {
   Person person;
   person.name = object.at("name").get<std::string>();
   if (!is_name(person.name))
-    return wrong("'" + person.name + "' is no name: lower-case letters, digits, '-', '_' and '.'");
+    return wrong("'" + person.name + "' is not a valid name: use a-z, 0-9, '-', '_' and '.'");
   const auto role = role_of(object.at("role").get<std::string>());
-  if (!role)
-    return wrong(person.name + " has no role: one of viewer, operator, approver and auditor");
+  if (!role) return wrong(person.name + ": the role must be viewer, operator, approver or auditor");
   person.role = *role;
   const auto key = array_from_hex<32>(object.at("public_key").get<std::string>());
-  if (!key) return wrong(person.name + " has no public_key: 64 hex digits (Ed25519)");
+  if (!key) return wrong(person.name + ": public_key must be 64 hex digits (Ed25519)");
   person.key = *key;
-  if (object.size() != 3) return wrong(person.name + ": name, role and public_key, nothing else");
+  if (object.size() != 3)
+    return wrong(person.name + ": only name, role and public_key are allowed");
   return person;
 }
 
@@ -53,35 +53,26 @@ Status check(const People& people) {
   std::set<std::string> names;
   std::set<crypto::Ed25519PublicKey> keys;
   for (const Person& person : people.all) {
-    if (!names.insert(person.name).second) return wrong(person.name + " stands there twice");
+    if (!names.insert(person.name).second) return wrong(person.name + " is listed twice");
     // Else one person could approve as two.
     if (!keys.insert(person.key).second)
-      return wrong(person.name + " has the key of somebody else: one key a person");
+      return wrong(person.name + " has the same key as another person: each needs their own");
   }
   if (people.all.size() > kMostPeople)
     return wrong("more than " + std::to_string(kMostPeople) + " people");
-  if (count(people, Role::Operator) == 0) return wrong("no operator: nobody could run anything");
+  if (count(people, Role::Operator) == 0) return wrong("at least one person must be an operator");
   const std::size_t approvers = count(people, Role::Approver);
   if (people.approvals_needed == 0 || people.approvals_needed > approvers)
     return wrong("approvals_needed is " + std::to_string(people.approvals_needed) +
-                 ", approvers: " + std::to_string(approvers) + "; it goes from 1 to their number");
+                 "; it must be from 1 to the number of approvers, " + std::to_string(approvers));
   return {};
 }
 
 }  // namespace
 
 const char* role_word(Role role) {
-  switch (role) {
-    case Role::Viewer:
-      return "viewer";
-    case Role::Operator:
-      return "operator";
-    case Role::Approver:
-      return "approver";
-    case Role::Auditor:
-      return "auditor";
-  }
-  return "?";
+  constexpr std::array kWords{"viewer", "operator", "approver", "auditor"};
+  return kWords.at(static_cast<std::size_t>(role));
 }
 
 std::optional<Role> role_of(std::string_view word) {
@@ -114,24 +105,24 @@ bool People::exempts(const json& scope) const {
 Result<People> read_people(const json& object) {
   try {
     if (object.at("format") != kFormat || object.at("version") != 1)
-      return wrong(std::string("not format '") + kFormat + "' version 1");
+      return wrong(std::string("the format must be '") + kFormat + "', version 1");
     if (object.size() != 5)
-      return wrong("format, version, approvals_needed, approvals_for and people, nothing else");
+      return wrong("the keys must be format, version, approvals_needed, approvals_for and people");
     People people;
     const json& needed = object.at("approvals_needed");
     if (!needed.is_number_unsigned() || needed > kMostPeople)
-      return wrong("approvals_needed is no number of people");
+      return wrong("approvals_needed must be a number of people");
     people.approvals_needed = needed.get<std::uint32_t>();
     people.clusters_too = object.at("approvals_for").size() > 1;
     if (object.at("approvals_for") != json(people.approvals_for()))
-      return wrong("approvals_for is [\"system\"] or [\"system\", \"cluster\"]");
+      return wrong("approvals_for must be [\"system\"] or [\"system\", \"cluster\"]");
     for (const json& one : object.at("people")) {
       Result<Person> person = read_person(one);
       if (!person) return person.error();
       people.all.push_back(std::move(person).value());
     }
     if (const Status sound = check(people); !sound) return sound.error();
-    if (people_json(people) != object) return wrong("public keys are lower-case hex");
+    if (people_json(people) != object) return wrong("public keys must be lower-case hex");
     return people;
   } catch (const json::exception& error) {
     return wrong(error.what());

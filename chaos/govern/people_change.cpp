@@ -41,14 +41,14 @@ std::string change_lacks(const People& now, const People& next,
   }
   if (have.could_run(now)) return "";
   if (others.could_run(now))
-    return "an operator and " + std::to_string(now.approvals_needed) +
-           " approvers whom it does not change have to sign: " + std::to_string(have.operators) +
-           " and " + std::to_string(have.approvers) + " have";
+    return "it needs signatures of 1 operator and " + std::to_string(now.approvals_needed) +
+           " of the approvers whom it does not change; operators so far: " +
+           std::to_string(have.operators) + ", approvers: " + std::to_string(have.approvers);
   if (changed.size() > 1 || others.people < kLeastOthers)
-    return "too few are left whom it does not change: change one person at a time, or found "
-           "another folder";
+    return "too few people would stay unchanged: change one person at a time, or create a new "
+           "governance folder";
   if (have.people == others.people) return "";
-  return "all others have to sign: " + std::to_string(have.people) + " of " +
+  return "all other people must sign: " + std::to_string(have.people) + " of " +
          std::to_string(others.people) + " have";
 }
 

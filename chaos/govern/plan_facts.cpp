@@ -1,13 +1,18 @@
 // See plan_facts.h.
 #include "chaos/govern/plan_facts.h"
 
+#include <ctime>
 #include <filesystem>
 #include <set>
+#include <utility>
 
 #include <unistd.h>
 #include <nlohmann/json.hpp>
 
 #include "chaos/experiment/outline.h"
+#include "chaos/govern/search_plan.h"
+#include "common/base/json_text.h"
+#include "common/base/strings.h"
 #include "common/crypto/hash.h"
 
 namespace roulette::govern {
@@ -19,6 +24,18 @@ using nlohmann::json;
 std::string machine() {
   char name[256] = {};
   return ::gethostname(name, sizeof name - 1) == 0 ? name : "?";
+}
+
+// The rules fix which facts a plan has, but not their types.
+std::string text_of(const json& value) {
+  return value.is_string() ? value.get<std::string>() : value.dump();
+}
+
+std::string utc_text(std::time_t at) {
+  std::tm parts{};
+  char text[48] = "";
+  if (::gmtime_r(&at, &parts) != nullptr) std::strftime(text, sizeof text, "%F %T UTC", &parts);
+  return text;
 }
 
 }  // namespace
@@ -49,7 +66,26 @@ json plan_facts(const chaos::Experiment& experiment, const chaos::Schedule& sche
                    {"blast_radius", blast_radius},
                    {"place", folder.empty() ? "" : machine() + ":" + folder}};
   // As it is read back: a name that is no UTF-8 is then the same one.
-  return json::parse(facts.dump(-1, ' ', false, json::error_handler_t::replace));
+  return json::parse(json_line(facts));
+}
+
+std::string plan_sentence(const json& plan) {
+  const auto fact = [&](const char* key) { return text_of(plan.value(key, json("?"))); };
+  std::string out = "Run " + fact("name");
+  if (plan.contains(kSearch))
+    out += " up to " + std::to_string(kMostSearchRuns) +
+           " times with increasingly severe faults, for " + fact("duration_s") +
+           " s each, and inject faults";
+  else
+    out += " once, for " + fact("duration_s") + " s with seed " + fact("seed") + ", and inject " +
+           fact("strikes") + (fact("strikes") == "1" ? " fault" : " faults");
+  if (!plan.at("targets").empty()) out += " into " + joined(plan.at("targets"), ", ", text_of);
+  const char* separator = ". The most that may be down at once: ";
+  for (const auto& [group, most] : plan.at("blast_radius").items())
+    out += std::exchange(separator, ", ") + text_of(most) + " of " + group;
+  if (!fact("place").empty()) out += ". It runs from " + fact("place");
+  return out + ". The plan is valid from " + utc_text(plan.at("from")) + " until " +
+         utc_text(plan.at("until")) + ".";
 }
 
 }  // namespace roulette::govern

@@ -6,6 +6,8 @@
 // text names are not looked into.
 #pragma once
 
+#include <string>
+
 #include <nlohmann/json_fwd.hpp>
 
 #include "chaos/experiment/schedule.h"
@@ -17,5 +19,9 @@ namespace roulette::govern {
 // paths start, or empty (outline.h). `experiment.text` is what the run folder will hold.
 [[nodiscard]] nlohmann::json plan_facts(const chaos::Experiment& experiment,
                                         const chaos::Schedule& schedule);
+
+// What an approver signs, in plain English, from the facts of a `planned` entry. It contains
+// names that users chose: escape it for the terminal or the page.
+[[nodiscard]] std::string plan_sentence(const nlohmann::json& plan);
 
 }  // namespace roulette::govern

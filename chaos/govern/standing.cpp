@@ -5,6 +5,7 @@
 
 #include "chaos/govern/acts.h"
 #include "chaos/govern/search_plan.h"
+#include "common/base/json_text.h"
 
 namespace roulette::govern {
 namespace {
@@ -28,11 +29,6 @@ constexpr std::pair<const char*, const char*> kDeed[] = {
 
 std::string number(std::uint64_t value) {
   return std::to_string(value);
-}
-
-std::uint64_t number_of(const json& facts, const char* key) {
-  const auto found = facts.find(key);
-  return found != facts.end() && found->is_number_unsigned() ? found->get<std::uint64_t>() : 0;
 }
 
 }  // namespace
@@ -81,7 +77,7 @@ Status Standing::order(const Entry& entry) {
 
 // What its key may sign: the one run that was ordered, from its beginning to its end.
 Status Standing::check_order(const Entry& entry) const {
-  const std::uint64_t which = number_of(entry.facts, kOrder);
+  const std::uint64_t which = unsigned_member(entry.facts, kOrder);
   if (which == 0) return {};
   const auto found = orders_.find(which);
   const std::string name = "order " + number(which);
@@ -89,7 +85,7 @@ Status Standing::check_order(const Entry& entry) const {
     return refused("there is no " + name + " of " + entry.who);
   if (entry.act == acts::kRefused || entry.act == acts::kLeverFound) return {};
   if (entry.act == acts::kStopped || entry.act == acts::kEnded) {
-    const auto run = runs_.find(number_of(entry.facts, "run"));
+    const auto run = runs_.find(unsigned_member(entry.facts, "run"));
     if (run != runs_.end() && run->second.order == which) return {};
     return refused(name + " is of another run");
   }
@@ -103,7 +99,7 @@ Status Standing::check_order(const Entry& entry) const {
 }
 
 Status Standing::withdraw(const Entry& entry) {
-  const std::uint64_t which = number_of(entry.facts, kWithdrawn);
+  const std::uint64_t which = unsigned_member(entry.facts, kWithdrawn);
   const auto found = orders_.find(which);
   if (found == orders_.end() || found->second.by != entry.who)
     return refused("there is no order " + number(which) + " of " + entry.who);
@@ -132,7 +128,7 @@ Status Standing::plan(const Entry& entry) {
 }
 
 Status Standing::approve(const Entry& entry) {
-  const std::uint64_t which = number_of(entry.facts, "plan");
+  const std::uint64_t which = unsigned_member(entry.facts, "plan");
   const auto found = plans_.find(which);
   if (found == plans_.end()) return refused("there is no plan " + number(which));
   Plan& plan = found->second;
@@ -180,7 +176,7 @@ Status Standing::run(const Entry& entry) {
   if (lever_)
     return refused("the lever is engaged" + (lever_->who.empty() ? "" : " by " + lever_->who) +
                    ": " + lever_->reason);
-  const std::uint64_t which = number_of(entry.facts, "plan");
+  const std::uint64_t which = unsigned_member(entry.facts, "plan");
   if (which == 0 && needs_approval(entry.facts))
     return refused("it needs a plan with " + std::to_string(people_.approvals_needed) +
                    " approvals, and there is none of this file");
@@ -190,7 +186,7 @@ Status Standing::run(const Entry& entry) {
     plans_.at(which).run = entry.number;
     plans_.at(which).seeds.insert(entry.facts.at("seed").get<std::uint64_t>());
   }
-  const std::uint64_t ordered = number_of(entry.facts, kOrder);
+  const std::uint64_t ordered = unsigned_member(entry.facts, kOrder);
   if (ordered != 0) orders_.at(ordered).used = true;
   runs_[entry.number] = {entry.who, which, ordered, entry.at, 0};
   return {};
@@ -198,7 +194,7 @@ Status Standing::run(const Entry& entry) {
 
 Status Standing::close(const Entry& entry) {
   if (entry.act == acts::kStopped && entry.facts.contains(kWithdrawn)) return withdraw(entry);
-  const std::uint64_t which = number_of(entry.facts, "run");
+  const std::uint64_t which = unsigned_member(entry.facts, "run");
   const auto found = runs_.find(which);
   if (found == runs_.end()) return refused("there is no run " + number(which));
   if (found->second.who != entry.who)

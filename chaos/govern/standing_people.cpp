@@ -3,6 +3,7 @@
 #include "chaos/govern/people_change.h"
 #include "chaos/govern/search_plan.h"
 #include "chaos/govern/standing.h"
+#include "common/base/json_text.h"
 
 namespace roulette::govern {
 namespace {
@@ -11,11 +12,6 @@ using nlohmann::json;
 
 Error refused(const std::string& why) {
   return Error{ErrorKind::Refused, why};
-}
-
-std::uint64_t order_of(const json& facts) {
-  const auto found = facts.find(kOrder);
-  return found != facts.end() && found->is_number_unsigned() ? found->get<std::uint64_t>() : 0;
 }
 
 }  // namespace
@@ -41,7 +37,7 @@ std::optional<Signer> Standing::signer(const crypto::Ed25519PublicKey& key) cons
 
 const crypto::Ed25519PublicKey* Standing::key_for(const std::string& who, const json& facts) const {
   if (facts.contains(kOrder)) {
-    const auto order = orders_.find(order_of(facts));
+    const auto order = orders_.find(unsigned_member(facts, kOrder));
     return order == orders_.end() ? nullptr : &order->second.key;
   }
   const Person* person = people_.by_name(who);

@@ -3,7 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/serve/viewers.h"
+#include "common/base/json_text.h"
 
 namespace roulette::serve {
 namespace {
@@ -25,14 +25,11 @@ runtime::HttpResponse guarded(runtime::HttpResponse response) {
 }
 
 runtime::HttpResponse json_answer(const nlohmann::ordered_json& value, int status) {
-  return json_text_answer(json_text(value), status);
+  return json_text_answer(json_line(value), status);
 }
 
 runtime::HttpResponse json_text_answer(std::string text, int status) {
-  runtime::HttpResponse response;
-  response.status = status;
-  response.body = std::move(text) + "\n";
-  return guarded(std::move(response));
+  return guarded({.status = status, .body = std::move(text) + "\n"});
 }
 
 runtime::HttpResponse problem(int status, std::string_view type, std::string_view title,

@@ -32,7 +32,7 @@ runtime::HttpResponse come_in(const std::string& cookie) {
   response.body =
       "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><title>Signed in</title>"
       "<link rel=\"icon\" href=\"/icon.svg\">"
-      "<meta http-equiv=\"refresh\" content=\"0;url=/\"><p><a href=\"/\">Go on</a></p></html>\n";
+      "<meta http-equiv=\"refresh\" content=\"0;url=/\"><p><a href=\"/\">Continue</a></p></html>\n";
   return guarded(std::move(response));
 }
 
@@ -76,8 +76,9 @@ Status Console::read_page() {
     page_[name == "index.html" ? "/" : "/" + name] = {type, {content->begin(), content->end()}};
   }
   if (page_.contains("/")) return {};
-  return Error{ErrorKind::Preflight,
-               options_.web_dir.string() + ": the live page's files are not there (index.html)"};
+  return Error{
+      ErrorKind::Preflight,
+      options_.web_dir.string() + ": index.html of the live page is missing: reinstall the tool"};
 }
 
 Status Console::listen() {
@@ -91,7 +92,7 @@ Status Console::listen() {
   server_ = std::make_unique<runtime::HttpServer>(loop_, std::move(options));
   const auto bound = server_->listen(kAddress, options_.port);
   if (!bound)
-    return Error{ErrorKind::Preflight, bound.error().message + "; --port takes another one"};
+    return Error{ErrorKind::Preflight, bound.error().message + "; choose another port with --port"};
   port_ = *bound;
   const std::string port = ":" + std::to_string(port_);
   std::vector<std::string> origins = options_.origins;
@@ -110,16 +111,17 @@ std::string Console::one_time_link() {
 
 void Console::handle(const Request& request, const Responder& respond) {
   if (!door_->knows_host(request))
-    return respond(problem(421, "wrong-host", "This server has another name",
-                           "it is asked for by its own address; a proxy's is told with --origin"));
+    return respond(problem(421, "wrong-host", "Unknown host name",
+                           "use the server's own address, or allow a proxy's with --origin"));
   if (request.path == "/enter") return enter(request, respond);
   if (request.method == "GET" && serve_page(request, respond)) return;
   const auto route = find_route(request.method, request.path);
   if (const auto* none = std::get_if<NotFound>(&route)) {
     if (none->allow.empty())
-      return respond(problem(404, "not-found", "No such resource", "openapi.json lists them"));
-    runtime::HttpResponse response =
-        problem(405, "method-not-allowed", "Method not allowed", "this path takes " + none->allow);
+      return respond(
+          problem(404, "not-found", "No such resource", "/openapi.json lists all paths"));
+    runtime::HttpResponse response = problem(405, "method-not-allowed", "Method not allowed",
+                                             "this path accepts " + none->allow);
     response.headers.emplace_back("Allow", none->allow);
     return respond(std::move(response));
   }
@@ -130,11 +132,11 @@ void Console::handle(const Request& request, const Responder& respond) {
     case Entry::Granted:
       return operate(found, request, respond);
     case Entry::WrongOrigin:
-      return respond(problem(403, "wrong-origin", "Another page asked for this",
-                             "only the live page itself may change something"));
+      return respond(problem(403, "wrong-origin", "Cross-origin request refused",
+                             "only the live page itself may make changes with a session cookie"));
     case Entry::NotSignedIn:
       return respond(problem(401, "not-signed-in", "Sign in first",
-                             "with the link that `roulette serve` prints, or the token of "
+                             "open the link that `roulette serve` prints, or send the token in "
                              "serve.token as Authorization: Bearer"));
   }
 }
@@ -150,7 +152,8 @@ void Console::enter(const Request& request, const Responder& respond) {
   if (cookie) return respond(come_in(*cookie));
   const auto page = page_.find("/enter.html");
   if (page == page_.end())
-    return respond(problem(401, "not-signed-in", "Sign in first", "the link was used, or is old"));
+    return respond(
+        problem(401, "not-signed-in", "Sign in first", "the link was used or has expired"));
   respond(guarded({.status = request.query.empty() && request.method == "GET" ? 200 : 401,
                    .content_type = page->second.type,
                    .body = page->second.content}));

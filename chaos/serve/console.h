@@ -76,6 +76,7 @@ class Console {
   void watch(const std::filesystem::path& run_dir, const Request& request,
              const Responder& respond);
   void verdict(const std::filesystem::path& run_dir, const Responder& respond) const;
+  void explain(const std::filesystem::path& run_dir, const Responder& respond);
   void make(Made what, const std::filesystem::path& run_dir, const Responder& respond);
   void download(Made what, const std::string& run_id, const Request& request,
                 const Responder& respond);

@@ -4,10 +4,10 @@
 #include "chaos/govern/acts.h"
 #include "chaos/govern/chosen_plan.h"
 #include "chaos/govern/lever.h"
+#include "chaos/govern/plan_facts.h"
 #include "chaos/serve/answers.h"
 #include "chaos/serve/console.h"
-#include "chaos/serve/limits.h"
-#include "common/runtime/durable_file.h"
+#include "common/base/json_text.h"
 
 namespace roulette::serve {
 namespace {
@@ -24,27 +24,19 @@ Error wrong(const std::string& what) {
   return Error{ErrorKind::Usage, what};
 }
 
-// Of a body that anybody may have written.
-std::string text_in(const Json& body, const char* name) {
-  return body.is_object() && body.contains(name) && body[name].is_string()
-             ? body[name].get<std::string>()
-             : "";
-}
-std::uint64_t number_in(const Json& body, const char* name) {
-  return body.contains(name) && body[name].is_number_unsigned() ? body[name].get<std::uint64_t>()
-                                                                : 0;
-}
-
 HttpResponse refused(const Error& error) {
   if (error.kind == ErrorKind::Usage)
-    return problem(400, "bad-request", "This cannot be done", error.message);
-  return problem(409, "refused", "The rules refuse this", error.message);
+    return problem(400, "bad-request", "Invalid request", error.message);
+  return problem(409, "refused", "Refused by governance", error.message);
 }
 
 Rules::Act with_reason(std::string_view name, const std::string& reason) {
-  return {name, [reason](const govern::Standing&) -> Result<json> {
-            return json{{"reason", reason}};
-          }};
+  return {name, govern::fixed_facts({{"reason", reason}})};
+}
+
+HttpResponse no_rules() {
+  return problem(404, "no-rules", "Governance is off",
+                 "start the server with `roulette serve --govern FOLDER`");
 }
 
 }  // namespace
@@ -55,15 +47,15 @@ std::string Console::refusal(Operation operation, const govern::Person* who) {
     case Operation::QueueRun:
     case Operation::StopJob:
     case Operation::StopRun:
-      return "under rules an act is signed by who does it: POST /v1/rules/drafts says what";
+      return "with governance you must sign this action: request it with POST /v1/rules/drafts";
     case Operation::MakeBundle:
     case Operation::MakeReport:
     case Operation::GetBundle:
     case Operation::GetReport:
+    case Operation::GetExplanation:
     case Operation::GetLog:
       if (who != nullptr && who->role != govern::Role::Viewer) return "";
-      return "bundles, reports and the log are for operators, approvers and auditors: sign in with "
-             "your key";
+      return "only operators, approvers and auditors may read this: sign in with your key";
     default:
       return "";
   }
@@ -71,23 +63,22 @@ std::string Console::refusal(Operation operation, const govern::Person* who) {
 
 void Console::sign_in(const Found& found, const HttpRequest& request,
                       const HttpResponder& respond) {
-  if (!rules_)
-    return respond(problem(404, "no-rules", "Nobody has a role here",
-                           "`roulette serve --govern FOLDER` asks for keys"));
+  if (!rules_) return respond(no_rules());
   if (found.operation == Operation::AskChallenge)
     return respond(json_answer({{"challenge", door_->make_challenge(loop_.now())}}));
   const Json given = Json::parse(request.body, nullptr, false);
-  const auto key = array_from_hex<32>(text_in(given, "public_key"));
-  const auto signature = from_hex(text_in(given, "signature"));
+  const auto key = array_from_hex<32>(string_member(given, "public_key"));
+  const auto signature = from_hex(string_member(given, "signature"));
   if (const Status read = rules_->look(); !read) return respond(refused(read.error()));
   const govern::Person* who = rules_->person(key);
-  const auto cookie =
-      who != nullptr && signature
-          ? door_->open_by_key(request, text_in(given, "challenge"), *key, *signature, loop_.now())
-          : std::nullopt;
+  const auto cookie = who != nullptr && signature
+                          ? door_->open_by_key(request, string_member(given, "challenge"), *key,
+                                               *signature, loop_.now())
+                          : std::nullopt;
   if (!cookie)
-    return respond(problem(401, "not-signed-in", "This key does not open",
-                           "it is of none of the folder's people, or took too long: try again"));
+    return respond(problem(401, "not-signed-in", "Sign-in failed",
+                           "the key is not registered in the governance folder, or the challenge "
+                           "has expired: check the key and try again"));
   runtime::HttpResponse response =
       json_answer({{"name", who->name}, {"role", govern::role_word(who->role)}});
   response.headers.emplace_back("Set-Cookie", *cookie);
@@ -98,8 +89,7 @@ void Console::operate_on_rules(const Found& found, const HttpRequest& request,
                                const HttpResponder& respond) {
   if (!rules_) {
     if (found.operation == Operation::GetRules) return respond(json_answer({{"governed", false}}));
-    return respond(problem(404, "no-rules", "There are no rules here",
-                           "`roulette serve --govern FOLDER` names them"));
+    return respond(no_rules());
   }
   const Json given = Json::parse(request.body, nullptr, false);
   if (found.operation == Operation::PullLever) return pull_lever(given, respond);
@@ -109,12 +99,12 @@ void Console::operate_on_rules(const Found& found, const HttpRequest& request,
   if (found.operation == Operation::GetRules) return respond(json_answer(rules_->as_json(who)));
   if (found.operation == Operation::GetLog) return respond(json_answer(rules_->log_json()));
   if (who == nullptr)
-    return respond(problem(403, "no-role", "Nobody knows who you are", "sign in with your key"));
+    return respond(problem(403, "no-role", "You have no role", "sign in with your key"));
   if (found.operation == Operation::SignAct) {
-    const auto signature = from_hex(text_in(given, "signature"));
+    const auto signature = from_hex(string_member(given, "signature"));
     const Result<Json> done =
-        signature ? rules_->carry_out(*key, text_in(given, "text"), *signature, loop_.now())
-                  : wrong("the signature is 128 hex digits");
+        signature ? rules_->carry_out(*key, string_member(given, "text"), *signature, loop_.now())
+                  : wrong("the signature must be 128 hex digits");
     return respond(done ? json_answer(*done, 201) : refused(done.error()));
   }
   std::string shown;
@@ -130,19 +120,19 @@ void Console::operate_on_rules(const Found& found, const HttpRequest& request,
 // Before anything is read, signed or asked: whoever came in may, with a role or without.
 void Console::pull_lever(const Json& given, const HttpResponder& respond) {
   const auto engaged =
-      govern::engage_lever({rules_->folder(), nullptr, {}}, text_in(given, "reason"));
+      govern::engage_lever({rules_->folder(), nullptr, {}}, string_member(given, "reason"));
   if (!engaged) return respond(refused(engaged.error()));
   respond(json_answer({{"engaged", true}, {"was_engaged", engaged->was_engaged}}));
 }
 
 Result<Rules::Act> Console::act_of(const Json& given, const std::string& who, std::string& shown) {
-  const std::string act = text_in(given, "act"),
-                    reason = govern::reason_line(text_in(given, "reason"));
+  const std::string act = string_member(given, "act"),
+                    reason = govern::reason_line(string_member(given, "reason"));
   if (act == govern::acts::kOrdered || act == govern::acts::kPlanned) return run_act(given);
   if (act == govern::acts::kStopped) return stop_act(given, who);
-  if (act == govern::acts::kApproved) return approval(number_in(given, "plan"), shown);
+  if (act == govern::acts::kApproved) return approval(unsigned_member(given, "plan"), shown);
   if (act == govern::acts::kPeopleAgreed) {
-    const std::uint64_t which = number_in(given, "proposal");
+    const std::uint64_t which = unsigned_member(given, "proposal");
     return Rules::Act{
         govern::acts::kPeopleAgreed, [which](const govern::Standing& standing) -> Result<json> {
           const auto found = standing.proposals().find(which);
@@ -160,7 +150,7 @@ Result<Rules::Act> Console::act_of(const Json& given, const std::string& who, st
     return engage;
   }
   if (act != govern::acts::kLeverReleased)
-    return wrong("no act of this page: " + (act.empty() ? "none is named" : act));
+    return wrong("unknown act '" + act + "': openapi.json lists the valid ones");
   const auto says = govern::lever_says(rules_->folder());
   if (says && !rules_->standing().lever()) return with_reason(govern::acts::kLeverFound, *says);
   Rules::Act release = with_reason(govern::acts::kLeverReleased, reason);
@@ -174,12 +164,10 @@ Result<Rules::Act> Console::approval(std::uint64_t which, std::string& shown) {
   if (plan == plans.end()) return wrong("there is no plan " + std::to_string(which));
   const Result<std::string> schedule = options_.deeds.check(plan->second.facts);
   if (!schedule) return schedule.error();
-  shown = *schedule;
-  const std::string hash = to_hex(plan->second.hash);
-  return Rules::Act{govern::acts::kApproved,
-                    [which, hash](const govern::Standing&) -> Result<json> {
-                      return json{{"plan", which}, {"plan_hash", hash}};
-                    }};
+  shown = govern::plan_sentence(plan->second.facts) + "\n" + *schedule;
+  return Rules::Act{
+      govern::acts::kApproved,
+      govern::fixed_facts({{"plan", which}, {"plan_hash", to_hex(plan->second.hash)}})};
 }
 
 // Asking for approval of a run, or for the run itself.
@@ -188,16 +176,12 @@ Result<Rules::Act> Console::run_act(const Json& given) {
     return Error{ErrorKind::Refused, "the lever is engaged: " + *says};
   Result<RunOrder> order = ordered_run(given);
   if (!order) return order.error();
-  const Result<json> deed = options_.deeds.of(*order);
+  Result<json> deed = options_.deeds.of(*order);
   if (!deed) return deed.error();
-  if (text_in(given, "act") == govern::acts::kPlanned) {
-    return Rules::Act{govern::acts::kPlanned,
-                      [deed = *deed](const govern::Standing&) -> Result<json> {
-                        json facts = deed;
-                        facts["from"] = std::time(nullptr);
-                        facts["until"] = std::time(nullptr) + kPlanWindowS;
-                        return facts;
-                      }};
+  if (string_member(given, "act") == govern::acts::kPlanned) {
+    const std::int64_t now = std::time(nullptr);
+    deed->update({{"from", now}, {"until", now + kPlanWindowS}});
+    return Rules::Act{govern::acts::kPlanned, govern::fixed_facts(*deed)};
   }
   // Nobody's key is here, and the run has entries to sign when its operator may be gone.
   Secret<32> seed;
@@ -229,23 +213,23 @@ Result<Rules::Act> Console::run_act(const Json& given) {
 
 // Of a run that waits here or is under way, by who ordered it; all others have the lever.
 Result<Rules::Act> Console::stop_act(const Json& given, const std::string& who) {
-  const std::uint64_t job =
-      number_in(given, "job") != 0 ? number_in(given, "job") : work_->job_of(text_in(given, "run"));
+  const std::uint64_t job = unsigned_member(given, "job") != 0
+                                ? unsigned_member(given, "job")
+                                : work_->job_of(string_member(given, "run"));
   const std::uint64_t order = work_->order_of(job);
   if (order == 0)
     return Error{ErrorKind::Refused,
-                 "it is over, or was started elsewhere: end it there, or engage the lever"};
+                 "the run has ended or was started elsewhere: stop it there, or engage the lever"};
   const auto& orders = rules_->standing().orders();
   if (const auto found = orders.find(order); found != orders.end() && found->second.by != who)
-    return Error{ErrorKind::Refused, "it is " + found->second.by +
-                                         "'s run: whoever else has to stop it engages the "
-                                         "lever"};
+    return Error{ErrorKind::Refused,
+                 "this is " + found->second.by + "'s run: to stop it, engage the lever"};
   json facts{{govern::kWithdrawn, order}};
   for (const auto& [number, run] : rules_->standing().runs())
     if (run.order == order) facts = {{"run", number}};
   facts["why"] = "stopped from the live page";
   return Rules::Act{govern::acts::kStopped,
-                    [facts](const govern::Standing&) -> Result<json> { return facts; },
+                    govern::fixed_facts(facts),
                     {},
                     [this, job](std::uint64_t) -> Result<Json> {
                       return Json{{"stopped", work_->stop(job)}};

@@ -4,6 +4,7 @@
 #include "chaos/serve/answers.h"
 #include "chaos/serve/console.h"
 #include "chaos/serve/limits.h"
+#include "common/base/json_text.h"
 #include "common/base/whole_number.h"
 #include "common/runtime/durable_file.h"
 
@@ -53,13 +54,18 @@ Result<RunOrder> order_of(const ExperimentFile& file, const Json& wanted) {
   return order;
 }
 
-HttpResponse no_such_run() {
-  return problem(404, "no-such-run", "No such run", "/v1/runs lists them by their ids");
+HttpResponse busy(const Error& error) {
+  return problem(503, "busy", "The server is busy", error.message);
+}
+
+HttpResponse no_verdict(int status) {
+  return problem(status, "no-verdict", "This run has no verdict",
+                 "it is still running, or it ended early");
 }
 
 HttpResponse no_such_experiment() {
   return problem(404, "no-such-experiment", "No such experiment",
-                 "/v1/experiments lists them by their ids");
+                 "/v1/experiments lists their ids");
 }
 
 // A file sent piece by piece: the next one is read when the kernel took the one before.
@@ -85,8 +91,8 @@ void Console::operate(const Found& found, const HttpRequest& request,
     static_cast<void>(rules_->look());  // a damaged log is told by /v1/rules, and writes nothing
     const govern::Person* who = rules_->person(key);
     if (key && who == nullptr)
-      return respond(problem(401, "not-signed-in", "You have no role here any more",
-                             "your key is of none of the folder's people"));
+      return respond(problem(401, "not-signed-in", "You no longer have a role",
+                             "your key was removed from the governance folder"));
     if (const std::string why = refusal(found.operation, who); !why.empty())
       return respond(problem(403, "not-allowed", "Your role does not allow this", why));
   }
@@ -98,7 +104,6 @@ void Console::operate(const Found& found, const HttpRequest& request,
       return respond(json_text_answer(runs_.as_text()));
     }
     case Operation::ListExperiments:
-      experiments_.refresh();
       return respond(json_answer(experiments_.as_json()));
     case Operation::PreviewExperiment:
       return preview(found.argument, request, respond);
@@ -110,7 +115,7 @@ void Console::operate(const Found& found, const HttpRequest& request,
       const auto number = read_whole_number<std::uint64_t>(found.argument);
       if (number && work_->stop(*number)) return respond(json_answer(work_->as_json()));
       return respond(problem(404, "no-such-job", "Nothing to stop",
-                             "no run of that number waits or is under way"));
+                             "no queued or running job has this number"));
     }
     case Operation::GetRules:
     case Operation::GetLog:
@@ -127,22 +132,25 @@ void Console::operate_on_run(const Found& found, const HttpRequest& request,
                              const HttpResponder& respond) {
   auto run_dir = runs_.find(found.argument);
   if (!run_dir && runs_.refresh()) run_dir = runs_.find(found.argument);
-  if (!run_dir) return respond(no_such_run());
+  if (!run_dir)
+    return respond(problem(404, "no-such-run", "No such run", "/v1/runs lists their ids"));
   switch (found.operation) {
     case Operation::GetRun: {
       const auto picture = viewers_->picture(*run_dir);
       if (picture) return respond(json_answer(*picture));
-      return respond(problem(503, "too-many-runs", "Too many runs are being looked at",
-                             "close a page, or ask again in a minute"));
+      return respond(problem(503, "too-many-runs", "Too many runs are open",
+                             "close a page, or try again in a minute"));
     }
     case Operation::WatchRun:
       return watch(*run_dir, request, respond);
     case Operation::GetVerdict:
       return verdict(*run_dir, respond);
+    case Operation::GetExplanation:
+      return explain(*run_dir, respond);
     case Operation::StopRun:
-      if (work_->stop_run(found.argument)) return respond(json_answer(work_->as_json()));
+      if (work_->stop(work_->job_of(found.argument))) return respond(json_answer(work_->as_json()));
       return respond(problem(409, "not-ours", "This run cannot be stopped from here",
-                             "it is over, or was started elsewhere: end it there with Ctrl-C"));
+                             "it has ended or was started elsewhere: stop it there with Ctrl-C"));
     case Operation::MakeBundle:
       return make(Made::Bundle, *run_dir, respond);
     case Operation::MakeReport:
@@ -158,7 +166,7 @@ void Console::watch(const fs::path& run_dir, const HttpRequest& request,
                     const HttpResponder& respond) {
   if (!viewers_->has_room(run_dir))
     return respond(problem(503, "too-many-viewers", "Too many pages are open",
-                           "close one, or ask again in a minute"));
+                           "close one, or try again in a minute"));
   HttpResponse head;
   head.content_type = "text/event-stream";
   head.headers.emplace_back("X-Accel-Buffering", "no");  // nginx would keep events back
@@ -168,23 +176,29 @@ void Console::watch(const fs::path& run_dir, const HttpRequest& request,
 
 void Console::verdict(const fs::path& run_dir, const HttpResponder& respond) const {
   const auto text = runtime::read_whole_file(run_dir / "verdict.json", kMaxRecordFileBytes);
-  if (!text)
-    return respond(problem(404, "no-verdict", "There is no verdict",
-                           "the run goes on, or ended before its time"));
+  if (!text) return respond(no_verdict(404));
   respond(guarded({.body = std::string(text->begin(), text->end())}));
+}
+
+// In a child process: judging a long run here would block the emergency stop.
+void Console::explain(const fs::path& run_dir, const HttpResponder& respond) {
+  if (state_of(run_dir) != RunState::Finished) return respond(no_verdict(409));
+  const Status started = work_->explain(run_dir, [respond](int code, const std::string& words) {
+    if (code == 0 && Json::accept(words)) return respond(json_text_answer(words));
+    respond(problem(424, "not-made", "The run could not be explained", words));
+  });
+  if (!started) respond(busy(started.error()));
 }
 
 // ---- bundle and report ----
 
 void Console::make(Made what, const fs::path& run_dir, const HttpResponder& respond) {
-  if (state_of(run_dir) != RunState::Finished)
-    return respond(problem(409, "no-verdict", "This run has no verdict yet",
-                           "a bundle or a report is made of a finished run"));
+  if (state_of(run_dir) != RunState::Finished) return respond(no_verdict(409));
   const Status started = work_->make(what, run_dir, [respond](int code, const std::string& words) {
     if (code == 0) return respond(json_answer({{"made", true}}, 201));
-    respond(problem(424, "not-made", "It could not be made", words));
+    respond(problem(424, "not-made", "The file could not be created", words));
   });
-  if (!started) respond(problem(503, "busy", "Not now", started.error().message));
+  if (!started) respond(busy(started.error()));
 }
 
 void Console::download(Made what, const std::string& run_id, const HttpRequest& request,
@@ -195,7 +209,7 @@ void Console::download(Made what, const std::string& run_id, const HttpRequest& 
   std::error_code failed;
   const auto size = fs::file_size(path, failed);
   if (!download->file || failed)
-    return respond(problem(404, "not-made", "It was not made yet", "POST to this path makes it"));
+    return respond(problem(404, "not-made", "No such file yet", "POST to this path first"));
   HttpResponse head;
   head.content_type = what == Made::Bundle ? "application/x-tar" : "text/html; charset=utf-8";
   head.headers.emplace_back("Content-Length", std::to_string(size));
@@ -209,44 +223,41 @@ void Console::download(Made what, const std::string& run_id, const HttpRequest& 
 
 void Console::preview(const std::string& id, const HttpRequest& request,
                       const HttpResponder& respond) {
-  experiments_.refresh();
   const ExperimentFile* file = experiments_.find(id);
   if (file == nullptr) return respond(no_such_experiment());
   Json wanted = Json::object();
   for (const auto& [name, value] : request.query) wanted[name] = value;
   const Result<RunOrder> order = order_of(*file, wanted);
-  if (!order)
-    return respond(problem(400, "bad-request", "This cannot be previewed", order.error().message));
+  if (!order) return respond(problem(400, "bad-request", "Invalid request", order.error().message));
   const Status started = work_->preview(*order, [respond](int code, const std::string& words) {
     respond(json_answer({{"code", code}, {"said", words}}));
   });
-  if (!started) respond(problem(503, "busy", "Not now", started.error().message));
+  if (!started) respond(busy(started.error()));
 }
 
 Result<RunOrder> Console::ordered_run(const Json& wanted) {
-  if (!wanted.is_object() || !wanted.contains("experiment") || !wanted["experiment"].is_string())
-    return Error{ErrorKind::Usage, "no experiment is named"};
-  experiments_.refresh();
-  const ExperimentFile* file = experiments_.find(wanted["experiment"].get<std::string>());
-  if (file == nullptr) return Error{ErrorKind::Usage, "/v1/experiments lists them by their ids"};
+  const ExperimentFile* file = experiments_.find(string_member(wanted, "experiment"));
+  if (file == nullptr)
+    return Error{ErrorKind::Usage, "`experiment` must be an id that /v1/experiments lists"};
   if (!file->defect.empty()) return Error{ErrorKind::Usage, file->defect};
   return order_of(*file, wanted);
 }
 
 void Console::queue(const HttpRequest& request, const HttpResponder& respond) {
   const Json wanted = Json::parse(request.body, nullptr, false);
-  if (!wanted.is_object() || !wanted.contains("experiment") || !wanted["experiment"].is_string())
+  const std::string id = string_member(wanted, "experiment");
+  if (id.empty())
     return respond(problem(400, "bad-request", "The body names no experiment",
                            R"(send {"experiment": ID, "seed": N, "duration_s": N})"));
-  experiments_.refresh();
-  const ExperimentFile* file = experiments_.find(wanted["experiment"].get<std::string>());
+  const ExperimentFile* file = experiments_.find(id);
   if (file == nullptr) return respond(no_such_experiment());
   if (!file->defect.empty())
-    return respond(problem(422, "bad-experiment", "This file cannot run", file->defect));
+    return respond(problem(422, "bad-experiment", "Invalid experiment file", file->defect));
   Result<RunOrder> order = order_of(*file, wanted);
-  if (!order) return respond(problem(400, "bad-request", "This cannot run", order.error().message));
+  if (!order) return respond(problem(400, "bad-request", "Invalid request", order.error().message));
   const auto number = work_->queue(std::move(order).value());
-  if (!number) return respond(problem(409, "queue-full", "Not now", number.error().message));
+  if (!number)
+    return respond(problem(409, "queue-full", "The queue is full", number.error().message));
   respond(json_answer({{"number", *number}}, 202));
 }
 

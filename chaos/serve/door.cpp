@@ -54,23 +54,23 @@ Result<std::string> read_or_make_token(const std::filesystem::path& path, Entrop
     const std::string made = draw_secret(entropy);
     if (const Status written = runtime::write_file_durably(path, as_bytes(made + "\n"), 0600);
         !written)
-      return Error{ErrorKind::Preflight, "the token cannot be kept: " + written.error().message};
+      return Error{ErrorKind::Preflight, "the token cannot be saved: " + written.error().message};
     return made;
   }
   if (!S_ISREG(facts.st_mode) || (facts.st_mode & 077) != 0)
-    return Error{ErrorKind::Preflight,
-                 path.string() +
-                     ": others can read it, or it is no file: delete it, a new token "
-                     "is made at the next start"};
+    return Error{
+        ErrorKind::Preflight,
+        path.string() +
+            ": others can read it, or it is not a regular file: delete it to get a new token"};
   const auto text = runtime::read_whole_file(path, kMaxTokenFileBytes);
   if (!text) return Error{ErrorKind::Preflight, text.error().message};
   const std::string token(runtime::trimmed(
       std::string_view(reinterpret_cast<const char*>(text->data()), text->size())));
   const std::string line = token.substr(0, token.find_first_of("\r\n"));
   if (line.size() < kSecretBytes)
-    return Error{ErrorKind::Preflight, path.string() +
-                                           ": no token of 32 characters or more: "
-                                           "delete it, a new one is made"};
+    return Error{ErrorKind::Preflight,
+                 path.string() +
+                     ": the token is shorter than 32 characters: delete the file to get a new one"};
   return line;
 }
 
@@ -125,13 +125,22 @@ std::optional<crypto::Ed25519PublicKey> Door::key_of(const runtime::HttpRequest&
   return session == nullptr ? std::nullopt : session->key;
 }
 
-std::string Door::draw() {
-  return draw_secret(entropy_);
+std::string Door::issue(std::deque<Ticket>& tickets, std::size_t most, Instant until) {
+  std::string secret = draw_secret(entropy_);
+  tickets.push_back({digest(secret), until});
+  if (tickets.size() > most) tickets.pop_front();
+  return secret;
+}
+
+bool Door::redeem(std::deque<Ticket>& tickets, std::string_view secret, Instant now) {
+  const Hash32 given = digest(secret);
+  std::erase_if(tickets, [&](const Ticket& one) { return one.until < now; });
+  return std::erase_if(tickets, [&](const Ticket& one) { return one.secret == given; }) > 0;
 }
 
 std::string Door::begin_session(const runtime::HttpRequest& request,
                                 std::optional<crypto::Ed25519PublicKey> key) {
-  const std::string secret = draw();
+  const std::string secret = draw_secret(entropy_);
   sessions_.push_back({digest(secret), key});
   if (sessions_.size() > kMaxSessions) sessions_.pop_front();
   const std::string secure_origin = "https://" + std::string(request.header("host"));
@@ -140,20 +149,12 @@ std::string Door::begin_session(const runtime::HttpRequest& request,
 }
 
 std::string Door::make_link(Instant now) {
-  const std::string secret = draw();
-  links_.push_back({digest(secret), now + kLinkLives});
-  if (links_.size() > kMaxSessions) links_.pop_front();
-  return secret;
+  return issue(links_, kMaxSessions, now + kLinkLives);
 }
 
 std::optional<std::string> Door::open_by_link(const runtime::HttpRequest& request,
                                               std::string_view secret, Instant now) {
-  std::erase_if(links_, [&](const Link& link) { return link.until < now; });
-  const Hash32 given = digest(secret);
-  const auto found = std::find_if(links_.begin(), links_.end(),
-                                  [&](const Link& link) { return link.secret == given; });
-  if (found == links_.end()) return std::nullopt;
-  links_.erase(found);
+  if (!redeem(links_, secret, now)) return std::nullopt;
   return begin_session(request);
 }
 
@@ -164,10 +165,7 @@ std::optional<std::string> Door::open_by_token(const runtime::HttpRequest& reque
 }
 
 std::string Door::make_challenge(Instant now) {
-  std::string drawn = draw();
-  challenges_.push_back({digest(drawn), now + kChallengeLives});
-  if (challenges_.size() > kMaxChallenges) challenges_.pop_front();
-  return drawn;
+  return issue(challenges_, kMaxChallenges, now + kChallengeLives);
 }
 
 // The origin is signed, too: a page of another name that had somebody sign our challenge has got
@@ -177,13 +175,7 @@ std::optional<std::string> Door::open_by_key(const runtime::HttpRequest& request
                                              const crypto::Ed25519PublicKey& key,
                                              ByteSpan signature, Instant now) {
   const std::string origin(request.header("origin"));
-  if (!from_us(origin)) return std::nullopt;
-  const Hash32 given = digest(challenge);
-  const auto found = std::find_if(challenges_.begin(), challenges_.end(), [&](const Link& one) {
-    return one.secret == given && one.until >= now;
-  });
-  if (found == challenges_.end()) return std::nullopt;
-  challenges_.erase(found);
+  if (!from_us(origin) || !redeem(challenges_, challenge, now)) return std::nullopt;
   const std::string text = std::string(kSignInText) + origin + "\n" + challenge;
   if (!crypto::verify_ed25519(key, as_bytes(text), signature)) return std::nullopt;
   return begin_session(request, key);

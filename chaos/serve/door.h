@@ -69,11 +69,14 @@ class Door {
     Hash32 secret;
     std::optional<crypto::Ed25519PublicKey> key;
   };
-  struct Link {
+  // A link's secret or a challenge: valid once, for a limited time.
+  struct Ticket {
     Hash32 secret;
     Instant until;
   };
-  [[nodiscard]] std::string draw();
+  [[nodiscard]] std::string issue(std::deque<Ticket>& tickets, std::size_t most, Instant until);
+  [[nodiscard]] static bool redeem(std::deque<Ticket>& tickets, std::string_view secret,
+                                   Instant now);
   [[nodiscard]] std::string begin_session(const runtime::HttpRequest& request,
                                           std::optional<crypto::Ed25519PublicKey> key = {});
   [[nodiscard]] const Session* session_of(const runtime::HttpRequest& request) const;
@@ -84,7 +87,7 @@ class Door {
   std::string cookie_name_;
   EntropySource& entropy_;
   std::deque<Session> sessions_;
-  std::deque<Link> links_, challenges_;
+  std::deque<Ticket> links_, challenges_;
 };
 
 }  // namespace roulette::serve

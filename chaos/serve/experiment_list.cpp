@@ -72,7 +72,8 @@ void ExperimentList::look_into(const fs::path& folder, const std::string& prefix
   }
 }
 
-nlohmann::ordered_json ExperimentList::as_json() const {
+nlohmann::ordered_json ExperimentList::as_json() {
+  refresh();
   nlohmann::ordered_json rows = nlohmann::ordered_json::array();
   for (const auto& [id, file] : files_) {
     if (file.title.empty() && file.defect.empty()) continue;
@@ -88,7 +89,8 @@ nlohmann::ordered_json ExperimentList::as_json() const {
   return {{"experiments", std::move(rows)}, {"own_folder", own_.string()}};
 }
 
-const ExperimentFile* ExperimentList::find(const std::string& id) const {
+const ExperimentFile* ExperimentList::find(const std::string& id) {
+  refresh();
   const auto found = files_.find(id);
   return found == files_.end() || found->second.title.empty() ? nullptr : &found->second;
 }

@@ -31,11 +31,12 @@ class ExperimentList {
   ExperimentList(std::optional<std::filesystem::path> shipped, std::filesystem::path own)
       : shipped_(std::move(shipped)), own_(std::move(own)) {}
 
-  void refresh();
-  [[nodiscard]] nlohmann::ordered_json as_json() const;
-  [[nodiscard]] const ExperimentFile* find(const std::string& id) const;
+  // Both look at the folders again.
+  [[nodiscard]] nlohmann::ordered_json as_json();
+  [[nodiscard]] const ExperimentFile* find(const std::string& id);
 
  private:
+  void refresh();
   void look_into(const std::filesystem::path& folder, const std::string& prefix, bool shipped,
                  std::map<std::string, ExperimentFile>& found);
   std::optional<std::filesystem::path> shipped_;

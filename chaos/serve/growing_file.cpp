@@ -28,42 +28,36 @@ std::string_view behind_name(std::string_view line, std::string_view name) {
 
 }  // namespace
 
-GrowingFile::~GrowingFile() {
-  if (fd_ >= 0) ::close(fd_);
-}
-
 // Never a link, a pipe or a device: whoever can write into a run's folder must not make us wait, or
 // read for him what he cannot.
 Status GrowingFile::open() {
-  const int fd = ::open(path_.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-  if (fd < 0 && errno == ENOENT) return {};
-  if (fd < 0) return Error{ErrorKind::Io, path_.string() + ": " + strerror(errno)};
+  runtime::Descriptor fd(::open(path_.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
+  if (!fd && errno == ENOENT) return {};
+  if (!fd) return Error{ErrorKind::Io, path_.string() + ": " + strerror(errno)};
   struct stat facts {};
-  if (::fstat(fd, &facts) != 0 || !S_ISREG(facts.st_mode)) {
-    ::close(fd);
-    return Error{ErrorKind::Io, path_.string() + ": no ordinary file"};
-  }
-  fd_ = fd;
+  if (::fstat(fd.get(), &facts) != 0 || !S_ISREG(facts.st_mode))
+    return Error{ErrorKind::Io, path_.string() + ": not a regular file"};
+  fd_ = std::move(fd);
   return {};
 }
 
 std::uint64_t GrowingFile::size() const {
   struct stat facts {};
-  if (fd_ < 0 || ::fstat(fd_, &facts) != 0) return offset_;
+  if (!fd_ || ::fstat(fd_.get(), &facts) != 0) return offset_;
   return static_cast<std::uint64_t>(facts.st_size);
 }
 
 Result<std::size_t> GrowingFile::read_more(std::size_t most,
                                            const std::function<void(std::string_view)>& take) {
-  if (fd_ < 0) {
+  if (!fd_) {
     if (const Status opened = open(); !opened) return opened.error();
-    if (fd_ < 0) return std::size_t{0};
+    if (!fd_) return std::size_t{0};
   }
   static thread_local std::vector<char> room(kReadPieceBytes);
   std::size_t total = 0;
   while (total < most) {
-    const ssize_t got =
-        ::pread(fd_, room.data(), std::min(room.size(), most - total), static_cast<off_t>(offset_));
+    const ssize_t got = ::pread(fd_.get(), room.data(), std::min(room.size(), most - total),
+                                static_cast<off_t>(offset_));
     if (got < 0 && errno == EINTR) continue;
     if (got < 0) return Error{ErrorKind::Io, path_.string() + ": " + strerror(errno)};
     if (got == 0) break;

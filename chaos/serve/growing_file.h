@@ -12,21 +12,18 @@
 #include <string_view>
 
 #include "common/base/result.h"
+#include "common/runtime/descriptor.h"
 
 namespace roulette::serve {
 
 class GrowingFile {
  public:
   explicit GrowingFile(std::filesystem::path path) : path_(std::move(path)) {}
-  GrowingFile(const GrowingFile&) = delete;
-  GrowingFile& operator=(const GrowingFile&) = delete;
-  ~GrowingFile();
 
   // Reads at most `most` further bytes. Returns how many came: 0 at the end so far, and while there
   // is no such file. An error says why it cannot be read.
   [[nodiscard]] Result<std::size_t> read_more(std::size_t most,
                                               const std::function<void(std::string_view)>& take);
-  [[nodiscard]] bool opened() const { return fd_ >= 0; }
   [[nodiscard]] std::uint64_t bytes_read() const { return offset_; }
   // As it is now, or as it was when it was removed.
   [[nodiscard]] std::uint64_t size() const;
@@ -38,7 +35,7 @@ class GrowingFile {
   void take_lines(std::string_view piece, const std::function<void(std::string_view)>& take);
 
   std::filesystem::path path_;
-  int fd_ = -1;
+  runtime::Descriptor fd_;
   std::uint64_t offset_ = 0, skipped_ = 0;
   std::string begun_;  // a line without its end
   bool skipping_ = false;

@@ -35,6 +35,9 @@ inline constexpr std::size_t kMaxAbsences = 4096;  // the newest
 inline constexpr std::size_t kMaxProcesses = 512;
 inline constexpr std::size_t kMaxHealthChanges = 512;  // the newest
 inline constexpr std::size_t kMaxPhases = 64;
+inline constexpr std::size_t kMaxFaultsFollowed = 1 << 20;
+// `down` is written just before the fault that causes it. An older outage has another cause.
+inline constexpr Duration kDownBeforeFault = seconds(2);
 inline constexpr std::size_t kMaxBlocksKept = 64;  // whose payments a reorganisation may take back
 inline constexpr std::size_t kLatencyWindow = 1000;  // as the load's own p99_ms
 

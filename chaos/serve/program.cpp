@@ -11,19 +11,11 @@
 
 #include "common/base/utf8.h"
 
-extern char** environ;
-
 namespace roulette::serve {
 namespace {
 
 void send(int pidfd, int signal) {
   (void)::syscall(SYS_pidfd_send_signal, pidfd, signal, nullptr, 0);
-}
-
-std::vector<std::string> own_environment() {
-  std::vector<std::string> out;
-  for (char** entry = environ; *entry != nullptr; ++entry) out.emplace_back(*entry);
-  return out;
 }
 
 }  // namespace
@@ -34,12 +26,8 @@ Result<std::unique_ptr<Program>> Program::start(runtime::EventLoop& loop, chaos:
                                                 std::function<void(int)> ended) {
   std::error_code error;
   std::filesystem::remove(output, error);  // of an earlier server
-  chaos::SpawnRequest request;
-  request.argv = argv;
-  request.environment = own_environment();
-  request.work_dir = std::filesystem::current_path(error).string();
-  request.output_path = output.string();
-  const Result<chaos::Spawned> spawned = spawner.spawn(request);
+  const Result<chaos::Spawned> spawned = spawner.spawn(
+      {.argv = argv, .environment = chaos::own_environment(), .output_path = output.string()});
   if (!spawned) return spawned.error();
   return std::unique_ptr<Program>(new Program(loop, spawned->pidfd, std::move(ended)));
 }

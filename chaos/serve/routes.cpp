@@ -13,6 +13,7 @@ constexpr Route kRoutes[] = {
     {Operation::GetRun, "GET", "/v1/runs/{id}"},
     {Operation::WatchRun, "GET", "/v1/runs/{id}/events"},
     {Operation::GetVerdict, "GET", "/v1/runs/{id}/verdict"},
+    {Operation::GetExplanation, "GET", "/v1/runs/{id}/explanation"},
     {Operation::StopRun, "POST", "/v1/runs/{id}/stop"},
     {Operation::MakeBundle, "POST", "/v1/runs/{id}/bundle"},
     {Operation::GetBundle, "GET", "/v1/runs/{id}/bundle"},

@@ -17,6 +17,7 @@ enum class Operation : std::uint8_t {
   GetRun,
   WatchRun,
   GetVerdict,
+  GetExplanation,
   StopRun,
   MakeBundle,
   GetBundle,

@@ -2,12 +2,14 @@
 #include "chaos/serve/rules.h"
 
 #include <algorithm>
+#include <ctime>
 
 #include <sys/stat.h>
 
-#include "chaos/govern/acts.h"
 #include "chaos/govern/lever.h"
 #include "chaos/govern/people_change.h"
+#include "chaos/govern/plan_facts.h"
+#include "chaos/govern/search_plan.h"
 
 namespace roulette::serve {
 namespace {
@@ -29,12 +31,21 @@ Json lever_json(const std::filesystem::path& folder, const govern::Standing& sta
           {"who", known && !known->who.empty() ? Json(known->who) : Json(nullptr)}};
 }
 
+const char* plan_state(const govern::Standing& standing, const govern::Plan& plan) {
+  const std::int64_t now = std::max<std::int64_t>(std::time(nullptr), standing.last_at());
+  if (plan.run != 0 && !plan.facts.contains(govern::kSearch)) return "used";
+  if (plan.facts.at("until") <= now) return "expired";
+  if (plan.approvers.size() < standing.people().approvals_needed) return "needs-approval";
+  return plan.facts.at("from") > now ? "not-yet-valid" : "usable";
+}
+
 Json plans_json(const govern::Standing& standing) {
   Json out = Json::array();
   for (const auto& [number, plan] : standing.plans()) {
-    if (plan.run != 0 && plan.seeds.empty()) continue;
-    Json one{{"number", number}, {"by", plan.by}, {"used", plan.run != 0}};
-    for (const auto& [key, value] : plan.facts.items()) one[key] = value;
+    Json one = plan.facts;
+    one.update({{"number", number}, {"by", plan.by}, {"used", plan.run != 0}});
+    one["state"] = plan_state(standing, plan);
+    one["sentence"] = govern::plan_sentence(plan.facts);
     one["approvers"] = plan.approvers;
     out.push_back(std::move(one));
   }
@@ -116,7 +127,7 @@ Result<Json> Rules::carry_out(const Key& key, const std::string& text, ByteSpan 
     return draft.key == key && draft.text == text;
   });
   if (found == drafts_.end())
-    return Error{ErrorKind::Preflight, "this was not drafted for you, or too long ago"};
+    return Error{ErrorKind::Preflight, "this draft is unknown or has expired: request a new one"};
   const Act act = std::move(found->act);
   drafts_.erase(found);
   const auto written = govern::add_signed_entry(seat_, text, signature, act.within);

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <cstdlib>
+#include <utility>
 
 #include <nlohmann/json.hpp>
 
@@ -131,10 +133,31 @@ Json WatchedRun::plan_json() const {
   if (!plan_) return out;
   out["title"] = plan_->title;
   out["of_own_system"] = outline_.approval_scope == "system";  // a released key, for old clients
-  out["duration_s"] = plan_->workload.duration_s;
+  out["duration_s"] =
+      picture_.settings() ? picture_.settings()->duration_s : plan_->workload.duration_s;
   out["undisturbed_s"] = plan_->workload.undisturbed_s;
   out["expect"] = chaos::expectation_name(plan_->expect);
   return out;
+}
+
+// The next fault is the first one that is not due yet. After that it is the last one that is due
+// but still waits, for its kill point or for room in the blast radius.
+Json WatchedRun::schedule_json(std::int64_t now_us) const {
+  const std::optional<std::int64_t> load_us = picture_.load_begin_us();
+  if (!schedule_ || !load_us || state_ != RunState::Live) return nullptr;
+  Json next;
+  std::optional<std::pair<bool, std::int64_t>> nearest;
+  for (const chaos::FaultInstance& fault : schedule_->instances) {
+    const std::int64_t due_ms = ms(*load_us) + fault.at_ms.value_or(0);
+    const std::pair distance(due_ms < ms(now_us), std::abs(due_ms - ms(now_us)));
+    if (picture_.injected().contains(fault.id) || (nearest && *nearest <= distance)) continue;
+    nearest = distance;
+    next = {{"text", fault_sentence(fault)}, {"due_ms", due_ms}};
+  }
+  return {{"faults", schedule_->instances.size()},
+          {"injected", picture_.injected().size()},
+          {"next", std::move(next)},
+          {"load_ends_ms", ms(*load_us) + std::int64_t{plan_->workload.duration_s} * 1000}};
 }
 
 Json WatchedRun::stop_json() const {
@@ -156,9 +179,9 @@ Json WatchedRun::stop_json() const {
 Json WatchedRun::read_json() const {
   std::uint64_t read = 0, all = 0, skipped = 0;
   for (const Source& source : sources_) {
-    read += source.file->bytes_read();
-    all += source.file->size();
-    skipped += source.file->lines_skipped();
+    read += source.file.bytes_read();
+    all += source.file.size();
+    skipped += source.file.lines_skipped();
   }
   return {{"whole", caught_up_},
           {"share", all == 0 ? 0.0 : rounded(static_cast<double>(read) / static_cast<double>(all))},
@@ -174,13 +197,16 @@ Json WatchedRun::facts_json(Instant now) const {
   if (!p.knows_blocks()) totals["confirmed"] = nullptr;
   Json phases = Json::array();
   for (const Phase& phase : p.phases()) phases.push_back({phase.name, ms(phase.at_us)});
-  const bool live = state_ == RunState::Live;
+  const bool live = state_ == RunState::Live && p.begin_us() > 0;
+  const std::int64_t now_us = live ? now.us - p.begin_us() : p.last_us();
   const bool sees_sent = std::count(outline_.steps.begin(), outline_.steps.end(), "sent") > 0;
   const auto usual = p.usual_per_s(sees_sent ? Step::Sent : Step::Accepted);
   return {{"id", dir_.filename().string()},
           {"state", run_state_name(state_)},
           {"begin_unix_ms", ms_or_null(p.begin_wall_us())},
-          {"now_ms", ms(live && p.begin_us() > 0 ? now.us - p.begin_us() : p.last_us())},
+          {"now_ms", ms(now_us)},
+          {"begin_t_us", p.begin_us()},
+          {"schedule", schedule_json(now_us)},
           {"last_ms", ms(p.last_us())},
           {"read", read_json()},
           {"plan", plan_json()},
@@ -210,9 +236,12 @@ Json WatchedRun::as_json(Instant now, const Seen& seen) const {
   const bool whole = seen.series_width != series.width_us();
   Json out = facts_json(now);
   out["whole"] = whole;
-  out["absences"] = Json::array();
-  for (const Absence& one : picture_.absences())
-    if (whole || one.changed > seen.version) out["absences"].push_back(absence_json(one));
+  for (const char* list : {"absences", "planned_absences"}) out[list] = Json::array();
+  for (const Absence& one : picture_.absences()) {
+    if (!whole && one.changed <= seen.version) continue;
+    out["absences"].push_back(absence_json(one));
+    if (one.planned) out["planned_absences"].push_back(one.id);
+  }
   out["series"] = buckets_json(series.width_us(), 0, series.buckets(),
                                whole ? kMaxBuckets : kBucketsThatChange);
   out["recent"] = buckets_json(1'000'000, picture_.recent().first(), picture_.recent().buckets(),

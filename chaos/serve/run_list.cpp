@@ -8,7 +8,7 @@
 
 #include "chaos/serve/growing_file.h"
 #include "chaos/serve/limits.h"
-#include "chaos/serve/viewers.h"
+#include "common/base/json_text.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::serve {
@@ -178,7 +178,7 @@ Json RunList::as_json() const {
 }
 
 const std::string& RunList::as_text() {
-  if (text_.empty()) text_ = json_text(as_json());
+  if (text_.empty()) text_ = json_line(as_json());
   return text_;
 }
 

@@ -2,11 +2,15 @@
 #include "chaos/serve/run_picture.h"
 
 #include <algorithm>
+#include <array>
+#include <utility>
 
 #include <nlohmann/json.hpp>
 
 #include "chaos/serve/growing_file.h"
 #include "chaos/serve/limits.h"
+#include "chaos/stats/quantile.h"
+#include "common/base/json_text.h"
 
 namespace roulette::serve {
 namespace {
@@ -24,11 +28,7 @@ std::uint64_t name_of(std::string_view text) {
 }
 
 std::string text_of(const json& line, const char* name) {
-  const auto found = line.find(name);
-  if (found == line.end() || !found->is_string()) return "";
-  std::string text = found->get<std::string>();
-  if (text.size() > kMaxWordsKept) text.resize(kMaxWordsKept);
-  return text;
+  return string_member(line, name).substr(0, kMaxWordsKept);
 }
 
 // A coordinator that lives and says that it cannot serve lacks others, a quorum or a ledger, who
@@ -45,17 +45,8 @@ bool asks_for_payment(std::string_view intent) {
 }  // namespace
 
 const char* standing_name(Standing standing) {
-  switch (standing) {
-    case Standing::Starting:
-      return "starting";
-    case Standing::Up:
-      return "up";
-    case Standing::Away:
-      return "away";
-    case Standing::Ended:
-      return "ended";
-  }
-  return "";
+  constexpr std::array kNames{"starting", "up", "away", "ended"};
+  return kNames.at(static_cast<std::size_t>(standing));
 }
 
 std::int64_t RunPicture::since_begin(std::string_view line) {
@@ -128,7 +119,10 @@ void RunPicture::take_tool_event(std::string_view event, const std::string& text
   const json line = json::parse(text, nullptr, false);
   if (!line.is_object()) return;
   const std::string name = text_of(line, "name");
+  if (event == "phase" && line.value("seed", json()).is_number_unsigned())
+    settings_ = {line.at("seed"), static_cast<std::uint32_t>(number_field(text, "duration_s"))};
   if (event == "phase") return enter_phase(name, at);
+  if (event == "fault") return take_fault(text, name, at);
   if (event == "not_started") not_started_ = text_of(line, "why");
   if (event == "spawned") {
     supervised_ = true;
@@ -147,19 +141,37 @@ void RunPicture::take_tool_event(std::string_view event, const std::string& text
         known != nullptr && (known->standing == Standing::Up || known->unusable))
       leave(name, "exited", at);
     Process* one = process(name, at);
-    if (one != nullptr && !line.value("asked", true)) ++one->unasked_exits;
-  } else if (event == "fault" && !supervised_) {
-    const std::string moment = text_of(line, "moment");
+    if (one == nullptr || line.value("asked", true)) return;
+    ++one->unasked_exits;
+    one->faulted = false;
+    if (Absence* absence = changed_absence(*one)) absence->planned = false;
+  }
+}
+
+void RunPicture::take_fault(std::string_view line, const std::string& name, std::int64_t at) {
+  const std::string_view moment = text_field(line, "moment"), point = text_field(line, "point");
+  if (moment == "sent" && injected_.size() < kMaxFaultsFollowed)
+    injected_.insert(number_field(line, "fault_id"));
+  if (!supervised_) {
+    // A tap holds or drops one message at its point, and stays up.
+    if (point.starts_with(name + ".") && !point.ends_with(".at_time")) return;
     if (moment == "sent" || moment == "reaped" || moment == "stopped")
-      change(name, Standing::Away, "struck", at);
+      change(name, Standing::Away, "fault injected", at);
     if (moment == "ready" || moment == "continued") change(name, Standing::Up, "", at);
   }
+  const auto found = processes_.find(name);
+  if (found == processes_.end()) return;
+  Process& one = found->second;
+  if (moment == "ready" || moment == "continued" || moment == "token_back") one.faulted = false;
+  if (moment != "sent" && moment != "hit") return;
+  if (one.standing == Standing::Up) one.faulted = moment == "sent";  // `down` may follow
+  if (one.standing != Standing::Away || at - one.since_us > kDownBeforeFault.us) return;
+  if (Absence* absence = changed_absence(one)) absence->planned = true;
 }
 
 void RunPicture::take_health(const json& line, std::int64_t at) {
   const auto count = [&](const char* name) {
-    const auto found = line.find(name);
-    return found != line.end() && found->is_number_unsigned() ? found->get<std::uint32_t>() : 0U;
+    return static_cast<std::uint32_t>(unsigned_member(line, name));
   };
   ++version_;
   health_.push_back(
@@ -174,6 +186,7 @@ void RunPicture::take_health(const json& line, std::int64_t at) {
 
 void RunPicture::enter_phase(const std::string& name, std::int64_t at) {
   ++version_;
+  if (name == kUndisturbed) load_begin_us_ = at;
   if (phases_.size() < kMaxPhases) phases_.push_back({name, at});
 }
 
@@ -195,14 +208,17 @@ void RunPicture::change(const std::string& name, Standing standing, const std::s
   one->unusable = false;
   if (one->standing == standing && (standing == Standing::Up || one->open_absence)) return;
   ++version_;
-  close_absence(*one, at);
+  if (Absence* absence = changed_absence(*one)) absence->to_us = at;
+  one->open_absence.reset();
+  const bool planned = std::exchange(one->faulted, false) && standing == Standing::Away;
   one->standing = standing;
   one->since_us = at;
   one->why = why;
   if (standing == Standing::Up) return;
   if (standing == Standing::Away) ++one->absences;
   one->open_absence = next_absence_++;
-  absences_.push_back({*one->open_absence, name, why, standing, at, std::nullopt, version_});
+  absences_.push_back(
+      {*one->open_absence, name, why, standing, at, std::nullopt, version_, planned});
   if (absences_.size() <= kMaxAbsences) return;
   absences_.pop_front();
   ++absences_left_out_;
@@ -227,14 +243,13 @@ void RunPicture::mark_unusable(std::int64_t at) {
   }
 }
 
-void RunPicture::close_absence(Process& one, std::int64_t at) {
-  if (!one.open_absence) return;
-  const std::uint64_t id = *one.open_absence;
-  one.open_absence.reset();
-  if (absences_.empty() || id < absences_.front().id) return;
-  Absence& absence = absences_[static_cast<std::size_t>(id - absences_.front().id)];
-  absence.to_us = at;
-  absence.changed = version_;
+// Its open absence, which the caller changes; null if there is none, or it is no longer kept.
+Absence* RunPicture::changed_absence(const Process& one) {
+  if (!one.open_absence || absences_.empty() || *one.open_absence < absences_.front().id)
+    return nullptr;
+  Absence& absence = absences_[static_cast<std::size_t>(*one.open_absence - absences_.front().id)];
+  absence.changed = ++version_;
+  return &absence;
 }
 
 // ---- payments: the clients' word ----
@@ -292,24 +307,20 @@ void RunPicture::accepted(std::uint64_t key, std::string_view id, std::int64_t a
   if (phase == "disturbed") disturbed_.add(took);
   newest_ms_.push_back(static_cast<double>(took) / 1000.0);
   if (newest_ms_.size() > kLatencyWindow) newest_ms_.pop_front();
-  if (id.empty()) return;  // of somebody's own system: its chain says at the end who was paid
+  if (id.empty()) return;  // no later step can be matched to it
   const std::uint64_t payment = name_of(id);
   const auto early = early_.find(payment);
-  if (early != early_.end()) {
-    const Early seen = early->second;
-    early_.erase(early);
-    if (seen.is_signed || seen.sent) count(Step::Signed, at);
-    if (seen.sent) {
-      last_sent_us_ = std::max(last_sent_us_, seen.at_us);
-      return count(Step::Sent, at);
-    }
-    if (accepted_.size() < kMaxOpenPayments) accepted_[payment] = {at, seen.is_signed};
-    return;
-  }
-  if (accepted_.size() < kMaxOpenPayments)
-    accepted_[payment] = {at, false};
-  else
+  const Early seen = early == early_.end() ? Early() : early->second;
+  early_.erase(payment);
+  if (seen.is_signed) count(Step::Signed, at);
+  if (seen.sent) {
+    last_sent_us_ = std::max(last_sent_us_, seen.at_us);
+    count(Step::Sent, at);
+  } else if (accepted_.size() < kMaxOpenPayments) {
+    accepted_[payment] = {at, seen.is_signed};
+  } else {
     ++given_up_;
+  }
 }
 
 void RunPicture::note_outcome(std::int64_t at, bool error) {
@@ -391,12 +402,8 @@ double RunPicture::error_rate() const {
 }
 
 double RunPicture::p99_ms() const {
-  if (newest_ms_.empty()) return 0;
-  std::vector<double> sorted(newest_ms_.begin(), newest_ms_.end());
-  const auto at =
-      static_cast<std::ptrdiff_t>(std::min(sorted.size() - 1, sorted.size() * 99 / 100));
-  std::nth_element(sorted.begin(), sorted.begin() + at, sorted.end());
-  return sorted[static_cast<std::size_t>(at)];
+  return stats::quantile(std::vector(newest_ms_.begin(), newest_ms_.end()), 0.99,
+                         stats::Tie::Upper);
 }
 
 }  // namespace roulette::serve

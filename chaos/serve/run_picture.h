@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -31,6 +32,7 @@ struct Process {
   std::uint64_t absences = 0, unasked_exits = 0;
   std::optional<std::uint64_t> open_absence;
   bool unusable = false;  // away according to a `health` event alone
+  bool faulted = false;   // a fault was injected while it was up: its next outage is planned
 };
 
 inline constexpr char kQuorumGroup[] = "signer";  // whose size and threshold `health` reports
@@ -49,6 +51,13 @@ struct Absence {
   std::int64_t from_us = 0;
   std::optional<std::int64_t> to_us;
   std::uint64_t changed = 0;  // the picture's version then
+  bool planned = false;       // caused by a fault of the schedule
+};
+
+// What --seed and --duration may have changed, which experiment.yaml does not show.
+struct Settings {
+  std::uint64_t seed = 0;
+  std::uint32_t duration_s = 0;
 };
 
 struct Phase {
@@ -84,6 +93,9 @@ class RunPicture {
   [[nodiscard]] const std::deque<HealthChange>& health() const { return health_; }
   [[nodiscard]] const std::vector<Phase>& phases() const { return phases_; }
   [[nodiscard]] const std::string& not_started() const { return not_started_; }  // why, or empty
+  [[nodiscard]] std::optional<std::int64_t> load_begin_us() const { return load_begin_us_; }
+  [[nodiscard]] const std::optional<Settings>& settings() const { return settings_; }
+  [[nodiscard]] const std::set<std::int64_t>& injected() const { return injected_; }  // fault ids
   [[nodiscard]] const Series& series() const { return series_; }
   [[nodiscard]] const RecentSeconds& recent() const { return recent_; }
   // Grows with every change of who is up or of the phase.
@@ -129,6 +141,7 @@ class RunPicture {
   [[nodiscard]] std::int64_t since_begin(std::string_view line);
   void count(Step step, std::int64_t at_us, std::uint32_t number = 1);
   void take_tool_event(std::string_view event, const std::string& line, std::int64_t at_us);
+  void take_fault(std::string_view line, const std::string& name, std::int64_t at_us);
   void take_health(const nlohmann::json& line, std::int64_t at_us);
   void take_step(std::string_view line, std::int64_t at_us, bool sent);
   void take_block(std::string_view line, std::int64_t at_us);
@@ -141,7 +154,7 @@ class RunPicture {
               std::int64_t at_us);
   void leave(const std::string& name, const std::string& why, std::int64_t at_us);
   void mark_unusable(std::int64_t at_us);
-  void close_absence(Process& process, std::int64_t at_us);
+  Absence* changed_absence(const Process& process);
   Process* process(const std::string& name, std::int64_t at_us);
 
   bool with_clients_;
@@ -154,7 +167,10 @@ class RunPicture {
   std::map<std::string, std::string> unusable_;  // by the last `health` event, with why
   std::vector<Phase> phases_;
   std::string not_started_;
-  bool supervised_ = false;  // the tool tells who is up; of somebody's own system only faults do
+  std::optional<std::int64_t> load_begin_us_;
+  std::optional<Settings> settings_;
+  std::set<std::int64_t> injected_;
+  bool supervised_ = false;  // `up` and `down` events are written; otherwise only faults tell
 
   Series series_;
   RecentSeconds recent_;

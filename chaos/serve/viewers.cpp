@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "chaos/serve/limits.h"
+#include "common/base/json_text.h"
 
 namespace roulette::serve {
 namespace {
@@ -11,14 +12,10 @@ namespace {
 namespace fs = std::filesystem;
 
 std::string event_of(const nlohmann::ordered_json& value) {
-  return "data: " + json_text(value) + "\n\n";
+  return "data: " + json_line(value) + "\n\n";
 }
 
 }  // namespace
-
-std::string json_text(const nlohmann::ordered_json& value) {
-  return value.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
-}
 
 Viewers::Viewers(runtime::EventLoop& loop) : loop_(loop), timer_(loop, [this] { look(); }) {}
 
@@ -75,9 +72,7 @@ void Viewers::look() {
     return run.second->viewers.empty() && run.second->asked + kWatchedAfterLastLook < now;
   });
   Duration wait = kLookInterval;
-  bool any = false;
   for (const auto& [dir, one] : runs_) {
-    any = true;
     if (one->run.done()) continue;
     if (one->run.look())
       wait = std::min(wait, one->run.state() == RunState::Live ? kCatchUpLive : kCatchUpEnded);
@@ -86,7 +81,7 @@ void Viewers::look() {
   const Instant end = loop_.now();
   if (wait == kLookInterval)
     wait = std::clamp((end - now) * kRestPerLook, kLookInterval, kLongestRest);
-  if (any) timer_.arm(end + wait);
+  if (!runs_.empty()) timer_.arm(end + wait);
 }
 
 void Viewers::tell(Watched& one) {

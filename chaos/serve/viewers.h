@@ -49,7 +49,4 @@ class Viewers {
   std::map<std::string, std::unique_ptr<Watched>> runs_;  // by folder
 };
 
-// JSON on one line; bytes that are no text are shown as such.
-[[nodiscard]] std::string json_text(const nlohmann::ordered_json& value);
-
 }  // namespace roulette::serve

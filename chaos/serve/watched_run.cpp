@@ -2,10 +2,10 @@
 #include "chaos/serve/watched_run.h"
 
 #include <algorithm>
+#include <array>
 
 #include <fcntl.h>
 #include <sys/file.h>
-#include <unistd.h>
 #include <nlohmann/json.hpp>
 
 #include "chaos/serve/limits.h"
@@ -27,11 +27,8 @@ bool there(const fs::path& path) {
 // Asked for without waiting and given back at once. The tool takes it before it writes its log, so
 // that a run that begins never finds it taken by us.
 bool somebody_holds(const fs::path& lock) {
-  const int fd = ::open(lock.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-  if (fd < 0) return false;
-  const bool held = ::flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
-  ::close(fd);
-  return held;
+  const runtime::Descriptor fd(::open(lock.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
+  return fd && ::flock(fd.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
 }
 
 // `roulette up` has no experiment and no clients. Its signers are in group.json; its other groups
@@ -53,15 +50,8 @@ chaos::Outline outline_without_experiment(const json& group) {
 }  // namespace
 
 const char* run_state_name(RunState state) {
-  switch (state) {
-    case RunState::Live:
-      return "live";
-    case RunState::Finished:
-      return "finished";
-    case RunState::Broken:
-      return "broken";
-  }
-  return "";
+  constexpr std::array kNames{"live", "finished", "broken"};
+  return kNames.at(static_cast<std::size_t>(state));
 }
 
 RunState state_of(const fs::path& run_dir) {
@@ -85,9 +75,9 @@ WatchedRun::WatchedRun(fs::path run_dir)
 }
 
 void WatchedRun::add_source(const fs::path& path, bool of_clients) {
-  const auto same = [&](const Source& source) { return source.file->path() == path; };
+  const auto same = [&](const Source& source) { return source.file.path() == path; };
   if (std::any_of(sources_.begin(), sources_.end(), same)) return;
-  sources_.push_back({std::make_unique<GrowingFile>(path), of_clients, 0, false});
+  sources_.push_back({GrowingFile(path), of_clients, 0, false});
 }
 
 // The logs of those who tell where a payment is; signers' are ten times as long and say no more.
@@ -127,7 +117,7 @@ WatchedRun::Source* WatchedRun::next_source() {
 }
 
 bool WatchedRun::read_some(Source& source) {
-  const auto got = source.file->read_more(kReadPieceBytes, [&](std::string_view line) {
+  const auto got = source.file.read_more(kReadPieceBytes, [&](std::string_view line) {
     if (source.of_clients)
       picture_.take_client_record(line);
     else
@@ -152,6 +142,11 @@ bool WatchedRun::look() {
     if (read_some(*source)) read += kReadPieceBytes;
   }
   caught_up_ = true;
+  if (state_ == RunState::Live && plan_ && picture_.settings() && !schedule_) {
+    plan_->seed = picture_.settings()->seed;
+    plan_->workload.duration_s = picture_.settings()->duration_s;
+    schedule_ = chaos::draw_schedule(*plan_);
+  }
   // Who still writes still runs. What was written until its end is read behind it.
   if (state_ != RunState::Live || read > 0) return false;
   state_ = state_of(dir_);

@@ -7,7 +7,6 @@
 
 #include <cstdint>
 #include <filesystem>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -49,7 +48,7 @@ class WatchedRun {
 
  private:
   struct Source {
-    std::unique_ptr<GrowingFile> file;
+    GrowingFile file;
     bool of_clients = false;
     std::int64_t reached_us = 0;
     bool at_end = false;
@@ -61,6 +60,7 @@ class WatchedRun {
   bool read_some(Source& source);
   [[nodiscard]] nlohmann::ordered_json facts_json(Instant now) const;
   [[nodiscard]] nlohmann::ordered_json plan_json() const;
+  [[nodiscard]] nlohmann::ordered_json schedule_json(std::int64_t now_us) const;
   [[nodiscard]] nlohmann::ordered_json read_json() const;
   [[nodiscard]] nlohmann::ordered_json stop_json() const;
 
@@ -74,6 +74,7 @@ class WatchedRun {
   RunPicture picture_;
   std::optional<chaos::Experiment> plan_;
   chaos::Outline outline_;
+  std::optional<chaos::Schedule> schedule_;  // of a live run, drawn again from its seed
 };
 
 }  // namespace roulette::serve

@@ -2,8 +2,8 @@
 #include "chaos/serve/work.h"
 
 #include <algorithm>
+#include <array>
 
-#include "chaos/serve/limits.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::serve {
@@ -16,6 +16,7 @@ constexpr std::size_t kMaxShortPrograms = 4;
 constexpr Duration kFolderLook = milliseconds(250);
 constexpr std::string_view kFolderLine = "run folder: ";
 constexpr char kKeyEnding[] = ".pem";
+constexpr std::array kJobStates{"waiting", "running", "stopping", "ended", "withdrawn"};
 
 }  // namespace
 
@@ -33,22 +34,6 @@ Status Work::open() {
     if (std::error_code gone; at->path().extension() == kKeyEnding) fs::remove(at->path(), gone);
   if (fs::is_directory(folder_, unused)) return {};
   return runtime::create_folder_durably(folder_);
-}
-
-const char* Work::name_of(JobState state) {
-  switch (state) {
-    case JobState::Waiting:
-      return "waiting";
-    case JobState::Running:
-      return "running";
-    case JobState::Stopping:
-      return "stopping";
-    case JobState::Ended:
-      return "ended";
-    case JobState::Withdrawn:
-      return "withdrawn";
-  }
-  return "";
 }
 
 // ---- runs ----
@@ -86,8 +71,8 @@ Result<std::uint64_t> Work::queue(RunOrder order) {
   const auto waiting = std::count_if(jobs_.begin(), jobs_.end(),
                                      [](const Job& one) { return one.state == JobState::Waiting; });
   if (static_cast<std::size_t>(waiting) >= kMaxJobsWaiting)
-    return Error{ErrorKind::Refused, std::to_string(waiting) + " runs wait already: take one out"};
-  ++version_;
+    return Error{ErrorKind::Refused,
+                 std::to_string(waiting) + " runs are queued: remove one first"};
   const std::uint64_t number = next_++;
   jobs_.push_back({number, std::move(order), JobState::Waiting, "", std::nullopt, ""});
   if (jobs_.size() > kMaxJobsRemembered) jobs_.pop_front();
@@ -125,7 +110,6 @@ void Work::begin_next() {
   const auto next = std::find_if(jobs_.begin(), jobs_.end(),
                                  [](const Job& one) { return one.state == JobState::Waiting; });
   if (next == jobs_.end()) return;
-  ++version_;
   const std::uint64_t number = next->number;
   auto started = Program::start(loop_, spawner_, run_arguments(next->order), output_of(*next),
                                 [this, number](int code) { ended(number, code); });
@@ -153,13 +137,11 @@ void Work::note_folder() {
     return folder_timer_.arm(loop_.now() + kFolderLook);
   const std::size_t from = at + kFolderLine.size();
   one->run_id = fs::path(words.substr(from, end - from)).filename().string();
-  ++version_;
 }
 
 void Work::ended(std::uint64_t number, int code) {
   note_folder();
   run_.reset();
-  ++version_;
   if (Job* one = job(number); one != nullptr) {
     one->state = JobState::Ended;
     one->code = code;
@@ -182,13 +164,7 @@ bool Work::stop(std::uint64_t number) {
   } else {
     return false;
   }
-  ++version_;
   return true;
-}
-
-bool Work::stop_run(const std::string& run_id) {
-  const Job* one = job(running_);
-  return run_ && one != nullptr && one->run_id == run_id && stop(running_);
 }
 
 void Work::finish(std::function<void()> finished) {
@@ -207,7 +183,7 @@ Json Work::as_json() const {
          {"file", one->order.file.filename().string()},
          {"seed", one->order.seed ? Json(*one->order.seed) : Json(nullptr)},
          {"duration_s", one->order.duration_s ? Json(*one->order.duration_s) : Json(nullptr)},
-         {"state", name_of(one->state)},
+         {"state", kJobStates.at(static_cast<std::size_t>(one->state))},
          {"order", one->order.order != 0 ? Json(one->order.order) : Json(nullptr)},
          {"run", one->run_id.empty() ? Json(nullptr) : Json(one->run_id)},
          {"code", one->code ? Json(*one->code) : Json(nullptr)},
@@ -217,19 +193,22 @@ Json Work::as_json() const {
 
 // ---- previews, bundles, reports ----
 
-Status Work::start_short(std::vector<std::string> argv, Duration limit, Said said) {
+Status Work::start_short(std::vector<std::string> argv, Duration limit, Said said,
+                         std::size_t most_output) {
   if (short_.size() >= kMaxShortPrograms)
-    return Error{ErrorKind::Refused, "several such things are being made: try again in a moment"};
+    return Error{ErrorKind::Refused,
+                 "too many previews or reports are in progress: try again shortly"};
   const std::uint64_t number = next_short_++;
   const fs::path output = folder_ / ("short-" + std::to_string(number) + ".log");
-  auto started = Program::start(loop_, spawner_, argv, output,
-                                [this, number, output, said = std::move(said)](int code) {
-                                  const std::string words = last_words(output, kMaxOutputShown);
-                                  std::error_code unused;
-                                  fs::remove(output, unused);
-                                  short_.erase(number);
-                                  said(code, words);
-                                });
+  auto started =
+      Program::start(loop_, spawner_, argv, output,
+                     [this, number, output, most_output, said = std::move(said)](int code) {
+                       const std::string words = last_words(output, most_output);
+                       std::error_code unused;
+                       fs::remove(output, unused);
+                       short_.erase(number);
+                       said(code, words);
+                     });
   if (!started) return started.error();
   (*started)->end_within(limit);
   short_[number] = std::move(started).value();
@@ -240,6 +219,11 @@ Status Work::preview(const RunOrder& order, Said said) {
   std::vector<std::string> argv = run_arguments(order);
   argv.insert(argv.begin() + 2, "--dry-run");
   return start_short(std::move(argv), kPreviewLimit, std::move(said));
+}
+
+Status Work::explain(const fs::path& run_dir, Said said) {
+  return start_short({tool_.string(), "explain", "--json", "--", run_dir.string()}, kMakeLimit,
+                     std::move(said), kMaxRecordFileBytes);
 }
 
 fs::path Work::made_file(Made what, const std::string& run_id) const {

@@ -18,7 +18,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/process/spawner.h"
-#include "chaos/serve/experiment_list.h"
+#include "chaos/serve/limits.h"
 #include "chaos/serve/program.h"
 #include "common/base/result.h"
 #include "common/runtime/event_loop.h"
@@ -53,14 +53,12 @@ class Work {
   [[nodiscard]] std::uint64_t order_of(std::uint64_t job);
   // A run that waits leaves the queue, one under way ends in order. False: no such one.
   [[nodiscard]] bool stop(std::uint64_t number);
-  [[nodiscard]] bool stop_run(const std::string& run_id);
   [[nodiscard]] nlohmann::ordered_json as_json() const;
-  // Grows with every change of the queue.
-  [[nodiscard]] std::uint64_t version() const { return version_; }
 
   // What --dry-run says, and its exit code.
   using Said = std::function<void(int code, std::string words)>;
   [[nodiscard]] Status preview(const RunOrder& order, Said said);
+  [[nodiscard]] Status explain(const std::filesystem::path& run_dir, Said said);
   [[nodiscard]] Status make(Made what, const std::filesystem::path& run_dir, Said said);
   [[nodiscard]] std::filesystem::path made_file(Made what, const std::string& run_id) const;
 
@@ -77,7 +75,6 @@ class Work {
     std::optional<int> code;
     std::string said;
   };
-  [[nodiscard]] static const char* name_of(JobState state);
   [[nodiscard]] std::vector<std::string> run_arguments(const RunOrder& order) const;
   [[nodiscard]] std::filesystem::path output_of(const Job& job) const;
   [[nodiscard]] std::filesystem::path key_of(const RunOrder& order) const;
@@ -86,13 +83,14 @@ class Work {
   void ended(std::uint64_t number, int code);
   void note_folder();
   Job* job(std::uint64_t number);
-  [[nodiscard]] Status start_short(std::vector<std::string> argv, Duration limit, Said said);
+  [[nodiscard]] Status start_short(std::vector<std::string> argv, Duration limit, Said said,
+                                   std::size_t most_output = kMaxOutputShown);
 
   runtime::EventLoop& loop_;
   std::filesystem::path tool_, runs_dir_, folder_, rules_;
   chaos::Spawner spawner_;
   std::deque<Job> jobs_;
-  std::uint64_t next_ = 1, next_short_ = 1, version_ = 1;
+  std::uint64_t next_ = 1, next_short_ = 1;
   std::unique_ptr<Program> run_;
   std::uint64_t running_ = 0;
   runtime::Timer folder_timer_;

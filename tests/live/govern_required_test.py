@@ -61,7 +61,7 @@ class Required(unittest.TestCase):
                           ("folder:\n", "absolute path"), ("folder: rules\n", "absolute path"),
                           (good + "required: false\n", "governance.yaml:2: unknown key"),
                           (good + good, "governance.yaml:2"), ("- off\n", "is missing"),
-                          (f"folder: {self.rules}z\n", "is no governance folder"),
+                          (f"folder: {self.rules}z\n", "is not a governance folder"),
                           (good + "fingerprint: none\n", "64 hex digits"),
                           (good + f"fingerprint: SHA256:{'0' * 64}\n", "requires the audit log")):
             self.configuration.write_text(text)

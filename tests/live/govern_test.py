@@ -73,7 +73,7 @@ class Acts(unittest.TestCase):
         wrong = folder / "rulez"
         said = people.call(2, "govern", "plan", EXPERIMENT, "--govern", wrong, "--key",
                            people.key("ada")).stderr
-        self.assertIn("is no governance folder", said)
+        self.assertIn("is not a governance folder", said)
         self.assertFalse(wrong.exists())
         wrong.mkdir()
         engage = ("lever", "engage", "--reason", "fire", "--govern")
@@ -88,10 +88,11 @@ class Acts(unittest.TestCase):
         said = people.act("vera", 0, "govern", "change", "--person",
                           f"bob:approver:{people.key('new')}", "--reason", "it was lost").stdout
         number = re.search("^proposal ([0-9]+): ", said).group(1)
-        for name, told in (("ada", "1 and 0 have"), ("carol", "1 and 1 have"),
+        for name, told in (("ada", "1, approvers: 0"), ("carol", "1, approvers: 1"),
                            ("dan", "in force")):
             self.assertIn(told, people.act(name, 0, "govern", "agree", number).stdout)
-        self.assertIn("your key is of none", people.act("bob", 2, "govern", "agree", 99).stderr)
+        self.assertIn("your key is not registered",
+                      people.act("bob", 2, "govern", "agree", 99).stderr)
         self.assertIn("no open proposal", people.act("new", 2, "govern", "agree", number).stderr)
         self.assertIn("nobody has this name",
                       people.act("ada", 2, "govern", "change", "--remove", "eve").stderr)

@@ -110,9 +110,16 @@ class GovernedPage(unittest.TestCase):
         plan = told["entry"]
         for who in (ada, vera):
             self.assertEqual(who.draft(act="approved", plan=plan)[0], 409)
-        self.assertIn("SIGKILL", bob.draft(act="approved", plan=plan)[1]["shown"])
+        listed = server.json("GET", "/v1/rules")["plans"][0]
+        self.assertEqual(listed["state"], "needs-approval")
+        self.assertRegex(listed["sentence"], "^Run mine.yaml once, for 12 s with seed")
+        shown = bob.draft(act="approved", plan=plan)[1]["shown"]
+        self.assertTrue(shown.startswith(listed["sentence"]), shown)
+        self.assertIn("SIGKILL", shown)
         self.assertEqual(bob.act(act="approved", plan=plan)[0], 201)
         self.assertIn("has approved plan", bob.draft(act="approved", plan=plan)[1]["detail"])
+        self.assertEqual(Person(server, people, "carol").act(act="approved", plan=plan)[0], 201)
+        self.assertEqual(server.json("GET", "/v1/rules")["plans"][0]["state"], "usable")
 
     def test_run_and_lever(self):
         """A run of ada's page is stopped by vera's lever within a second; another releases it."""
@@ -130,6 +137,8 @@ class GovernedPage(unittest.TestCase):
         self.assertEqual(vera.ask("POST", "/v1/rules/lever", {"reason": "<b>fire</b>"})[0], 200)
         self.assertEqual(vera.act(act="lever-engaged", reason="<b>fire</b>")[0], 201)
         wait_for((folder / "verdict.json").exists, 90, "it wrote its verdict")
+        self.assertEqual([who.ask("GET", f"/v1/runs/{run}/explanation")[0] for who in (bob, vera)],
+                         [200, 403])
         stopped = next(event["wall_us"] for event in records(folder / "events.ndjson")
                        if event["event"] == "phase" and event["name"] == "settle") / 1e6
         print(f"stopped {1000 * (stopped - engaged):.0f} ms after the button")

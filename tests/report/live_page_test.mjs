@@ -96,7 +96,11 @@ async function come_in(browser, size, link) {
   const context = await browser.newContext(SIZES[size]);
   const page = await context.newPage();
   const problems = [];
-  page.on("console", (message) => message.type() === "error" && problems.push(message.text()));
+  // The planted runs have a verdict but no records, so they cannot be explained.
+  const expected = (message) => /-nightly-00ff\/explanation$/.test(message.location().url);
+  page.on("console", (message) => {
+    if (message.type() === "error" && !expected(message)) problems.push(message.text());
+  });
   page.on("pageerror", (error) => problems.push(error.message));
   if (size === "desktop") {
     await page.goto(link.href);
@@ -107,7 +111,7 @@ async function come_in(browser, size, link) {
   }
   await page.waitForURL(`${link.origin}/`);
   await page.getByRole("link", {name: "Sign in with your key"}).click();
-  await page.getByLabel("Your key's file").setInputFiles(keyOf(WHO[size]));
+  await page.getByLabel("Your key file").setInputFiles(keyOf(WHO[size]));
   await page.getByRole("button", {name: "Sign in"}).click();
   await page.getByText(`${WHO[size]}, ${PEOPLE[WHO[size]]}`).first().waitFor();
   return {size, page, problems};
@@ -131,15 +135,15 @@ const level = (page, name, levels) =>
     page.locator(levels.map((one) => `[data-answer="${name}"].${one}`).join(", "))
         .waitFor({timeout: PATIENCE_MS});
 
-// All three answers without scrolling, and what they say.
-async function look(view, moment) {
+// All three answers, or the result of a finished run, without scrolling, and what they say.
+async function look(view, moment, tile = "[data-answer]", count = 3) {
   const {page, size} = view;
   const {height} = SIZES[size].viewport;
-  const tiles = await page.locator(".tile").all();
+  const tiles = await page.locator(tile).all();
   const boxes = await Promise.all(tiles.map((tile) => tile.boundingBox()));
   check(
-      `${size}, ${moment}: the three answers are on the first screen`,
-      boxes.length === 3 && boxes.every((box) => box.y + box.height <= height),
+      `${size}, ${moment}: the answers are on the first screen`,
+      boxes.length === count && boxes.every((box) => box.y + box.height <= height),
       JSON.stringify(boxes));
   const words = await Promise.all(tiles.map((tile) => tile.innerText()));
   console.log(
@@ -153,23 +157,24 @@ async function start_run(view, link) {
   const {page} = view;
   await page.goto(`${link.origin}/#/work`);
   const card = page.locator(".card", {hasText: "typed.yaml"});
-  await card.getByRole("button", {name: "Preview targets"}).click();
+  await card.getByRole("button", {name: "Preview faults"}).click();
   await card.locator("pre", {hasText: "SIGKILL"}).waitFor();
   check("what a user typed stays text", await card.getByRole("heading").innerText() === TYPED);
   await accessible(view, "starting a run");
   await page.screenshot({path: join(folder, "desktop-work.png")});
   await card.getByRole("button", {name: "Start", exact: true}).click();
-  const watch = page.getByRole("link", {name: "watch"});
-  await watch.waitFor({timeout: PATIENCE_MS});
-  return watch.getAttribute("href");
+  await page.waitForURL(/#\/run\//, {timeout: PATIENCE_MS});
+  return new URL(page.url()).hash;
 }
 
 async function loss(views) {
   const all = (act) => Promise.all(views.map(act));
   await all(({page}) => level(page, "money", ["good"]));
+  await all(({page}) => page.locator(".schedule", {hasText: /load left.*Next fault/}).waitFor());
   await all((view) => look(view, "1-before"));
   await all(({page}) => level(page, "go", ["bad"]));
   await all(({page}) => level(page, "money", ["bad"]));
+  await all(({page}) => page.locator(".tile", {hasText: "planned outage"}).waitFor());
   await all((view) => look(view, "2-during"));
   await all((view) => accessible(view, "a run without its quorum"));
   await all(({page}) => level(page, "go", ["good"]));
@@ -181,7 +186,7 @@ async function loss(views) {
 // A viewer starts nothing, and stops everything; another person lets it go on.
 async function lever([ada, vera], link) {
   await vera.page.goto(`${link.origin}/#/work`);
-  await vera.page.getByText("Operators start runs.").first().waitFor();
+  await vera.page.getByText("Only operators can start runs.").first().waitFor();
   check(
       "a viewer is offered no start",
       await vera.page.getByRole("button", {name: "Start", exact: true}).count() === 0);
@@ -189,9 +194,12 @@ async function lever([ada, vera], link) {
   await ada.page.locator(".card", {hasText: "short.yaml"})
       .getByRole("button", {name: "Start", exact: true})
       .click();
-  const watch = ada.page.getByRole("row", {name: /running/}).getByRole("link", {name: "watch"});
-  await watch.click({timeout: PATIENCE_MS});
+  await ada.page.waitForURL(/#\/run\//, {timeout: PATIENCE_MS});
   await level(ada.page, "money", ["good", "care"]);
+  await ada.page.getByRole("button", {name: "Stop this run"}).click();
+  await accessible(ada, "the question before a stop");
+  await ada.page.screenshot({path: join(folder, "desktop-stop.png")});
+  await ada.page.getByRole("dialog").getByRole("button", {name: "Cancel"}).click();
   // More tabs on the live run than the browser has connections to one server.
   const tabs = [];
   for (let i = 0; i < TABS; ++i) {
@@ -204,7 +212,9 @@ async function lever([ada, vera], link) {
   await vera.page.getByLabel("Reason").fill(TYPED);
   const pressed = performance.now();
   await vera.page.getByRole("button", {name: "Stop everything now"}).click();
-  await level(ada.page, "money", ["idle", "care", "unknown"]);
+  await ada.page.locator('[data-answer="money"]:not(.good, .bad):visible, .result')
+      .first()
+      .waitFor({timeout: PATIENCE_MS});
   console.log(`     the run's page says so ${Math.round(performance.now() - pressed)} ms later`);
   const told = `The lever is engaged by vera: ${TYPED}`;
   for (const {page} of [ada, vera]) await page.getByRole("alert").filter({hasText: told}).waitFor();
@@ -216,13 +226,30 @@ async function lever([ada, vera], link) {
   await ada.page.getByRole("button", {name: "Download the bundle"}).waitFor({timeout: PATIENCE_MS});
   await ada.page.screenshot({path: join(folder, "desktop-lever.png")});
   await accessible(ada, "a run that the lever ended");
-  await ada.page.getByLabel("Because").fill("looked into");
+  await ada.page.getByLabel("Reason for release").fill("looked into");
   await ada.page.getByRole("button", {name: "Release it"}).click();
   await vera.page.getByRole("button", {name: "Stop everything"}).waitFor();
-  await ada.page.goto(`${link.origin}/#/rules`);
+  await ada.page.goto(`${link.origin}/#/work`);
+  await ada.page.locator(".card", {hasText: "short.yaml"})
+      .getByRole("button", {name: "Request approval"})
+      .click();
+  await ada.page.getByRole("link", {name: "see Governance"}).click();
+  await ada.page.locator(".plan", {hasText: /Needs approval.*Run short.yaml once/}).waitFor();
   await ada.page.getByRole("cell", {name: "lever-released"}).waitFor();
   await accessible(ada, "the rules");
   await ada.page.screenshot({path: join(folder, "desktop-rules.png"), fullPage: true});
+}
+
+// Confirmed once, the run ends with a verdict that is not a pass.
+async function stop({page}, link) {
+  await page.goto(`${link.origin}/#/work`);
+  await page.locator(".card", {hasText: "short.yaml"})
+      .getByRole("button", {name: "Start", exact: true})
+      .click();
+  await level(page, "money", ["good", "care"]);
+  await page.getByRole("button", {name: "Stop this run"}).click();
+  await page.getByRole("dialog").getByRole("button", {name: "Stop the run"}).click();
+  await page.locator(".result", {hasText: "Inconclusive"}).waitFor({timeout: PATIENCE_MS});
 }
 
 async function end(views) {
@@ -230,7 +257,7 @@ async function end(views) {
     await view.page.locator(".state .badge", {hasText: /pass|fail|inconclusive/}).waitFor({
       timeout: PATIENCE_MS
     });
-    await look(view, "4-end");
+    await look(view, "4-end", ".result", 1);
     await accessible(view, "a finished run");
   }
   const {page} = views[0];
@@ -268,6 +295,7 @@ async function trends({page, size}, link) {
   await page.screenshot({path: join(folder, `${size}-nights.png`), fullPage: true});
   await page.getByRole("link", {name: /^Run 17, .*: fail, no-duplicate-payment$/}).click();
   await page.locator(".state .badge", {hasText: "fail"}).waitFor();
+  await page.locator(".result", {hasText: "Failed: violated no-duplicate-payment"}).waitFor();
   check(`${size}: its sign opens the run`, page.url().includes("20261117T010203Z"), page.url());
 }
 
@@ -311,6 +339,7 @@ try {
   await loss(views);
   await end(views);
   await lever(views, link);
+  await stop(views[0], link);
   await other_pages(views, link);
   for (const {size, problems} of views)
     check(`${size}: no error`, problems.length === 0, problems.join("; "));

@@ -11,6 +11,7 @@
 #include "chaos/govern/audited_run.h"
 #include "chaos/govern/governed_run.h"
 #include "chaos/govern/lever.h"
+#include "chaos/govern/plan_facts.h"
 #include "chaos/govern/requirement.h"
 #include "common/crypto/hash.h"
 #include "tests/unit/governed_folder.h"
@@ -242,6 +243,27 @@ TEST_CASE("a cluster of the tool's own needs no approval, unless the people say 
   const Standing standing = read_log(usual.log()).standing;
   for (const json& unknown : {json("Cluster"), json(""), json(1)})
     CHECK(standing.needs_approval({{"kind", unknown}}));
+}
+
+TEST_CASE("a plan reads as a sentence with everything that its approval binds") {
+  json plan{{"name", "pay.yaml"},
+            {"duration_s", 15},
+            {"seed", 7},
+            {"strikes", 1},
+            {"targets", {"db", "pay (unit pay)"}},
+            {"blast_radius", {{"db", 1}}},
+            {"place", "host:/srv"},
+            {"from", 0},
+            {"until", 3600}};
+  CHECK(plan_sentence(plan) ==
+        "Run pay.yaml once, for 15 s with seed 7, and inject 1 fault into db, pay (unit pay). The "
+        "most that may be down at once: 1 of db. It runs from host:/srv. The plan is valid from "
+        "1970-01-01 00:00:00 UTC until 1970-01-01 01:00:00 UTC.");
+  plan["search"] = json::array();
+  CHECK(plan_sentence(plan).starts_with("Run pay.yaml up to 100 times"));
+  // The rules accept any type for these, so a signed log may hold them.
+  for (const char* key : {"name", "targets", "blast_radius", "place"}) plan[key] = 5;
+  CHECK_NOTHROW(plan_sentence(plan));
 }
 
 TEST_CASE("every role engages the lever, and another person releases it") {

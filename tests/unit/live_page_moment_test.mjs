@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import {test} from "node:test";
 
-import {answersAt, endAnswers, momentAt, span} from "../../chaos/serve/web/moment.js";
+import {answersAt, clock, momentAt, scheduleSentence, span} from "../../chaos/serve/web/moment.js";
 
 const SIGNERS = [0, 1, 2, 3, 4].map((i) => `signer-${i}`);
 const OTHERS = ["coordinator-0", "coordinator-1", "ledger-0", "ledger-1", "ledger-2", "bitcoind-0"];
@@ -45,6 +45,7 @@ function run({absences = [], sent = () => 20, ...rest} = {}) {
     phases: [["setup", 0], ["undisturbed", 1000], ["disturbed", 10000]],
     processes: [...SIGNERS, ...OTHERS].map((name) => ({name, absences: 0})),
     absences,
+    planned_absences: absences.map(([id]) => id),
     health: [seen(1000, "ok")],
     stop: [],
     totals: {asked: 1200, accepted: 1200, signed: 1200, sent: 1200, confirmed: 1000, refused: 0},
@@ -63,7 +64,7 @@ const now = (one, silent_ms = 100) => answersAt(one, one.now_ms, {live: true, si
 test("with all up and money moving the operator may go on", () => {
   const answers = now(run());
   assert.deepEqual(levels(answers), ["good", "good", "good"]);
-  assert.match(answers.go.detail, /^2 signers may still fail/);
+  assert.match(answers.go.detail, /^the quorum can lose 2 signers/);
 });
 
 test("a lost quorum is no, with who is down and how many must return", () => {
@@ -74,10 +75,11 @@ test("a lost quorum is no, with who is down and how many must return", () => {
     last_sent_ms: 55000
   }));
   assert.deepEqual(levels(answers), ["bad", "bad", "bad"]);
-  assert.match(answers.money.detail, /no payment reached the node for 5.0 s; 12 payments wait/);
+  assert.match(answers.money.detail, /no payment was broadcast for 5.0 s; 12 waiting/);
   assert.equal(answers.down.word, "signer-1, signer-2, signer-4");
-  assert.equal(answers.down.detail, "2 of 5 signers up, 3 needed; down for 5.0 s, SIGKILL");
-  assert.match(answers.go.detail, /1 more of the signers must return/);
+  assert.equal(
+      answers.down.detail, "planned outage; 2 of 5 signers up, 3 needed; down for 5.0 s, SIGKILL");
+  assert.match(answers.go.detail, /1 more of the signers must recover/);
 });
 
 test("in the first moment of a loss the payments before it give no green light", () => {
@@ -97,7 +99,7 @@ test("a majority of replicas that is gone is as bad as a lost quorum", () => {
   const all = [...SIGNERS.slice(2), "ledger-0", "ledger-2"];
   assert.match(
       now(run({absences: away(all, 50000)})).go.detail,
-      /^1 more of the signers and 1 more of the ledger replicas must return first/);
+      /^1 more of the signers and 1 more of the ledger replicas must recover first/);
 });
 
 test(
@@ -105,8 +107,8 @@ test(
     () => {
       const heard = (tool, clients) => ({heard_ms: {tool, clients, daemons: 59900}});
       for (const [answers, words] of [
-               [now(run(), 4000), /unknown since 4.0 s: no word from the server/],
-               [now(run(heard(40000, 41000))), /unknown since 19 s: the run writes no records/],
+               [now(run(), 4000), /the server has not responded for 4.0 s/],
+               [now(run(heard(40000, 41000))), /the run has written no records for 19 s/],
                [now(run({read: {whole: false, share: 0.4, defect: ""}})), /40 % of the records/], [
                  now(run({read: {whole: true, share: 1, defect: "history.ndjson: denied"}})),
                  /denied/
@@ -134,12 +136,12 @@ test("just after the last one's return payments are waited for, and not for ever
 
 test("the first payment after a standstill is told as a beginning", () => {
   const one = run({sent: () => 0, last_sent_ms: 59900});
-  assert.equal(now(one).money.word, "Beginning");
+  assert.equal(now(one).money.word, "Starting");
 });
 
 test("a stop line that is passed says no", () => {
   const answers = now(run({stop: [{metric: "error_rate", value: 0.9, above: 0.5, for_ms: 1000}]}));
-  assert.match(answers.go.detail, /error_rate is over its stop line/);
+  assert.match(answers.go.detail, /error_rate is above its stop threshold/);
 });
 
 test("while no load runs there is no light", () => {
@@ -160,22 +162,22 @@ test("a moment that is gone back to shows what was then, not what is now", () =>
   assert.equal(momentAt(one, 26000).totals.asked, 520);
 });
 
-test("a run that is over answers with its verdict, and without one says so", () => {
-  const verdict = {
-    verdict: "pass",
-    reasons: [],
-    load: {requested: 5, settled: 5, rejected: 0},
-    faults: {proven: 2, requested: 2}
-  };
-  assert.deepEqual(levels(endAnswers(run({state: "finished"}), verdict)), ["good", "idle", "good"]);
-  const failed =
-      endAnswers(run({state: "finished"}), {...verdict, verdict: "fail", reasons: ["paid twice"]});
-  assert.deepEqual(levels(failed), ["bad", "idle", "bad"]);
-  assert.match(failed.go.detail, /paid twice/);
-  assert.equal(endAnswers(run({state: "broken"}), null).go.level, "bad");
-  const unborn = run({state: "broken", not_started: "etcd was not found"});
-  assert.match(endAnswers(unborn, null).go.detail, /did not start: etcd was not found/);
-  assert.equal(endAnswers(run({state: "finished"}), null).money.level, "unknown");
+test("an outage is called planned only if a fault caused every part of it", () => {
+  const absences = away(["signer-1", "ledger-0"], 50000);
+  assert.match(now(run({absences})).down.detail, /^planned outage;/);
+  assert.match(now(run({absences, planned_absences: [1]})).down.detail, /^not planned: ledger-0;/);
+});
+
+test("the next fault and the time left are shown while the load runs", () => {
+  const schedule =
+      {faults: 3, injected: 1, load_ends_ms: 131000, next: {text: "Kill a", due_ms: 64000}};
+  assert.equal(
+      scheduleSentence(run({schedule})),
+      "1:11 of planned load left. 1 of 3 faults injected. Next fault, in 4.0 s: Kill a");
+  assert.match(scheduleSentence(run({schedule, now_ms: 140000})), /time is up.*due now: Kill a$/);
+  assert.doesNotMatch(scheduleSentence(run({schedule: {...schedule, next: null}})), /Next/);
+  assert.equal(scheduleSentence(run({schedule, phases: [["settle", 0]]})), "");
+  assert.deepEqual([-4200, 0, 3723000].map(clock), ["−0:04", "0:00", "1:02:03"]);
 });
 
 test("running processes are not green unless the coordinators say that they can pay", () => {
@@ -189,8 +191,8 @@ test("running processes are not green unless the coordinators say that they can 
 test("the threshold is the one that held at the moment shown", () => {
   const renewed =
       run({health: [seen(0, "ok"), seen(40000, "ok", 4)], absences: away(SIGNERS.slice(3), 20000)});
-  assert.match(answersAt(renewed, 30000, {live: false}).down.detail, /^3 of 5 signers up, 3 need/);
-  assert.match(now(renewed).down.detail, /^3 of 5 signers up, 4 needed/);
+  assert.match(answersAt(renewed, 30000, {live: false}).down.detail, /3 of 5 signers up, 3 need/);
+  assert.match(now(renewed).down.detail, /3 of 5 signers up, 4 needed/);
   assert.equal(now(renewed).go.level, "bad");
 });
 

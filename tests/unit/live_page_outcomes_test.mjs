@@ -5,8 +5,9 @@
 import assert from "node:assert/strict";
 import {test} from "node:test";
 
-import {unbroken} from "../../chaos/serve/web/lines.js";
-import {outcomeOf, tally, whyOf} from "../../chaos/serve/web/outcomes.js";
+import {unbroken} from "../../chaos/serve/web/chart.js";
+import {alignedPoints, differences} from "../../chaos/serve/web/compare.js";
+import {outcomeOf, resultOf, tally, whyOf} from "../../chaos/serve/web/outcomes.js";
 
 const ended = (verdict, rest = {}) =>
     ({state: "finished", verdict, stopped: null, violated: [], reason: null, ...rest});
@@ -25,12 +26,12 @@ test("each end of a run has its word and its reason", () => {
              ended("inconclusive", {reason: "floor: 3 kills, at least 8 wanted"}), "inconclusive",
              "floor: 3 kills, at least 8 wanted"
            ],
-           [{state: "broken", load_began: false}, "no verdict", "broke off before its load"],
+           [{state: "broken", load_began: false}, "no verdict", "ended before the load started"],
            [
              {state: "broken", load_began: false, reason: "etcd was not found"}, "no verdict",
              "did not start: etcd was not found"
            ],
-           [{state: "broken", load_began: true}, "no verdict", "broke off under load"],
+           [{state: "broken", load_began: true}, "no verdict", "ended early, under load"],
            [{state: "broken", load_began: null}, "no verdict", "no record says how it ended"],
            [ended(null), "finished", "its verdict cannot be read"]])
     assert.deepEqual(told(run), [word, why]);
@@ -45,6 +46,55 @@ test("only a run that passed is good", () => {
   for (const verdict of ["fail", "inconclusive", null, "constructor", "live"])
     assert.notEqual(outcomeOf(ended(verdict)).level, "good", verdict);
   assert.notEqual(outcomeOf({state: "broken", verdict: "pass"}).level, "good");
+});
+
+const FINISHED = {state: "finished", plan: {labels: {operations: "payments"}}};
+const verdictOf = (verdict, rest = {}) => ({
+  verdict,
+  reasons: [],
+  invariants: [],
+  load: {requested: 57, settled: 57},
+  faults: {proven: 1, requested: 1},
+  ...rest
+});
+
+test("a finished run opens with its result in a sentence, without a whole hash", () => {
+  assert.deepEqual(resultOf(FINISHED, verdictOf("pass")), {
+    level: "good",
+    sentence: "Passed: 57 of 57 payments completed",
+    detail: "Every required invariant held. 1 of 1 planned fault confirmed."
+  });
+  const failed = verdictOf("fail", {reasons: [`order ${"ab".repeat(32)} is wrong`]});
+  assert.equal(resultOf(FINISHED, failed).sentence, "Failed: order abababababab… is wrong");
+  const explained = {verdict: "fail", summary: "1 of 57 payments was paid twice."};
+  assert.equal(resultOf(FINISHED, failed, explained).sentence, `Failed: ${explained.summary}`);
+});
+
+test("the result is that of the stored verdict, and never good without one", () => {
+  const failed = verdictOf("fail", {invariants: [{id: "exact-amounts", status: "fail"}]});
+  const {level, sentence} = resultOf(FINISHED, failed, {verdict: "pass", summary: "All is well."});
+  assert.deepEqual([level, sentence], ["bad", "Failed: violated exact-amounts"]);
+  for (const verdict of [undefined, null, {}, verdictOf("live")])
+    assert.equal(resultOf(FINISHED, verdict).level, "unknown");
+  const broken = resultOf({state: "broken", not_started: "etcd was not found"}, verdictOf("pass"));
+  assert.equal(broken.level, "bad");
+  assert.match(broken.sentence, /did not start: etcd was not found/);
+});
+
+test("a comparison shows what changed, and aligns runs at the start of their load", () => {
+  const a = ended("pass", {requested: 10, settled: 10, p99_ms_disturbed: 40, took_s: null});
+  const b = {...a, verdict: "fail", reason: "lost", settled: 7, p99_ms_disturbed: 90, took_s: 5};
+  assert.deepEqual(differences(a, b).filter((row) => row[3] !== ""), [
+    ["Result", "pass", "fail", "differs"], ["Reason", "–", "lost", "differs"],
+    ["Completed", "10", "7", "−3"], ["p99 with faults", "40 ms", "90 ms", "+50 ms"]
+  ]);
+  const points = (setup_s) => alignedPoints(
+      {
+        phases: [["setup", 0], ["undisturbed", setup_s * 1000]],
+        series: {width_ms: 1000, buckets: [...Array(setup_s).fill(0), 5, 6]}
+      },
+      (bucket) => bucket);
+  for (const setup_s of [1, 4]) assert.deepEqual(points(setup_s), [[500, 5], [1500, 6]]);
 });
 
 test("a long reason is cut between two words", () => {

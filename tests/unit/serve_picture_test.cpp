@@ -112,6 +112,48 @@ TEST_CASE("a block that is replaced takes its payments with it") {
   CHECK(story.picture.settled_below(2) == 5);
 }
 
+TEST_CASE("an outage is planned only while a fault of the schedule explains it") {
+  Story story;
+  const auto about = [&](double s, const std::string& event, const std::string& rest) {
+    story.tool(s, R"("name":"signer-0","event":")" + event + "\"," + rest);
+  };
+  const auto planned = [&] { return story.picture.absences().back().planned; };
+  const std::string sent = R"("fault_id":1,"moment":"sent")", why = R"("why":"SIGKILL")";
+  about(1, "spawned", why);
+  about(2, "up", why);
+  about(3, "down", why);
+  CHECK_FALSE(planned());
+  SECTION("the fault follows its `down`, and the restart crashes") {
+    about(3.1, "fault", sent);
+    CHECK(planned());
+    about(4, "exited", R"("asked":false)");
+    CHECK_FALSE(planned());
+  }
+  SECTION("it was down long before the fault") {
+    about(9, "fault", sent);
+    CHECK_FALSE(planned());
+  }
+  SECTION("the fault comes first, and explains one outage") {
+    about(4, "up", why);
+    about(5, "fault", sent);
+    about(5.1, "down", why);
+    CHECK(planned());
+    about(6, "up", why);
+    about(7, "down", why);
+    CHECK_FALSE(planned());
+  }
+}
+
+TEST_CASE("a tap that drops a message is not shown as down") {
+  Story story;
+  for (const std::string moment : {"hit", "sent", "reaped"})
+    story.tool(1, R"("event":"fault","fault_id":1,"name":"rpc","point":"rpc.send.answer.before",)"
+                  R"("moment":")" +
+                      moment + "\"");
+  CHECK(story.picture.absences().empty());
+  CHECK(story.picture.injected().size() == 1);
+}
+
 TEST_CASE("a death shows at its record, with its reason, until the process is up again") {
   Story story;
   story.tool(1, R"("event":"spawned","name":"signer-0")");

@@ -19,12 +19,12 @@ for (const [path, operations] of Object.entries(document_.paths)) {
         element("p", {}, operation.summary),
         operation.description ? element("p", {class: "quiet"}, operation.description) : null,
         parameters.length > 0 ? table(
-                                    `Parameters of ${name}`, ["name", "in", "meaning"],
+                                    `Parameters of ${name}`, ["Name", "In", "Meaning"],
                                     parameters.map((one) => [one.name, one.in, one.description])) :
                                 null,
         table(
-            `Answers to ${name}`, ["status", "meaning"],
+            `Responses to ${name}`, ["Status", "Meaning"],
             Object.entries(operation.responses)
-                .map(([status, answer]) => [status, named(answer).description]))));
+                .map(([status, one]) => [status, one.description ?? named(one).description]))));
   }
 }

@@ -1,9 +1,9 @@
-// A run on one time axis: payments a second, how long clients waited, signers that are up, and a
-// lane for every process.
+// A run on one time axis: throughput, latency, signers that are up, and a lane for every process.
 //
 // Invariant: draws what it is given and decides nothing; colours come from the page's style, and no
 // mark differs from another by colour alone. The tables beside a chart say the same in words.
-import {ASKED, clock, healthAt, P99, progressStep, role, SENT} from "./moment.js";
+import {absencesOf, ASKED, capital, clock, healthAt, loadStart, P99, progressStep, role,
+        SENT} from "./moment.js";
 
 const TOP_PX = 26, ROOM = {left: 104, right: 14}, NARROW = {left: 88, right: 8};
 const NARROW_PX = 560, FONT_PX = 12, LANE_PX = 20, GAP_PX = 38, TIMES_PX = 26;
@@ -12,30 +12,53 @@ const ROLES = ["coordinator", "signer", "ledger", "etcd", "bitcoind"];
 
 function colours(canvas) {
   const style = getComputedStyle(canvas);
-  const of = (name) => style.getPropertyValue(`--${name}`).trim();
-  return {
-    ink: of("ink"),
-    faint: of("faint"),
-    line: of("line"),
-    good: of("good"),
-    bad: of("bad"),
-    care: of("care"),
-    flow: of("flow"),
-    paper: of("paper"),
-    away: of("away")
-  };
+  const names = ["ink", "faint", "line", "good", "bad", "care", "flow", "paper", "away"];
+  const entry = (name) => [name, style.getPropertyValue(`--${name}`).trim()];
+  return Object.fromEntries(names.map(entry));
 }
 
 // Draws in the page's pixels, sharp on any screen.
-function penOf(canvas, width, height) {
-  const scale = window.devicePixelRatio || 1;
-  canvas.style.height = `${height}px`;
-  canvas.width = Math.round(width * scale);
-  canvas.height = Math.round(height * scale);
-  const pen = canvas.getContext("2d");
-  pen.scale(scale, scale);
-  pen.font = `${FONT_PX}px system-ui, sans-serif`;
-  return pen;
+class Sheet {
+  constructor(canvas, height) {
+    const width = canvas.clientWidth, scale = window.devicePixelRatio || 1;
+    canvas.style.height = `${height}px`;
+    canvas.width = Math.round(width * scale);
+    canvas.height = Math.round(height * scale);
+    Object.assign(this, {width, height, pen: canvas.getContext("2d"), colour: colours(canvas)});
+    this.pen.scale(scale, scale);
+    this.pen.font = `${FONT_PX}px system-ui, sans-serif`;
+  }
+
+  text(words, x, y, {colour = this.colour.ink, align = "left", most} = {}) {
+    Object.assign(this.pen, {fillStyle: colour, textAlign: align, textBaseline: "middle"});
+    this.pen.fillText(words, x, y, most);
+  }
+
+  // A point whose y is null is a gap.
+  stroke(points, colour, {width = 1.5, dash = []} = {}) {
+    this.pen.beginPath();
+    for (const part of unbroken(points)) {
+      part.forEach(([x, y], i) => i === 0 ? this.pen.moveTo(x, y) : this.pen.lineTo(x, y));
+      // Alone between two gaps it would be a line without length.
+      if (part.length === 1) this.pen.lineTo(part[0][0] + 2, part[0][1]);
+    }
+    Object.assign(this.pen, {strokeStyle: colour, lineWidth: width});
+    this.pen.setLineDash(dash);
+    this.pen.stroke();
+    this.pen.setLineDash([]);
+  }
+}
+
+// The parts of a line between its gaps.
+function unbroken(points) {
+  const parts = [[]];
+  for (const point of points) {
+    if (point[1] !== null)
+      parts.at(-1).push(point);
+    else if (parts.at(-1).length > 0)
+      parts.push([]);
+  }
+  return parts.filter((part) => part.length > 0);
 }
 
 // Payments' way first, then down to the chain; a name that is no role of ours comes last.
@@ -59,33 +82,15 @@ function niceStep(range, labels) {
 }
 const TIME_STEPS_S = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14400];
 
-class Drawing {
+class Drawing extends Sheet {
   constructor(canvas, run, from, to) {
-    const width = canvas.clientWidth, height = heightOf(run);
-    this.pen = penOf(canvas, width, height);
-    this.room = width < NARROW_PX ? NARROW : ROOM;
-    Object.assign(this, {run, from, to, width, height, colour: colours(canvas)});
+    super(canvas, heightOf(run));
+    Object.assign(this, {run, from, to, room: this.width < NARROW_PX ? NARROW : ROOM});
   }
 
   x(ms) {
     const {left, right} = this.room;
     return left + (ms - this.from) / (this.to - this.from) * (this.width - left - right);
-  }
-
-  text(words, x, y, {colour = this.colour.ink, align = "left", most} = {}) {
-    this.pen.fillStyle = colour;
-    this.pen.textAlign = align;
-    this.pen.textBaseline = "middle";
-    this.pen.fillText(words, x, y, most);
-  }
-
-  stroke(points, colour, {width = 1.5, dash = []} = {}) {
-    this.pen.beginPath();
-    points.forEach(([x, y], i) => i === 0 ? this.pen.moveTo(x, y) : this.pen.lineTo(x, y));
-    Object.assign(this.pen, {strokeStyle: colour, lineWidth: width});
-    this.pen.setLineDash(dash);
-    this.pen.stroke();
-    this.pen.setLineDash([]);
   }
 
   // The finest series that reaches back to where the picture begins, as [ms of its middle, bucket].
@@ -117,8 +122,9 @@ function drawFlow(d, top, rows) {
   const moved = progressStep(d.run);
   const most =
       niceStep(Math.max(1, ...rows.map(([, b]) => a_second(Math.max(b[ASKED], b[moved])))), 1);
-  const bars = moved === SENT ? "at the node" : "accepted";
-  const title = `Payments a second: ${bars} (bars), asked for (dashed)`;
+  const bars = moved === SENT ? "broadcast" : "accepted";
+  const what = capital(d.run.plan.labels.operations);
+  const title = `${what} per second: ${bars} (bars), requested (dashed)`;
   const y = d.frame(top, HEIGHTS.flow, title, most, String);
   const base = top + HEIGHTS.flow;
   d.pen.fillStyle = d.colour.flow;
@@ -139,27 +145,17 @@ function drawWaits(d, top, rows) {
   const most = 10 ** Math.ceil(Math.log10(Math.max(100, usual ?? 0, ...seen)));
   const height = (ms) => Math.max(0, Math.log10(ms) / Math.log10(most));
   const scale = (share) => share === 0 ? "1 ms" : `${most / 1000} s`;
-  const y = d.frame(top, HEIGHTS.waits, "How long clients waited (p99)", 1, scale);
+  const y = d.frame(top, HEIGHTS.waits, "Latency (p99)", 1, scale);
   const at = (ms) => y(height(ms));
-  let part = [];
-  const end = () => {
-    if (part.length === 1) part.push([part[0][0] + 2, part[0][1]]);
-    if (part.length > 0) d.stroke(part, d.colour.ink);
-    part = [];
-  };
-  for (const [ms, bucket] of rows) {
-    if (bucket[P99] === null)
-      end();
-    else
-      part.push([Math.max(d.x(ms), d.room.left), at(bucket[P99])]);
-  }
-  end();
+  const point = ([ms, bucket]) =>
+      [Math.max(d.x(ms), d.room.left), bucket[P99] === null ? null : at(bucket[P99])];
+  d.stroke(rows.map(point), d.colour.ink);
   if (usual === null) return;
   d.stroke(
       [[d.room.left, at(usual)], [d.width - d.room.right, at(usual)]], d.colour.good,
       {dash: [6, 4]});
   d.text(
-      `undisturbed ${usual.toFixed(0)} ms`, d.width - d.room.right - 2, at(usual) + 9,
+      `baseline ${usual.toFixed(0)} ms`, d.width - d.room.right - 2, at(usual) + 9,
       {colour: d.colour.good, align: "right"});
 }
 
@@ -186,11 +182,10 @@ function drawSigners(d, top) {
   points.push([end, points.at(-1)[1]]);
   const line = points.map(([ms, count]) => [d.x(ms), y(count)]);
   // Where too few were up the ground is marked, too: under load, for a start is no loss.
-  const load = d.run.phases.find(([name]) => name === "undisturbed")?.[1] ?? 0;
   d.pen.fillStyle = d.colour.away;
   const needed = (ms) => healthAt(d.run, ms)?.threshold ?? d.run.health[0]?.threshold ?? threshold;
   for (let i = 0; i + 1 < points.length; ++i) {
-    const from = Math.max(points[i][0], load), to = points[i + 1][0];
+    const from = Math.max(points[i][0], loadStart(d.run)), to = points[i + 1][0];
     if (points[i][1] < needed(from) && to > from)
       d.pen.fillRect(d.x(from), top, d.x(to) - d.x(from), HEIGHTS.signers);
   }
@@ -210,7 +205,8 @@ function drawSigners(d, top) {
 
 function drawLanes(d, top) {
   const names = laneNames(d.run), end = Math.min(d.to, d.run.now_ms);
-  d.text("Processes: red is away, hollow is starting or ended", 4, top - 16, {most: d.width - 8});
+  const legend = "Outages: planned (thin), not planned (thick, red); hollow: start or end";
+  if (names.length > 0) d.text(legend, 4, top - 16, {most: d.width - 8});
   names.forEach((name, i) => {
     const y = top + i * LANE_PX;
     d.text(name, 4, y + LANE_PX / 2, {most: d.room.left - 8});
@@ -218,27 +214,28 @@ function drawLanes(d, top) {
     const right = Math.max(d.x(end), d.room.left);
     d.pen.fillRect(d.room.left, y + 7, right - d.room.left, LANE_PX - 14);
   });
-  for (const [, name, standing, from, to] of d.run.absences) {
+  for (const {name, standing, from, to, planned} of absencesOf(d.run)) {
     const until = to ?? end;
     if (until < d.from || from > end) continue;
     const y = top + names.indexOf(name) * LANE_PX + 2;
     const left = Math.max(d.x(from), d.room.left);
     const width = Math.max(d.x(Math.min(until, end)) - left, 2.5);
-    d.pen.fillStyle = standing === "away" ? d.colour.bad : d.colour.paper;
-    d.pen.fillRect(left, y, width, LANE_PX - 4);
+    const inset = planned ? 3 : 0;
+    d.pen.fillStyle = d.colour[planned ? "care" : standing === "away" ? "bad" : "paper"];
+    d.pen.fillRect(left, y + inset, width, LANE_PX - 4 - 2 * inset);
     if (standing === "away") continue;
     Object.assign(d.pen, {strokeStyle: d.colour.faint, lineWidth: 1});
     d.pen.strokeRect(left + 0.5, y + 0.5, Math.max(width - 1, 1), LANE_PX - 5);
   }
-  return top + names.length * LANE_PX;
 }
 
 function drawTime(d, y) {
   const labels = Math.max(2, Math.floor((d.width - d.room.left) / 90));
   const range = (d.to - d.from) / 1000;
   const step = (TIME_STEPS_S.find((one) => one >= range / labels) ?? TIME_STEPS_S.at(-1)) * 1000;
-  for (let ms = Math.ceil(Math.max(0, d.from) / step) * step; ms <= d.to; ms += step) {
-    const x = d.x(ms);
+  const zero = loadStart(d.run);
+  for (let ms = Math.ceil((d.from - zero) / step) * step; ms <= d.to - zero; ms += step) {
+    const x = d.x(zero + ms);
     d.stroke([[x, TOP_PX], [x, y]], d.colour.line, {width: 0.5});
     d.text(clock(ms), Math.min(x, d.width - 18), y + 12, {colour: d.colour.faint, align: "center"});
   }
@@ -265,4 +262,4 @@ function drawRun(canvas, run, {from, to, cursor}) {
   };
 }
 
-export {colours, drawRun, niceStep, penOf};
+export {Sheet, drawRun, niceStep, unbroken};

@@ -13,17 +13,27 @@ function element(tag, attributes = {}, ...children) {
     else
       made.setAttribute(name, value === true ? "" : value);
   }
-  made.append(...children.flat()
-                  .filter((child) => child !== null && child !== undefined)
-                  .map(text_or_node));
+  made.append(...children.flat().filter((child) => child !== null && child !== undefined));
   return made;
 }
 
-function text_or_node(child) { return typeof child === "object" ? child : String(child); }
+const button = (words, onclick, attributes = {}) =>
+    element("button", {type: "button", onclick, ...attributes}, words);
+const list = (items) => element("ul", {}, items.map((item) => element("li", {}, item)));
+const quiet = (words) => element("p", {class: "quiet"}, words);
+const failure = (words) => element("p", {class: "notice bad"}, words);
+const runAddress = (id) => `#/run/${encodeURIComponent(id)}`;
+const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 // Changes only what differs: a selection, a focus or a screen reader's place survive.
 function say(node, words) {
   if (node.textContent !== words) node.textContent = words;
+}
+
+// Shows a notice, or hides it if there are no words.
+function notify(node, words) {
+  node.hidden = words === "";
+  say(node, words);
 }
 
 class Problem extends Error {
@@ -38,7 +48,7 @@ async function ask(path, options = {}) {
   try {
     response = await fetch(path, {headers: {"Content-Type": "application/json"}, ...options});
   } catch {
-    throw new Problem(0, "The server does not answer", "is `roulette serve` still running?");
+    throw new Problem(0, "The server is not responding", "is `roulette serve` still running?");
   }
   const answer = await response.json().catch(() => ({}));
   if (response.status === 401 && path !== "/v1/sign-in") location.assign("/enter");
@@ -55,43 +65,36 @@ const slowly = (request) => navigator.locks?.request("slow-request", request) ??
 const pathOf = (...parts) => `/v1/${parts.map(encodeURIComponent).join("/")}`;
 
 function table(caption, heads, rows) {
+  const head = (words) => element("th", {scope: "col"}, words);
+  const cell = (one, i) => i === 0 ? element("th", {scope: "row"}, one) : element("td", {}, one);
   return element(
       "div", {class: "scroll", tabindex: "0", role: "region", "aria-label": caption},
       element(
           "table", {}, element("caption", {}, caption),
-          element(
-              "thead", {},
-              element("tr", {}, heads.map((head) => element("th", {scope: "col"}, head)))),
-          element(
-              "tbody", {},
-              rows.map(
-                  (row) => element(
-                      "tr", {},
-                      row.map(
-                          (cell, i) => i === 0 ? element("th", {scope: "row"}, cell) :
-                                                 element("td", {}, cell)))))));
+          element("thead", {}, element("tr", {}, heads.map(head))),
+          element("tbody", {}, rows.map((row) => element("tr", {}, row.map(cell))))));
 }
 
-// A second press within some seconds does it: nobody ends a run by a slip of the thumb.
-function sure(words, question, act) {
-  const button = element("button", {type: "button", class: "grave"}, words);
-  let timer = null;
-  button.addEventListener("click", () => {
-    if (timer === null) {
-      say(button, question);
-      timer = setTimeout(() => {
-        say(button, words);
-        timer = null;
-      }, 5000);
-      return;
-    }
-    clearTimeout(timer);
-    timer = null;
-    say(button, words);
-    act(button);
-  });
-  return button;
+// Asks once, in a dialog. Resolves to true only if the user presses `action`.
+function confirmed(question, consequence, action) {
+  const dialog = element(
+      "dialog", {"aria-label": question}, element("h2", {}, question),
+      element("p", {}, consequence),
+      element(
+          "form", {method: "dialog", class: "row"}, element("button", {}, "Cancel"),
+          element("button", {class: "grave", value: "yes"}, action)));
+  document.body.append(dialog);
+  dialog.showModal();
+  return new Promise((resolve) => dialog.addEventListener("close", () => {
+    dialog.remove();
+    resolve(dialog.returnValue === "yes");
+  }));
 }
+
+const stopConfirmed = (name) => confirmed(
+    `Stop "${name}"?`,
+    "No more faults are injected. The run writes its records and a verdict, but it cannot pass.",
+    "Stop the run");
 
 // How a run stands, in a word that its colour only repeats.
 function badge(run) {
@@ -99,7 +102,8 @@ function badge(run) {
   return element("span", {class: `badge ${level}`}, word);
 }
 
-const wallTime = (text) =>
-    new Date(text).toLocaleString([], {dateStyle: "medium", timeStyle: "short"});
+const wallTime = (time) =>
+    new Date(time).toLocaleString([], {dateStyle: "medium", timeStyle: "short"});
 
-export {Problem, ask, badge, element, pathOf, post, say, slowly, sure, table, wallTime};
+export {ask, badge, button, confirmed, element, failure, list, notify, pathOf, post, quiet,
+        runAddress, say, sleep, slowly, stopConfirmed, table, wallTime};

@@ -1,12 +1,11 @@
-// What a run was at one moment, and what that means for whoever must decide: is money moving, who
-// is down, may I go on?
+// The state of a run at one moment, as three answers for the operator: are payments going through,
+// what is down, and is it safe to continue?
 //
 // Invariant: functions of what the server sent and of a time, without DOM, clock or network. What
 // is missing, unread or stale is `unknown`, never good; an answer holds for its moment alone.
 
 // The columns of a bucket, as the server writes them.
-const ASKED = 0, ACCEPTED = 1, SIGNED = 2, SENT = 3, CONFIRMED = 4, REFUSED = 5, TURNED_AWAY = 6,
-      NO_ANSWER = 7, P50 = 8, P99 = 9;
+const ASKED = 0, ACCEPTED = 1, SENT = 3, P99 = 9;
 const STEPS =
     ["asked", "accepted", "signed", "sent", "confirmed", "refused", "turned_away", "no_answer"];
 
@@ -29,12 +28,22 @@ const phaseAt = (run, ms) => run.phases.filter((phase) => phase[1] <= ms).at(-1)
 // What the coordinators saw: {state, why, threshold, signers}, or null without such a record.
 const healthAt = (run, ms) => run.health.findLast((one) => one.since_ms <= ms) ?? null;
 
-// [{name, standing, since_ms, why}] of every process that had been started by then.
+// Where the time axis has its 0, as in the report: at the start of the load.
+const loadStart = (run) => run.phases.find(([name]) => name === "undisturbed")?.[1] ?? 0;
+
+// Every period in which a process was not up. `planned`: a fault of the schedule caused it.
+function absencesOf(run) {
+  const planned = new Set(run.planned_absences);
+  return run.absences.map(([id, name, standing, from, to, why]) => ({
+    name, standing, from, to, planned: planned.has(id), why: why.replace("stands still", "halted")
+  }));
+}
+
+// [{name, standing, from, why, planned}] of every process that had been started by then.
 function processesAt(run, ms) {
-  const away = new Map();
-  for (const [, name, standing, from, to, why] of run.absences)
-    if (from <= ms && (to === null || to > ms)) away.set(name, {standing, since_ms: from, why});
-  return run.processes.map(({name}) => ({name, standing: "up", ...away.get(name)}));
+  const open = absencesOf(run).filter(({from, to}) => from <= ms && (to === null || to > ms));
+  const away = new Map(open.map((one) => [one.name, one]));
+  return run.processes.map(({name}) => away.get(name) ?? {name, standing: "up"});
 }
 
 // How many reached each step from `from` to `to`, by the finest series that has them.
@@ -68,7 +77,7 @@ function groupsAt(run, processes, health) {
     const all = Math.max(seen.length, renewed?.signers ?? members ?? 0);
     const least = renewed?.threshold ?? needed ?? Math.floor(all / 2) + 1;
     const up = seen.filter((one) => one.standing === "up").length;
-    return [{name, words: label, all, up, needed: least, spare: up - least}];
+    return [{name, label, all, up, needed: least, spare: up - least}];
   });
 }
 
@@ -99,9 +108,16 @@ const lastReturn = (run, ms) => Math.max(...run.absences.map(
 
 // ---- words ----
 
-const plural = (number, one, many) => `${number.toLocaleString("en")} ${number === 1 ? one : many}`;
+const number = (value) => value?.toLocaleString("en") ?? "–";
+const plural = (count, one, many = `${one}s`) => `${number(count)} ${count === 1 ? one : many}`;
+const percent = (share) => typeof share === "number" ? `${(share * 100).toFixed(1)} %` : "–";
+const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+// Hashes, ids and addresses. The records have them in full.
+const LONG_ID = /\b(?:[0-9a-f]{24,}|(?:bcrt|bc|tb)1[0-9a-z]{20,})\b/g;
+const shortHashes = (text) => text.replace(LONG_ID, (id) => `${id.slice(0, 12)}…`);
 
 function span(ms) {
+  if (typeof ms !== "number") return "–";
   const seconds = Math.max(0, ms) / 1000;
   if (seconds < 1) return `${Math.round(ms)} ms`;
   if (seconds < 10) return `${seconds.toFixed(1)} s`;
@@ -110,14 +126,25 @@ function span(ms) {
   return `${(seconds / 3600).toFixed(1)} h`;
 }
 
-// On the run's own clock: 1:02:03.
+// 1:02:03, or −0:04 before the load.
 function clock(ms) {
-  const seconds = Math.floor(Math.max(0, ms) / 1000);
-  const two = (number) => String(number).padStart(2, "0");
-  const hours = Math.floor(seconds / 3600);
-  return `${
-      hours > 0 ? `${hours}:${two(Math.floor(seconds / 60) % 60)}` :
-                  Math.floor(seconds / 60)}:${two(seconds % 60)}`;
+  const seconds = Math.floor(Math.abs(ms) / 1000), minutes = Math.floor(seconds / 60);
+  const two = (value) => String(value % 60).padStart(2, "0");
+  const start = minutes < 60 ? minutes : `${Math.floor(minutes / 60)}:${two(minutes)}`;
+  return `${ms <= -1000 ? "−" : ""}${start}:${two(seconds)}`;
+}
+
+// The next fault and the time left; empty unless the load is running.
+function scheduleSentence(run) {
+  const {schedule, now_ms} = run;
+  if (!schedule || !LOAD.includes(phaseAt(run, now_ms))) return "";
+  const {next, injected, faults, load_ends_ms} = schedule;
+  const time = load_ends_ms > now_ms ? `${clock(load_ends_ms - now_ms)} of planned load left` :
+                                       "The planned time is up; the load is being extended";
+  const progress = `${time}. ${injected} of ${plural(faults, "fault")} injected.`;
+  if (next === null) return progress;
+  const when = next.due_ms > now_ms ? `in ${span(next.due_ms - now_ms)}` : "due now";
+  return `${progress} Next fault, ${when}: ${next.text}`;
 }
 
 const answer = (level, word, detail) => ({level, word, detail});
@@ -126,15 +153,13 @@ const answer = (level, word, detail) => ({level, word, detail});
 
 // Why nothing can be said of now, or null. `silent_ms`: since the server's last word.
 function blindness(run, silent_ms) {
-  if (silent_ms > SILENT_SERVER_MS)
-    return `unknown since ${span(silent_ms)}: no word from the server`;
-  if (!run.read.whole)
-    return `unknown yet: ${Math.floor(run.read.share * 100)} % of the records are read`;
-  if (run.read.defect !== "") return `unknown: ${run.read.defect}`;
+  if (silent_ms > SILENT_SERVER_MS) return `the server has not responded for ${span(silent_ms)}`;
+  if (!run.read.whole) return `only ${Math.floor(run.read.share * 100)} % of the records are read`;
+  if (run.read.defect !== "") return run.read.defect;
   const heard = Math.max(run.heard_ms.tool ?? 0, run.heard_ms.clients ?? 0);
   const quiet = !writes(run, "usage") && !LOAD.includes(phaseAt(run, run.now_ms));
   if (run.state === "live" && !quiet && run.now_ms - heard > SILENT_TOOL_MS)
-    return `unknown since ${span(run.now_ms - heard)}: the run writes no records`;
+    return `the run has written no records for ${span(run.now_ms - heard)}`;
   return null;
 }
 
@@ -143,29 +168,26 @@ function moneyAnswer(run, at, live) {
   const waiting = live ? run.unanswered.payments + run.unsent.payments : null;
   const silent = run.now_ms - (run.heard_ms.clients ?? 0);
   if (live && run.plan.clients && silent > SILENT_CLIENTS_MS)
-    return answer("unknown", "Unknown", `no client wrote anything for ${span(silent)}`);
-  const reach = progressStep(run) === SENT ? "reach the node" : "are accepted";
-  // The second that has just begun is in no count yet.
-  const fresh = live && run.last_sent_ms !== null && run.now_ms - run.last_sent_ms < 1500;
-  if (at.moved === 0 && fresh)
-    return answer("care", "Beginning", "the first payments reach the node again");
+    return answer("unknown", "Unknown", `the clients have recorded nothing for ${span(silent)}`);
+  const {operation, operations} = run.plan.labels;
+  const done = progressStep(run) === SENT ? "broadcast" : "accepted";
+  const quiet_ms = live && run.last_sent_ms !== null ? run.now_ms - run.last_sent_ms : at.span_ms;
   if (at.moved === 0) {
+    // The second that has just begun is in no count yet.
+    if (quiet_ms < 1500) return answer("care", "Starting", `${operations} are being ${done}`);
     if (at.counts[ASKED] === 0 && !waiting)
-      return answer("idle", "Nothing to pay", `no payment in the last ${span(at.span_ms)}`);
-    const since = live && run.last_sent_ms !== null ? ` for ${span(run.now_ms - run.last_sent_ms)}` : "";
-    const wait = waiting === null ? "" : `; ${plural(waiting, "payment waits", "payments wait")}`;
-    return answer(
-        "bad", "No",
-        `no payment ${progressStep(run) === SENT ? "reached the node" : "was accepted"}${since}${
-            wait}`);
+      return answer("idle", "Idle", `no ${operation} was requested for ${span(at.span_ms)}`);
+    const wait = waiting === null ? "" : `; ${number(waiting)} waiting`;
+    return answer("bad", "No", `no ${operation} was ${done} for ${span(quiet_ms)}${wait}`);
   }
-  const words = `${rate.toFixed(rate < 10 ? 1 : 0)} a second ${reach}`;
+  const words = `${rate.toFixed(rate < 10 ? 1 : 0)} ${done} per second`;
   if (at.usual !== null && rate < at.usual / 2)
-    return answer("care", "Slowly", `${words}; before the faults ${at.usual.toFixed(0)}`);
+    return answer("care", "Slowly", `${words}; the baseline was ${at.usual.toFixed(0)}`);
   return answer("good", "Yes", words);
 }
 
-function downAnswer(at) {
+function downAnswer(run, at) {
+  const watched = writes(run, "health");
   const short = at.groups.filter((group) => group.spare < 0);
   const signers = at.groups.find((group) => group.name === "signer");
   const state = at.health?.state;
@@ -174,114 +196,70 @@ function downAnswer(at) {
     quorum = `signers unknown: ${at.health.why}`;
   else if (signers !== undefined)
     quorum = `${signers.up} of ${signers.all} signers up, ${signers.needed} needed`;
-  if (at.processes.length === 0)
-    return answer("unknown", "Unknown", "no process has been heard of");
+  if (at.processes.length === 0 && watched)
+    return answer("unknown", "Unknown", "no process has been recorded yet");
   if (at.away.length === 0) {
     const starting = at.processes.filter((one) => one.standing === "starting").length;
     if (starting > 0) return answer("care", `${starting} starting`, quorum);
     if (state === "unknown") return answer("unknown", "Unknown", at.health.why);
-    if (state === "blocked") return answer("bad", "Cut off", at.health.why);
-    if (state === "degraded") return answer("care", "Partly cut off", at.health.why);
-    return answer("good", "Nobody", quorum);
+    if (state === "blocked") return answer("bad", "Unreachable", at.health.why);
+    if (state === "degraded") return answer("care", "Partly unreachable", at.health.why);
+    if (!watched) return answer("good", "None seen", "only outages that this run causes are seen");
+    return answer("good", "Nothing", quorum);
   }
   const names = at.away.map((one) => one.name);
   const word = names.length <= 3 ? names.join(", ") : `${names.length} processes`;
   const others = short.filter((group) => group.name !== "signer")
-                     .map((group) => `${group.up} of ${group.all} ${group.words} up`);
+                     .map((group) => `${group.up} of ${group.all} ${group.label} up`);
   const more = names.length <= 3 ? [] : [names.join(", ")];
-  const since = Math.min(...at.away.map((one) => one.since_ms));
+  const since = Math.min(...at.away.map((one) => one.from));
+  const unplanned = at.away.filter((one) => !one.planned).map((one) => one.name);
+  const cause = unplanned.length === 0 ? "planned outage" : `not planned: ${unplanned.join(", ")}`;
   const whys = new Set(at.away.map((one) => one.why));
   const why = whys.size === 1 && at.away[0].why ? `, ${at.away[0].why}` : "";
-  return answer(
-      short.length > 0 || state === "blocked" ? "bad" : "care", word,
-      [quorum, ...others, `down for ${span(at.ms - since)}${why}`, ...more].filter(Boolean).join("; "));
+  const details = [cause, quorum, ...others, `down for ${span(at.ms - since)}${why}`, ...more];
+  const level = short.length > 0 || state === "blocked" ? "bad" : "care";
+  return answer(level, word, details.filter(Boolean).join("; "));
 }
 
 function goAnswer(run, at, money, down, live) {
+  const {operations} = run.plan.labels;
   const missing = at.groups.filter((group) => group.spare < 0)
-                      .map((group) => `${group.needed - group.up} more of the ${group.words}`);
+                      .map((group) => `${group.needed - group.up} more of the ${group.label}`);
   if (missing.length > 0)
-    return answer(
-        "bad", "No", `${missing.join(" and ")} must return first; what was accepted is kept`);
+    return answer("bad", "No", `${missing.join(" and ")} must recover first`);
   if (at.health?.state === "blocked") return answer("bad", "No", at.health.why);
   if (money.level === "unknown" || down.level === "unknown" || at.health?.state === "unknown")
-    return answer("unknown", "Unknown", "not before it is known what happens");
+    return answer("unknown", "Unknown", "wait until the state of the run is known");
   const over = live ? run.stop.find((rule) => rule.value > rule.above) : undefined;
-  if (over !== undefined) return answer("bad", "No", `${over.metric} is over its stop line`);
+  if (over !== undefined) return answer("bad", "No", `${over.metric} is above its stop threshold`);
   if (money.level === "bad" && at.back_since_ms < RECOVERY_MS)
-    return answer(
-        "care", "Wait", `all are back since ${span(at.back_since_ms)}, payments not yet`);
+    return answer("care", "Wait", `${operations} have not resumed since the last recovery`);
   if (money.level === "bad")
-    return answer("bad", "No", "payments stand still though enough processes are up");
+    return answer("bad", "No", `${operations} have stopped although enough processes are up`);
   const tight = at.groups.find((group) => group.spare === 0 && group.all > group.needed);
   if (tight !== undefined)
-    return answer("care", "Wait", `one more of the ${tight.words} down, and payments stop`);
-  if (down.level !== "good") return answer("care", "Wait", "until all are back");
+    return answer("care", "Wait", `${operations} stop if one more of the ${tight.label} fails`);
+  if (down.level !== "good") return answer("care", "Wait", "until every process has recovered");
   if (money.level === "care")
-    return answer("care", "Wait", "payments are slower than before the faults");
+    return answer("care", "Wait", "throughput is less than half of the baseline");
   const signers = at.groups.find((group) => group.name === "signer");
-  if (signers === undefined || signers.spare === 0) return answer("good", "Yes", "all are up");
-  return answer("good", "Yes", `${plural(signers.spare, "signer", "signers")} may still fail`);
+  if (!signers?.spare) return answer("good", "Yes", "no process is known to be down");
+  return answer("good", "Yes", `the quorum can lose ${plural(signers.spare, "signer")}`);
 }
 
 const PHASE_WORDS = {
-  "": "it begins",
-  setup: "the cluster starts",
-  drain: "the load is over, the last payments are answered",
-  settle: "the load is over, the records are being collected",
-  export: "the records are being judged",
+  setup: "the system under test is starting",
+  drain: "the load has ended; the last requests are being answered",
+  settle: "the load has ended; the records are being collected",
+  export: "the records are being checked",
 };
 
 // While no load runs there is no flow to judge, and no light to give.
-function betweenLoads(at) {
-  const words = PHASE_WORDS[at.phase] ?? at.phase;
-  return {
-    money: answer("idle", "Not now", words),
-    down: at.phase === "drain" ? downAnswer(at) : answer("idle", "Not now", words),
-    go: answer("idle", "Wait", words)
-  };
-}
-
-const VERDICT_WORDS = {
-  pass: ["good", "Yes: pass"],
-  fail: ["bad", "No: fail"],
-  inconclusive: ["care", "Not shown"]
-};
-
-function paidAnswer({verdict, load, reasons}) {
-  if (verdict === "fail") return answer("bad", "Not as it must", reasons[0] ?? "");
-  const open = load.requested - load.settled - load.rejected;
-  const paid = `${load.settled.toLocaleString("en")} paid`;
-  if (open > 0)
-    return answer("care", `${open.toLocaleString("en")} open`, `${paid} of ${load.requested}`);
-  return verdict === "pass" ? answer("good", paid, "each once, none lost") :
-                              answer("care", paid, "but not all was shown");
-}
-
-// Of a run that is over, as a whole. `verdict` is undefined before it was asked for, and null where
-// it cannot be read.
-function endAnswers(run, verdict) {
-  const ended = answer("idle", "All ended", "no process of it is left");
-  if (run.state === "broken") {
-    const why = run.not_started ? `it did not start: ${run.not_started}` :
-                                  "the run ended without a verdict";
-    return {money: answer("unknown", "Unknown", why), down: ended,
-            go: answer("bad", "No", `${why}: run it again`)};
-  }
-  if (!verdict) {
-    const why = verdict === null ? "its verdict cannot be read" : "its verdict is being read";
-    return {money: answer("unknown", "Unknown", why), down: ended,
-            go: answer("unknown", "Unknown", why)};
-  }
-  const {faults, reasons} = verdict;
-  const [level, word] = VERDICT_WORDS[verdict.verdict] ?? ["unknown", "Unknown"];
-  const died = run.processes.reduce((sum, one) => sum + one.absences, 0);
-  const shown = `${faults.proven} of ${faults.requested} faults proven`;
-  return {
-    money: paidAnswer(verdict),
-    down: answer("idle", "All ended", `away ${plural(died, "time", "times")}; ${shown}`),
-    go: answer(level, word, reasons[0] ?? "every invariant held")
-  };
+function betweenLoads(run, at) {
+  const idle = answer("idle", "No load", PHASE_WORDS[at.phase || "setup"] ?? at.phase);
+  const down = at.phase === "drain" ? downAnswer(run, at) : idle;
+  return {money: idle, down, go: {...idle, word: "Wait"}};
 }
 
 // `live`: the moment is now. Each answer is {level, word, detail}; levels are good, care, bad,
@@ -293,13 +271,11 @@ function answersAt(run, ms, {live, silent_ms = 0}) {
     return {money: dark, down: dark, go: dark};
   }
   const at = momentAt(run, ms);
-  if (!LOAD.includes(at.phase) && run.phases.length > 0) return betweenLoads(at);
-  let down = downAnswer(at);
+  if (!LOAD.includes(at.phase) && run.phases.length > 0) return betweenLoads(run, at);
+  let down = downAnswer(run, at);
   // A process that runs may be stopped or cut off: only the coordinators can tell.
   if (live && down.level === "good" && at.health === null && writes(run, "health"))
-    down = answer("unknown", "Unknown", "the run has not recorded what its coordinators see");
-  if (down.level === "good" && !writes(run, "health"))
-    down.detail = "by a fault of this run; other outages are not seen here";
+    down = answer("unknown", "Unknown", "no health check has been recorded yet");
   let money = moneyAnswer(run, at, live);
   // The last payments before a loss are no sign that money moves now.
   if (down.level === "bad" && money.level === "good")
@@ -307,5 +283,5 @@ function answersAt(run, ms, {live, silent_ms = 0}) {
   return {money, down, go: goAnswer(run, at, money, down, live)};
 }
 
-export {ACCEPTED, ASKED, CONFIRMED, NO_ANSWER, P50, P99, REFUSED, SENT, SIGNED, STEPS, TURNED_AWAY,
-        answersAt, clock, endAnswers, healthAt, momentAt, plural, progressStep, role, span};
+export {ASKED, P99, SENT, absencesOf, answersAt, capital, clock, healthAt, loadStart, momentAt,
+        number, percent, plural, progressStep, role, scheduleSentence, shortHashes, span};

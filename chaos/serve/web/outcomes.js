@@ -1,7 +1,8 @@
-// How a run ended and why, in a word, a sign and a few words more.
+// How a run ended and why: a word and a sign for lists, and a sentence for its own page.
 //
 // Invariant: functions of what the server lists of a run, without DOM, clock or network. A run
-// whose verdict is missing or cannot be read is never told as one that passed.
+// whose verdict is missing or cannot be read is never shown as one that passed.
+import {number, plural, shortHashes} from "./moment.js";
 
 const OUTCOMES = {
   live: {level: "good", sign: "…", word: "running"},
@@ -22,9 +23,11 @@ function kindOf(run) {
   return VERDICTS.includes(run.verdict) ? run.verdict : "finished";
 }
 
+const nameOf = (run) => run.title || run.label;
 const outcomeOf = (run) => OUTCOMES[kindOf(run)];
 
-function shortened(words) {
+function shortened(text) {
+  const words = shortHashes(text);
   if (words.length <= MOST_WORDS) return words;
   const end = words.lastIndexOf(" ", MOST_WORDS);
   return `${words.slice(0, end > 0 ? end : MOST_WORDS)} …`;
@@ -32,8 +35,8 @@ function shortened(words) {
 
 function endedEarly(run) {
   if (run.reason) return shortened(`did not start: ${run.reason}`);
-  if (run.load_began === false) return "broke off before its load";
-  return run.load_began ? "broke off under load" : "no record says how it ended";
+  if (run.load_began === false) return "ended before the load started";
+  return run.load_began ? "ended early, under load" : "no record says how it ended";
 }
 
 // Empty for a run that passed or still runs.
@@ -48,7 +51,7 @@ function whyOf(run) {
     case "finished":
       return "its verdict cannot be read";
     case "stopped":
-      return shortened(run.stopped || "nobody said why");
+      return shortened(run.stopped || "no reason was given");
     default: {
       if (violated.length === 0) return shortened(run.reason ?? "no reason was given");
       const more = violated.length - MOST_NAMES;
@@ -65,7 +68,36 @@ function tally(runs) {
     counts.set(word, (counts.get(word) ?? 0) + 1);
   }
   const parts = [...counts].sort((a, b) => b[1] - a[1]).map(([word, count]) => `${count} ${word}`);
-  return `${runs.length} ${runs.length === 1 ? "run" : "runs"}: ${parts.join(", ")}`;
+  return `${plural(runs.length, "run")}: ${parts.join(", ")}`;
 }
 
-export {outcomeOf, tally, whyOf};
+const OPENINGS = {pass: "Passed", fail: "Failed", inconclusive: "Inconclusive"};
+
+// The opening of a finished run's page: {level, sentence, detail}. `verdict` is undefined while it
+// is being read, and null if it cannot be read. `explained` is from `roulette explain`.
+function resultOf(run, verdict, explained) {
+  if (run.state === "broken") {
+    const sentence = run.not_started ? `The run did not start: ${run.not_started}` :
+                                       "The run ended without a verdict";
+    return {level: "bad", sentence, detail: "Nothing was proven. Run it again."};
+  }
+  if (!Object.hasOwn(OPENINGS, verdict?.verdict)) {
+    const sentence = verdict === undefined ? "Reading the verdict" : "The verdict cannot be read";
+    return {level: "unknown", sentence, detail: ""};
+  }
+  const {load, faults, invariants, reasons} = verdict;
+  const {operations} = run.plan.labels;
+  const done = `${number(load.settled)} of ${number(load.requested)} ${operations} completed`;
+  const violated = invariants.filter((one) => one.status === "fail").map((one) => one.id);
+  const failed = violated.length > 0 ? `violated ${violated.join(", ")}` : reasons[0];
+  // `explain` checks the records again, and newer rules may give another result.
+  const summary = explained?.verdict === verdict.verdict ? explained.summary : undefined;
+  const injected = `${faults.proven} of ${plural(faults.requested, "planned fault")} confirmed.`;
+  return {
+    level: OUTCOMES[verdict.verdict].level,
+    sentence: `${OPENINGS[verdict.verdict]}: ${summary ?? shortened(failed ?? done)}`,
+    detail: `${verdict.verdict === "pass" ? "Every required invariant held" : done}. ${injected}`
+  };
+}
+
+export {nameOf, outcomeOf, resultOf, tally, whyOf};

@@ -1,7 +1,8 @@
 // Which page is shown: the part of the address behind #, so that each has a link of its own.
 //
 // Invariant: one view at a time; the one that goes stops its timers and its connection.
-import {CompareView, RunsView, WorkView} from "./lists.js";
+import {CompareView} from "./compare.js";
+import {RunsView, WorkView} from "./lists.js";
 import {KeyView, known as rulesKnown, RulesView} from "./rules.js";
 import {RunView} from "./run.js";
 import {TrendsView} from "./trends.js";
@@ -15,14 +16,6 @@ const VIEWS = {
   rules: (main) => new RulesView(main),
   key: (main) => new KeyView(main),
 };
-const TITLES = {
-  runs: "Runs",
-  work: "Start a run",
-  compare: "Compare two runs",
-  trends: "Trends",
-  rules: "Rules",
-  key: "Sign in"
-};
 
 let shown = null;
 
@@ -32,7 +25,6 @@ async function show() {
   if (known !== "key") await rulesKnown();
   const main = document.getElementById("main");
   shown?.close();
-  document.title = `${TITLES[known] ?? "Run"}: Quorum Roulette`;
   for (const link of document.querySelectorAll("nav a")) {
     if (link.getAttribute("href") === `#/${known}`)
       link.setAttribute("aria-current", "page");
@@ -40,6 +32,7 @@ async function show() {
       link.removeAttribute("aria-current");
   }
   shown = VIEWS[known](main, words);
+  document.title = `${main.querySelector("h1").textContent}: Quorum Roulette`;
 }
 
 window.addEventListener("hashchange", show);

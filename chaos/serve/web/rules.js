@@ -2,12 +2,21 @@
 //
 // Invariant: the lever's button is there for every role, with a key or without; all else is shown
 // to whom the server lets do it, and refused by the server to all others.
-import {ask, element, post, say, table} from "./dom.js";
+import {ask, button, element, notify, post, quiet, say, sleep, table, wallTime} from "./dom.js";
+import {shortHashes} from "./moment.js";
 import {act, hasKey, signIn} from "./signing.js";
 
 const AGAIN_MS = 2000;
 const LONGEST_REASON = 4000;  // more than the server keeps, so that it marks the cut
 const RELEASING = ["operator", "approver"];
+// In the order in which plans are listed.
+const PLAN_STATES = {
+  "usable": ["good", "Approved: ready to run"],
+  "needs-approval": ["care", "Needs approval"],
+  "not-yet-valid": ["care", "Approved: not valid yet"],
+  "used": ["idle", "Used"],
+  "expired": ["idle", "Expired"]
+};
 
 let rules = {governed: false};
 let told = "", shown = "";
@@ -17,8 +26,6 @@ const role = () => rules.you?.role ?? null;
 const may = (...roles) => !rules.governed || (roles.includes(role()) && hasKey());
 const governed = () => rules.governed;
 const maySee = () => !rules.governed || (role() !== null && role() !== "viewer");
-const utc = (seconds) =>
-    new Date(seconds * 1000).toLocaleString([], {dateStyle: "medium", timeStyle: "short"});
 
 // With a damaged log nobody has a role, but the lever works.
 async function readRules() {
@@ -48,23 +55,23 @@ const field = (words, attributes) =>
 // A form that does one thing; what goes wrong stands beside its button.
 function form(words, fields, done) {
   const said = element("span", {role: "alert"});
-  const button = element("button", {class: "main"}, words);
+  const submit = element("button", {class: "main"}, words);
   return element(
       "form", {
         class: "row",
         onsubmit: async (event) => {
           event.preventDefault();
-          button.disabled = true;
+          submit.disabled = true;
           const {target} = event;
           await done(target).catch((problem) => say(said, problem.message));
-          button.disabled = false;
+          submit.disabled = false;
         }
       },
-      fields, button, said);
+      fields, submit, said);
 }
 
 const keyForm = (words, done) =>
-    form(words, [field("Your key's file", {type: "file", name: "key"})], async (target) => {
+    form(words, [field("Your key file", {type: "file", name: "key"})], async (target) => {
       await signIn(target.elements.key.files[0]);
       await refresh();
       done();
@@ -76,7 +83,7 @@ async function engage(reason) {
   try {
     if (hasKey()) await act({act: "lever-engaged", reason});
   } catch (problem) {
-    throw new Error(`The lever is engaged, but not under your name. ${problem.message}`);
+    throw new Error(`The lever is engaged, but your signature was not logged. ${problem.message}`);
   } finally {
     await refresh();
   }
@@ -107,13 +114,13 @@ function engagedNotice() {
   const others = who === null ? ["approver"] : RELEASING;
   const whose = who === null ? "" : ` by ${who}`;
   const releasing = who === null ? "an approver" : "another person";
-  const words =
-      `The lever is engaged${whose}: ${reason}. Nothing runs until ${releasing} releases it.`;
+  const words = `Emergency stop. The lever is engaged${whose}: ${reason}. ` +
+      `Nothing runs until ${releasing} releases it.`;
   return element(
       "div", {class: "notice bad", role: "alert"}, words,
       !mine && may(...others) ?
           form(
-              "Release it", [field("Because", {name: "reason", maxlength: 200})],
+              "Release it", [field("Reason for release", {name: "reason", maxlength: 200})],
               (target) => act({act: "lever-released", reason: target.elements.reason.value})
                               .then(refresh)) :
           null);
@@ -128,7 +135,7 @@ function draw() {
   const name = you === null ? "Sign in with your key" : `${you.name}, ${you.role}`;
   const who = hasKey() ?
       element("span", {}, name) :
-      element("a", {href: "#/key"}, you === null ? name : `${name}: choose your key to act`);
+      element("a", {href: "#/key"}, you === null ? name : `${name}: select your key to sign`);
   const defect = element("span", {class: "notice bad", role: "status"}, rules.defect);
   bar.replaceChildren(
       rules.defect ? defect : who, ...(lever === null ? leverForm() : [engagedNotice()]));
@@ -141,7 +148,7 @@ async function watchRules() {
   for (let wait = refresh();; wait = refresh()) {
     await wait.catch(() => null);  // the pages say that the server is silent
     first.resolve();
-    await new Promise((resolve) => setTimeout(resolve, AGAIN_MS));
+    await sleep(AGAIN_MS);
   }
 }
 // Known before the first page is drawn.
@@ -158,8 +165,8 @@ class KeyView {
     main.replaceChildren(
         element("h1", {}, "Sign in with your key"),
         element(
-            "p", {}, "The file that ", element("code", {}, "roulette key new"),
-            " made for you. It stays in this tab, signs what you do here, and is sent nowhere."),
+            "p", {}, "Select the file that ", element("code", {}, "roulette key new"),
+            " created. The key stays in this tab, signs your actions, and is never uploaded."),
         keyForm("Sign in", () => location.assign("#/runs")));
   }
   close() {}
@@ -169,7 +176,7 @@ class RulesView {
   constructor(main) {
     this.body = element("div", {});
     this.said = element("p", {class: "notice", role: "status", hidden: true});
-    main.replaceChildren(element("h1", {}, "Rules"), this.said, this.body);
+    main.replaceChildren(element("h1", {}, "Governance"), this.said, this.body);
     this.show = () => this.draw();
     window.addEventListener("rules", this.show);
     this.draw();
@@ -179,85 +186,67 @@ class RulesView {
 
   async draw() {
     const log = maySee() && rules.governed ? await ask("/v1/rules/log").catch(() => null) : null;
-    if (!rules.governed) return say(this.body, "Whoever comes in may do everything here.");
+    if (!rules.governed) return say(this.body, "Governance is off: every user has full access.");
     if (rules.defect) return say(this.body, rules.defect);
+    const plans = Object.keys(PLAN_STATES).flatMap(
+        (state) => rules.plans.filter((one) => one.state === state).reverse());
+    const row = (one) => [one.number, wallTime(one.at * 1000), one.who, one.act, factsOf(one)];
     this.body.replaceChildren(
         element("h2", {}, "Plans"),
-        rules.plans.length === 0 ?
-            element("p", {class: "quiet"}, "None is open.") :
-            element("div", {class: "cards"}, rules.plans.map((one) => this.plan(one))),
+        plans.length === 0 ? quiet("There are no plans yet.") :
+                             element("div", {class: "cards"}, plans.map((one) => this.plan(one))),
         ...rules.proposals.map((one) => this.proposal(one)),
-        table("People", ["name", "role"], rules.people.map(({name, role: his}) => [name, his])),
-        log === null ?
-            element(
-                "p", {class: "quiet"}, "The log is shown to operators, approvers and auditors.") :
-            table(
-                `The log, ${rules.fingerprint}`, ["entry", "when", "who", "act", "facts"],
-                log.entries.map(
-                    (one) => [one.number, utc(one.at), one.who, one.act, factsOf(one)])));
+        table("People", ["Name", "Role"], rules.people.map((one) => [one.name, one.role])),
+        log === null ? quiet("Only operators, approvers and auditors can read the audit log.") :
+                       table(
+                           `Audit log ${shortHashes(rules.fingerprint)}`,
+                           ["Entry", "Time", "Person", "Action", "Details"], log.entries.map(row)));
   }
 
   plan(one) {
-    const mine = one.approvers.includes(rules.you?.name);
-    const schedule = element("div", {});
+    const [level, state] = PLAN_STATES[one.state];
+    const open = level !== "idle" && may("approver") && !one.approvers.includes(rules.you?.name);
+    const approvals = `${one.approvers.length} of ${rules.approvals_needed}`;
+    const names = one.approvers.length === 0 ? "" : ` (${one.approvers.join(", ")})`;
+    const review = element("div", {});
+    if (open) review.append(button("Review", () => this.approve(one, review)));
     return element(
-        "section", {class: "card"}, element("h3", {}, `${one.number}. ${one.name}`),
-        element(
-            "p", {},
-            `${one.by} asks: ${one.strikes} strikes in ${one.duration_s} s, until ${
-                utc(one.until)}`),
-        element("ul", {}, one.targets.map((target) => element("li", {}, target))),
-        element(
-            "p", {},
-            `${one.approvers.length} of ${rules.approvals_needed} approvals${
-                one.approvers.length === 0 ? "" : `: ${one.approvers.join(", ")}`}`),
-        may("approver") && !mine ?
-            element(
-                "button", {type: "button", onclick: () => this.approve(one, schedule)},
-                "Look at it") :
-            null,
-        schedule);
+        "section", {class: `card plan ${level} ${one.state}`},
+        element("h3", {}, `Plan ${one.number} `, element("span", {class: `badge ${level}`}, state)),
+        element("p", {}, one.sentence),
+        quiet(`Requested by ${one.by}. Approvals: ${approvals}${names}.`), review);
   }
 
-  // What strikes is shown first; the second press signs just that.
-  approve(one, schedule) {
-    const wanted = {act: "approved", plan: one.number};
-    this.attempt(
-        () =>
-            act(wanted,
-                (words) => new Promise(
-                    (decide) => schedule.replaceChildren(
-                        element("pre", {tabindex: "0"}, words),
-                        element(
-                            "button", {type: "button", class: "main", onclick: () => decide(true)},
-                            "Approve this")))));
+  // The approver reads the plan and every fault first; the second button signs exactly that.
+  approve(one, review) {
+    const agreed = (words) => new Promise((decide) => review.replaceChildren(
+        element("pre", {tabindex: "0"}, words),
+        button("Approve and sign", () => decide(true), {class: "main"})));
+    this.attempt(() => act({act: "approved", plan: one.number}, agreed));
   }
 
   proposal(one) {
     return element(
-        "section", {class: "card"}, element("h3", {}, `${one.by} proposes other people`),
+        "section", {class: "card"}, element("h3", {}, `${one.by} proposes a change of people`),
         element(
-            "p", {}, `It changes ${one.changes.join(", ") || "nobody who is here"}; ${one.lacks}`),
-        element("p", {class: "quiet"}, `Sign it: roulette govern agree ${one.number}`));
+            "p", {}, `Affects ${one.changes.join(", ") || "no current member"}; ${one.lacks}`),
+        quiet(`To sign it: roulette govern agree ${one.number}`));
   }
 
   async attempt(what) {
-    this.said.hidden = true;
+    notify(this.said, "");
     try {
       await what();
       await refresh();
     } catch (problem) {
-      this.said.hidden = false;
-      say(this.said, problem.message);
+      notify(this.said, problem.message);
     }
   }
 }
 
-// Digests and keys stand whole in the log itself.
-const shortened = (text) => /^[0-9a-f]{64}$/.test(text) ? `${text.slice(0, 12)}…` : text;
 const factsOf = ({facts}) => Object.entries(facts)
                                  .filter(([, value]) => value !== "" && typeof value !== "object")
-                                 .map(([name, value]) => `${name}: ${shortened(String(value))}`)
+                                 .map(([name, value]) => `${name}: ${shortHashes(String(value))}`)
                                  .join("; ");
 
 export {KeyView, RulesView, governed, known, may, maySee};

@@ -1,61 +1,71 @@
-// One run: the three answers, where its payments are, its figures against their stop lines, and its
-// time, which can be gone back in.
+// One run: its state now or its result, the progress of its operations, its metrics against their
+// stop thresholds, and a slider to look back in time.
 //
 // Invariant: what is shown is of one moment, and says which; while the server is silent no answer
 // stays green. A page that looks back keeps listening, and says that it looks back.
 import {drawRun} from "./chart.js";
-import {ask, badge, element, pathOf, post, say, slowly, sure, table} from "./dom.js";
-import {answersAt, clock, endAnswers, momentAt, plural, span} from "./moment.js";
+import {ask, badge, button, element, notify, pathOf, post, say, sleep, slowly, stopConfirmed,
+        table} from "./dom.js";
+import {absencesOf, answersAt, capital, clock, loadStart, momentAt, number, scheduleSentence,
+        span} from "./moment.js";
+import {outcomeOf} from "./outcomes.js";
+import {detailElements, resultElements} from "./result.js";
 import {governed, may, maySee} from "./rules.js";
 import {act} from "./signing.js";
 
 const QUESTIONS = {
-  money: "Is money moving?",
-  down: "Who is down?",
-  go: "May I go on?"
+  money: ({operations}) => `Are ${operations} going through?`,
+  down: () => "What is down?",
+  go: () => "Is it safe to continue?"
 };
-const SIGNS = {
-  good: "✓",
-  care: "!",
-  bad: "✕",
-  unknown: "?",
-  idle: "–"
-};
-const FLOW = [
-  ["asked", "asked for"], ["accepted", "accepted"], ["signed", "signed"], ["sent", "at the node"],
-  ["confirmed", "in a block"]
-];
+const SIGNS = {good: "✓", care: "!", bad: "✕", unknown: "?", idle: "–"};
+const STEP_LABELS = {asked: "requested", sent: "broadcast"};  // other steps go by their names
 const SPANS = [["2 min", 120_000], ["15 min", 900_000], ["All", null]];
 const ABSENCES_SHOWN = 30;
 const READ_EVERY_MS = 500;
 const METRICS = {
-  error_rate: ["requests without an answer", (value) => `${(value * 100).toFixed(0)} %`],
-  p99_ms: ["answer, p99", (value) => span(value)],
-  open: ["payments without an answer", String]
+  error_rate: ["Error rate", (value) => `${(value * 100).toFixed(0)} %`],
+  p99_ms: ["p99 latency", span],
+  open: ["Unanswered requests", String]
 };
 
-// Nothing for a verdict of the first releases, which has no coverage.
-function coverageOf({coverage, rules}) {
-  if (!coverage) return [];
-  const {chain, watched_after_last_fault_ms: watched} = coverage;
-  const lines = [
-    `${Object.keys(coverage.points_tested).length} points tested, ${
-        Object.keys(coverage.points_observed).length} observed`,
-    ...(watched === null ? [] : [`watched for ${watched} ms after the last fault`]),
-    ...(chain.block_interval_ms === null ? [] : [`a block every ${chain.block_interval_ms} ms`]),
-    `blocks held ${chain.holds} times, for ${chain.held_ms} ms in total`,
-    ...coverage.limits.map((limit) => `limit: ${limit.text}`),
-  ];
+// What the server's limits have left out of a run.
+function leftOut(run) {
+  if (run === null) return "";
+  const {lines_skipped, payments_not_followed} = run.read;
   return [
-    element("h2", {}, `Coverage (rules ${rules})`),
-    element("ul", {}, lines.map((line) => element("li", {}, line)))
-  ];
+    [lines_skipped, "Records too long to read"],
+    [payments_not_followed, `${capital(run.plan.labels.operations)} too many to track`],
+    [run.absences_left_out, "Early outages not shown"]
+  ].filter(([count]) => count > 0).map(([count, words]) => `${words}: ${count}`).join("; ");
+}
+
+function tileOf(name) {
+  const question = element("h2"), detail = element("span", {class: "detail"}, "loading");
+  const sign = element("span", {class: "sign", "aria-hidden": "true"}, "?");
+  const word = element("strong", {"aria-live": "polite"}, "Unknown");
+  const box = element(
+      "section", {class: "tile unknown", "data-answer": name}, question,
+      element("p", {}, sign, word), detail);
+  return {name, box, question, sign, word, detail};
+}
+
+function meterOf({metric, value, above}) {
+  const [words, written] = METRICS[metric] ?? [metric, String];
+  const max = above * 1.25, shown = Math.min(value, max), over = value > above;
+  return element(
+      "li", {class: over ? "over" : ""}, element("span", {}, words),
+      element("meter", {min: 0, max, high: above, value: shown, "aria-label": words}),
+      element("b", {}, written(value)),
+      ` the run stops above ${written(above)}${over ? ": exceeded" : ""}`);
 }
 
 class RunView {
   constructor(main, id) {
     this.id = id;
     this.run = null;
+    this.problem = "";  // of the last request for the run
+    this.refusal = "";  // of the last thing that the user asked for
     this.verdict = undefined;  // not asked for yet; null: it cannot be read
     this.cursor = null;  // null: now, or the end
     this.span_ms = SPANS[0][1];
@@ -83,114 +93,97 @@ class RunView {
     while (!this.closed) {
       if (!document.hidden) await this.read();
       if (this.run !== null && this.run.state !== "live" && this.run.read.whole) return this.end();
-      await new Promise((resolve) => setTimeout(resolve, READ_EVERY_MS));
+      await sleep(READ_EVERY_MS);
     }
   }
 
   async read() {
-    const {notice} = this.parts;
     try {
       this.run = await ask(pathOf("runs", this.id));
       this.heard_at = performance.now();
-      if (this.failed) notice.hidden = true;
-      this.failed = false;
+      this.problem = "";
     } catch (problem) {
-      this.failed = true;
-      notice.hidden = false;
-      say(notice, problem.message);
+      this.problem = problem.message;
     }
     if (!this.closed) this.show();
   }
 
   async end() {
+    const {run, parts} = this, path = pathOf("runs", this.id);
     this.span_ms = null;
-    if (this.run.state !== "finished") return;
-    this.verdict = await ask(`${pathOf("runs", this.id)}/verdict`).catch(() => null);
-    if (!this.closed) this.show();
+    parts.time.after(parts.answers);  // they appear when the slider moves, and must not shift it
+    parts.result.replaceChildren(...resultElements(run));
+    if (run.state !== "finished") return;
+    const verdict = this.verdict = await ask(`${path}/verdict`).catch(() => null);
+    parts.result.replaceChildren(...resultElements(run, verdict));
+    if (verdict === null) return;
+    parts.details.replaceChildren(...detailElements(verdict));
+    if (!maySee()) return;
+    parts.downloads.append(this.download("report"), this.download("bundle"));
+    if (verdict.verdict === "pass") return;
+    await this.attempt(async () => {
+      const explained = await slowly(() => ask(`${path}/explanation`));
+      parts.result.replaceChildren(...resultElements(run, verdict, explained));
+    });
+  }
+
+  async attempt(request) {
+    this.refusal = "";
+    await request().catch((problem) => this.refusal = problem.message);
+  }
+
+  async stop() {
+    if (!await stopConfirmed(this.parts.title.textContent)) return;
+    const path = `${pathOf("runs", this.id)}/stop`;
+    await this.attempt(() => governed() ? act({act: "stopped", run: this.id}) : post(path));
+    this.parts.stop.disabled = this.refusal === "";
   }
 
   // ---- the page ----
 
   build(main) {
-    const part = (tag, attributes, ...children) => element(tag, attributes, ...children);
-    const tiles = Object.fromEntries(Object.entries(QUESTIONS).map(
-        ([name, question]) => [name, {
-          box: part("section", {class: "tile unknown", "data-answer": name}),
-          question,
-          sign: part("span", {class: "sign", "aria-hidden": "true"}, "?"),
-          word: part("strong", {"aria-live": "polite"}, "Unknown"),
-          detail: part("span", {class: "detail"}, "reading")
-        }]));
-    for (const tile of Object.values(tiles))
-      tile.box.append(
-          part("h2", {}, tile.question), part("p", {}, tile.sign, tile.word), tile.detail);
-    const canvas = part("canvas", {
+    const tiles = Object.keys(QUESTIONS).map(tileOf);
+    const canvas = element("canvas", {
       role: "img",
-      "aria-label": "Payments, waiting times and every process over time; the tables say the same"
+      "aria-label": "Throughput, latency and every process over time; the tables have the same data"
     });
-    const slider = part(
+    const slider = element(
         "input", {type: "range", min: 0, max: 1000, value: 1000, "aria-label": "Moment shown"});
-    const now = part("button", {type: "button"}, "Now");
-    const spans = SPANS.map(
-        ([words, ms]) => part(
-            "button", {
-              type: "button",
-              "aria-pressed": "false",
-              onclick: () => {
-                this.span_ms = ms;
-                this.show();
-              }
-            },
-            words));
-    this.parts = {
-      title: part("h1", {}, this.id),
-      state: part("span", {class: "state"}),
-      stop: part("span", {}),
-      notice: part("p", {class: "notice", role: "status", hidden: true}),
-      tiles,
-      canvas,
-      slider,
-      now,
-      spans,
-      moment: part("output", {}),
-      flow: part("ol", {class: "flow"}),
-      limits: part("ul", {class: "limits"}),
-      absences: part("div", {}),
-      downloads: part("div", {class: "row"}),
-      verdict: part("div", {})
+    const moment = element("output"), now = button("Now", () => this.go_to(Infinity));
+    const spans = SPANS.map(([words, ms]) => button(words, () => {
+      this.span_ms = ms;
+      this.show();
+    }));
+    const parts = this.parts = {
+      tiles, canvas, slider, moment, now, spans,
+      title: element("h1", {}, this.id),
+      state: element("span", {class: "state"}),
+      stop: button("Stop this run", () => this.stop(), {class: "grave", hidden: true}),
+      notice: element("p", {class: "notice", role: "status", hidden: true}),
+      result: element("div"),
+      answers: element("div", {class: "tiles"}, tiles.map((tile) => tile.box)),
+      schedule: element("p", {class: "schedule", hidden: true}),
+      time: element(
+          "div", {class: "row time"}, slider, moment, now,
+          element("span", {class: "spans"}, spans)),
+      flow_title: element("h2"),
+      flow: element("ol", {class: "flow"}),
+      limits: element("ul", {class: "limits"}),
+      absences: element("div"),
+      downloads: element("p", {class: "row"}),
+      details: element("div")
     };
-    const {parts} = this;
     main.replaceChildren(
-        part("div", {class: "head"}, parts.title, parts.state, parts.stop), parts.notice,
-        part(
-            "div", {class: "tiles"},
-            Object.values(tiles).map((tile) => tile.box)),
-        part(
-            "div", {class: "row time"}, slider, parts.moment, now,
-            part("span", {class: "spans"}, spans)),
-        part("h2", {class: "quiet"}, "Payments, from asked for to confirmed"), parts.flow, canvas,
-        parts.limits, parts.verdict, parts.downloads, parts.absences);
+        element("div", {class: "head"}, parts.title, parts.state, parts.stop), parts.notice,
+        parts.result, parts.answers, parts.schedule, parts.time, parts.flow_title, parts.flow,
+        canvas, parts.limits, parts.absences, parts.downloads, parts.details);
     slider.addEventListener(
         "input", () => this.go_to(Number(slider.value) / 1000 * this.run.now_ms));
-    now.addEventListener("click", () => {
-      this.cursor = null;
-      this.show();
-    });
     canvas.addEventListener("pointerdown", (event) => {
       canvas.setPointerCapture(event.pointerId);
       this.point(event);
     });
     canvas.addEventListener("pointermove", (event) => event.buttons > 0 && this.point(event));
-    parts.stop.append(sure("Stop this run", "Press again to stop it", async (button) => {
-      button.disabled = true;
-      const stopped = governed() ? act({act: "stopped", run: this.id}) :
-                                   post(`${pathOf("runs", this.id)}/stop`);
-      await stopped.catch((problem) => {
-        button.disabled = false;
-        parts.notice.hidden = false;
-        say(parts.notice, problem.message);
-      });
-    }));
   }
 
   point(event) {
@@ -208,55 +201,42 @@ class RunView {
   show() {
     const {run, parts} = this;
     const silent_ms = performance.now() - this.heard_at;
-    if (run === null) {
-      if (silent_ms > 3000)
-        for (const tile of Object.values(parts.tiles))
-          say(tile.detail, `no word from the server since ${span(silent_ms)}`);
-      return;
-    }
+    notify(parts.notice, [this.problem, this.refusal, leftOut(run)].filter(Boolean).join("; "));
+    if (run === null) return;
     const live = run.state === "live", back = this.cursor !== null;
     const ms = this.cursor ?? (live ? run.now_ms : run.last_ms);
-    const answers = !live && !back && run.read.whole ?
-        endAnswers(run, this.verdict) :
-        answersAt(run, ms, {live: live && !back, silent_ms: live ? silent_ms : 0});
-    for (const [name, {level, word, detail}] of Object.entries(answers))
-      this.answer(parts.tiles[name], level, word, detail);
+    const ended = !live && run.read.whole;
+    const answers = answersAt(run, ms, {live: !back && !ended, silent_ms: live ? silent_ms : 0});
+    parts.answers.hidden = ended && !back;
+    for (const tile of parts.tiles) this.answer(tile, answers[tile.name]);
+    notify(parts.schedule, silent_ms > 3000 ? "" : scheduleSentence(run));
+    const outcome = {state: run.state, verdict: this.verdict?.verdict};
+    const sign = live ? SIGNS[answers.money.level] : outcomeOf(outcome).sign;
     // A hidden tab is not kept up to date, so its title gives no answer.
-    const sign = live && document.hidden ? "" : `${SIGNS[answers.money.level]} `;
-    document.title = `${sign}${run.plan.title ?? run.id}`;
-    this.show_head(live, silent_ms);
+    document.title = `${live && document.hidden ? "" : `${sign} `}${run.plan.title ?? run.id}`;
+    this.show_head(outcome, live, silent_ms);
     this.show_time(ms, live, back);
     this.show_flow(momentAt(run, ms), live && !back);
     this.show_limits(live && !back);
     this.show_absences(ms);
-    this.show_end();
     this.draw(ms);
   }
 
-  answer(tile, level, word, detail) {
+  answer(tile, {level, word, detail}) {
+    say(tile.question, QUESTIONS[tile.name](this.run.plan.labels));
     tile.box.className = `tile ${level}`;
     say(tile.sign, SIGNS[level]);
     say(tile.word, word);
     say(tile.detail, detail);
   }
 
-  show_head(live, silent_ms) {
+  show_head(outcome, live, silent_ms) {
     const {run, parts} = this;
     say(parts.title, run.plan.title || run.id);
     const lost = live && silent_ms > 3000;
     parts.state.replaceChildren(
-        lost ? element("span", {class: "badge unknown"}, "connection lost") :
-               badge({state: run.state, verdict: this.verdict?.verdict}));
+        lost ? element("span", {class: "badge unknown"}, "connection lost") : badge(outcome));
     parts.stop.hidden = !live || !may("operator");
-    const left = [];
-    if (run.read.lines_skipped > 0)
-      left.push(`${run.read.lines_skipped} records were too long to be read`);
-    if (run.read.payments_not_followed > 0)
-      left.push(`${run.read.payments_not_followed} payments were too many to be followed`);
-    if (run.absences_left_out > 0)
-      left.push(`the first ${run.absences_left_out} absences are not shown`);
-    if (left.length > 0 && !this.failed) say(parts.notice, left.join("; "));
-    if (left.length > 0) parts.notice.hidden = false;
   }
 
   show_time(ms, live, back) {
@@ -264,135 +244,77 @@ class RunView {
     if (document.activeElement !== parts.slider || !back)
       parts.slider.value = String(Math.round(ms / Math.max(1, run.now_ms) * 1000));
     const at = new Date(run.begin_unix_ms + ms).toLocaleTimeString();
-    parts.slider.setAttribute("aria-valuetext", `${clock(ms)} into the run`);
-    say(parts.moment,
-        back ? `Looking back at ${clock(ms)} (${at})` :
-            live ? `Now, ${clock(ms)} into the run` :
-                   `The end, after ${clock(ms)}`);
+    const time = clock(ms - loadStart(run)), latest = live ? "Now" : "End";
+    parts.slider.setAttribute("aria-valuetext", `${time} after the start of the load`);
+    say(parts.moment, back ? `Looking back at ${time} (${at})` : `${latest}: ${time}`);
     parts.moment.className = back ? "back" : "";
     parts.now.hidden = !back;
-    say(parts.now, live ? "Back to now" : "To the end");
+    say(parts.now, live ? "Back to now" : "Back to the end");
     parts.spans.forEach(
-        (button, i) => button.setAttribute("aria-pressed", String(SPANS[i][1] === this.span_ms)));
+        (one, i) => one.setAttribute("aria-pressed", String(SPANS[i][1] === this.span_ms)));
   }
 
   // Between two steps stand the payments that wait there.
   show_flow(at, now) {
     const {run, parts} = this;
-    const rows = FLOW.filter(([name]) => run.plan.steps.includes(name));
-    let before = null;
-    parts.flow.replaceChildren(...rows.map(([name, words]) => {
-      const count = at.totals[name];
-      const waits = before === null || count === null ?
-          0 :
-          Math.max(0, before - count - (name === "accepted" ? at.totals.refused : 0));
-      before = count;
-      const oldest = now && name === "accepted" ? run.unanswered.oldest_ms :
-          now && name === "sent"                ? run.unsent.oldest_ms :
-                                                  null;
-      const since = waits > 0 && oldest !== null && run.now_ms - oldest > 1000 ?
-          `, ${span(run.now_ms - oldest)}` :
-          "";
+    const oldest = {accepted: run.unanswered.oldest_ms, sent: run.unsent.oldest_ms};
+    say(parts.flow_title, capital(run.plan.labels.operations));
+    parts.flow.replaceChildren(...run.plan.steps.map((name, i) => {
+      const count = at.totals[name], before = at.totals[run.plan.steps[i - 1]] ?? 0;
+      const refused = name === "accepted" ? at.totals.refused : 0;
+      const waits = count === null ? 0 : before - count - refused;
+      const waited_ms = now ? run.now_ms - (oldest[name] ?? run.now_ms) : 0;
+      const since = waited_ms > 1000 ? `, up to ${span(waited_ms)}` : "";
       return element(
           "li", {},
-          waits > 0 ?
-              element("span", {class: "waits"}, `${waits.toLocaleString("en")} waiting${since}`) :
-              null,
-          element("b", {}, count === null ? "not recorded" : count.toLocaleString("en")), words);
+          waits > 0 ? element("span", {class: "waits"}, `${number(waits)} waiting${since}`) : null,
+          element("b", {}, count === null ? "not recorded" : number(count)),
+          STEP_LABELS[name] ?? name);
     }));
   }
 
   show_limits(now) {
     const {run, parts} = this;
     const {latency} = run;
-    const rows = now ? run.stop.map((rule) => {
-      const [words, written] = METRICS[rule.metric] ?? [rule.metric, String];
-      const over = rule.value > rule.above;
-      return element(
-          "li", {class: over ? "over" : ""}, element("span", {}, words), element("meter", {
-            min: 0,
-            max: rule.above * 1.25,
-            high: rule.above,
-            value: Math.min(rule.value, rule.above * 1.25),
-            "aria-label": words
-          }),
-          element("b", {}, written(rule.value)),
-          ` stops above ${written(rule.above)}${over ? ": over" : ""}`);
-    }) :
-                       [];
+    const rows = now ? run.stop.map(meterOf) : [];
     const usual = latency.undisturbed_p99_ms;
     if (now && usual !== null && latency.newest_p99_ms !== null)
       rows.push(element(
-          "li", {}, element("span", {}, "answer, p99"),
-          element("b", {}, span(latency.newest_p99_ms)), ` undisturbed ${span(usual)}`));
+          "li", {}, element("span", {}, "p99 latency"),
+          element("b", {}, span(latency.newest_p99_ms)), ` baseline ${span(usual)}`));
     parts.limits.replaceChildren(...rows);
   }
 
   show_absences(ms) {
     const {run, parts} = this;
-    const past = run.absences.filter((one) => one[2] === "away" && one[3] <= ms);
-    const key =
-        `${past.length} ${past.at(-1)?.[4]} ${past.filter((one) => one[4] === null).length}`;
+    const past = absencesOf(run).filter((one) => one.standing === "away" && one.from <= ms);
+    const rows = past.slice(-ABSENCES_SHOWN).reverse().map(({name, from, to, planned, why}) => [
+      name, clock(from - loadStart(run)), to === null ? "ongoing" : span(to - from),
+      `${planned ? "Planned" : "Not planned"}: ${why}`
+    ]);
+    const part = past.length > rows.length ? `the last ${rows.length} of ` : "";
+    const caption = `Outages: ${part}${past.length}`;
+    const key = JSON.stringify([caption, rows]);
     if (key === this.absences_key) return;
     this.absences_key = key;
-    const rows =
-        past.slice(-ABSENCES_SHOWN)
-            .reverse()
-            .map(([, name, , from, to,
-                   why]) => [name, clock(from), to === null ? "still" : span(to - from), why]);
     parts.absences.replaceChildren(
-        rows.length === 0 ?
-            element("p", {class: "quiet"}, "Nobody has been away so far.") :
-            table(
-                `Who was away: ${plural(past.length, "time", "times")}${
-                    past.length > ABSENCES_SHOWN ? `, the last ${ABSENCES_SHOWN}` : ""}`,
-                ["process", "from", "for", "why"], rows));
-  }
-
-  show_end() {
-    const {parts, verdict} = this;
-    if (!verdict || parts.downloads.childElementCount > 0) return;
-    const failed =
-        verdict.invariants.filter((one) => !["pass", "not-exercised"].includes(one.status));
-    parts.verdict.replaceChildren(
-        ...(verdict.reasons.length === 0 ?
-                [] :
-                [
-                  element("h2", {}, "Reasons of the verdict"),
-                  element("ul", {}, verdict.reasons.map((reason) => element("li", {}, reason)))
-                ]),
-        ...(failed.length === 0 ? [] : [
-          table(
-              "Invariants that did not hold, or were not shown", ["invariant", "status", "why"],
-              failed.map((one) => [one.id, one.status, one.note ?? one.violations[0] ?? ""]))
-        ]),
-        ...coverageOf(verdict));
-    if (maySee())
-      for (const what of ["report", "bundle"]) parts.downloads.append(this.download(what));
+        rows.length === 0 ? "" : table(caption, ["Process", "Start", "Duration", "Cause"], rows));
   }
 
   download(what) {
     const path = `${pathOf("runs", this.id)}/${what}`;
-    const button = element("button", {type: "button"}, `Download the ${what}`);
-    button.addEventListener("click", async () => {
-      button.disabled = true;
-      say(button, `The ${what} is being made`);
-      try {
-        await slowly(() => post(path));
-        location.assign(path);
-      } catch (problem) {
-        this.parts.notice.hidden = false;
-        say(this.parts.notice, problem.message);
-      }
-      button.disabled = false;
-      say(button, `Download the ${what}`);
+    return button(`Download the ${what}`, async ({target}) => {
+      target.disabled = true;
+      say(target, `Creating the ${what}`);
+      await this.attempt(() => slowly(() => post(path)).then(() => location.assign(path)));
+      target.disabled = false;
+      say(target, `Download the ${what}`);
     });
-    return button;
   }
 
   draw(ms) {
     const {run, parts} = this;
-    if (run.processes.length === 0 || parts.canvas.clientWidth === 0) return;
+    if (parts.canvas.clientWidth === 0) return;
     const end = Math.max(run.now_ms, 1000);
     const length = this.span_ms === null ? end : Math.min(this.span_ms, end);
     const to = this.cursor === null ? end : Math.min(end, Math.max(length, ms + length / 2));

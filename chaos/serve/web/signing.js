@@ -17,7 +17,7 @@ const bytesOf = (base64) =>
 
 async function readKey(file) {
   if (crypto.subtle === undefined)
-    throw new Error("This browser signs only on https:// or 127.0.0.1: put TLS before this page");
+    throw new Error("This browser can sign only on https:// or 127.0.0.1: use a TLS proxy");
   const text = (await file.text()).replace(/-----[^-]+-----|\s/g, "");
   try {
     const open = await crypto.subtle.importKey("pkcs8", bytesOf(text), "Ed25519", true, ["sign"]);
@@ -25,7 +25,7 @@ async function readKey(file) {
     const key = await crypto.subtle.importKey("pkcs8", bytesOf(text), "Ed25519", false, ["sign"]);
     return {key, public_key: hex(bytesOf(x))};
   } catch {
-    throw new Error(`${file.name} is no private key as \`roulette key new\` writes them`);
+    throw new Error(`${file.name} is not a private key from \`roulette key new\``);
   }
 }
 
@@ -52,7 +52,7 @@ async function act(wanted, agreed = () => true) {
     const entry = JSON.parse(text);
     const asked = entry.act === wanted.act || (then_again && entry.act === "lever-found");
     if (entry.who !== mine.name || !asked || (wanted.plan && entry.facts.plan !== wanted.plan))
-      throw new Error("The server drew up another act than the one you asked for: not signed");
+      throw new Error("Not signed: the server drafted a different action than you requested");
     if (!await agreed(shown, entry)) return null;
     try {
       const done =

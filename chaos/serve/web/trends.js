@@ -2,19 +2,18 @@
 //
 // Invariant: every run that ended is there, whatever its end; a figure that it did not measure is a
 // gap. Whoever chooses another experiment keeps his place on the page.
-import {ask, badge, element, table, wallTime} from "./dom.js";
+import {ask, badge, element, runAddress, table, wallTime} from "./dom.js";
 import {lineChart} from "./lines.js";
-import {milliseconds, number, percent, Polled} from "./lists.js";
-import {span} from "./moment.js";
+import {Polled} from "./lists.js";
+import {number, percent, span} from "./moment.js";
 import {outcomeOf, tally, whyOf} from "./outcomes.js";
 
 const SIGNS_SHOWN = 40, REASONS_SHOWN = 5;
 const CHARTS = [
-  ["p99 under faults", "p99_ms_disturbed", span],
-  ["Answered within a second", "availability", (share) => `${Math.round(share * 100)} %`],
-  ["Payments paid", "settled", number]
+  ["p99 with faults", "p99_ms_disturbed", span],
+  ["Answered within 1 s", "availability", (share) => `${Math.round(share * 100)} %`],
+  ["Completed", "settled", number]
 ];
-const addressOf = (run) => `#/run/${encodeURIComponent(run.id)}`;
 
 class TrendsView extends Polled {
   constructor(main, [label]) {
@@ -48,7 +47,7 @@ class TrendsView extends Polled {
     const {groups} = this;
     this.choice.hidden = groups.length === 0;
     if (groups.length === 0) {
-      this.chosen.replaceChildren(element("p", {}, "An experiment that ran twice has a trend."));
+      this.chosen.replaceChildren(element("p", {}, "Run an experiment twice to see its trend."));
       return;
     }
     const [name, those] = groups.find(([label]) => label === this.label) ?? groups[0];
@@ -65,13 +64,12 @@ class TrendsView extends Polled {
 function signs(runs) {
   const last = runs.slice(-SIGNS_SHOWN);
   const one = (run) => {
-    const {level, sign, word} = outcomeOf(run), why = whyOf(run);
+    const {level, sign, word} = outcomeOf(run), why = whyOf(run), href = runAddress(run.id);
     const words = `Run ${run.number}, ${wallTime(run.began)}: ${word}${why && `, ${why}`}`;
     return element(
         "li", {},
         element(
-            "a", {class: `sign ${level}`, href: addressOf(run), title: words, "aria-label": words},
-            sign));
+            "a", {class: `sign ${level}`, href, title: words, "aria-label": words}, sign));
   };
   return element(
       "section", {}, element("p", {}, `${tally(runs)}.`),
@@ -88,9 +86,9 @@ function reasons(runs) {
           .map(
               (run) => element(
                   "li", {}, badge(run), " ",
-                  element("a", {href: addressOf(run)}, wallTime(run.began)), ` ${whyOf(run)}`));
+                  element("a", {href: runAddress(run.id)}, wallTime(run.began)), ` ${whyOf(run)}`));
   return [
-    element("h2", {}, odd.length > REASONS_SHOWN ? "The last that did not pass" : "Did not pass"),
+    element("h2", {}, `${odd.length > REASONS_SHOWN ? "Latest runs" : "Runs"} that did not pass`),
     element("ul", {class: "reasons"}, rows)
   ];
 }
@@ -111,11 +109,11 @@ function charts(runs) {
 function tableOf(runs) {
   return table(
       "Newest first",
-      ["run", "result", "paid", "p99 under faults", "answered within a second", "why"],
+      ["Run", "Result", "Completed", "p99 with faults", "Answered within 1 s", "Reason"],
       runs.map(
           (run) =>
-              [element("a", {href: addressOf(run)}, `${run.number}. ${wallTime(run.began)}`),
-               badge(run), number(run.settled), milliseconds(run.p99_ms_disturbed),
+              [element("a", {href: runAddress(run.id)}, `${run.number}. ${wallTime(run.began)}`),
+               badge(run), number(run.settled), span(run.p99_ms_disturbed),
                percent(run.availability), whyOf(run)]));
 }
 

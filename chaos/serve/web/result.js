@@ -1,0 +1,64 @@
+// What the page shows of a run that has ended: the result in a sentence, the timeline of the
+// operation that failed, and the verdict's details.
+//
+// Invariant: the result is that of verdict.json. Hashes and addresses are shortened; the report and
+// the records have them in full.
+import {element, list, table} from "./dom.js";
+import {loadStart, plural, shortHashes, span} from "./moment.js";
+import {resultOf} from "./outcomes.js";
+
+const STEPS_SHOWN = 40;
+
+const section = (heading, lines) =>
+    lines.length === 0 ? [] : [element("h2", {}, heading), list(lines.map(shortHashes))];
+
+function timeline(run, steps) {
+  if (steps.length === 0) return [];
+  const zero_us = run.begin_t_us + loadStart(run) * 1000;
+  const time = (t_us) => t_us === null ? "" : `${((t_us - zero_us) / 1e6).toFixed(3)} s`;
+  const rows = steps.slice(0, STEPS_SHOWN).map(({t_us, process, text}) => element(
+      "li", {}, element("time", {}, time(t_us)),
+      element("span", {}, element("b", {}, process), ` ${shortHashes(text)}`)));
+  const more = steps.length > STEPS_SHOWN ? `, first ${STEPS_SHOWN} of ${steps.length} steps` : "";
+  return [
+    element("h2", {}, `Timeline of the first failure${more}`),
+    element("ol", {class: "timeline"}, rows)
+  ];
+}
+
+function resultElements(run, verdict, explained) {
+  const {level, sentence, detail} = resultOf(run, verdict, explained);
+  const remedies = new Set(explained?.reasons.map((reason) => reason.remedy).filter(Boolean));
+  return [
+    element(
+        "section", {class: `tile result ${level}`},
+        element("p", {}, element("strong", {}, sentence)),
+        element("span", {class: "detail"}, detail)),
+    ...timeline(run, explained?.story ?? []), ...section("What to do", [...remedies])
+  ];
+}
+
+function coverageLines({points_tested, points_observed, chain, limits, ...coverage}) {
+  const watched = coverage.watched_after_last_fault_ms;
+  return [
+    `${plural(Object.keys(points_tested).length, "kill point")} tested, ` +
+        `${Object.keys(points_observed).length} observed`,
+    watched !== null && `Watched for ${span(watched)} after the last fault`,
+    chain.block_interval_ms !== null && `One block every ${span(chain.block_interval_ms)}`,
+    chain.holds > 0 && `Mining paused ${plural(chain.holds, "time")}, for ${span(chain.held_ms)}`,
+    ...limits.map((limit) => `Limitation: ${limit.text}`)
+  ].filter(Boolean);
+}
+
+// A verdict of the first releases has no coverage.
+function detailElements({invariants, reasons, coverage, rules}) {
+  const rows = invariants.filter((one) => !["pass", "not-exercised"].includes(one.status))
+                   .map((one) => [one.id, one.status, shortHashes(one.note ?? "")]);
+  return [
+    ...section(`Coverage (rules version ${rules})`, coverage ? coverageLines(coverage) : []),
+    rows.length > 0 ? table("Invariants not passed", ["Invariant", "Status", "Note"], rows) : "",
+    ...section("Findings", reasons)
+  ];
+}
+
+export {detailElements, resultElements};
