@@ -11,6 +11,7 @@
 #include "chaos/experiment/web_address.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/text/words.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos {
 namespace {

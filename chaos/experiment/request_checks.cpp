@@ -7,7 +7,7 @@
 
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/text/secret_text.h"
-#include "chaos/text/words.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos {
 namespace {

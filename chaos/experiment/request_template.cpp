@@ -10,6 +10,7 @@
 #include "chaos/experiment/web_address.h"
 #include "chaos/text/secret_text.h"
 #include "chaos/text/words.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos {
 namespace {

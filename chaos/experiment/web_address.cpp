@@ -2,6 +2,7 @@
 #include "chaos/experiment/web_address.h"
 
 #include "chaos/text/words.h"
+#include "common/base/strings.h"
 #include "common/base/whole_number.h"
 
 namespace roulette::chaos {
@@ -40,8 +41,8 @@ Result<WebAddress> parse_web_address(std::string_view url, std::string_view pass
                   std::string(password_remedy.empty() ? "remove it" : password_remedy));
   const std::string_view authority = authority_of(lowered);
   const AddressParts server(authority);
-  const bool hex = server.host.find_first_not_of("0123456789abcdef:.") == std::string_view::npos;
-  if (server.bracketed ? server.host.empty() || !hex : !is_word_of(server.host, ".-_"))
+  if (server.bracketed ? !consists_of(server.host, "0123456789abcdef:.")
+                       : !is_word_of(server.host, ".-_"))
     return refuse("the URL's host is not an ASCII name, an IPv4 address or [an IPv6 address]");
   if (!server.port && !server.port_text.value_or("").empty())
     return refuse("the URL's port is not a number from 1 to 65535");

@@ -16,8 +16,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "chaos/text/words.h"
 #include "common/base/freed_by.h"
+#include "common/base/strings.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/limits.h"
 
@@ -72,7 +72,7 @@ std::size_t take_header(char* data, std::size_t, std::size_t size, void* pointer
     transfer.header_complete = false;
     transfer.response.headers.clear();
   } else if (const std::size_t colon = line.find(':'); colon != std::string_view::npos) {
-    const std::string name = chaos::lower_case(line.substr(0, colon));
+    const std::string name = lower_case(line.substr(0, colon));
     transfer.response.headers.emplace_back(name, runtime::trimmed(line.substr(colon + 1)));
   }
   return size;

@@ -2,11 +2,8 @@
 #include "chaos/http/payment_request.h"
 
 #include <algorithm>
-#include <array>
 #include <cctype>
 #include <cerrno>
-#include <cstdio>
-#include <cstdlib>
 #include <cstring>
 #include <optional>
 
@@ -15,6 +12,7 @@
 
 #include "chaos/text/secret_text.h"
 #include "common/base/base64.h"
+#include "common/base/strings.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/environment.h"
 
@@ -29,10 +27,8 @@ constexpr std::size_t kMaxSecretBytes = 16 * 1024;
 constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
 
 std::string bitcoin_text(std::int64_t sat) {
-  std::array<char, 40> text{};
-  std::snprintf(text.data(), text.size(), "%lld.%08lld", static_cast<long long>(sat / 100'000'000),
-                static_cast<long long>(sat % 100'000'000));
-  return text.data();
+  return formatted("%lld.%08lld", static_cast<long long>(sat / 100'000'000),
+                   static_cast<long long>(sat % 100'000'000));
 }
 
 void replace_all(std::string& text, std::string_view what, const std::string& by) {
@@ -41,12 +37,10 @@ void replace_all(std::string& text, std::string_view what, const std::string& by
 }
 
 std::string percent_encoded_unless(std::string_view text, bool (*is_kept)(unsigned char)) {
-  constexpr std::string_view kDigits = "0123456789ABCDEF";
   std::string out;
   for (const char c : text) {
     const auto byte = static_cast<unsigned char>(c);
-    out +=
-        is_kept(byte) ? std::string{c} : std::string{'%', kDigits[byte / 16], kDigits[byte % 16]};
+    out += is_kept(byte) ? std::string{c} : formatted("%%%02X", byte);
   }
   return out;
 }

@@ -21,6 +21,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/runtime/clock.h"
+
 namespace roulette::chaos {
 namespace {
 
@@ -37,11 +39,6 @@ struct Board {
 
 volatile std::sig_atomic_t g_interrupted = 0;
 void note_interrupt(int) { g_interrupted = 1; }
-
-double now_s() {
-  const auto since = std::chrono::steady_clock::now().time_since_epoch();
-  return std::chrono::duration<double>(since).count();
-}
 
 Error system_error(const char* what) {
   return Error{ErrorKind::Internal, std::string(what) + ": " + std::strerror(errno)};
@@ -191,7 +188,8 @@ class FanOut {
         if (const Status closed = on_end(child); !closed) return closed;
         continue;
       }
-      if (child.busy && !child.timed_out && now_s() - child.since_s > plan_.answer_within_s) {
+      if (child.busy && !child.timed_out &&
+          runtime::monotonic_s() - child.since_s > plan_.answer_within_s) {
         child.timed_out = true;
         ::kill(child.pid, SIGKILL);  // not reaped yet, so the pid is still ours
       }
@@ -221,7 +219,7 @@ class FanOut {
       used += sizeof header;
       child.busy = header.begun != 0;
       child.piece = header.piece;
-      child.since_s = now_s();
+      child.since_s = runtime::monotonic_s();
       if (header.begun == 0) {
         ++ran_;
         hooks_.done(header.piece, child.buffer.substr(used, header.size));

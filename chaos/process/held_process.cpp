@@ -6,7 +6,6 @@
 #include <cerrno>
 #include <csignal>
 #include <cstring>
-#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <set>
@@ -19,6 +18,7 @@
 
 #include "chaos/process/proc_files.h"
 #include "common/base/whole_number.h"
+#include "common/runtime/clock.h"
 
 namespace roulette::system {
 namespace {
@@ -51,12 +51,6 @@ bool is_ancestor(pid_t pid) {
     at = proc_stat(at).value_or(ProcStat{}).parent;
   }
   return false;
-}
-
-double seconds_of(clockid_t clock) {
-  timespec now{};
-  ::clock_gettime(clock, &now);
-  return static_cast<double>(now.tv_sec) + static_cast<double>(now.tv_nsec) / 1e9;
 }
 
 std::string_view trimmed(std::string_view text) {
@@ -101,17 +95,6 @@ Result<std::string> head_of_pid_file(const std::string& path) {
 
 }  // namespace
 
-HeldProcess::HeldProcess(HeldProcess&& other) noexcept
-    : pidfd_(std::exchange(other.pidfd_, -1)), facts_(std::move(other.facts_)) {}
-HeldProcess& HeldProcess::operator=(HeldProcess&& other) noexcept {
-  std::swap(pidfd_, other.pidfd_);
-  std::swap(facts_, other.facts_);
-  return *this;
-}
-HeldProcess::~HeldProcess() {
-  if (pidfd_ >= 0) ::close(pidfd_);
-}
-
 Result<HeldProcess> HeldProcess::hold_unread(pid_t pid) {
   const std::string name = "process " + std::to_string(pid);
   if (pid <= 1) return refused(name + " is never struck");
@@ -119,7 +102,7 @@ Result<HeldProcess> HeldProcess::hold_unread(pid_t pid) {
   if (pidfd < 0 && (errno == EMFILE || errno == ENFILE))
     return refused(name + ": too many open files; raise the limit (ulimit -n)");
   if (pidfd < 0) return missing(name + ": " + std::strerror(errno));
-  HeldProcess held(pidfd, {});
+  HeldProcess held(pidfd);
   const ProcStat stat = proc_stat(pid).value_or(ProcStat{'X'});
   if (stat.state == 'Z' || stat.state == 'X') return missing(name + " has ended");
   if ((stat.flags & kKernelThread) != 0) return refused(name + " is the kernel's");
@@ -148,12 +131,12 @@ Result<HeldProcess> HeldProcess::hold(pid_t pid) {
 }
 
 bool HeldProcess::gone() const {
-  pollfd ended{pidfd_, POLLIN, 0};
+  pollfd ended{pidfd_.get(), POLLIN, 0};
   return ::poll(&ended, 1, 0) == 1;
 }
 
 Status HeldProcess::signal(int number) const {
-  if (::syscall(SYS_pidfd_send_signal, pidfd_, number, nullptr, 0) == 0) return {};
+  if (::syscall(SYS_pidfd_send_signal, pidfd_.get(), number, nullptr, 0) == 0) return {};
   return Error{errno == ESRCH ? ErrorKind::Preflight : ErrorKind::Refused,
                "signal " + std::to_string(number) + " to process " + std::to_string(facts_.pid) +
                    ": " + std::strerror(errno)};
@@ -224,7 +207,8 @@ Result<HeldProcess> find_by_pid_file(const std::string& path, const std::string&
   const double written =
       static_cast<double>(file.st_mtim.tv_sec) + static_cast<double>(file.st_mtim.tv_nsec) / 1e9;
   const double began =
-      seconds_of(CLOCK_REALTIME) - seconds_of(CLOCK_BOOTTIME) +
+      static_cast<double>(runtime::clock_us(CLOCK_REALTIME) - runtime::clock_us(CLOCK_BOOTTIME)) /
+          1e6 +
       static_cast<double>(facts.start_ticks) / static_cast<double>(::sysconf(_SC_CLK_TCK));
   if (began > written + kClockSlackS) {
     return refused(path + ": stale pid file: pid " + std::to_string(facts.pid) +

@@ -13,6 +13,7 @@
 #include <sys/types.h>
 
 #include "common/base/result.h"
+#include "common/runtime/descriptor.h"
 
 namespace roulette::system {
 
@@ -32,9 +33,6 @@ class HeldProcess {
   [[nodiscard]] static Result<HeldProcess> hold(pid_t pid);
   // The same without `executable`, which a process may hide (prctl(2), PR_SET_DUMPABLE).
   [[nodiscard]] static Result<HeldProcess> hold_unread(pid_t pid);
-  HeldProcess(HeldProcess&& other) noexcept;
-  HeldProcess& operator=(HeldProcess&& other) noexcept;
-  ~HeldProcess();
 
   [[nodiscard]] const ProcessFacts& facts() const { return facts_; }
   // Proof of its death: the kernel says so of this very process.
@@ -44,8 +42,8 @@ class HeldProcess {
   [[nodiscard]] bool stopped() const;
 
  private:
-  HeldProcess(int pidfd, ProcessFacts facts) : pidfd_(pidfd), facts_(std::move(facts)) {}
-  int pidfd_ = -1;
+  explicit HeldProcess(int pidfd) : pidfd_(pidfd) {}
+  runtime::Descriptor pidfd_;
   ProcessFacts facts_;
 };
 

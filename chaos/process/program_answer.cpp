@@ -3,7 +3,6 @@
 
 #include <array>
 #include <cerrno>
-#include <chrono>
 #include <csignal>
 #include <cstring>
 #include <filesystem>
@@ -15,17 +14,18 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "chaos/fault/power/descriptor.h"
 #include "chaos/process/held_process.h"
 #include "chaos/process/spawner.h"
 #include "chaos/text/quoted_output.h"
 #include "chaos/text/words.h"
+#include "common/runtime/clock.h"
+#include "common/runtime/descriptor.h"
 #include "common/runtime/environment.h"
 
 namespace roulette::system {
 namespace {
 
-using chaos::power::Descriptor;
+using runtime::Descriptor;
 
 constexpr int kLookForExitMs = 2;
 constexpr Duration kKilledExitLimit = seconds(5);
@@ -33,7 +33,7 @@ constexpr Duration kKilledExitLimit = seconds(5);
 // Its exit counts, not the end of its output: a background child may keep the pipe open, and the
 // program may close it and run on. Returns the limit that it exceeded, or nothing.
 std::string await_exit(pid_t pid, int from, Duration limit, std::string& out, int& status) {
-  const auto until = std::chrono::steady_clock::now() + std::chrono::microseconds(limit.us);
+  const std::int64_t until_us = runtime::monotonic_us() + limit.us;
   std::array<char, 4096> buffer{};
   for (bool exited = false;;) {
     exited = exited || ::waitpid(pid, &status, WNOHANG) == pid;
@@ -45,7 +45,7 @@ std::string await_exit(pid_t pid, int from, Duration limit, std::string& out, in
     if (out.size() > kMaxProgramAnswer)
       return "it wrote more than " + std::to_string(kMaxProgramAnswer / 1024) + " KiB";
     if (exited && got <= 0) return "";
-    if (!exited && std::chrono::steady_clock::now() >= until)
+    if (!exited && runtime::monotonic_us() >= until_us)
       return "no answer in " + std::to_string(limit.us / 1000) + " ms";
   }
 }

@@ -2,10 +2,8 @@
 #include "chaos/process/spawner.h"
 
 #include <array>
-#include <condition_variable>
 #include <cstring>
-#include <mutex>
-#include <thread>
+#include <utility>
 
 #include <fcntl.h>
 #include <linux/close_range.h>
@@ -16,9 +14,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "chaos/fault/power/descriptor.h"
 #include "chaos/fault/power/write_filter.h"
 #include "chaos/process/program_answer.h"
+#include "common/runtime/descriptor.h"
 
 namespace roulette::chaos {
 namespace {
@@ -158,7 +156,7 @@ std::vector<char*> pointers(const std::vector<std::string>& texts) {
 
 // The child's next message; nothing once it has become the program. A listener that came goes into
 // `listener`.
-std::optional<Failure> hear(int report_fd, power::Descriptor& listener) {
+std::optional<Failure> hear(int report_fd, runtime::Descriptor& listener) {
   Report report;
   ssize_t got = 0;
   do {
@@ -168,7 +166,7 @@ std::optional<Failure> hear(int report_fd, power::Descriptor& listener) {
   if (const cmsghdr* header = CMSG_FIRSTHDR(&report.message); header != nullptr) {
     int fd = -1;
     std::memcpy(&fd, CMSG_DATA(header), sizeof fd);
-    listener = power::Descriptor(fd);
+    listener = runtime::Descriptor(fd);
   }
   return report.failure;
 }
@@ -212,7 +210,7 @@ Result<Spawned> spawn(const SpawnRequest& request) {
   std::array<int, 2> ends{};
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0)
     return Error{ErrorKind::Io, std::string("socketpair: ") + strerror(errno)};
-  const power::Descriptor reports(ends[0]);
+  const runtime::Descriptor reports(ends[0]);
   plan.report_fd = ends[1];
   sigset_t all;
   sigfillset(&all);
@@ -223,11 +221,11 @@ Result<Spawned> spawn(const SpawnRequest& request) {
   pthread_sigmask(SIG_SETMASK, &plan.callers_mask, nullptr);
   close(ends[1]);
   if (pid < 0) return Error{ErrorKind::Io, std::string("fork: ") + strerror(fork_error)};
-  power::Descriptor listener;
+  runtime::Descriptor listener;
   std::optional<Failure> failure = hear(reports.get(), listener);
   if (failure && failure->step == nullptr) failure = hear(reports.get(), listener);
   if (!failure) return Spawned{pid, -1, listener.release()};
-  listener = power::Descriptor();
+  listener = runtime::Descriptor();
   waitpid(pid, nullptr, 0);
   return Error{ErrorKind::Preflight,
                std::string(failure->step) + strerror(static_cast<int>(failure->error))};
@@ -239,47 +237,31 @@ Error become_program(const std::vector<std::string>& argv) {
   return {ErrorKind::Preflight, argv[0] + ": " + strerror(errno)};
 }
 
-struct Spawner::State {
-  std::mutex mutex;
-  std::condition_variable changed;
-  const SpawnRequest* request = nullptr;
-  std::optional<Result<Spawned>> answer;
-  bool ending = false;
-  std::thread thread;
-
-  void serve() {
-    std::unique_lock lock(mutex);
-    while (true) {
-      changed.wait(lock, [this] { return ending || (request != nullptr && !answer); });
-      if (ending) return;
-      answer = spawn_with_pidfd(*request);
-      changed.notify_all();
-    }
+void Spawner::serve() {
+  std::unique_lock lock(mutex_);
+  while (true) {
+    changed_.wait(lock, [this] { return ending_ || request_ != nullptr; });
+    if (ending_) return;
+    answer_ = spawn_with_pidfd(*std::exchange(request_, nullptr));
+    changed_.notify_all();
   }
-};
-
-Spawner::Spawner() : state_(std::make_unique<State>()) {
-  state_->thread = std::thread([state = state_.get()] { state->serve(); });
 }
 
 Spawner::~Spawner() {
   {
-    const std::lock_guard lock(state_->mutex);
-    state_->ending = true;
+    const std::lock_guard lock(mutex_);
+    ending_ = true;
   }
-  state_->changed.notify_all();
-  state_->thread.join();
+  changed_.notify_all();
+  thread_.join();
 }
 
 Result<Spawned> Spawner::spawn(const SpawnRequest& request) {
-  std::unique_lock lock(state_->mutex);
-  state_->request = &request;
-  state_->changed.notify_all();
-  state_->changed.wait(lock, [this] { return state_->answer.has_value(); });
-  Result<Spawned> answer = std::move(*state_->answer);
-  state_->answer.reset();
-  state_->request = nullptr;
-  return answer;
+  std::unique_lock lock(mutex_);
+  request_ = &request;
+  changed_.notify_all();
+  changed_.wait(lock, [this] { return request_ == nullptr; });
+  return std::move(answer_);
 }
 
 }  // namespace roulette::chaos

@@ -5,11 +5,13 @@
 // or it is reaped and spawn() says which step failed. No shell reads the arguments.
 #pragma once
 
+#include <condition_variable>
 #include <csignal>
 #include <cstdint>
-#include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include <sys/types.h>
@@ -74,7 +76,7 @@ struct Spawned {
 // depend on the caller's thread.
 class Spawner {
  public:
-  Spawner();
+  Spawner() = default;
   ~Spawner();  // ends the thread: what still runs is killed by the kernel
   Spawner(const Spawner&) = delete;
   Spawner& operator=(const Spawner&) = delete;
@@ -82,8 +84,14 @@ class Spawner {
   [[nodiscard]] Result<Spawned> spawn(const SpawnRequest& request);
 
  private:
-  struct State;
-  std::unique_ptr<State> state_;
+  void serve();
+
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  const SpawnRequest* request_ = nullptr;  // until it is answered
+  Result<Spawned> answer_ = Spawned{};
+  bool ending_ = false;
+  std::thread thread_{&Spawner::serve, this};  // last: it uses the above
 };
 
 }  // namespace roulette::chaos

@@ -12,10 +12,10 @@
 
 #include <fcntl.h>
 
-#include "chaos/fault/power/descriptor.h"
 #include "chaos/process/proc_files.h"
 #include "chaos/process/spawner.h"
 #include "chaos/text/quoted_output.h"
+#include "common/runtime/descriptor.h"
 #include "common/runtime/process.h"
 
 namespace roulette::system {
@@ -41,7 +41,7 @@ Lineage new_lineage() {
 
 Result<pid_t> start_apart(std::vector<std::string> words, const std::string& log, Lineage lineage) {
   const std::string name = quoted_command({words[0]});
-  const chaos::power::Descriptor out(
+  const runtime::Descriptor out(
       ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
   if (!out) return Error{ErrorKind::Preflight, name + ": " + std::strerror(errno)};
   chaos::SpawnRequest request = chaos::like_us(std::move(words));

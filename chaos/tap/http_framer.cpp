@@ -9,6 +9,7 @@
 #include <zlib.h>
 
 #include "chaos/text/words.h"
+#include "common/base/strings.h"
 #include "common/runtime/http_message.h"
 
 namespace roulette::system {
@@ -32,7 +33,7 @@ bool read_number(std::string_view text, Number& out, int base) {
 std::vector<std::string> members_of(std::string_view list) {
   std::vector<std::string> members;
   for (const std::string& written : chaos::split_at(list, ',')) {
-    std::string member = chaos::lower_case(runtime::trimmed(written));
+    std::string member = lower_case(runtime::trimmed(written));
     if (!member.empty() && member != "identity") members.push_back(std::move(member));
   }
   return members;

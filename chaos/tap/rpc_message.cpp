@@ -10,8 +10,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/text/words.h"
 #include "common/base/bytes.h"
+#include "common/base/strings.h"
 
 namespace roulette::system {
 namespace {
@@ -230,7 +230,7 @@ RpcRequest request_of(const HttpSeen& request) {
   out.unread = read_calls(request, out.calls);
   out.rpc = !out.calls.empty();
   if (out.rpc) return out;
-  out.calls.push_back({chaos::lower_case(request.verb.substr(0, kMaxPlainMethodBytes)), "", false});
+  out.calls.push_back({lower_case(request.verb.substr(0, kMaxPlainMethodBytes)), "", false});
   return out;
 }
 

@@ -8,9 +8,7 @@
 
 #include <poll.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 #include <sys/wait.h>
-#include <unistd.h>
 
 #include <nlohmann/json.hpp>
 
@@ -37,18 +35,18 @@ Error missing(const std::string& what) {
 
 // One question, one line.
 Result<json> ask(const std::string& control, const json& question) {
-  const Result<int> tap = connect_tap(control);
+  const Result<runtime::Descriptor> tap = connect_tap(control);
   if (!tap) return tap.error();
   const timeval patience{kAnswerS, 0};
-  ::setsockopt(*tap, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
+  ::setsockopt(tap->get(), SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
   const std::string line = question.dump() + "\n";
   std::string answer;
-  if (::send(*tap, line.data(), line.size(), MSG_NOSIGNAL) == static_cast<ssize_t>(line.size())) {
+  if (::send(tap->get(), line.data(), line.size(), MSG_NOSIGNAL) ==
+      static_cast<ssize_t>(line.size())) {
     char next = 0;
-    while (answer.size() < kMaxAnswer && ::recv(*tap, &next, 1, 0) == 1 && next != '\n')
+    while (answer.size() < kMaxAnswer && ::recv(tap->get(), &next, 1, 0) == 1 && next != '\n')
       answer.push_back(next);
   }
-  ::close(*tap);
   json out = json::parse(answer, nullptr, false);
   if (out.is_object()) return out;
   return missing("the tap at " + control + " does not answer");
@@ -69,18 +67,9 @@ Status check_standing(const StandingTap& tap, const std::string& to) {
                                        "; end it first: roulette tap stop " + tap.listen};
 }
 
-// A socket that is bound and does not listen takes no connection away from anybody.
-Status check_free(const SocketAddress& address) {
-  const int probe = ::socket(address.storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const int on = 1;
-  const bool bound = probe >= 0 &&
-                     ::setsockopt(probe, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0 &&
-                     ::bind(probe, address.get(), address.size()) == 0;
-  const int error = errno;
-  if (probe >= 0) ::close(probe);
-  if (bound) return {};
-  return missing("cannot listen on " + address.text() + " (" + std::strerror(error) +
-                 "): choose another address for `listen`");
+Result<std::string> checked_control(const std::string& listen, const std::string& to) {
+  if (const Status usable = Tap::check(listen, to); !usable) return usable.error();
+  return tap_control(listen);
 }
 
 }  // namespace
@@ -93,18 +82,12 @@ Result<std::string> tap_control(const std::string& listen) {
   return *folder + "/" + addresses->front().text();
 }
 
-Result<int> connect_tap(const std::string& control) {
-  sockaddr_un at{};
-  at.sun_family = AF_UNIX;
-  if (control.size() >= sizeof at.sun_path)
-    return Error{ErrorKind::Usage, control + ": longer than a socket's path may be"};
-  control.copy(static_cast<char*>(at.sun_path), control.size());
-  const int made = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (made >= 0 && ::connect(made, reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0)
-    return made;
-  const Error error = missing("no tap answers at " + control + ": " + std::strerror(errno));
-  if (made >= 0) ::close(made);
-  return error;
+Result<runtime::Descriptor> connect_tap(const std::string& control) {
+  const Result<SocketAddress> at = unix_address(control);
+  if (!at) return at.error();
+  runtime::Descriptor made(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  if (made && ::connect(made.get(), at->get(), at->size()) == 0) return made;
+  return missing("no tap answers at " + control + ": " + std::strerror(errno));
 }
 
 std::vector<StandingTap> standing_taps() {
@@ -120,8 +103,7 @@ std::vector<StandingTap> standing_taps() {
 
 Result<bool> ensure_tap(const std::string& program, const std::string& listen,
                         const std::string& to, const std::string& log) {
-  if (const Status usable = Tap::check(listen, to); !usable) return usable.error();
-  const Result<std::string> control = tap_control(listen);
+  const Result<std::string> control = checked_control(listen, to);
   if (!control) return control.error();
   if (const Result<StandingTap> standing = status_of(*control)) {
     if (const Status fits = check_standing(*standing, to); !fits) return fits.error();
@@ -137,15 +119,17 @@ Result<bool> ensure_tap(const std::string& program, const std::string& listen,
 }
 
 Result<std::string> describe_tap(const std::string& listen, const std::string& to) {
-  if (const Status usable = Tap::check(listen, to); !usable) return usable.error();
-  const Result<std::string> control = tap_control(listen);
+  const Result<std::string> control = checked_control(listen, to);
   if (!control) return control.error();
   const std::string line = listen + " to " + to;
   const Result<StandingTap> standing = status_of(*control);
   if (!standing) {
-    const Status free = check_free(loopback_addresses(listen).value().front());
-    if (!free) return free.error();
-    return line;
+    // A socket that is bound and does not listen takes no connection away from anybody.
+    const SocketAddress address = loopback_addresses(listen).value().front();
+    if (bound_socket(address)) return line;
+    const std::string why = std::strerror(errno);
+    return missing("cannot listen on " + address.text() + " (" + why +
+                   "): choose another address for `listen`");
   }
   if (const Status fits = check_standing(*standing, to); !fits) return fits.error();
   if (standing->held) return missing("another run holds the tap at " + listen);
@@ -160,9 +144,7 @@ Status stop_tap(const std::string& listen) {
   if (standing->held) return Error{ErrorKind::Refused, "a run holds the tap at " + listen};
   static_cast<void>(ask(*control, {{"do", "stop"}}));  // its end is the answer
   for (int i = 0; i < kTries; ++i) {
-    const Result<int> still = connect_tap(*control);
-    if (!still) return {};
-    ::close(*still);
+    if (!connect_tap(*control)) return {};
     ::poll(nullptr, 0, kPauseMs);
   }
   return missing("the tap at " + listen + " was told to end and has not");

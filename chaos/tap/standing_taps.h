@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/base/result.h"
+#include "common/runtime/descriptor.h"
 
 namespace roulette::system {
 
@@ -21,8 +22,8 @@ inline constexpr const char* kOutdatedTap =
 // The control socket of the tap that listens there. Makes the folder.
 [[nodiscard]] Result<std::string> tap_control(const std::string& listen);
 
-// A connection to a tap's control socket: the caller's to close. Preflight where nobody answers.
-[[nodiscard]] Result<int> connect_tap(const std::string& control);
+// A connection to a tap's control socket. Preflight where nobody answers.
+[[nodiscard]] Result<runtime::Descriptor> connect_tap(const std::string& control);
 
 struct StandingTap {
   std::string listen, to;

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <ctime>
 #include <list>
 #include <set>
 #include <utility>
@@ -16,7 +15,6 @@
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include <nlohmann/json.hpp>
@@ -25,59 +23,42 @@
 #include "chaos/tap/tap_address.h"
 #include "chaos/tap/tap_link.h"
 #include "chaos/tap/tap_route.h"
+#include "common/base/json_text.h"
+#include "common/runtime/clock.h"
 
 namespace roulette::system {
 namespace {
 
 using nlohmann::json;
+using runtime::Descriptor;
+using runtime::monotonic_us;
 
 constexpr std::size_t kMaxOrderBytes = 4096;         // a line of the holder's
 constexpr std::size_t kMaxUntold = 4 * 1024 * 1024;  // for a holder that does not read
 constexpr rlim_t kSpareFiles = 128;                  // for the control channel and paused processes
 
-std::int64_t now_us() {
-  timespec now{};
-  ::clock_gettime(CLOCK_MONOTONIC, &now);
-  return std::int64_t{now.tv_sec} * 1'000'000 + now.tv_nsec / 1000;
-}
-
 Error failed(const std::string& what) {
   return {ErrorKind::Preflight, what + ": " + std::strerror(errno)};
 }
 
-int tcp_socket(const SocketAddress& address) {
-  const int made =
-      ::socket(address.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+void send_at_once(int socket) {
   const int on = 1;
-  if (made >= 0) ::setsockopt(made, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  return made;
-}
-
-// -errno where it fails.
-int listen_tcp(const SocketAddress& at) {
-  const int made = tcp_socket(at);
-  if (made < 0) return -errno;
-  const int on = 1;
-  ::setsockopt(made, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  if (::bind(made, at.get(), at.size()) == 0 && ::listen(made, SOMAXCONN) == 0) return made;
-  const int error = errno;
-  ::close(made);
-  return -error;
+  ::setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
 }
 
 // A socket that is connecting to the first address that does not refuse; on loopback a refusal is
 // there at once. The last one is returned in any case, for its link to pass the refusal on.
-int connect_first(const std::vector<SocketAddress>& addresses) {
+Descriptor connect_first(const std::vector<SocketAddress>& addresses) {
   for (const SocketAddress& address : addresses) {
-    const int made = tcp_socket(address);
-    if (made < 0) continue;
-    if (::connect(made, address.get(), address.size()) == 0 || errno == EINPROGRESS) {
-      pollfd refused{made, 0, 0};
-      if (&address == &addresses.back() || ::poll(&refused, 1, 0) == 0) return made;
-    }
-    ::close(made);
+    Descriptor made(
+        ::socket(address.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    if (!made ||
+        (::connect(made.get(), address.get(), address.size()) != 0 && errno != EINPROGRESS))
+      continue;
+    pollfd refused{made.get(), 0, 0};
+    if (&address == &addresses.back() || ::poll(&refused, 1, 0) == 0) return made;
   }
-  return -1;
+  return Descriptor();
 }
 
 // Raises the limit of open files as far as that is allowed and needed: two for a connection.
@@ -91,25 +72,18 @@ std::size_t room_for_links() {
   return std::min<std::size_t>(kMaxTapLinks, (files.rlim_cur - spare) / 2);
 }
 
-Result<int> listen_control(const std::string& path) {
-  sockaddr_un at{};
-  at.sun_family = AF_UNIX;
-  if (path.empty() || path.size() >= sizeof at.sun_path)
-    return Error{ErrorKind::Usage, path + ": longer than a socket's path may be"};
-  path.copy(static_cast<char*>(at.sun_path), path.size());
-  const int made = ::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  if (made < 0) return failed("a socket");
+Result<Descriptor> listen_control(const std::string& path) {
+  const Result<SocketAddress> at = unix_address(path);
+  if (!at) return at.error();
   // Of a tap that was killed: nobody answers there.
-  if (::connect(made, reinterpret_cast<const sockaddr*>(&at), sizeof at) != 0 &&
-      errno == ECONNREFUSED)
+  const Descriptor probe(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  if (::connect(probe.get(), at->get(), at->size()) != 0 && errno == ECONNREFUSED)
     ::unlink(path.c_str());
   const mode_t before = ::umask(0177);  // nobody else between bind and chmod
-  const bool bound = ::bind(made, reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0;
+  Descriptor made = bound_socket(*at);
   ::umask(before);
-  if (bound && ::listen(made, 4) == 0) return made;
-  const Error error = failed(path);
-  ::close(made);
-  return error;
+  if (!made || ::listen(made.get(), 4) != 0) return failed(path);
+  return made;
 }
 
 struct Point {
@@ -123,7 +97,7 @@ struct Point {
 
 // Whoever speaks on the control channel.
 struct Speaker {
-  int socket = -1;
+  Descriptor socket;
   std::string in, out;
 };
 
@@ -132,8 +106,8 @@ struct Speaker {
 struct Tap::State final : TapGate {
   TapPlace place;
   std::vector<SocketAddress> to;
-  std::vector<int> listeners;
-  int control = -1;
+  std::vector<Descriptor> listeners;
+  Descriptor control;
   std::size_t most_links = room_for_links();
   std::set<std::string> warned, reported;  // limits: to its user, and to the present holder
   std::list<TapLink> links;
@@ -147,11 +121,8 @@ struct Tap::State final : TapGate {
   ~State() override {
     let_go_on();
     links.clear();
-    for (const Speaker& speaker : speakers) ::close(speaker.socket);
-    for (const int listener : listeners) ::close(listener);
-    if (control < 0) return;
-    ::close(control);
-    ::unlink(place.control.c_str());
+    listeners.clear();  // first: who sees the control socket go may listen on the same port
+    if (control) ::unlink(place.control.c_str());
   }
 
   // ---- TapGate
@@ -200,7 +171,7 @@ struct Tap::State final : TapGate {
   void tell(const char* what, const TapMessage& message, const Point* of) {
     if (holder == nullptr) return;
     json line{{"told", what},
-              {"t_us", now_us()},
+              {"t_us", monotonic_us()},
               {"method", message.method},
               {"answer", message.answer},
               {"status", message.status},
@@ -217,7 +188,7 @@ struct Tap::State final : TapGate {
     say(*holder, line);
   }
 
-  [[nodiscard]] bool lapsed() const { return holder == nullptr || now_us() >= lease_until; }
+  [[nodiscard]] bool lapsed() const { return holder == nullptr || monotonic_us() >= lease_until; }
   // A lapse that touched nobody costs its holder nothing: its points wait on when it is back.
   [[nodiscard]] bool keeps_somebody() const {
     return !paused.empty() || std::any_of(points.begin(), points.end(), [](const Point& point) {
@@ -226,9 +197,7 @@ struct Tap::State final : TapGate {
   }
 
   // ---- control
-  static void say(Speaker& speaker, const json& line) {
-    speaker.out += line.dump(-1, ' ', false, json::error_handler_t::replace) + "\n";
-  }
+  static void say(Speaker& speaker, const json& line) { speaker.out += json_line(line) + "\n"; }
 
   void settle(const Point& settled, bool lose) {
     Point point = settled;
@@ -291,7 +260,7 @@ struct Tap::State final : TapGate {
       return "";
     }
     holder = &speaker;
-    lease_until = now_us() + kTapLease.us;
+    lease_until = monotonic_us() + kTapLease.us;
     if (what == "lease") return "";
     if (what == "guard") return guard(speaker, order);
     if (what == "unguard") {
@@ -333,7 +302,7 @@ struct Tap::State final : TapGate {
   bool converse(Speaker& speaker, short events) {
     if ((events & (POLLIN | POLLHUP | POLLERR)) != 0) {
       char buffer[kMaxOrderBytes];
-      const ssize_t got = ::recv(speaker.socket, buffer, sizeof buffer, 0);
+      const ssize_t got = ::recv(speaker.socket.get(), buffer, sizeof buffer, 0);
       if (got == 0 || (got < 0 && errno != EAGAIN && errno != EINTR)) return false;
       if (got > 0) speaker.in.append(buffer, static_cast<std::size_t>(got));
       for (std::size_t end; (end = speaker.in.find('\n')) != std::string::npos;) {
@@ -349,32 +318,29 @@ struct Tap::State final : TapGate {
   static bool speak(Speaker& speaker) {
     if (speaker.out.empty()) return true;
     const ssize_t sent =
-        ::send(speaker.socket, speaker.out.data(), speaker.out.size(), MSG_NOSIGNAL);
+        ::send(speaker.socket.get(), speaker.out.data(), speaker.out.size(), MSG_NOSIGNAL);
     if (sent > 0) speaker.out.erase(0, static_cast<std::size_t>(sent));
     return (sent >= 0 || errno == EAGAIN || errno == EINTR) && speaker.out.size() <= kMaxUntold;
   }
 
   void forget(std::list<Speaker>::iterator speaker) {
     if (holder == &*speaker) end_lease();
-    ::close(speaker->socket);
     speakers.erase(speaker);
   }
 
   // ---- connections
   void accept_link(int listener) {
-    const int client = ::accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
-    if (client < 0) return;
-    const int on = 1;
-    ::setsockopt(client, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    if (const int server = connect_first(to); server >= 0)
-      links.emplace_back(client, server, *this);
-    else
-      ::close(client);
+    Descriptor client(::accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
+    Descriptor server = client ? connect_first(to) : Descriptor();
+    if (!server) return;
+    send_at_once(client.get());
+    send_at_once(server.get());
+    links.emplace_back(client.release(), server.release(), *this);
   }
 
   void accept_speaker() {
-    const int socket = ::accept4(control, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
-    if (socket >= 0) speakers.push_back({socket, "", ""});
+    Descriptor socket(::accept4(control.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
+    if (socket) speakers.push_back({std::move(socket), "", ""});
   }
 
   void turn(int stop_fd) {
@@ -385,22 +351,22 @@ struct Tap::State final : TapGate {
       sockets.push_back({socket, events, 0});
       of_link.push_back(link);
     };
-    watch(control, POLLIN, nullptr);
+    watch(control.get(), POLLIN, nullptr);
     if (links.size() < most_links) {
-      for (const int listener : listeners) watch(listener, POLLIN, nullptr);
+      for (const Descriptor& listener : listeners) watch(listener.get(), POLLIN, nullptr);
     } else {
       interfered("the limit of " + std::to_string(most_links) +
                  " open connections was reached, and further ones had to wait");
     }
     if (stop_fd >= 0) watch(stop_fd, POLLIN, nullptr);
     for (const Speaker& speaker : speakers)
-      watch(speaker.socket, static_cast<short>(speaker.out.empty() ? POLLIN : POLLIN | POLLOUT),
-            nullptr);
+      watch(speaker.socket.get(),
+            static_cast<short>(speaker.out.empty() ? POLLIN : POLLIN | POLLOUT), nullptr);
     for (TapLink& link : links) {
       watch(link.client(), link.wants(link.client()), &link);
       watch(link.server(), link.wants(link.server()), &link);
     }
-    const std::int64_t left = lapsed() ? 1'000'000 : lease_until - now_us();
+    const std::int64_t left = lapsed() ? 1'000'000 : lease_until - monotonic_us();
     const int wait_ms = static_cast<int>(std::clamp<std::int64_t>(left / 1000 + 1, 0, 1000));
     if (::poll(sockets.data(), sockets.size(), wait_ms) < 0) return;
     for (std::size_t i = 0; i < sockets.size(); ++i) {
@@ -408,9 +374,9 @@ struct Tap::State final : TapGate {
       if (socket.revents == 0) continue;
       if (of_link[i] != nullptr)
         of_link[i]->ready(socket.fd, socket.revents);
-      else if (std::ranges::count(listeners, socket.fd) > 0)
+      else if (std::ranges::count(listeners, socket.fd, &Descriptor::get) > 0)
         accept_link(socket.fd);
-      else if (socket.fd == control)
+      else if (socket.fd == control.get())
         accept_speaker();
       else if (socket.fd == stop_fd)
         stopped = true;
@@ -422,14 +388,14 @@ struct Tap::State final : TapGate {
       if (!speak(*speaker)) forget(speaker);
       speaker = next;
     }
-    const std::int64_t now = now_us();
+    const std::int64_t now = monotonic_us();
     if (lapsed() && keeps_somebody()) end_lease();
     links.remove_if([now](TapLink& link) { return link.can_be_closed(now); });
   }
 
   void on_speaker(const pollfd& socket) {
     const auto speaker = std::find_if(speakers.begin(), speakers.end(), [&](const Speaker& known) {
-      return known.socket == socket.fd;
+      return known.socket.get() == socket.fd;
     });
     if (speaker != speakers.end() && !converse(*speaker, socket.revents)) forget(speaker);
   }
@@ -454,16 +420,15 @@ Result<std::unique_ptr<Tap>> Tap::open(const TapPlace& place) {
   state->to = loopback_addresses(place.to).value();
   const std::vector<SocketAddress> addresses = loopback_addresses(place.listen).value();
   for (const SocketAddress& address : addresses) {
-    const int listener = listen_tcp(address);
-    const bool no_ipv6 = listener == -EAFNOSUPPORT || listener == -EADDRNOTAVAIL;
-    if (listener >= 0)
-      state->listeners.push_back(listener);
-    else if (!no_ipv6 || state->listeners.empty())  // `localhost` does without it
-      return Error{ErrorKind::Preflight, address.text() + ": " + std::strerror(-listener)};
+    Descriptor listener = bound_socket(address);
+    if (listener && ::listen(listener.get(), SOMAXCONN) == 0)
+      state->listeners.push_back(std::move(listener));
+    else if ((errno != EAFNOSUPPORT && errno != EADDRNOTAVAIL) || state->listeners.empty())
+      return failed(address.text());  // otherwise `localhost` does without IPv6
   }
-  const Result<int> control = listen_control(place.control);
+  Result<Descriptor> control = listen_control(place.control);
   if (!control) return control.error();
-  state->control = *control;
+  state->control = std::move(control).value();
   return std::unique_ptr<Tap>(new Tap(std::move(state)));
 }
 

@@ -4,10 +4,11 @@
 #include <cstring>
 
 #include <arpa/inet.h>
+#include <sys/un.h>
 
 #include "chaos/experiment/web_address.h"
 #include "chaos/process/proc_files.h"
-#include "chaos/text/words.h"
+#include "common/base/strings.h"
 
 namespace roulette::system {
 namespace {
@@ -22,7 +23,7 @@ SocketAddress stored(const Address& address) {
 }
 
 std::vector<SocketAddress> addresses_of_host(const chaos::AddressParts& parts, std::uint16_t port) {
-  std::string host = chaos::lower_case(parts.host);
+  std::string host = lower_case(parts.host);
   sockaddr_in four{AF_INET, htons(port), {htonl(INADDR_LOOPBACK)}, {}};
   sockaddr_in6 six{AF_INET6, htons(port), 0, in6addr_loopback, 0};
   if (parts.bracketed) {
@@ -52,6 +53,7 @@ std::string end_of_socket(int socket, int (*get)(int, sockaddr*, socklen_t*)) {
 }  // namespace
 
 socklen_t SocketAddress::size() const {
+  if (storage.ss_family == AF_UNIX) return sizeof(sockaddr_un);
   return storage.ss_family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
 }
 
@@ -65,6 +67,23 @@ std::string SocketAddress::text() const {
   sockaddr_in6 six{};
   std::memcpy(&six, &storage, sizeof six);
   return tcp_end(AF_INET6, &six.sin6_addr, ntohs(six.sin6_port)).text();
+}
+
+Result<SocketAddress> unix_address(const std::string& path) {
+  sockaddr_un at{AF_UNIX, {}};
+  if (path.empty() || path.size() >= sizeof at.sun_path)
+    return Error{ErrorKind::Usage, path + ": longer than a socket's path may be"};
+  path.copy(static_cast<char*>(at.sun_path), path.size());
+  return stored(at);
+}
+
+runtime::Descriptor bound_socket(const SocketAddress& address) {
+  runtime::Descriptor made(
+      ::socket(address.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  const int on = 1;
+  if (made) ::setsockopt(made.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  const bool bound = made && ::bind(made.get(), address.get(), address.size()) == 0;
+  return bound ? std::move(made) : runtime::Descriptor();  // a successful close() keeps errno
 }
 
 std::string local_address(int socket) {

@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 
 #include "common/base/result.h"
+#include "common/runtime/descriptor.h"
 
 namespace roulette::system {
 
@@ -22,6 +23,10 @@ struct SocketAddress {
   [[nodiscard]] std::string text() const;
 };
 
+// Usage error for a path that does not fit.
+[[nodiscard]] Result<SocketAddress> unix_address(const std::string& path);
+// A socket that does not block and does not listen yet; on failure, see errno.
+[[nodiscard]] runtime::Descriptor bound_socket(const SocketAddress& address);
 // The text of a socket's two ends; empty if it has none.
 [[nodiscard]] std::string local_address(int socket);
 [[nodiscard]] std::string remote_address(int socket);

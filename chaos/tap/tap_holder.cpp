@@ -8,13 +8,12 @@
 #include <utility>
 
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include <nlohmann/json.hpp>
 
 #include "chaos/tap/standing_taps.h"
 #include "chaos/tap/tap_protocol.h"
-#include "chaos/text/words.h"
+#include "common/base/strings.h"
 
 namespace roulette::system {
 namespace {
@@ -41,7 +40,7 @@ struct TapHolder::State : std::enable_shared_from_this<TapHolder::State> {
   runtime::EventLoop& loop;
   std::string name;
   Hooks hooks;
-  int socket;
+  runtime::Descriptor socket;
   std::string in;
   std::optional<runtime::ReadWatch> watch;
   std::optional<runtime::Timer> renewal;
@@ -49,12 +48,8 @@ struct TapHolder::State : std::enable_shared_from_this<TapHolder::State> {
   std::set<std::string> unread;
   bool lost = false, saw_message = false, outdated = false;
 
-  State(runtime::EventLoop& l, std::string n, Hooks h, int s)
-      : loop(l), name(std::move(n)), hooks(std::move(h)), socket(s) {}
-  ~State() {
-    watch.reset();
-    ::close(socket);
-  }
+  State(runtime::EventLoop& l, std::string n, Hooks h, runtime::Descriptor s)
+      : loop(l), name(std::move(n)), hooks(std::move(h)), socket(std::move(s)) {}
 
   void lose_it(const std::string& why) {
     if (std::exchange(lost, true)) return;
@@ -64,7 +59,7 @@ struct TapHolder::State : std::enable_shared_from_this<TapHolder::State> {
 
   void order(const json& what) {
     const std::string line = what.dump() + "\n";
-    if (!lost && ::send(socket, line.data(), line.size(), MSG_NOSIGNAL | MSG_DONTWAIT) !=
+    if (!lost && ::send(socket.get(), line.data(), line.size(), MSG_NOSIGNAL | MSG_DONTWAIT) !=
                      static_cast<ssize_t>(line.size()))
       lose_it("it takes no orders any more");
   }
@@ -77,7 +72,7 @@ struct TapHolder::State : std::enable_shared_from_this<TapHolder::State> {
   void on_readable() {
     const auto alive = shared_from_this();
     std::array<char, 64 * 1024> buffer{};
-    const ssize_t got = ::recv(socket, buffer.data(), buffer.size(), MSG_DONTWAIT);
+    const ssize_t got = ::recv(socket.get(), buffer.data(), buffer.size(), MSG_DONTWAIT);
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
     if (got <= 0) {
       watch.reset();
@@ -129,18 +124,18 @@ TapHolder::~TapHolder() {
   state_->lost = true;
   state_->renewal.reset();
   state_->watch.reset();
-  ::shutdown(state_->socket, SHUT_RDWR);
+  ::shutdown(state_->socket.get(), SHUT_RDWR);
 }
 
 Result<std::unique_ptr<TapHolder>> TapHolder::hold(runtime::EventLoop& loop,
                                                    const std::string& name,
                                                    const std::string& control, Hooks hooks) {
-  const Result<int> socket = connect_tap(control);
+  Result<runtime::Descriptor> socket = connect_tap(control);
   if (!socket) return socket.error();
-  auto state = std::make_shared<State>(loop, name, std::move(hooks), *socket);
+  auto state = std::make_shared<State>(loop, name, std::move(hooks), std::move(socket).value());
   State* const raw = state.get();
   state->renewal.emplace(loop, [raw] { raw->renew(); });
-  state->watch.emplace(loop, *socket, [raw] { raw->on_readable(); });
+  state->watch.emplace(loop, raw->socket.get(), [raw] { raw->on_readable(); });
   state->renew();
   state->order({{"do", "status"}});
   return std::unique_ptr<TapHolder>(new TapHolder(std::move(state)));
@@ -155,10 +150,9 @@ std::string TapHolder::blind_spots() const {
   if (state_->outdated) return tap + " " + kOutdatedTap;
   if (state_->unread.empty())
     return state_->saw_message ? "" : tap + " saw no traffic: is your program pointed at it?";
-  std::vector<std::string> readable;
-  for (const TapProtocolKind& protocol : tap_protocols()) readable.emplace_back(protocol.name);
-  return tap + " passed traffic that it cannot read (" + chaos::join(state_->unread, "; ") +
-         "): a fault can wait only for a readable " + chaos::join(readable, " or ") +
+  return tap + " passed traffic that it cannot read (" + joined(state_->unread, "; ") +
+         "): a fault can wait only for a readable " +
+         joined(tap_protocols(), " or ", &TapProtocolKind::name) +
          " message, or for a time (`at_ms`)";
 }
 

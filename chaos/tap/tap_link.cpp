@@ -7,7 +7,6 @@
 
 #include <poll.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include "common/base/assert.h"
 
@@ -28,11 +27,6 @@ void reset(int socket) {
 
 TapLink::TapLink(int client, int server, TapGate& gate, std::span<const TapProtocolKind> protocols)
     : client_(client), server_(server), gate_(gate), untried_(protocols) {}
-
-TapLink::~TapLink() {
-  ::close(client_);
-  ::close(server_);
-}
 
 std::size_t TapLink::memory() const {
   std::size_t bytes = protocol_ ? protocol_->memory() : 0;
@@ -58,9 +52,9 @@ bool TapLink::can_be_closed(std::int64_t now_us) {
 
 short TapLink::wants(int socket) const {
   if (lost_) return 0;
-  if (connecting_) return socket == server_ ? POLLOUT : 0;
-  const Pipe& in = socket == client_ ? up_ : down_;
-  const Pipe& out = socket == client_ ? down_ : up_;
+  if (connecting_) return socket == server() ? POLLOUT : 0;
+  const Pipe& in = socket == client() ? up_ : down_;
+  const Pipe& out = socket == client() ? down_ : up_;
   short events = 0;
   if (!in.ended && !in.held && in.out.size() < kMaxUnsent) events |= POLLIN;
   if (!out.dead && !out.out.empty()) events |= POLLOUT;
@@ -69,22 +63,22 @@ short TapLink::wants(int socket) const {
 
 void TapLink::ready(int socket, short events) {
   if (connecting_) return on_connected();
-  Pipe& in = socket == client_ ? up_ : down_;
-  Pipe& out = socket == client_ ? down_ : up_;
+  Pipe& in = socket == client() ? up_ : down_;
+  Pipe& out = socket == client() ? down_ : up_;
   if ((events & (POLLIN | POLLHUP | POLLERR)) != 0 && (wants(socket) & POLLIN) != 0)
     read(in, socket);
   if ((events & (POLLOUT | POLLERR)) != 0) write(out, socket);
   // What was read goes on at once: a tap should cost no turn of the loop.
-  if (!lost_) write(in, socket == client_ ? server_ : client_);
+  if (!lost_) write(in, socket == client() ? server() : client());
 }
 
 void TapLink::on_connected() {
   int error = 0;
   socklen_t size = sizeof error;
-  ::getsockopt(server_, SOL_SOCKET, SO_ERROR, &error, &size);
+  ::getsockopt(server(), SOL_SOCKET, SO_ERROR, &error, &size);
   connecting_ = false;
   if (error == 0) return;
-  reset(client_);
+  reset(client());
   lost_ = true;
 }
 
@@ -176,20 +170,20 @@ void TapLink::release(bool answer) {
   let_go(pipe);
   const std::string behind = std::exchange(pipe.behind, {});
   take(pipe, behind);
-  write(pipe, answer ? client_ : server_);
+  write(pipe, answer ? client() : server());
 }
 
 // Also where something that it sent before was not read yet.
 bool TapLink::client_hung_up() const {
-  pollfd closed{client_, POLLRDHUP, 0};
+  pollfd closed{client(), POLLRDHUP, 0};
   return ::poll(&closed, 1, 0) == 1;
 }
 
 void TapLink::lose(bool answer) {
   (answer ? down_ : up_).held = false;
   lost_ = true;
-  ::shutdown(client_, SHUT_RDWR);
-  ::shutdown(server_, SHUT_RDWR);
+  ::shutdown(client(), SHUT_RDWR);
+  ::shutdown(server(), SHUT_RDWR);
 }
 
 void TapLink::write(Pipe& pipe, int to) {

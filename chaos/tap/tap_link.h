@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "chaos/tap/tap_protocol.h"
+#include "common/runtime/descriptor.h"
 
 namespace roulette::system {
 
@@ -44,12 +45,11 @@ class TapLink {
   // Takes both sockets, which do not block; `server` is still connecting.
   TapLink(int client, int server, TapGate& gate,
           std::span<const TapProtocolKind> protocols = tap_protocols());
-  ~TapLink();
   TapLink(const TapLink&) = delete;
   TapLink& operator=(const TapLink&) = delete;
 
-  [[nodiscard]] int client() const { return client_; }
-  [[nodiscard]] int server() const { return server_; }
+  [[nodiscard]] int client() const { return client_.get(); }
+  [[nodiscard]] int server() const { return server_.get(); }
   // What to poll for; 0: not at all, for a dead socket would be reported for ever.
   [[nodiscard]] short wants(int socket) const;
   void ready(int socket, short events);
@@ -90,7 +90,7 @@ class TapLink {
   void give_up(std::string why);
   void write(Pipe& pipe, int to);
 
-  int client_, server_;
+  runtime::Descriptor client_, server_;
   TapGate& gate_;
   Pipe up_, down_;
   std::unique_ptr<TapProtocol> protocol_;

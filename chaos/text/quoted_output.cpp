@@ -4,12 +4,14 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <span>
 
 #include <unistd.h>
 
 #include "chaos/text/secret_text.h"
 #include "chaos/text/terminal_text.h"
 #include "chaos/text/words.h"
+#include "common/base/strings.h"
 
 namespace roulette::system {
 namespace {
@@ -22,7 +24,7 @@ constexpr std::size_t kShortestSecret = 4;  // a shorter value would match ordin
 
 // Values that the command or the environment gives under a secret's name.
 std::vector<std::string> known_secrets(const std::vector<std::string>& command) {
-  std::vector<std::string> out = chaos::named_secrets(chaos::join(command, " ") + " ");
+  std::vector<std::string> out = chaos::named_secrets(joined(command, " ") + " ");
   for (char** variable = environ; *variable != nullptr; ++variable) {
     const std::string_view text = *variable, name = text.substr(0, text.find('='));
     if (name != text && name != "PWD" && name != "OLDPWD" && chaos::names_a_secret(name))
@@ -69,7 +71,7 @@ std::string masked(std::string line, const std::vector<std::string>& secrets) {
 }  // namespace
 
 std::string quoted_command(const std::vector<std::string>& command) {
-  return masked(chaos::join(command, " "), {});
+  return masked(joined(command, " "), {});
 }
 
 std::string quoted_output(const std::string& text, std::size_t lines,
@@ -78,10 +80,8 @@ std::string quoted_output(const std::string& text, std::size_t lines,
   std::erase_if(all, [](const auto& line) { return line.find_first_not_of(" \t\r") == line.npos; });
   if (all.empty()) return "";
   const std::vector<std::string> secrets = known_secrets(command);
-  std::string out;
-  for (std::size_t i = all.size() - std::min(lines, all.size()); i < all.size(); ++i)
-    out += (out.empty() ? "" : " | ") + masked(all[i], secrets);
-  return out;
+  return joined(std::span(all).last(std::min(lines, all.size())), " | ",
+                [&](const std::string& line) { return masked(line, secrets); });
 }
 
 std::string quoted_log(const std::string& log, std::uintmax_t offset,

@@ -8,6 +8,7 @@
 
 #include "chaos/text/terminal_text.h"
 #include "chaos/text/words.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos {
 namespace {

@@ -2,7 +2,6 @@
 #include "chaos/text/terminal_text.h"
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cstdint>
 #include <cstdio>
@@ -12,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/base/assert.h"
+#include "common/base/strings.h"
 #include "common/base/utf8.h"
 
 namespace roulette::chaos {
@@ -24,13 +24,10 @@ constexpr std::string_view kEraseLine = "\r\033[K";
 void move_character(std::string_view& text, bool stream, std::string& out) {
   const bool layout = text[0] == '\n' || text[0] == '\t' || text.starts_with("\r\n");
   const Character c = take_character(text);
-  if (stream ? layout || !c.acts_on_terminal() : c.valid && !c.acts_on_terminal()) {
+  if (stream ? layout || !c.acts_on_terminal() : c.valid && !c.acts_on_terminal())
     out += c.bytes;
-    return;
-  }
-  std::array<char, 16> escaped{};
-  std::snprintf(escaped.data(), escaped.size(), c.valid ? "\\u%04x" : "\\x%02x", c.code);
-  out += escaped.data();
+  else
+    out += c.valid ? formatted("\\u%04x", c.code) : formatted("\\x%02x", c.code);
 }
 
 // Whether the next write decides what these last bytes mean.

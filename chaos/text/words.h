@@ -1,4 +1,4 @@
-// Small operations on ASCII words that the standard library lacks. Pure, and only a header.
+// Names and words in ASCII, beyond common/base/strings.h.
 #pragma once
 
 #include <algorithm>
@@ -7,13 +7,9 @@
 #include <string_view>
 #include <vector>
 
-namespace roulette::chaos {
+#include "common/base/strings.h"
 
-[[nodiscard]] inline std::string lower_case(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return out;
-}
+namespace roulette::chaos {
 
 [[nodiscard]] inline bool is_alphanumeric(char c) {
   return std::isalnum(static_cast<unsigned char>(c)) != 0;
@@ -38,13 +34,6 @@ namespace roulette::chaos {
   std::vector<std::string> out;
   for (std::size_t from = 0; from < text.size(); from += out.back().size() + 1)
     out.emplace_back(text.substr(from, text.find(separator, from) - from));
-  return out;
-}
-
-template <class Texts>
-[[nodiscard]] std::string join(const Texts& texts, std::string_view separator) {
-  std::string out;
-  for (const auto& text : texts) out.append(out.empty() ? "" : separator).append(text);
   return out;
 }
 
