@@ -18,9 +18,9 @@ struct BenchCommandOptions : BenchOptions {
   bool json = false;
 };
 
-int bench_command(const BenchCommandOptions& options) {
+Result<int> bench_command(const BenchCommandOptions& options) {
   const Result<std::string> runs = runs_folder(options.runs_dir);
-  if (!runs) return report_error(runs.error());
+  if (!runs) return runs.error();
   json out = {
       {"format", "roulette-bench"}, {"version", 1}, {"machine", json::parse(machine_json(*runs))}};
   for (const auto& [part, measure] :
@@ -29,14 +29,14 @@ int bench_command(const BenchCommandOptions& options) {
     if (!options.parts.empty() && std::ranges::count(options.parts, std::string(part)) == 0)
       continue;
     const Result<json> measured = measure(options, options.json ? stderr : stdout);
-    if (!measured) return report_error(measured.error());
+    if (!measured) return measured.error();
     out[part] = *measured;
   }
   const std::string text = out.dump(2) + "\n";
   if (options.json) std::cout << text;
   if (options.out_file.empty()) return kExitPass;
   const Status written = runtime::write_file_durably(options.out_file, as_bytes(text), 0644);
-  return written ? kExitPass : report_error(written.error());
+  return written ? Result<int>(kExitPass) : written.error();
 }
 
 const Registration kBenchCommand(Task::Test, "bench", [](Command& c) {

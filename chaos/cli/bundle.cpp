@@ -37,25 +37,25 @@ Status add_missing_report(const BundleOptions& options) {
   return make_report(options.run_dir, page.string(), options.web_dir);
 }
 
-int bundle_command(const BundleOptions& options) {
+Result<int> bundle_command(const BundleOptions& options) {
   const Result<fs::path> path =
       options.key.empty() ? evidence::default_key_path() : fs::path(options.key);
-  if (!path) return report_error(path.error());
+  if (!path) return path.error();
   const auto key = evidence::read_operator_key(*path);
-  if (!key) return report_error(key.error());
+  if (!key) return key.error();
   const auto stamp = options.time_stamp.empty()
                          ? Bytes()
                          : runtime::read_whole_file(options.time_stamp, kMaxTimeStamp);
-  if (!stamp) return report_error({ErrorKind::Usage, stamp.error().message});
+  if (!stamp) return Error{ErrorKind::Usage, stamp.error().message};
   const Status report = add_missing_report(options);
   const auto bundle =
       evidence::make_bundle(options.run_dir, *key, std::string(stamp->begin(), stamp->end()));
-  if (!bundle) return report_error(bundle.error());
+  if (!bundle) return bundle.error();
   const std::string out = options.out_file.empty()
                               ? (fs::path(options.run_dir) / "").parent_path().string() + ".tar"
                               : options.out_file;
   const Status written = runtime::write_file_durably(out, as_bytes(bundle->archive), 0644);
-  if (!written) return report_error({ErrorKind::Preflight, out + ": " + written.error().message});
+  if (!written) return Error{ErrorKind::Preflight, out + ": " + written.error().message};
   if (!report) std::cerr << "bundled without report.html: " << report.error().message << "\n";
   std::cerr << bundle->files << " files, verdict " << check::verdict_name(bundle->verdict.verdict)
             << ", signed by " << evidence::fingerprint(key->public_key()) << "\n";

@@ -14,6 +14,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/cli/command.h"
+#include "common/base/strings.h"
 #include "common/runtime/folder_lock.h"
 
 namespace roulette::chaos {
@@ -97,40 +98,35 @@ std::string megabytes(std::uintmax_t bytes) {
   return std::to_string((bytes + 999'999) / 1'000'000) + " MB";
 }
 
-int clean_command(const CleanOptions& options) {
+Result<int> clean_command(const CleanOptions& options) {
   std::error_code failed;
-  if (!fs::is_directory(options.runs_dir, failed)) {
-    std::cerr << "roulette clean: " << options.runs_dir << ": no folder of runs (--runs)\n";
-    return exit_code(ErrorKind::Preflight);
-  }
   std::vector<FoundRun> found = find_runs(options.runs_dir, failed);
-  if (failed) {
-    std::cerr << "roulette clean: " << options.runs_dir << ": " << failed.message() << "\n";
-    return exit_code(ErrorKind::Preflight);
-  }
+  if (failed)
+    return Error{ErrorKind::Preflight, "cannot list the runs in " + options.runs_dir + ": " +
+                                           failed.message() + "; set --runs"};
   decide(found, options);
   std::size_t gone = 0;
   std::uintmax_t bytes = 0;
   bool whole = true;
   for (const FoundRun& run : found) {
     if (!run.kept_because.empty()) {
-      std::cout << "kept     " << run.path.string() << "  " << run.kept_because << "\n";
+      std::cout << "kept      " << run.path.string() << "  " << run.kept_because << "\n";
       continue;
     }
     std::error_code error;
     if (options.yes) fs::remove_all(run.path, error);
     if (error) {
       whole = false;
-      std::cerr << "roulette clean: " << run.path.string() << ": " << error.message() << "\n";
+      std::cerr << "error: cannot delete " << run.path.string() << ": " << error.message() << "\n";
       continue;
     }
     ++gone;
     bytes += run.bytes;
-    std::cout << (options.yes ? "deleted  " : "would go ") << run.path.string() << "  "
+    std::cout << (options.yes ? "deleted   " : "to delete ") << run.path.string() << "  "
               << (run.verdict.empty() ? "no verdict" : run.verdict) << ", " << megabytes(run.bytes)
               << "\n";
   }
-  std::cout << gone << " of " << found.size() << " run folders, " << megabytes(bytes)
+  std::cout << gone << " of " << counted(found.size(), "run folder") << ", " << megabytes(bytes)
             << (options.yes ? " deleted\n" : ": nothing was deleted; --yes deletes them\n");
   return whole ? 0 : exit_code(ErrorKind::Io);
 }

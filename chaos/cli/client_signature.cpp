@@ -33,9 +33,9 @@ Result<std::string> header_of(const ClientSignatureOptions& options) {
   return signer->header({*idempotency_key, options.account, *script, options.amount_sat});
 }
 
-int client_signature_command(const ClientSignatureOptions& options) {
+Result<int> client_signature_command(const ClientSignatureOptions& options) {
   const Result<std::string> header = header_of(options);
-  if (!header) return report_error(header.error());
+  if (!header) return header.error();
   std::cout << *header << std::endl;
   return kExitPass;
 }

@@ -74,7 +74,7 @@ void add_runs_folder(Command& command, std::string& folder, const std::string& h
 }
 
 void add_binaries(Command& command, BinaryOptions& binaries) {
-  const std::string found = "found automatically; `roulette doctor` shows it";
+  const std::string found = "found automatically";
   command.text("--bitcoind PATH", binaries.bitcoind, "Use this bitcoind").by_default(found);
   command.text("--pkcs11 PATH", binaries.pkcs11, "Use this PKCS#11 module").by_default("SoftHSM");
   command.text("--etcd PATH", binaries.etcd, "Use this etcd 3.5 program").by_default(found);

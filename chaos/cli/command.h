@@ -4,8 +4,8 @@
 // (main.cpp), --help, the man page, the shell completion and docs/COMMANDS.md (help.h) are all
 // derived from these declarations.
 //
-// Invariant: a command returns an exit code (exit_code.h) and has printed why. JSON goes to
-// stdout, progress to stderr.
+// Invariant: a command returns an error, which main.cpp prints, or an exit code (exit_code.h) after
+// printing why. JSON goes to stdout, progress to stderr.
 #pragma once
 
 #include <concepts>
@@ -75,10 +75,14 @@ struct ValueIn<std::vector<Value>> : ValueIn<Value> {};
 template <class Slot>
 using ValueOf = typename ValueIn<Slot>::Type;
 
+struct HelpRow {
+  std::string term, text;
+};
+
 struct Command {
   // Sets the function to run, and returns its options for the flags to fill.
-  template <class Options>
-  Options& runs(int (*function)(const Options&)) {
+  template <class Code, class Options>
+  Options& runs(Code (*function)(const Options&)) {
     const auto options = std::make_shared<Options>();
     action = [function, options] { return function(*options); };
     return *options;
@@ -110,8 +114,10 @@ struct Command {
   std::string example;             // a complete command line
   std::string exit_codes;          // optional: what this command adds to the usual meanings
   bool reads_planted_bug = false;  // ROULETTE_MUTANT is checked and applied before it runs
+  std::string list_title;          // optional: a table that --help prints after the flags
+  std::vector<HelpRow> list;
   std::deque<Flag> flags;
-  std::function<int()> action;  // empty for a command that only groups subcommands
+  std::function<Result<int>()> action;  // empty for a command that only groups subcommands
 
  private:
   Flag& add(const std::string& usage, const std::string& help);

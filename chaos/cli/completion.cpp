@@ -2,7 +2,7 @@
 #include <iostream>
 
 #include "chaos/cli/help.h"
-#include "chaos/discover/joined.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos {
 namespace {

@@ -12,6 +12,8 @@
 #include "chaos/govern/governed.h"
 #include "chaos/process/own_files.h"
 #include "chaos/text/shell_word.h"
+#include "common/base/json_text.h"
+#include "common/base/strings.h"
 #include "common/base/whole_number.h"
 #include "common/runtime/environment.h"
 #include "common/runtime/ports.h"
@@ -50,7 +52,7 @@ Result<Place> place_of(const std::string& address) {
   const auto colon = address.rfind(':');
   const auto port = read_whole_number<std::uint16_t>(
       colon == std::string::npos ? "" : address.substr(colon + 1), 1);
-  if (!port) return Error{ErrorKind::Usage, "'" + address + "' is no ADDRESS:PORT"};
+  if (!port) return Error{ErrorKind::Usage, "'" + address + "' is not a valid ADDRESS:PORT"};
   return Place{address.substr(0, colon), *port};
 }
 
@@ -97,7 +99,7 @@ Status reached(runtime::EventLoop& loop, const conform::Files& files, const fs::
   for (std::string line; std::getline(log, line);)
     if (!line.empty()) last = line;
   return Error{ErrorKind::Preflight,
-               talk.error().message + (last.empty() ? "" : "; its last words: " + last)};
+               talk.error().message + (last.empty() ? "" : "; last line of its log: " + last)};
 }
 
 struct Scratch {
@@ -109,42 +111,41 @@ struct Scratch {
   }
 };
 
-int conform_command(const ConformOptions& options) {
+Result<int> conform_command(const ConformOptions& options) {
   if (const Status allowed = refuse_if_required_or_stopped("conform"); !allowed)
-    return report_error(allowed.error());
+    return allowed.error();
   if (!options.command.empty() && !options.address.empty())
-    return report_error(
-        {ErrorKind::Usage, "ADDRESS:PORT is of a signer that runs: leave --command out"});
+    return Error{ErrorKind::Usage,
+                 "give either the ADDRESS of a running signer or --command, not both"};
   if (!options.address.empty() && options.folder.empty())
-    return report_error({ErrorKind::Usage, "--files FOLDER is missing: what the signer was given"});
-  if (const Status known = conform::check_rule_names(options.rules); !known)
-    return report_error(known.error());
+    return Error{ErrorKind::Usage,
+                 "ADDRESS needs --files FOLDER, the folder with the signer's files"};
+  if (const Status known = conform::check_rule_names(options.rules); !known) return known.error();
   Scratch scratch{options.folder.empty() ? fs::path() : fs::absolute(options.folder), false};
   if (options.folder.empty()) {
     std::string name = (runtime::temporary_folder() / "roulette-conform-XXXXXX").string();
     if (::mkdtemp(name.data()) == nullptr)
-      return report_error({ErrorKind::Io, name + ": no folder can be made there"});
+      return Error{ErrorKind::Io, name + ": cannot create this folder"};
     scratch.path = name;
     scratch.ours = true;
   }
   auto files = files_for(options, scratch.path);
-  if (!files) return report_error(files.error());
+  if (!files) return files.error();
   std::string command = options.command;
   const bool ours = command.empty() && options.address.empty();
   if (ours) command = shell_word((own_folder() / "roulette-signer").string());
   if (ours || (options.sealed && !command.empty()))
-    if (const Status own = conform::write_own_config(*files); !own)
-      return report_error(own.error());
+    if (const Status own = conform::write_own_config(*files); !own) return own.error();
   runtime::EventLoop loop;
   std::unique_ptr<conform::SignerProcess> process;
   if (!command.empty()) {
     auto made = conform::SignerProcess::create(loop, *files, command);
-    if (!made) return report_error(made.error());
+    if (!made) return made.error();
     process = std::move(made).value();
-    if (const Status started = process->start(); !started) return report_error(started.error());
+    if (const Status started = process->start(); !started) return started.error();
   }
   if (const Status there = reached(loop, *files, scratch.path, process.get()); !there)
-    return report_error(there.error());
+    return there.error();
   const auto findings = conform::examine(
       loop, *files, process.get(), options.rules, [&](const conform::Finding& finding) {
         if (finding.outcome == conform::Outcome::NotTried && !options.rules.empty() &&
@@ -160,10 +161,11 @@ int conform_command(const ConformOptions& options) {
   const auto doubted = count(conform::Outcome::Inconclusive);
   const auto untried = count(conform::Outcome::NotTried);
   const int code = broken > 0 ? kExitFail : doubted + untried == 0 ? kExitPass : kExitInconclusive;
-  const std::string verdict = broken > 0    ? std::to_string(broken) + " rules broken"
-                              : doubted > 0 ? "inconclusive: not every rule could be judged"
-                              : untried > 0 ? "it keeps what was tried; not all could be"
-                                            : "it keeps every rule";
+  const std::string verdict =
+      broken > 0    ? counted(static_cast<std::uint64_t>(broken), "rule") + " broken"
+      : doubted > 0 ? "inconclusive: not every rule could be judged"
+      : untried > 0 ? "it follows the rules that were tested, but some were not tested"
+                    : "it follows every rule";
   if (options.json) {
     json rows = json::array();
     for (const conform::Finding& finding : findings)
@@ -174,7 +176,7 @@ int conform_command(const ConformOptions& options) {
     const json out{
         {"rules", rows}, {"broken", broken}, {"inconclusive", doubted}, {"not_tried", untried}};
     // A reason may quote a file name of the signer's, which need not be UTF-8.
-    std::cout << out.dump(-1, ' ', false, json::error_handler_t::replace) << std::endl;
+    std::cout << json_line(out) << std::endl;
   }
   std::cerr << verdict << std::endl;
   return code;

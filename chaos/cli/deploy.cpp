@@ -36,24 +36,24 @@ bool numeric(const std::string& address) {
 Status check(const DeployOptions& options, const ClusterPlan& plan) {
   const auto refuse = [](const std::string& what) { return Error{ErrorKind::Usage, what}; };
   if (options.hosts.size() < 2 || options.hosts.size() > kMostHosts)
-    return refuse("--hosts names 2 to " + std::to_string(kMostHosts) + " machines");
+    return refuse("--hosts must list 2 to " + std::to_string(kMostHosts) + " machines");
   for (const std::string& host : options.hosts)
-    if (!numeric(host)) return refuse("--hosts: '" + host + "' is no numeric IPv4 address");
+    if (!numeric(host)) return refuse("--hosts: '" + host + "' is not a numeric IPv4 address");
   if (!options.operator_address.empty() && !numeric(options.operator_address))
-    return refuse("--operator: '" + options.operator_address + "' is no numeric IPv4 address");
+    return refuse("--operator: '" + options.operator_address + "' is not a numeric IPv4 address");
   if (std::set(options.hosts.begin(), options.hosts.end()).size() != options.hosts.size())
-    return refuse("--hosts names a machine twice");
+    return refuse("--hosts lists a machine twice");
   if (key_in_token(plan))
     return refuse("the key of " + plan.scheme +
-                  " is made in its token, on its own machine: docs/CONFIG.md says how");
+                  " is generated in its token, on its own machine: see docs/CONFIG.md");
   if (const Status shape = check_shape(plan); !shape) return shape.error();
   if (plan.signers > 128 || plan.coordinators < 1 || plan.coordinators > 8)
-    return refuse("--signers is at most 128, --coordinators 1 to 8");
+    return refuse("--signers must be at most 128, and --coordinators 1 to 8");
   if (options.first_port < 1024 || options.first_port + kPortsAtMost > 65535)
-    return refuse("--first-port is at least 1024 and leaves room for " +
+    return refuse("--first-port must be at least 1024 and leave room for " +
                   std::to_string(kPortsAtMost) + " more");
   if (options.state_dir.empty() || options.state_dir.front() != '/')
-    return refuse("--state-dir is an absolute path");
+    return refuse("--state-dir must be an absolute path");
   if (options.passphrase_fd && plan.keys != "dealt")
     return refuse(
         "--passphrase-fd seals dealt shares; with --keys dkg each signer's operator gives it to "
@@ -105,7 +105,7 @@ int write_files(const DeployOptions& options) {
   const std::size_t most = (plan.signers + n - 1) / n;
   if (most > static_cast<std::size_t>(plan.signers - plan.threshold))
     std::cerr << "note: one machine has " << most << " of " << plan.signers << " signers, and "
-              << plan.threshold << " must sign: without it nothing is signed" << std::endl;
+              << plan.threshold << " must sign: if it fails, signing stops" << std::endl;
   std::cerr << "written: " << options.out << "/hosts/ADDRESS goes to each machine, authority/ and "
             << "client/ to none of them (docs/DEPLOY.md)" << std::endl;
   std::cerr << "install etcd " << etcd_api::kVersionsWithoutStaleReads

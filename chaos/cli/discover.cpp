@@ -17,7 +17,7 @@ int discover_command(const DiscoverOptions& options) {
   if (!found) return report_error(found.error());
   for (const std::string& line : found->warnings) std::cerr << line << "\n";
   return write_draft(options.file, system_file(found->draft),
-                     found->summary + "; say there how payments are asked for");
+                     found->summary + "; edit it to describe the payment request");
 }
 
 const Registration kDiscoverCommand(Task::Write, "discover", [](Command& c) {

@@ -12,6 +12,7 @@
 #include "chaos/cli/command.h"
 #include "chaos/govern/governed.h"
 #include "chaos/process/own_files.h"
+#include "chaos/process/program_answer.h"
 #include "chaos/tap/standing_taps.h"
 #include "chaos/target/cluster/cluster.h"
 #include "chaos/target/cluster/environment.h"
@@ -20,7 +21,6 @@
 #include "chaos/target/cluster/supervisor.h"
 #include "chaos/target/system/left_parts.h"
 #include "common/etcd/version.h"
-#include "common/runtime/durable_file.h"
 #include "common/runtime/ports.h"
 
 #ifndef ROULETTE_SECP256K1_VERSION
@@ -103,7 +103,7 @@ Finding signing_library() {
 Finding node(const std::vector<std::string>& argv) {
   const std::string line = version_line(argv);
   const auto version = read_node_version(line);
-  if (!version) return {"bitcoind", false, true, argv.back() + " does not tell its version"};
+  if (!version) return {"bitcoind", false, true, argv.back() + " does not report its version"};
   const std::string which = line + " (" + argv.back() + ")";
   const auto needs = [&](const char* what, const NodeVersion& oldest) {
     return which + ": " + what + " " + node_version_text(oldest) +
@@ -154,7 +154,7 @@ void programs(const BinaryOptions& options, std::vector<Finding>& out) {
 
 // Needed by `report` and for a bundle's page; a verdict does without it.
 Finding page_maker() {
-  const auto node = find_on_path("node");
+  const auto node = system::program_on_path("node");
   const std::string version = node ? version_line({node->string()}) : "";
   return {"Node.js", !version.empty(), false,
           version.empty() ? "not installed: no report.html (apt-get install nodejs)"
@@ -175,8 +175,7 @@ void left_by_runs(std::vector<Finding>& out) {
     out.push_back({"tap", true, false,
                    tap.listen + " leads to " + tap.to +
                        (tap.held ? ", held by a run"
-                                 : "; once nobody talks through it: roulette tap stop " +
-                                       tap.listen)});
+                                 : "; stop it when unused: roulette tap stop " + tap.listen)});
 }
 
 int doctor_command(const DoctorOptions& options) {
@@ -203,7 +202,7 @@ int doctor_command(const DoctorOptions& options) {
   if (options.json)
     std::cout << json{{"ready", ready}, {"findings", lines}}.dump() << std::endl;
   else
-    std::cout << (ready ? "ready" : "not ready: mend what is MISSING") << std::endl;
+    std::cout << (ready ? "ready" : "not ready: fix the items marked MISSING") << std::endl;
   return ready ? kExitPass : kExitInconclusive;
 }
 

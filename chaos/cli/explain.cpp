@@ -14,6 +14,7 @@
 #include "chaos/judge/verdict_summary.h"
 #include "chaos/judge/wording.h"
 #include "chaos/programme/run_story.h"
+#include "common/base/json_text.h"
 
 namespace roulette::chaos {
 namespace {
@@ -46,7 +47,7 @@ void print_story(const std::vector<Moment>& story) {
                 m.where.c_str());
   }
   if (story.size() > kMostLines)
-    std::printf("  ... and %zu more: --json has all of it\n", story.size() - kMostLines);
+    std::printf("  ... and %zu more: --json prints them all\n", story.size() - kMostLines);
 }
 
 void print_text(const check::Verdict& verdict, const std::string& run_dir,
@@ -58,7 +59,7 @@ void print_text(const check::Verdict& verdict, const std::string& run_dir,
               static_cast<unsigned long long>(verdict.faults_requested),
               static_cast<unsigned long long>(verdict.load_settled));
   if (verdict.reasons.empty())
-    std::printf("Nothing speaks against it: every required invariant was checked and holds.\n");
+    std::printf("Every required invariant was checked and holds.\n");
   for (std::size_t i = 0; i < verdict.reasons.size(); ++i) {
     std::printf("- %s\n", verdict.reasons[i].c_str());
     if (const std::string advice = check::remedy_of(finding_of_reason(verdict, i)); !advice.empty())
@@ -71,18 +72,18 @@ void print_text(const check::Verdict& verdict, const std::string& run_dir,
   for (const std::string& line : check::coverage_lines(verdict))
     std::printf("Coverage: %s\n", line.c_str());
   if (violation.empty()) return;
-  std::printf("\nThe first violation, as the records tell it:\n  %s\n", violation.c_str());
+  std::printf("\nTimeline of the first violation:\n  %s\n", violation.c_str());
   if (!story.empty()) print_story(story);
   if (!verdict.stories.empty())
     std::printf("\nTo mend it: %s\n", verdict.stories.front().remedy.c_str());
   if (!story.empty()) return;
-  std::printf("  (it names no withdrawal: docs/INVARIANTS.md says what is compared)\n");
+  std::printf("  (it concerns no single withdrawal; see docs/INVARIANTS.md)\n");
 }
 
-int explain_command(const ExplainOptions& options) {
+Result<int> explain_command(const ExplainOptions& options) {
   const std::string run_dir = fs::path(options.run_dir).lexically_normal().string();
   const Result<check::Verdict> verdict = check::judge_finished(run_dir);
-  if (!verdict) return report_error(verdict.error());
+  if (!verdict) return verdict.error();
   const std::string violation = programme::first_violation(*verdict);
   const std::vector<Moment> story = programme::story_of(run_dir, *verdict);
   if (!options.json) {
@@ -105,7 +106,7 @@ int explain_command(const ExplainOptions& options) {
     out["story"].push_back(
         {{"t_us", m.t_us == 0 ? json(nullptr) : json(m.t_us)},
          {"process", m.process}, {"text", m.text}, {"record", m.where}});
-  std::cout << out.dump(2, ' ', false, json::error_handler_t::replace) << std::endl;
+  std::cout << json_document(out) << std::flush;
   return kExitPass;
 }
 

@@ -58,8 +58,8 @@ Result<std::int64_t> read_time(const std::string& flag, const std::string& text,
   const std::int64_t at = end == nullptr || *end != '\0' ? -1 : ::timegm(&parts);
   // What does not exist (February 30) reads as another day.
   if (at < 0 || time_text(at) != text)
-    return Error{ErrorKind::Usage,
-                 flag + " " + text + ": no time in UTC, such as " + time_text(otherwise)};
+    return Error{ErrorKind::Usage, flag + " " + text + ": not a valid UTC time; write it like " +
+                                       time_text(otherwise)};
   return at;
 }
 
@@ -71,33 +71,31 @@ Result<govern::Seat> seat_of(const GovernOptions& options) {
 
 // "ada:operator:KEY", the key as 64 digits or a file.
 Result<govern::Person> person_of(const std::string& text) {
+  const auto invalid = [&text](const std::string& why) {
+    return Error{ErrorKind::Usage, "--person " + text + ": " + why};
+  };
   const std::size_t name = text.find(':'), role = text.find(':', name + 1);
   if (name == std::string::npos || role == std::string::npos)
-    return Error{ErrorKind::Usage, "--person " + text +
-                                       ": NAME:ROLE:KEY, the key as 64 hex digits "
-                                       "or a file in PEM"};
+    return invalid("write NAME:ROLE:KEY, where KEY is 64 hex digits or a PEM file");
   govern::Person person;
   person.name = text.substr(0, name);
   const std::string word = text.substr(name + 1, role - name - 1), key = text.substr(role + 1);
   const auto known = govern::role_of(word);
-  if (!known)
-    return Error{ErrorKind::Usage, "--person " + text +
-                                       ": the role is one of viewer, operator, "
-                                       "approver and auditor"};
+  if (!known) return invalid("the role must be viewer, operator, approver or auditor");
   person.role = *known;
   if (const auto digits = array_from_hex<32>(key)) {
     person.key = *digits;
     return person;
   }
   const auto file = runtime::read_whole_file(key, kMostKeyBytes);
-  if (!file) return Error{ErrorKind::Usage, "--person " + text + ": " + file.error().message};
+  if (!file) return invalid(file.error().message);
   const auto pem = evidence::public_key_from_pem(std::string(file->begin(), file->end()));
   if (pem) {
     person.key = *pem;
     return person;
   }
   const auto own = evidence::read_operator_key(key);
-  if (!own) return Error{ErrorKind::Usage, "--person " + text + ": " + own.error().message};
+  if (!own) return invalid(own.error().message);
   person.key = own->public_key();
   return person;
 }
@@ -128,7 +126,7 @@ std::string words_of(const govern::Entry& entry) {
 
 void print_people(const govern::People& people, const std::set<std::string>& changed) {
   for (const std::string& name : changed)
-    if (people.by_name(name) == nullptr) std::cout << name << ": goes\n";
+    if (people.by_name(name) == nullptr) std::cout << name << ": removed\n";
   for (const govern::Person& person : people.all)
     std::cout << person.name << ": " << govern::role_word(person.role) << ", " << to_hex(person.key)
               << (changed.contains(person.name) ? ", changed" : "") << "\n";
@@ -163,49 +161,46 @@ int tell_change(const govern::Standing& standing, std::uint64_t number) {
   return kExitPass;
 }
 
-int govern_init_command(const GovernOptions& options) {
+Result<int> govern_init_command(const GovernOptions& options) {
   govern::People people;
   people.approvals_needed = options.approvals;
   people.clusters_too = options.clusters_too;
   for (const std::string& text : options.people) {
     auto person = person_of(text);
-    if (!person) return report_error(person.error());
+    if (!person) return person.error();
     people.all.push_back(std::move(person).value());
   }
   const auto sound = govern::read_people(govern::people_json(people));
-  if (!sound) return report_error(sound.error());
+  if (!sound) return sound.error();
   if (const Status made = runtime::create_folder_durably(options.folder); !made)
-    return report_error({ErrorKind::Preflight, made.error().message});
+    return Error{ErrorKind::Preflight, made.error().message};
   const auto seat = seat_of(options);
-  if (!seat) return report_error(seat.error());
+  if (!seat) return seat.error();
   const std::string text = govern::people_json(people).dump(2) + "\n";
   const std::pair<const char*, std::string> files[] = {{"lock", ""}, {"people.json", text}};
-  if (const Status founded = govern::found_log(*seat, people); !founded)
-    return report_error(founded.error());
+  if (const Status founded = govern::found_log(*seat, people); !founded) return founded.error();
   for (const auto& [name, content] : files) {
     const Status written =
         runtime::write_file_durably(seat->folder / name, as_bytes(content), 0660);
-    if (!written) return report_error({ErrorKind::Preflight, written.error().message});
+    if (!written) return Error{ErrorKind::Preflight, written.error().message};
   }
   std::cout << govern::read_log(*govern::log_text(seat->folder)).fingerprint() << "\n";
-  std::cerr
-      << "founded. Auditors keep this fingerprint: `roulette verify BUNDLE --governance` asks "
-         "for it. Obeyed by whoever has "
-      << kGovernVariable << "=" << fs::absolute(seat->folder).string()
-      << ", and by everybody on this machine once " << govern::kMachineDirectory << "/"
-      << govern::kMachineFile << " names it\n";
+  std::cerr << "created. Give this fingerprint to auditors, for `roulette verify BUNDLE "
+               "--governance`. To apply the rules, set "
+            << kGovernVariable << "=" << fs::absolute(seat->folder).string()
+            << "; to enforce them for all users, name the folder in " << govern::kMachineDirectory
+            << "/" << govern::kMachineFile << "\n";
   return kExitPass;
 }
 
-int govern_status_command(const GovernOptions& options) {
+Result<int> govern_status_command(const GovernOptions& options) {
   const auto folder = folder_to_manage(options.folder);
-  if (!folder) return report_error(folder.error());
+  if (!folder) return folder.error();
   const auto text = govern::log_text(*folder);
-  if (!text) return report_error(text.error());
+  if (!text) return text.error();
   const govern::Reading log = govern::read_log(*text);
   if (!log.findings.empty())
-    return report_error(
-        {ErrorKind::Preflight, (fs::path(*folder) / log.findings.front()).string()});
+    return Error{ErrorKind::Preflight, (fs::path(*folder) / log.findings.front()).string()};
   std::cout << log.fingerprint() << ", entries: " << log.entries.size() << "\n";
   for (const govern::Person& person : log.standing.people().all)
     std::cout << person.name << ": " << govern::role_word(person.role) << "\n";
@@ -225,47 +220,47 @@ int govern_status_command(const GovernOptions& options) {
   return kExitPass;
 }
 
-int govern_log_command(const GovernOptions& options) {
+Result<int> govern_log_command(const GovernOptions& options) {
   const auto folder = folder_to_manage(options.folder);
-  if (!folder) return report_error(folder.error());
+  if (!folder) return folder.error();
   const auto text = govern::log_text(*folder);
-  if (!text) return report_error(text.error());
+  if (!text) return text.error();
   const govern::Reading log = govern::read_log(*text);
   for (const govern::Entry& entry : log.entries) std::cout << words_of(entry) << "\n";
   for (const std::string& finding : log.findings) std::cerr << "NOT AUTHENTIC  " << finding << "\n";
   return log.findings.empty() ? kExitPass : kExitFail;
 }
 
-int govern_plan_command(const GovernOptions& options) {
+Result<int> govern_plan_command(const GovernOptions& options) {
   const auto seat = seat_of(options);
-  if (!seat) return report_error(seat.error());
+  if (!seat) return seat.error();
   const std::int64_t now = std::time(nullptr);
   const auto from = read_time("--from", options.from, now);
-  if (!from) return report_error(from.error());
+  if (!from) return from.error();
   const auto until = read_time("--until", options.until, *from + kUsualWindowS);
-  if (!until) return report_error(until.error());
+  if (!until) return until.error();
   // A search writes out what each of its steps requires.
   Result<Experiment> experiment = options.search ? load_experiment_input(options.file)
                                                  : complete_experiment(options.file, options.run);
   if (experiment && options.search && options.run.seed) experiment->seed = *options.run.seed;
-  if (!experiment) return report_error(experiment.error());
+  if (!experiment) return experiment.error();
   Result<json> drawn = planned(seat->folder, *experiment, options.search);
-  if (!drawn) return report_error(drawn.error());
+  if (!drawn) return drawn.error();
   json facts = std::move(drawn).value();
   facts["from"] = *from;
   facts["until"] = *until;
   const auto entry =
       govern::write_entry(*seat, govern::acts::kPlanned,
                           [&](const govern::Standing&) -> Result<json> { return facts; });
-  if (!entry) return report_error(entry.error());
+  if (!entry) return entry.error();
   print_plan(entry->entry.number, facts);
   std::cout << "  approve it: roulette govern approve " << entry->entry.number << "\n";
   return kExitPass;
 }
 
-int govern_approve_command(const GovernOptions& options) {
+Result<int> govern_approve_command(const GovernOptions& options) {
   const auto seat = seat_of(options);
-  if (!seat) return report_error(seat.error());
+  if (!seat) return seat.error();
   const auto entry = govern::write_entry(
       *seat, govern::acts::kApproved, [&](const govern::Standing& standing) -> Result<json> {
         const auto plan = standing.plans().find(options.plan);
@@ -277,28 +272,28 @@ int govern_approve_command(const GovernOptions& options) {
         std::cout << *schedule;
         return json{{"plan", options.plan}, {"plan_hash", to_hex(plan->second.hash)}};
       });
-  if (!entry) return report_error(entry.error());
+  if (!entry) return entry.error();
   const std::size_t have = entry->standing.plans().at(options.plan).approvers.size();
   std::cout << "approved by " << entry->entry.who << ": " << have << " of "
             << entry->standing.people().approvals_needed << "\n";
   return kExitPass;
 }
 
-int govern_change_command(const GovernOptions& options) {
+Result<int> govern_change_command(const GovernOptions& options) {
   const auto seat = seat_of(options);
-  if (!seat) return report_error(seat.error());
+  if (!seat) return seat.error();
   const auto entry = govern::write_entry(
       *seat, govern::acts::kPeopleProposed, [&](const govern::Standing& standing) -> Result<json> {
         const auto people = changed(standing.people(), options);
         if (!people) return people.error();
         return json{{"people", govern::people_json(*people)}, {"reason", options.reason}};
       });
-  return entry ? tell_change(entry->standing, entry->entry.number) : report_error(entry.error());
+  return entry ? Result<int>(tell_change(entry->standing, entry->entry.number)) : entry.error();
 }
 
-int govern_agree_command(const GovernOptions& options) {
+Result<int> govern_agree_command(const GovernOptions& options) {
   const auto seat = seat_of(options);
-  if (!seat) return report_error(seat.error());
+  if (!seat) return seat.error();
   const auto entry = govern::write_entry(
       *seat, govern::acts::kPeopleAgreed, [&](const govern::Standing& standing) -> Result<json> {
         const auto proposal = standing.proposals().find(options.plan);
@@ -309,21 +304,21 @@ int govern_agree_command(const GovernOptions& options) {
                      govern::changed_people(standing.people(), proposal->second.people));
         return json{{"proposal", options.plan}, {"proposal_hash", to_hex(proposal->second.hash)}};
       });
-  return entry ? tell_change(entry->standing, options.plan) : report_error(entry.error());
+  return entry ? Result<int>(tell_change(entry->standing, options.plan)) : entry.error();
 }
 
-int govern_note_command(const GovernOptions& options) {
+Result<int> govern_note_command(const GovernOptions& options) {
   const auto seat = seat_of(options);
-  if (!seat) return report_error(seat.error());
+  if (!seat) return seat.error();
   const auto file = runtime::read_whole_file(options.file, kMostNotedBytes);
-  if (!file) return report_error({ErrorKind::Usage, file.error().message});
+  if (!file) return Error{ErrorKind::Usage, file.error().message};
   const auto entry =
       govern::write_entry(*seat, options.act, [&](const govern::Standing&) -> Result<json> {
         return json{{"file", fs::path(options.file).filename().string()},
                     {"sha256", to_hex(crypto::sha256(*file))},
                     {"reason", options.reason}};
       });
-  if (!entry) return report_error(entry.error());
+  if (!entry) return entry.error();
   std::cout << words_of(entry->entry) << "\n";
   return kExitPass;
 }

@@ -1,10 +1,11 @@
 // See help.h.
 #include "chaos/cli/help.h"
 
+#include <array>
 #include <sstream>
 #include <utility>
 
-#include "chaos/discover/joined.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos {
 namespace {
@@ -107,25 +108,16 @@ std::string description(const Command& command) {
 }
 
 const char* title(Task task) {
-  switch (task) {
-    case Task::Write:
-      return "Set up an experiment";
-    case Task::Run:
-      return "Run experiments";
-    case Task::Results:
-      return "Read and manage results";
-    case Task::Evidence:
-      return "Produce evidence for auditors";
-    case Task::Govern:
-      return "Approve and stop experiments";
-    case Task::Operate:
-      return "Operate the built-in cluster";
-    case Task::Test:
-      return "Test and measure the signing protocol";
-    case Task::Install:
-      return "Install and check the tool";
-  }
-  return "";
+  constexpr std::array kTitles{"Set up an experiment",
+                               "Run experiments",
+                               "Read and manage results",
+                               "Produce evidence for auditors",
+                               "Approve and stop experiments",
+                               "Operate the built-in cluster",
+                               "Test and measure the signing protocol",
+                               "Install and check the tool"};
+  static_assert(kTitles.size() == static_cast<std::size_t>(Task::Install) + 1);
+  return kTitles.at(static_cast<std::size_t>(task));
 }
 
 std::vector<HelpRow> argument_rows(const Command& command) {
@@ -148,6 +140,8 @@ std::string help_text(const Manual& manual, const Command& command) {
   out += "\nOptions:\n";
   for (const HelpRow& row : argument_rows(command))
     out += wrapped("  " + row.term, row.text, kTextColumn);
+  if (!command.list.empty()) out += "\n" + command.list_title + ":\n";
+  for (const HelpRow& row : command.list) out += wrapped("  " + row.term, row.text, kTextColumn);
   out += "\nExample:\n  " + command.example + "\n\nExit codes:\n" +
          wrapped("", manual.front().exit_codes, 2);
   if (!command.name.empty() && !command.exit_codes.empty())

@@ -25,11 +25,7 @@ using Manual = std::vector<Command>;
 [[nodiscard]] std::string description(const Command& command);
 [[nodiscard]] const char* title(Task task);
 
-struct HelpRow {
-  std::string term;  // "--seed N"
-  std::string text;  // with the default, and the flags that it needs or excludes
-};
-// Positional arguments and flags, without the hidden ones.
+// Positional arguments and flags, without the hidden ones. The text ends with the default.
 [[nodiscard]] std::vector<HelpRow> argument_rows(const Command& command);
 
 [[nodiscard]] std::string help_text(const Manual& manual, const Command& command);

@@ -4,6 +4,7 @@
 #include "chaos/cli/command.h"
 #include "chaos/cli/init.h"
 #include "chaos/import/imported_draft.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos {
 namespace {
@@ -17,9 +18,9 @@ int import_command(const ImportOptions& options) {
   const Result<SystemDraft> draft = import_draft(options.file, options.partly, std::cerr);
   if (!draft) return report_error(draft.error());
   return write_draft(options.out, system_file(*draft),
-                     std::to_string(draft->faults.size()) + " kills of " +
-                         std::to_string(draft->parts.size()) +
-                         " parts; say there how payments are asked for");
+                     counted(draft->faults.size(), "fault") + " for " +
+                         counted(draft->parts.size(), "part") +
+                         "; edit it to describe the payment request");
 }
 
 const Registration kImportCommand(Task::Write, "import", [](Command& c) {

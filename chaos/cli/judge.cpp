@@ -24,11 +24,11 @@ Result<check::Verdict> judge_unsigned(const std::string& run_dir) {
   return std::move(judged->verdict);
 }
 
-int judge_command(const JudgeOptions& options) {
+Result<int> judge_command(const JudgeOptions& options) {
   const std::string run_dir = std::filesystem::path(options.run_dir).lexically_normal().string();
   const Result<check::Verdict> verdict =
       options.without_signature ? judge_unsigned(run_dir) : check::judge_finished(run_dir);
-  if (!verdict) return report_error(verdict.error());
+  if (!verdict) return verdict.error();
   const std::string text = check::verdict_json(*verdict);
   if (options.json) std::cout << text << std::flush;
   print_verdict(*verdict, run_dir, program_name());
@@ -39,7 +39,7 @@ int judge_command(const JudgeOptions& options) {
   const bool superseded = verdict->other && verdict->other->rules < verdict->rules;
   const check::Match match = check::compare_stated(recorded.str(), *verdict).match;
   if (!superseded && match != check::Match::Identical && match != check::Match::OlderWording)
-    std::cerr << "note: " << run_dir << "/verdict.json says something else, or is missing\n";
+    std::cerr << "note: " << run_dir << "/verdict.json is missing or differs from this verdict\n";
   return check::verdict_exit_code(verdict->verdict);
 }
 

@@ -11,23 +11,23 @@ namespace {
 
 namespace fs = std::filesystem;
 
-int key_new_command(const std::string& file) {
+Result<int> key_new_command(const std::string& file) {
   const Result<fs::path> path = file.empty() ? evidence::default_key_path() : fs::path(file);
-  if (!path) return report_error(path.error());
+  if (!path) return path.error();
   runtime::KernelEntropy entropy;
   const auto key = evidence::make_operator_key(*path, entropy);
-  if (!key) return report_error(key.error());
+  if (!key) return key.error();
   std::cout << path->string() << "\n" << evidence::fingerprint(key->public_key()) << "\n";
   return kExitPass;
 }
 
-int key_show_command(const std::string& file) {
+Result<int> key_show_command(const std::string& file) {
   const Result<fs::path> path = file.empty() ? evidence::default_key_path() : fs::path(file);
-  if (!path) return report_error(path.error());
+  if (!path) return path.error();
   const auto key = evidence::read_operator_key(*path);
-  if (!key) return report_error(key.error());
+  if (!key) return key.error();
   const auto pem = evidence::public_key_pem(key->public_key());
-  if (!pem) return report_error(pem.error());
+  if (!pem) return pem.error();
   std::cout << evidence::fingerprint(key->public_key()) << "\n" << *pem;
   return kExitPass;
 }

@@ -49,12 +49,12 @@ void warn_if_runs_obey_another(const std::string& folder) {
 }
 
 // The stop comes before anything that can fail or wait: the key, the log and its lock.
-int lever_engage_command(const LeverOptions& options) {
+Result<int> lever_engage_command(const LeverOptions& options) {
   const auto folder = folder_of_lever(options);
-  if (!folder) return report_error(folder.error().with_context("THE LEVER IS NOT ENGAGED"));
+  if (!folder) return folder.error().with_context("THE LEVER IS NOT ENGAGED");
   const std::string reason = whole_reason(options);
   const auto engaged = govern::engage_lever({*folder, nullptr}, reason);
-  if (!engaged) return report_error(engaged.error());
+  if (!engaged) return engaged.error();
   const Status logged = sign_engagement(*folder, options);
   std::cout << (engaged->was_engaged ? "engaged, as it was before" : "engaged")
             << ": what runs stops now, and nothing begins until another person releases it\n";
@@ -67,28 +67,28 @@ int lever_engage_command(const LeverOptions& options) {
   return kExitPass;
 }
 
-int lever_release_command(const LeverOptions& options) {
+Result<int> lever_release_command(const LeverOptions& options) {
   const auto folder = folder_of_lever(options);
-  if (!folder) return report_error(folder.error());
+  if (!folder) return folder.error();
   const auto seat = seat_in(*folder, options.key);
-  if (!seat) return report_error(seat.error());
+  if (!seat) return seat.error();
   if (const Status released = govern::release_lever(*seat, whole_reason(options)); !released)
-    return report_error(released.error());
+    return released.error();
   std::cout << "released: experiments may begin\n";
   return kExitPass;
 }
 
-int lever_status_command(const LeverOptions& options) {
+Result<int> lever_status_command(const LeverOptions& options) {
   const auto folder = folder_of_lever(options);
-  if (!folder) return report_error(folder.error());
+  if (!folder) return folder.error();
   const auto text = govern::log_text(*folder);
   const govern::Reading log = text ? govern::read_log(*text) : govern::Reading();
   if (const auto engaged = govern::describe_lever(*folder, log.standing)) {
     std::cout << *engaged << "\n";
     return kExitFail;
   }
-  if (!text) return report_error(text.error());
-  if (!log.findings.empty()) return report_error({ErrorKind::Preflight, log.findings.front()});
+  if (!text) return text.error();
+  if (!log.findings.empty()) return Error{ErrorKind::Preflight, log.findings.front()};
   std::cout << "released\n";
   return kExitPass;
 }

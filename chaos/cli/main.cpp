@@ -12,9 +12,9 @@
 
 #include "chaos/cli/command.h"
 #include "chaos/cli/help.h"
-#include "chaos/discover/joined.h"
 #include "chaos/text/nearest.h"
 #include "chaos/text/terminal_text.h"
+#include "common/base/strings.h"
 #include "common/runtime/planted_bug.h"
 
 namespace roulette::chaos {
@@ -134,7 +134,8 @@ int dispatch(int argc, char** argv) {
   }
   const Command& command = chosen(manual, parsers);
   const Status bug = command.reads_planted_bug ? runtime::choose_planted_bug() : Status();
-  return bug ? command.action() : report_error(bug.error());
+  const Result<int> code = bug ? command.action() : bug.error();
+  return code ? *code : report_error(code.error());
 }
 
 }  // namespace

@@ -7,11 +7,11 @@
 namespace roulette::chaos {
 namespace {
 
-int checked_matrix_command(const MatrixOptions& options) {
+Result<int> checked_matrix_command(const MatrixOptions& options) {
   if (!options.live && !options.simulated)
-    return report_error({ErrorKind::Usage, "--live or --sim is required"});
+    return Error{ErrorKind::Usage, "--live or --sim is required"};
   const Status allowed = options.live ? refuse_under_rules("matrix --live") : Status{};
-  return allowed ? matrix_command(options) : report_error(allowed.error());
+  return allowed ? Result<int>(matrix_command(options)) : allowed.error();
 }
 
 const Registration kMatrixCommand(Task::Test, "matrix", [](Command& c) {

@@ -29,11 +29,10 @@ Result<std::vector<const Mutant*>> chosen(const HuntOptions& options) {
   return out;
 }
 
-int mutants_command(const HuntOptions& options) {
-  if (const auto known = simulated_scheme(options.scheme); !known)
-    return report_error(known.error());
+Result<int> mutants_command(const HuntOptions& options) {
+  if (const auto known = simulated_scheme(options.scheme); !known) return known.error();
   const auto wanted = chosen(options);
-  if (!wanted) return report_error(wanted.error());
+  if (!wanted) return wanted.error();
   if (options.list) {
     for (const Mutant* mutant : *wanted) {
       const std::string must(mutant->simulated() ? mutant->must_fail : mutant->live_must_fail);
@@ -48,16 +47,16 @@ int mutants_command(const HuntOptions& options) {
   if (options.live) return hunt_live(options, *wanted);
   for (const Mutant* mutant : *wanted) {
     if (!mutant->simulated() && !options.only.empty())
-      return report_error(
-          {ErrorKind::Usage, std::string(mutant->name) + " is of real processes alone: --live"});
+      return Error{ErrorKind::Usage,
+                   std::string(mutant->name) + " needs real processes: add --live"};
   }
   return hunt_simulated(options, *wanted);
 }
 #else
-int mutants_command(const HuntOptions&) {
-  return report_error({ErrorKind::Usage,
-                       "this build has no planted bugs; `tools/mutants` makes one that has "
-                       "(build/mutants/bin) and hunts them"});
+Result<int> mutants_command(const HuntOptions&) {
+  return Error{ErrorKind::Usage,
+               "this build has no planted bugs; `tools/mutants` makes one that has "
+               "(build/mutants/bin) and hunts them"};
 }
 #endif
 

@@ -17,26 +17,27 @@ struct PostmortemOptions {
 
 // Drafts are edited: one that is there is never written over, and the run's folder, which `clean`
 // may delete, is no place for them.
-int postmortem_command(const PostmortemOptions& options) {
+Result<int> postmortem_command(const PostmortemOptions& options) {
   const std::string run_dir = fs::path(options.run_dir).lexically_normal().string();
   const auto incident = programme::read_incident(run_dir);
-  if (!incident) return report_error(incident.error());
+  if (!incident) return incident.error();
   const fs::path folder = options.out_dir;
   const std::pair<fs::path, std::string> drafts[] = {
       {folder / (incident->run + "-postmortem.md"), postmortem_markdown(*incident)},
       {folder / (incident->run + "-runbook.md"), runbook_markdown(*incident)}};
   std::error_code error;
   if (!fs::is_directory(folder, error))
-    return report_error({ErrorKind::Usage, "--out " + folder.string() + ": no such folder"});
+    return Error{ErrorKind::Usage, "--out " + folder.string() + ": no such folder"};
   for (const auto& [path, text] : drafts) {
     if (fs::exists(path, error))
-      return report_error({ErrorKind::Usage, path.string() + " is there and may have been edited: "
-                                                             "move it, or name another --out"});
+      return Error{ErrorKind::Usage, path.string() +
+                                         " already exists and may have been edited: "
+                                         "move it, or name another --out"};
   }
   for (const auto& [path, text] : drafts) {
     const Status written =
         runtime::write_file_durably(path, as_bytes(std::string_view(text)), 0644);
-    if (!written) return report_error(written.error());
+    if (!written) return written.error();
     std::cout << path.string() << "\n";
   }
   return kExitPass;

@@ -7,6 +7,7 @@
 #include "chaos/cli/command.h"
 #include "chaos/experiment/desktop_files.h"
 #include "chaos/programme/programme.h"
+#include "common/base/strings.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos {
@@ -29,9 +30,10 @@ Result<programme::ProgrammeFile> read_file(const fs::path& folder) {
   const std::string path = (folder / kProgrammeFile).string();
   const auto text = runtime::read_whole_file(path, kMaxProgrammeBytes);
   if (!text)
-    return Error{ErrorKind::Usage, text.error().message +
-                                       ": it says who operates and who tested; "
-                                       "docs/PROGRAMME.md has one to begin with"};
+    return Error{
+        ErrorKind::Usage,
+        text.error().message +
+            "; this file names the operator and the testers: see docs/PROGRAMME.md for a template"};
   return programme::parse_programme({text->begin(), text->end()}, path);
 }
 
@@ -45,7 +47,7 @@ Result<std::vector<std::string>> bundles_in(const fs::path& folder) {
   if (out.size() > kMostBundles)
     return Error{ErrorKind::Usage, folder.string() + " holds more than " +
                                        std::to_string(kMostBundles) +
-                                       " bundles: a programme is of one year"};
+                                       " bundles: use one folder per year"};
   std::sort(out.begin(), out.end());
   return out;
 }
@@ -62,32 +64,33 @@ void print_concerns(const programme::Programme& made) {
   for (const programme::Concern& concern : made.concerns)
     std::cerr << (concern.gravity == Gravity::Finding ? "finding    " : "not shown  ")
               << (concern.service.empty() ? "" : concern.service + ": ") << concern.what << "\n";
-  std::cerr << made.tests.size() << " verified tests of " << made.services.size() << " services, "
-            << made.count(Gravity::Finding) << " findings, " << made.count(Gravity::Missing)
-            << " not shown" << std::endl;
+  std::cerr << counted(made.tests.size(), "verified test") << " of "
+            << counted(made.services.size(), "service") << ", "
+            << counted(made.count(Gravity::Finding), "finding") << ", "
+            << made.count(Gravity::Missing) << " not shown" << std::endl;
 }
 
-int programme_command(const ProgrammeOptions& options) {
+Result<int> programme_command(const ProgrammeOptions& options) {
   const fs::path folder = options.folder;
   const auto file = read_file(folder);
-  if (!file) return report_error(file.error());
+  if (!file) return file.error();
   programme::Day as_of = programme::day_of(std::time(nullptr));
   if (!options.as_of.empty()) {
     const auto day = programme::read_day(options.as_of);
     if (!day)
-      return report_error({ErrorKind::Usage, "--as-of " + options.as_of +
-                                                 ": no day that there is, such as 2026-12-31"});
+      return Error{ErrorKind::Usage,
+                   "--as-of " + options.as_of + ": not a valid date; write it like 2026-12-31"};
     as_of = *day;
   }
   const auto names = bundles_in(folder);
-  if (!names) return report_error(names.error());
+  if (!names) return names.error();
   std::vector<programme::FoundBundle> bundles;
   for (const std::string& name : *names) {
     std::cerr << "verifying " << name << std::endl;
     bundles.push_back({name, programme::read_bundle((folder / name).string(), "")});
   }
   const programme::Programme made = programme::make_programme(*file, bundles, as_of);
-  if (const Status written = write(folder, made); !written) return report_error(written.error());
+  if (const Status written = write(folder, made); !written) return written.error();
   print_concerns(made);
   std::cout << (folder / kPage).string() << "\n" << (folder / kReport).string() << "\n";
   if (made.count(Gravity::Finding) > 0) return kExitFail;

@@ -15,6 +15,8 @@
 #include "chaos/sweep/carry.h"
 #include "chaos/sweep/shrunk.h"
 #include "chaos/sweep/sweep.h"
+#include "common/base/json_text.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos {
 namespace {
@@ -23,7 +25,7 @@ using nlohmann::json;
 
 Result<sim::ScheduleFile> wanted(const ReplayOptions& options) {
   if (options.seed.has_value() == !options.file.empty()) {
-    return Error{ErrorKind::Usage, "replay needs --seed or a FILE, one of them"};
+    return Error{ErrorKind::Usage, "give either --seed or a FILE"};
   }
   if (!options.file.empty()) return read_schedule_file(options.file);
   sim::ScheduleFile file;
@@ -39,16 +41,15 @@ void print_json(const sim::SeedRecord& record, const char* verdict) {
   for (const sim::Violation& violation : record.violations) {
     violations.push_back({{"id", violation.id}, {"text", violation.text}});
   }
-  std::cout << json{{"verdict", verdict},
-                    {"seed", record.seed},
-                    {"withdrawals", record.withdrawals},
-                    {"faults_fired", record.faults_fired},
-                    {"probes", record.probes},
-                    {"violations", std::move(violations)},
-                    {"trace_hash", hex64(record.trace_hash)},
-                    {"unseed", hex64(record.unseed)}}
-                   .dump(-1, ' ', false, json::error_handler_t::replace)
-            << std::endl;
+  const json out{{"verdict", verdict},
+                 {"seed", record.seed},
+                 {"withdrawals", record.withdrawals},
+                 {"faults_fired", record.faults_fired},
+                 {"probes", record.probes},
+                 {"violations", std::move(violations)},
+                 {"trace_hash", hex64(record.trace_hash)},
+                 {"unseed", hex64(record.unseed)}};
+  std::cout << json_line(out) << std::endl;
 }
 
 void print_verdict(const sim::ScheduleFile& file, const sim::SeedRecord& record) {
@@ -58,7 +59,7 @@ void print_verdict(const sim::ScheduleFile& file, const sim::SeedRecord& record)
   std::printf("trace_hash %016" PRIx64 "  unseed %016" PRIx64 "  %" PRIu64 " faults fired\n",
               record.trace_hash, record.unseed, record.faults_fired);
   if (!record.violations.empty()) {
-    std::printf("fail: %zu violations\n", record.violations.size());
+    std::printf("fail: %s\n", counted(record.violations.size(), "violation").c_str());
     return;
   }
   std::printf("pass: %s\n", file.violates.empty()

@@ -11,7 +11,7 @@
 #include "chaos/evidence/attached.h"
 #include "chaos/evidence/bundle_files.h"
 #include "chaos/process/own_files.h"
-#include "chaos/target/cluster/cluster.h"
+#include "chaos/process/program_answer.h"
 #include "chaos/target/cluster/export.h"
 #include "common/runtime/durable_file.h"
 
@@ -45,12 +45,12 @@ Result<fs::path> web_folder(const std::string& given) {
   if (!given.empty()) return fs::path(given);
   if (const auto found = shipped(Shipped::ReportPage)) return *found;
   return Error{ErrorKind::Preflight,
-               "this program stands apart from its installation and from its checkout, where a "
-               "report's page is made: name the folder of render.mjs with --web"};
+               "cannot find render.mjs, because this program was copied out of its installation or "
+               "checkout: name the folder that contains it with --web"};
 }
 
 Status render(const fs::path& web, const fs::path& model, const fs::path& page) {
-  const std::optional<fs::path> node = find_on_path("node");
+  const std::optional<fs::path> node = system::program_on_path("node");
   if (!node)
     return Error{ErrorKind::Preflight,
                  "a report needs Node.js (18 or newer) on PATH: apt-get install nodejs"};
@@ -65,7 +65,7 @@ Status render(const fs::path& web, const fs::path& model, const fs::path& page) 
 
 Status print_to_pdf(const fs::path& page) {
   for (const char* name : kBrowsers) {
-    const std::optional<fs::path> browser = find_on_path(name);
+    const std::optional<fs::path> browser = system::program_on_path(name);
     if (!browser) continue;
     const fs::path pdf = fs::path(page).replace_extension(".pdf");
     const Status printed = run_program(
@@ -92,10 +92,10 @@ Status attach(const ReportOptions& options) {
     const auto content = runtime::read_whole_file(*wanted[i].first, kMaxAttached);
     if (!content) return Error{ErrorKind::Usage, content.error().message};
     texts[i].assign(content->begin(), content->end());
-    if (texts[i].empty()) return Error{ErrorKind::Usage, *wanted[i].first + ": empty"};
+    if (texts[i].empty()) return Error{ErrorKind::Usage, *wanted[i].first + " is empty"};
   }
   const Status shown = evidence::check_attached({texts[0], texts[1], texts[2]});
-  if (!shown) return Error{ErrorKind::Usage, "what is to be " + shown.error().message};
+  if (!shown) return Error{ErrorKind::Usage, "cannot attach: " + shown.error().message};
   for (std::size_t i = 0; i < wanted.size(); ++i) {
     if (texts[i].empty()) continue;
     const fs::path to = fs::path(options.run_dir) / wanted[i].second;
@@ -117,20 +117,20 @@ Result<std::string> report_model(const std::string& run_dir) {
   for (const auto& [name, content] : derived->files) {
     if (name == evidence::kReportModelFile) return content;
   }
-  return Error{ErrorKind::Internal, "no report among what a run gives"};
+  return Error{ErrorKind::Internal, "the run's records produced no report.json"};
 }
 
-int report_command(const ReportOptions& options) {
-  if (const Status attached = attach(options); !attached) return report_error(attached.error());
+Result<int> report_command(const ReportOptions& options) {
+  if (const Status attached = attach(options); !attached) return attached.error();
   const std::string page = options.out_file.empty()
                                ? (fs::path(options.run_dir) / "report.html").string()
                                : options.out_file;
   if (const Status made = make_report(options.run_dir, page, options.web_dir); !made)
-    return report_error(made.error());
+    return made.error();
   std::cout << page << "\n";
   if (!options.pdf) return kExitPass;
   const Status printed = print_to_pdf(page);
-  return printed ? kExitPass : report_error(printed.error());
+  return printed ? Result<int>(kExitPass) : printed.error();
 }
 
 const Registration kReportCommand(Task::Results, "report", [](Command& c) {

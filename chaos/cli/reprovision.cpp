@@ -45,7 +45,7 @@ int retire(const ReprovisionOptions& options) {
 
 int change_epoch(const ReprovisionOptions& options) {
   if (options.retire && !options.lost.empty())
-    return report_error({ErrorKind::Usage, "--retire goes alone: it erases, and moves no signer"});
+    return report_error({ErrorKind::Usage, "--retire cannot be combined with --signer"});
   if (options.retire) return retire(options);
   runtime::KernelEntropy entropy;
   const auto report = reprovision(plan_of(options), entropy);

@@ -1,5 +1,6 @@
 // `roulette run`: runs experiments, each to a verdict.
 #include "chaos/cli/command.h"
+#include "chaos/fault/fault_kind.h"
 #include "chaos/strategy/repeat_strategy.h"
 
 namespace roulette::chaos {
@@ -7,9 +8,12 @@ namespace {
 
 const Registration kRunCommand(Task::Run, "run", [](Command& c) {
   c.summary = "Run experiments: apply load, inject faults and print a verdict";
+  c.details = "docs/FAULTS.md describes each fault.";
   c.example = "roulette run chaos/experiments/mid-round-kills.yaml --seed 7";
   c.exit_codes = "1: the verdict is `fail`, or the run is worse than its --baseline.";
   c.reads_planted_bug = true;
+  c.list_title = "Faults that an experiment can inject";
+  for (const auto& fault : fault_table()) c.list.push_back({fault->name, fault->summary});
   auto& o = c.runs(run_command);
   o.program = program_name();
   c.text("PATH", o.paths, "Experiment files, or folders of them").required();

@@ -31,8 +31,8 @@ Status check_origin(const std::string& origin) {
       origin.find_first_of("/?# ", scheme) == std::string::npos)
     return {};
   return Error{ErrorKind::Usage, "--origin '" + origin +
-                                     "' is no origin: https://console.example.org is one, without "
-                                     "a slash at its end"};
+                                     "' is not a valid origin: give only scheme and host, such as "
+                                     "https://console.example.org"};
 }
 
 // By the same functions as `govern plan`, `govern approve` and `run`.
@@ -48,18 +48,18 @@ serve::Deeds deeds_under(const fs::path& rules) {
           [rules](const nlohmann::json& plan) { return checked_plan(rules, plan); }};
 }
 
-int serve_command(const ServeOptions& options) {
+Result<int> serve_command(const ServeOptions& options) {
   // The runs that it starts obey the same folder.
   if (!options.govern.empty()) ::setenv(kGovernVariable, options.govern.c_str(), 1);
   for (const std::string& origin : options.origins)
-    if (const Status good = check_origin(origin); !good) return report_error(good.error());
+    if (const Status good = check_origin(origin); !good) return good.error();
   const Result<std::string> runs = runs_folder(options.runs_dir);
-  if (!runs) return report_error(runs.error());
+  if (!runs) return runs.error();
   const auto web = shipped(Shipped::LivePage);
   if (!web)
-    return report_error(Error{ErrorKind::Preflight,
-                              "this program stands apart from its installation and from its "
-                              "checkout, where the live page's files are"});
+    return Error{
+        ErrorKind::Preflight,
+        "cannot find the live page's files: run this program from its installation or checkout"};
   serve::ConsoleOptions console;
   console.runs_dir = *runs;
   console.web_dir = *web;
@@ -71,7 +71,7 @@ int serve_command(const ServeOptions& options) {
   console.port = options.port;
   console.origins = options.origins;
   const auto folder = folder_to_obey("");
-  if (!folder) return report_error(folder.error());
+  if (!folder) return folder.error();
   if (const std::optional<std::string>& rules = *folder) {
     watch_lever(*rules);
     console.rules = fs::absolute(*rules).lexically_normal();
@@ -80,10 +80,10 @@ int serve_command(const ServeOptions& options) {
 
   runtime::EventLoop loop;
   auto opened = serve::Console::open(loop, std::move(console));
-  if (!opened) return report_error(opened.error());
+  if (!opened) return opened.error();
   serve::Console& live = **opened;
   runtime::TerminationSignals signals(loop, [&] {
-    std::cerr << "stopping; a run that was started here ends in order first" << std::endl;
+    std::cerr << "stopping; a run that was started from the page is stopped first" << std::endl;
     live.finish([&loop] { loop.stop(); });
   });
   std::cerr << "the runs of " << *runs << " are at http://127.0.0.1:" << live.port()

@@ -1,14 +1,13 @@
 // `roulette setup`: etcd and bitcoind for a machine that has none.
 //
 // What is fetched, from where and how it is checked stands in tools/fetch-deps, which this becomes.
-#include <cerrno>
-#include <cstring>
 #include <iostream>
 
 #include <unistd.h>
 
 #include "chaos/cli/command.h"
 #include "chaos/process/own_files.h"
+#include "chaos/process/spawner.h"
 #include "chaos/target/cluster/cluster.h"
 #include "chaos/target/cluster/environment.h"
 #include "chaos/target/cluster/node_version.h"
@@ -30,23 +29,23 @@ std::string programs_of_the_machine(const std::filesystem::path& fetched) {
   return node && *node >= kOldestNode ? words : "";
 }
 
-int setup_command() {
+Result<int> setup_command() {
   const auto folder = fetched_folder();
   if (!folder)
-    return report_error({ErrorKind::Preflight, "neither HOME nor XDG_DATA_HOME names a folder"});
+    return Error{ErrorKind::Preflight, "no folder to download into: set HOME or XDG_DATA_HOME"};
   if (const std::string words = programs_of_the_machine(*folder); !words.empty()) {
     std::cout << "nothing to fetch, this machine has what a run needs:\n" << words;
     return kExitPass;
   }
   const auto fetch = shipped(Shipped::FetchDeps);
   if (!fetch)
-    return report_error({ErrorKind::Preflight,
-                         "this program stands apart from its installation and from its checkout: "
-                         "put etcd and bitcoind on PATH, or name them with --etcd and --bitcoind"});
+    return Error{
+        ErrorKind::Preflight,
+        "cannot find the download script, because this program was copied out of its installation "
+        "or checkout: put etcd and bitcoind on PATH, or name them with --etcd and --bitcoind"};
   std::cerr << "setup: " << folder->string()
-            << (geteuid() == 0 ? ", for everybody here" : ", for this user") << std::endl;
-  execl(fetch->c_str(), fetch->c_str(), folder->c_str(), nullptr);
-  return report_error({ErrorKind::Preflight, fetch->string() + ": " + strerror(errno)});
+            << (geteuid() == 0 ? ", for all users" : ", for this user") << std::endl;
+  return become_program({fetch->string(), folder->string()});
 }
 
 const Registration kSetupCommand(Task::Install, "setup", [](Command& c) {

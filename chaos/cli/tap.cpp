@@ -10,6 +10,7 @@
 #include "chaos/cli/command.h"
 #include "chaos/tap/standing_taps.h"
 #include "chaos/tap/tap.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos {
 namespace {
@@ -18,14 +19,14 @@ struct TapOptions {
   std::string listen, to;
 };
 
-int tap_serve_command(const TapOptions& options) {
+Result<int> tap_serve_command(const TapOptions& options) {
   const Result<std::string> control = system::tap_control(options.listen);
-  if (!control) return report_error(control.error());
+  if (!control) return control.error();
   const auto warn = [&options](const std::string& what) {
     std::cerr << "tap " << options.listen << ": " << what << '\n';
   };
   const auto tap = system::Tap::open({options.listen, options.to, *control, warn});
-  if (!tap) return report_error(tap.error());
+  if (!tap) return tap.error();
   sigset_t ends;
   ::sigemptyset(&ends);
   ::sigaddset(&ends, SIGTERM);
@@ -33,26 +34,26 @@ int tap_serve_command(const TapOptions& options) {
   ::sigprocmask(SIG_BLOCK, &ends, nullptr);
   std::signal(SIGPIPE, SIG_IGN);  // a warning that nobody reads must not cut connections
   const int stop = ::signalfd(-1, &ends, SFD_CLOEXEC);
-  if (stop < 0) return report_error({ErrorKind::Internal, std::strerror(errno)});
-  std::cerr << options.listen << " leads to " << options.to << "; it ends with `roulette tap stop "
+  if (stop < 0) return Error{ErrorKind::Internal, std::strerror(errno)};
+  std::cerr << options.listen << " leads to " << options.to << "; stop it with `roulette tap stop "
             << options.listen << "`" << std::endl;
   (*tap)->run(stop);
   ::close(stop);
   return kExitPass;
 }
 
-int tap_list_command() {
+Result<int> tap_list_command() {
   for (const system::StandingTap& tap : system::standing_taps()) {
     std::cout << tap.listen << " leads to " << tap.to << ", process " << tap.pid << ", "
-              << tap.links << " connections" << (tap.held ? ", held by a run" : "")
+              << counted(tap.links, "connection") << (tap.held ? ", held by a run" : "")
               << (tap.outdated ? std::string("; it ") + system::kOutdatedTap : "") << "\n";
   }
   return kExitPass;
 }
 
-int tap_stop_command(const TapOptions& options) {
+Result<int> tap_stop_command(const TapOptions& options) {
   const Status stopped = system::stop_tap(options.listen);
-  return stopped ? kExitPass : report_error(stopped.error());
+  return stopped ? Result<int>(kExitPass) : stopped.error();
 }
 
 const Registration kTapCommand(Task::Write, "tap", [](Command& c) {

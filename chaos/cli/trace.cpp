@@ -3,8 +3,8 @@
 #include <iostream>
 
 #include "chaos/cli/command.h"
-#include "chaos/discover/joined.h"
 #include "chaos/trace/otlp.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos {
 namespace {
@@ -13,12 +13,12 @@ struct TraceOptions {
   std::string run_dir, withdrawal, out, otlp;
 };
 
-int trace_command(const TraceOptions& options) {
+Result<int> trace_command(const TraceOptions& options) {
   const bool sends = !options.otlp.empty();
   const auto collector = otlp::parse_collector(options.otlp);
-  if (sends && !collector) return report_error(collector.error());
+  if (sends && !collector) return collector.error();
   const auto found = otlp::read_traces(options.run_dir, options.withdrawal);
-  if (!found) return report_error(found.error());
+  if (!found) return found.error();
   // One request per line, as the collector's own file exporter writes OTLP JSON.
   const std::string text = joined(found->requests, "\n") + "\n";
   if (options.out.empty() && !sends) std::cout << text;
@@ -26,11 +26,12 @@ int trace_command(const TraceOptions& options) {
     std::ofstream file(options.out, std::ios::binary);
     file << text;
     file.close();
-    if (!file) return report_error({ErrorKind::Io, options.out + " cannot be written"});
+    if (!file) return Error{ErrorKind::Io, options.out + " cannot be written"};
   }
   if (const Status sent = sends ? otlp::send_traces(*collector, *found) : Status(); !sent)
-    return report_error(sent.error());
-  std::cerr << found->traces << " traces, " << found->spans << " spans" << std::endl;
+    return sent.error();
+  std::cerr << counted(found->traces, "trace") << ", " << counted(found->spans, "span")
+            << std::endl;
   return kExitPass;
 }
 

@@ -53,23 +53,23 @@ std::string first_payment(const std::string& program, const std::string& run_dir
   return shell_word(tool) + " pay --run " + shell_word(run_dir);
 }
 
-int up_command(const UpOptions& options) {
+Result<int> up_command(const UpOptions& options) {
   ClusterPlan plan = options.plan;
   plan.client_signatures = !options.no_client_signatures;
   if (names_members(options.binaries)) {
     if (plan.log != "etcd")
-      return report_error(Error{ErrorKind::Usage, "--log sqlite uses no etcd: leave --etcd out"});
+      return Error{ErrorKind::Usage, "--log sqlite uses no etcd: leave --etcd out"};
     plan.log = kRemoteEtcd;
   }
   set_shape(plan, options.signers, options.threshold);
   if (plan.log != "etcd" && plan.log != kRemoteEtcd && plan.log != "sqlite")
-    return report_error(Error{ErrorKind::Usage, "--log must be etcd or sqlite"});
+    return Error{ErrorKind::Usage, "--log must be etcd or sqlite"};
   set_log(plan);
-  if (const Status sense = check_plan(options, plan); !sense) return report_error(sense.error());
+  if (const Status sense = check_plan(options, plan); !sense) return sense.error();
   const Result<Binaries> binaries = Session::preflight(plan, options.binaries);
-  if (!binaries) return report_error(binaries.error());
+  if (!binaries) return binaries.error();
   auto created = Session::create(options.runs_dir, "up");
-  if (!created) return report_error(created.error());
+  if (!created) return created.error();
   Session& s = **created;
   bool stopping = false;
   runtime::TerminationSignals signals(s.loop, [&] {
@@ -78,7 +78,7 @@ int up_command(const UpOptions& options) {
     s.loop.stop();
   });
   if (const Status status = s.prepare(plan, options.coins, *binaries); !status)
-    return report_error(status.error());
+    return status.error();
   if (options.keep) s.cluster->keep_remote_keys();
   std::optional<UpStatus> status_line;
   const auto tell = [&status_line](const std::string& line) {
@@ -103,8 +103,7 @@ int up_command(const UpOptions& options) {
   if (!started) {
     stopping = true;
     s.cluster->stop_all();
-    return report_error(
-        Error{ErrorKind::Preflight, "the cluster did not start: " + started.error().message});
+    return Error{ErrorKind::Preflight, "the cluster did not start: " + started.error().message};
   }
   s.cluster->start_mining(options.plan.block_interval_ms);
   s.cluster->start_reconciling();
@@ -122,7 +121,7 @@ int up_command(const UpOptions& options) {
   if (!announced) {
     stopping = true;
     s.cluster->stop_all();
-    return report_error(announced.error());
+    return announced.error();
   }
   if (options.json)
     std::cout << s.cluster->up_json() << std::endl;

@@ -6,11 +6,11 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/cli/command.h"
-#include "chaos/discover/joined.h"
 #include "chaos/evidence/bundle.h"
 #include "chaos/evidence/signing/operator_key.h"
 #include "chaos/evidence/views.h"
 #include "chaos/judge/verdict_summary.h"
+#include "common/base/strings.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos {
@@ -137,30 +137,30 @@ json as_json(const evidence::Verification& found) {
           {"findings", found.findings}};
 }
 
-int verify_command(const VerifyOptions& options) {
+Result<int> verify_command(const VerifyOptions& options) {
   if (options.governance && !is_fingerprint(*options.governance))
-    return report_error({ErrorKind::Usage, "--governance " + *options.governance +
-                                               ": no fingerprint (SHA256: and 64 digits)"});
+    return Error{ErrorKind::Usage, "--governance " + *options.governance +
+                                       ": no fingerprint (SHA256: and 64 digits)"};
   std::string trusted;
   if (options.trust) {
     const auto named = evidence::trusted_fingerprint(*options.trust);
-    if (!named) return report_error(named.error());
+    if (!named) return named.error();
     trusted = *named;
   }
   const auto authority = options.authority.empty()
                              ? Bytes()
                              : runtime::read_whole_file(options.authority, kMaxCertificate);
-  if (!authority) return report_error({ErrorKind::Usage, authority.error().message});
+  if (!authority) return Error{ErrorKind::Usage, authority.error().message};
   if (fs::is_directory(options.bundle))
-    return report_error(
-        {ErrorKind::Usage, options.bundle + ": a folder: `roulette bundle` makes the file of it"});
+    return Error{ErrorKind::Usage,
+                 options.bundle + ": a folder: `roulette bundle` makes the file of it"};
   const auto archive = runtime::read_whole_file(options.bundle, kMaxBundle);
-  if (!archive) return report_error({ErrorKind::Preflight, archive.error().message});
+  if (!archive) return Error{ErrorKind::Preflight, archive.error().message};
   const auto found = evidence::verify_bundle(
       {reinterpret_cast<const char*>(archive->data()), archive->size()}, trusted,
       std::string(authority->begin(), authority->end()), options.governance.value_or(""),
       options.min_rules);
-  if (!found) return report_error(found.error().with_context(options.bundle));
+  if (!found) return found.error().with_context(options.bundle);
   const int code = verify_code(*found);
   if (options.json) {
     std::cout << as_json(*found).dump(2) << "\n";

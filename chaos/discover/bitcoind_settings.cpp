@@ -33,19 +33,16 @@ std::string stripped(const std::string& text) {
   return text.substr(begin, text.find_last_not_of(" \t\r") + 1 - begin);
 }
 
-// The values of one option in one source. "noNAME" discards the values before it.
-struct OptionValues {
-  std::vector<std::string> values;  // empty: negated
-};
-using OptionSource = std::map<std::string, OptionValues>;
+// The options of one source. "noNAME" discards the values before it.
+using OptionSource = std::map<std::string, std::vector<std::string>>;  // no value: negated
 
 void add_option(OptionSource& source, const std::string& name, const std::string& value) {
   if (!name.starts_with("no"))
-    source[name].values.push_back(value);
+    source[name].push_back(value);
   else if (is_true(value))
-    source[name.substr(2)].values.clear();
+    source[name.substr(2)].clear();
   else
-    source[name.substr(2)].values.emplace_back("1");  // a double negative
+    source[name.substr(2)].emplace_back("1");  // a double negative
 }
 
 class NodeOptionsReader {
@@ -89,7 +86,7 @@ class NodeOptionsReader {
     for (const OptionSource* source : sources()) {
       const auto found = source->find(name);
       if (found == source->end() || (network_only && source == &file_[""])) continue;
-      const std::vector<std::string>& values = found->second.values;
+      const std::vector<std::string>& values = found->second;
       if (values.empty()) return std::nullopt;
       const std::string& value = source == &line_ ? values.back() : values.front();
       return value.empty() ? otherwise : value;
@@ -101,8 +98,8 @@ class NodeOptionsReader {
   bool is_regtest() {
     for (const OptionSource* source : {&line_, &file_[""]}) {
       const auto found = source->find("regtest");
-      if (found == source->end() || found->second.values.empty()) continue;
-      if (is_true(found->second.values.back())) return true;
+      if (found == source->end() || found->second.empty()) continue;
+      if (is_true(found->second.back())) return true;
       break;
     }
     return text("chain", "") == "regtest";
@@ -158,7 +155,7 @@ class NodeOptionsReader {
     // Relative to the data folder from before the file was read, even if the file names another.
     std::vector<std::string> included;
     for (const char* section : {is_regtest() ? "regtest" : "main", ""}) {
-      const std::vector<std::string>& values = file_[section]["includeconf"].values;
+      const std::vector<std::string>& values = file_[section]["includeconf"];
       included.insert(included.end(), values.begin(), values.end());
     }
     for (const std::string& one : included) {

@@ -2,25 +2,84 @@
 #include "chaos/discover/discovered_draft.h"
 
 #include <algorithm>
-#include <array>
-#include <cstdio>
+#include <cerrno>
+#include <cstring>
 #include <filesystem>
 #include <map>
+#include <sstream>
 
-#include <unistd.h>
+#include <sys/socket.h>
+#include <sys/time.h>
+#include <sys/un.h>
 
-#include "chaos/discover/container_names.h"
-#include "chaos/discover/joined.h"
+#include <nlohmann/json.hpp>
+
 #include "chaos/discover/running_here.h"
 #include "chaos/discover/safe_command.h"
+#include "chaos/process/program_answer.h"
+#include "common/base/strings.h"
+#include "common/runtime/descriptor.h"
 #include "common/runtime/environment.h"
 
 namespace roulette::chaos {
 namespace {
 
 namespace fs = std::filesystem;
+using nlohmann::json;
 
 constexpr std::size_t kMostUnits = 200;
+constexpr std::size_t kMaxAnswer = 8 << 20;
+constexpr int kPatienceS = 10;
+// HTTP/1.0: the answer ends with the connection, in one piece.
+constexpr std::string_view kQuestion = "GET /containers/json HTTP/1.0\r\nHost: localhost\r\n\r\n";
+
+Result<std::string> ask(const std::string& socket) {
+  const auto failed = [&] {
+    return Error{ErrorKind::Preflight, socket + ": " + ::strerror(errno)};
+  };
+  sockaddr_un at{};
+  at.sun_family = AF_UNIX;
+  if (socket.size() >= sizeof at.sun_path)
+    return Error{ErrorKind::Usage, socket + ": longer than a socket's path may be"};
+  socket.copy(static_cast<char*>(at.sun_path), socket.size());
+  const runtime::Descriptor engine(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  if (!engine) return failed();
+  const timeval patience{kPatienceS, 0};
+  ::setsockopt(engine.get(), SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
+  std::string out, block(64 << 10, '\0');
+  ssize_t got = -1;
+  if (::connect(engine.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0 &&
+      ::send(engine.get(), kQuestion.data(), kQuestion.size(), MSG_NOSIGNAL) ==
+          static_cast<ssize_t>(kQuestion.size())) {
+    while (out.size() < kMaxAnswer &&
+           (got = ::recv(engine.get(), block.data(), block.size(), 0)) > 0)
+      out.append(block, 0, static_cast<std::size_t>(got));
+  }
+  if (got < 0) return failed();
+  return out;
+}
+
+// Container id -> name, by the Docker Engine API, which Podman serves too.
+Result<std::map<std::string, std::string>> container_names(const std::string& socket) {
+  const Result<std::string> answer = ask(socket);
+  if (!answer) return answer.error();
+  const std::size_t body = answer->find("\r\n\r\n");
+  const json found =
+      json::parse(body == std::string::npos ? "" : answer->substr(body + 4), nullptr, false);
+  if (!found.is_array())
+    return Error{ErrorKind::Preflight,
+                 socket + " does not list containers: " + answer->substr(0, answer->find('\r'))};
+  std::map<std::string, std::string> out;
+  for (const json& one : found) {
+    if (!one.is_object()) continue;
+    const json names = one.value("Names", json::array());
+    const std::string id = one.value("Id", "");
+    std::string name = names.empty() || !names[0].is_string() ? id : names[0].get<std::string>();
+    if (name.starts_with('/')) name.erase(0, 1);
+    if (!id.empty()) out[id] = name;
+  }
+  return out;
+}
 
 // Where an engine may listen, in the order in which its own clients look.
 std::vector<std::string> engines(const std::string& engine) {
@@ -50,24 +109,21 @@ std::map<std::string, std::string> containers(const std::string& engine,
 // Running services by systemd's own list; nothing where there is no systemd.
 std::vector<std::string> units() {
   std::vector<std::string> out;
-  std::FILE* pipe = ::popen(
-      "timeout 10 systemctl list-units --type=service --state=running "
-      "--plain --no-legend --no-pager </dev/null 2>/dev/null",
-      "re");
-  if (pipe == nullptr) return out;
-  std::array<char, 512> line{};
-  while (out.size() < kMostUnits && std::fgets(line.data(), line.size(), pipe) != nullptr) {
-    const std::string text = line.data();
-    const std::string name = text.substr(0, text.find(' '));
+  std::istringstream lines(
+      system::program_output({"systemctl", "list-units", "--type=service", "--state=running",
+                              "--plain", "--no-legend", "--no-pager"},
+                             seconds(10), system::Stderr::Discard)
+          .text);
+  for (std::string line; out.size() < kMostUnits && std::getline(lines, line);) {
+    const std::string name = line.substr(0, line.find(' '));
     if (name.ends_with(".service")) out.push_back(name);
   }
-  ::pclose(pipe);
   return out;
 }
 
 std::string program_of(const RunningProcess& process) {
   if (!process.executable.empty()) return process.executable;
-  if (process.words.empty()) return "a program that may not be seen";
+  if (process.words.empty()) return "a program that this user may not inspect";
   // A process may overwrite its command line with one text, arguments included.
   return process.words.front().substr(0, process.words.front().find_first_of(" :=@"));
 }
@@ -94,10 +150,8 @@ DraftPart part_of(const RunningProcess& process, const std::string& container) {
   } else {
     out.name = part_name(fs::path(program_of(process)).filename().string());
     const SafeCommand command = safe_command(process);
-    std::string start;
-    for (const std::string& word : command.words)
-      start += (start.empty() ? "" : ", ") + yaml_text(word);
-    out.notes.push_back("of no unit: let it write its process number to a file, and name that");
+    const std::string start = joined(command.words, ", ", yaml_text);
+    out.notes.push_back("not in a systemd unit: make it write a pid file, and name that file here");
     out.lines = {"pid_file: " + yaml_text("/run/" + out.name + ".pid"),
                  "executable: " + yaml_text(program_of(process))};
     if (!command.complete)
@@ -108,11 +162,6 @@ DraftPart part_of(const RunningProcess& process, const std::string& container) {
   }
   out.lines.push_back("ready: {tcp: " + yaml_text(process.listens.front()) + "}");
   return out;
-}
-
-bool is_node(const RunningProcess& process, const std::vector<BitcoinNode>& nodes) {
-  return std::any_of(nodes.begin(), nodes.end(),
-                     [&](const BitcoinNode& node) { return node.pid == process.pid; });
 }
 
 std::string container_of(const RunningProcess& process,
@@ -160,7 +209,9 @@ std::vector<const RunningProcess*> likeliest(const RunningHere& here, const Syst
   const std::string port = draft.rpc.substr(draft.rpc.rfind(':') + 1);
   for (const RunningProcess& process : here.listeners) {
     // A tap stands before somebody's service, and is none.
-    if (is_node(process, nodes) || fs::path(program_of(process)).filename() == "roulette") continue;
+    if (std::ranges::count(nodes, process.pid, &BitcoinNode::pid) > 0 ||
+        fs::path(program_of(process)).filename() == "roulette")
+      continue;
     others.push_back(&process);
     if (std::any_of(process.talks_to.begin(), process.talks_to.end(),
                     [&](std::uint16_t one) { return std::to_string(one) == port; }))
@@ -184,7 +235,7 @@ Result<Discovery> discover_draft(const std::string& proc, const std::string& eng
     draft.notes.push_back("  " + described(process, container_of(process, names)));
   if (!here->nobodys.empty())
     draft.notes.push_back("  " + joined(here->nobodys, ", ") +
-                          "  of others' processes: ask as root to see whose");
+                          "  belong to other users' processes: run as root to identify them");
   if (const auto running = units(); !running.empty()) {
     draft.notes.push_back("Running units:");
     for (const std::string& unit : running) draft.notes.push_back("  " + unit);
@@ -197,16 +248,15 @@ Result<Discovery> discover_draft(const std::string& proc, const std::string& eng
   add_node(nodes, draft, told);
   for (const RunningProcess* process : likeliest(*here, draft, nodes)) {
     DraftPart part = part_of(*process, container_of(*process, names));
-    const auto same = std::find_if(draft.parts.begin(), draft.parts.end(),
-                                   [&](const DraftPart& one) { return one.name == part.name; });
-    if (same != draft.parts.end()) continue;  // a second process of one unit or container
+    // A second process of one unit or container is the same part.
+    if (std::ranges::count(draft.parts, part.name, &DraftPart::name) > 0) continue;
     if (draft.parts.empty()) draft.service = process->listens.front();
     draft.parts.push_back(std::move(part));
   }
   return Discovery{std::move(draft), std::move(told),
-                   std::to_string(here->listeners.size()) + " programs that listen, " +
-                       std::to_string(nodes.size()) + " Bitcoin nodes, " +
-                       std::to_string(names.size()) + " containers"};
+                   counted(here->listeners.size(), "listening program") + ", " +
+                       counted(nodes.size(), "Bitcoin node") + ", " +
+                       counted(names.size(), "container")};
 }
 
 }  // namespace roulette::chaos

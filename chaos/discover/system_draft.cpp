@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/text/terminal_text.h"
+#include "common/base/json_text.h"
 
 namespace roulette::chaos {
 namespace {
@@ -15,48 +16,48 @@ constexpr std::size_t kNameLimit = 40;  // as the schema has it
 constexpr std::string_view kTap = "127.0.0.1:18500";
 
 constexpr std::string_view kHead =
-    R"(# A payout service of your own: killed at a message of its own; the chain says who was paid.
-#   roulette run FILE --dry-run      what of this is found here; nothing is touched
+    R"(# A payout service of your own: killed at a chosen message; the chain shows who was paid.
+#   roulette run FILE --dry-run      check this file against this machine; changes nothing
 #   roulette run FILE                exit 0 pass, 1 fail, 2 inconclusive, 64 this file is wrong
 # Every key, and what a verdict means: docs/YOUR_SYSTEM.md.
 )";
 
 constexpr std::string_view kPartNotes =
-    R"(      # Whatever may be killed, by names of yours. Each is found in one way:
+    R"(      # The processes that may be killed, under names that you choose. Identify each by one of:
       #   systemd: payout.service    a unit
       #   container: payout          a container of Docker or Podman, by its name
-      #   pid_file, executable       you keep it running; `start` where nobody else brings it back
-      #   command: [words]           the run starts it, and ends it
+      #   pid_file, executable       you keep it running; add `start` if nothing else restarts it
+      #   command: [words]           the run starts and stops it
 )";
 
 constexpr std::string_view kExamplePart = R"(        payout:
           pid_file: /run/payout.pid
-          executable: /usr/bin/payout          # what the process with that number must be running
+          executable: /usr/bin/payout          # the program that this pid must be running
           start: [/usr/bin/payout, --config, /etc/payout.toml]
-          ready: {tcp: "127.0.0.1:8080"}       # takes connections when the part serves again
+          ready: {tcp: "127.0.0.1:8080"}       # accepts connections when the part serves again
           returns_within_ms: 5000
 )";
 
 constexpr std::string_view kTapNotes =
-    R"(      # A proxy between your service and its node, at whose messages it can be killed.
-      # Tell the service that its node is at `listen`.
+    R"(      # A proxy between your service and its node. A fault can fire at any message through it.
+      # Configure the service to use `listen` as its node's address.
 )";
 
 constexpr std::string_view kPaymentNotes =
-    R"(      # One payment, asked as your clients do. {id}, {address}, {amount_btc} and {amount_sat}
+    R"(      # The request for one payment. {id}, {address}, {amount_btc} and {amount_sat}
       # are filled in; as a JSON number: "{amount_sat|number}". Secrets are named, never written:
       # headers: {Authorization: {env: PAYOUT_TOKEN}}.
 )";
 
 constexpr std::string_view kPaymentRest =
-    R"(        accepted: [200, 202]        # HTTP statuses by which your service promises to pay
-        refused: [400, 409, 422]    # by which it says that it never will
-        paid_within_s: 30           # a promise that is no payment by then is a lost one
+    R"(        accepted: [200, 202]        # HTTP statuses with which your service promises to pay
+        refused: [400, 409, 422]    # with which it declines for good
+        paid_within_s: 30           # an accepted payment not made by then is lost
 )";
 
 constexpr std::string_view kExampleFault =
-    R"(      # The node has taken the payment, the service has not heard of it: if its books know
-      # nothing yet, it will pay twice. Name the method by which yours pays: sendtoaddress, ...
+    R"(      # The node has accepted the payment, but the service has no response yet. If it has not
+      # recorded the payment, it pays twice. Use your service's RPC method: sendtoaddress, ...
       - target: {part: PART}
         trigger: {point: node-rpc.sendrawtransaction.answer.before, occurrence: 2}
         signal: SIGKILL
@@ -115,7 +116,7 @@ std::string system_file(const SystemDraft& draft) {
       ", undisturbed_s: 5, think_ms: 300}\n";
   out += faults_text(draft);
   return out +
-         "    # Less than this shows nothing: the verdict is inconclusive then.\n"
+         "    # With fewer payments or kills than this, the verdict is inconclusive.\n"
          "    floor: {settled: 5, kills: 1}\n";
 }
 
@@ -145,8 +146,7 @@ std::string unused_part_name(std::string_view text, const SystemDraft& draft) {
 }
 
 std::string yaml_text(const std::string& text) {
-  std::string out = visible_line(
-      nlohmann::json(text).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+  std::string out = visible_line(json_line(nlohmann::json(text)));
   for (std::size_t at = 0; (at = out.find("${", at)) != std::string::npos;)
     out.replace(at, 1, "\\u0024");  // not a variable
   return out;

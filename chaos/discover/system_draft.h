@@ -18,7 +18,7 @@ struct DraftPart {
 };
 
 struct SystemDraft {
-  std::string title = "The payout service dies between its broadcast and its books";
+  std::string title = "The payout service is killed after a broadcast, before it records it";
   std::vector<std::string> notes;  // comments at the file's head, behind how it is run
   std::string rpc = "127.0.0.1:18443", cookie = "/home/me/.bitcoin/regtest/.cookie";
   std::vector<std::string> chain_notes;

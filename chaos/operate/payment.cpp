@@ -9,10 +9,11 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/discover/joined.h"
 #include "chaos/operate/running_cluster.h"
 #include "chaos/text/exit_code.h"
 #include "chaos/text/shell_word.h"
+#include "common/base/json_text.h"
+#include "common/base/strings.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/payment_uri.h"
 #include "common/crypto/hash.h"
@@ -72,7 +73,8 @@ Result<Order> order_of(const PayOptions& options, const RunningCluster& cluster)
   order.account = options.account.empty() ? cluster.accounts.front() : options.account;
   const auto& known = cluster.accounts;
   if (std::ranges::count(known, order.account) == 0)
-    return usage("--account: there is no '" + order.account + "' here, but " + joined(known, ", "));
+    return usage("--account: '" + order.account + "' does not exist; use one of " +
+                 joined(known, ", "));
   const auto payee = bitcoin::read_payee(options.to.empty() ? made_address(order.key) : options.to);
   if (!payee) return payee.error().with_context("--to");
   order.address = payee->address;
@@ -160,15 +162,11 @@ struct Paid {
   std::optional<std::int64_t> height;
 };
 
-std::string text_in(const json& object, const char* name) {
-  const auto found = object.find(name);
-  return found != object.end() && found->is_string() ? found->get<std::string>() : "";
-}
-
 std::optional<Paid> read_withdrawal(const runtime::HttpResponse& answer) {
   const json body = json::parse(answer.body, nullptr, false);
   if (answer.status / 100 != 2 || !body.is_object()) return std::nullopt;
-  Paid paid{text_in(body, "id"), text_in(body, "state"), text_in(body, "txid"), {}};
+  Paid paid{
+      string_member(body, "id"), string_member(body, "state"), string_member(body, "txid"), {}};
   if (paid.id.empty() || paid.state.empty()) return std::nullopt;
   if (const auto height = body.find("height"); height != body.end() && height->is_number_integer())
     paid.height = height->get<std::int64_t>();
@@ -186,12 +184,12 @@ bool sent(const Paid& paid) {
 // nothing, while one before it, whose answer was lost, may have.
 Error refusal(const runtime::HttpResponse& answer, bool lost_one) {
   const json body = json::parse(answer.body, nullptr, false);
-  std::string why = body.is_object() ? text_in(body, "detail") : "";
-  if (body.is_object() && why.empty()) why = text_in(body, "title");
+  std::string why = string_member(body, "detail");
+  if (why.empty()) why = string_member(body, "title");
   why = "HTTP " + std::to_string(answer.status) + (why.empty() ? "" : ": " + why);
   if (answer.status != 422)
     return Error{lost_one ? ErrorKind::Preflight : ErrorKind::Usage, "refused with " + why};
-  if (body.is_object() && text_in(body, "type").ends_with("withdrawal-rejected"))
+  if (string_member(body, "type").ends_with("withdrawal-rejected"))
     return Error{ErrorKind::Refused, "nothing was paid: " + why};
   return Error{ErrorKind::Usage, "refused with " + why};
 }
@@ -302,20 +300,20 @@ void print(const PayOptions& options, const Order& order, const Paid& paid,
 
 }  // namespace
 
-int pay_command(const PayOptions& options) {
+Result<int> pay_command(const PayOptions& options) {
   const auto cluster = find_running(options.run_dir, options.runs_dir);
-  if (!cluster) return report_error(cluster.error());
+  if (!cluster) return cluster.error();
   const auto order = order_of(options, *cluster);
-  if (!order) return report_error(order.error());
+  if (!order) return order.error();
   const auto token = runtime::read_whole_file(cluster->token_file, kMostTokenBytes);
-  if (!token) return report_error(token.error());
+  if (!token) return token.error();
   std::string token_text(token->begin(), token->end());
   while (token_text.ends_with('\n')) token_text.pop_back();
   Api api(*cluster, token_text);
   Payment payment(api, *order, api.now() + seconds(options.seconds));
   std::cerr << "asking for " << order->amount_sat << " sat from " << order->account << " to "
             << order->address << ", idempotency key " << order->key << std::endl;
-  const std::string again = "; the same payment again, never a second one:\n  " +
+  const std::string again = "; this command retries it and cannot pay twice:\n  " +
                             same_again(options, *order, cluster->run_dir);
   const runtime::TerminationSignals interrupted(api.loop(), [&again] {
     std::cerr << "error: interrupted; it is not known whether it is paid" << again << std::endl;
@@ -328,9 +326,9 @@ int pay_command(const PayOptions& options) {
       std::cerr << "error: " << error.message << std::endl;
       return kExitFail;
     }
-    if (error.kind == ErrorKind::Usage) return report_error(error);
-    return report_error(Error{ErrorKind::Preflight,
-                              "it is not known whether it is paid: " + error.message + again});
+    if (error.kind == ErrorKind::Usage) return error;
+    return Error{ErrorKind::Preflight,
+                 "it is not known whether it is paid: " + error.message + again};
   }
   const Paid paid = payment.follow(*asked, [](const Paid& now) {
     std::cerr << now.state;
@@ -342,11 +340,11 @@ int pay_command(const PayOptions& options) {
     return kExitFail;
   }
   if (!sent(paid))
-    return report_error(Error{ErrorKind::Preflight,
-                              "accepted as " + paid.id + ", but not sent to the network within " +
-                                  std::to_string(options.seconds) + " s" + again});
+    return Error{ErrorKind::Preflight, "accepted as " + paid.id +
+                                           ", but not sent to the network within " +
+                                           std::to_string(options.seconds) + " s" + again};
   print(options, *order, paid, *cluster);
-  if (!in_a_block(paid)) std::cerr << "it is in no block yet" << std::endl;
+  if (!in_a_block(paid)) std::cerr << "it is not in a block yet" << std::endl;
   return kExitPass;
 }
 

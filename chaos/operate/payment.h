@@ -10,6 +10,8 @@
 #include <optional>
 #include <string>
 
+#include "common/base/result.h"
+
 namespace roulette::chaos {
 
 inline constexpr std::int64_t kUsualAmountSat = 50'000;
@@ -24,6 +26,6 @@ struct PayOptions {
 
 // Prints the result. 1: rejected for good. 2: the outcome is unknown, and the key may be used
 // again.
-[[nodiscard]] int pay_command(const PayOptions& options);
+[[nodiscard]] Result<int> pay_command(const PayOptions& options);
 
 }  // namespace roulette::chaos

@@ -2,12 +2,9 @@
 #include "chaos/operate/regtest_node.h"
 
 #include <signal.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <cerrno>
-#include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
@@ -15,6 +12,8 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/process/own_files.h"
+#include "chaos/process/program_answer.h"
+#include "chaos/process/spawner.h"
 #include "chaos/target/cluster/cluster.h"
 #include "chaos/target/cluster/node.h"
 #include "chaos/text/exit_code.h"
@@ -55,23 +54,12 @@ Status fund(Node& node) {
   return {};
 }
 
-std::vector<std::string> words_of(const std::vector<std::string>& bitcoind, const fs::path& folder,
+std::vector<std::string> words_of(std::vector<std::string> bitcoind, const fs::path& folder,
                                   std::uint16_t port) {
-  std::vector<std::string> words = bitcoind;
-  for (const std::string& word :
-       {std::string("-regtest"), "-datadir=" + folder.string(), std::string("-listen=0"),
-        "-rpcport=" + std::to_string(port), std::string("-fallbackfee=0.0001"),
-        std::string("-printtoconsole=0")})
-    words.push_back(word);
-  return words;
-}
-
-Error become(std::vector<std::string> words) {
-  std::vector<char*> argv;
-  for (std::string& word : words) argv.push_back(word.data());
-  argv.push_back(nullptr);
-  ::execv(argv[0], argv.data());
-  return {ErrorKind::Preflight, words[0] + ": " + strerror(errno)};
+  bitcoind.insert(bitcoind.end(),
+                  {"-regtest", "-datadir=" + folder.string(), "-listen=0",
+                   "-rpcport=" + std::to_string(port), "-fallbackfee=0.0001", "-printtoconsole=0"});
+  return bitcoind;
 }
 
 Status fund_at(std::uint16_t port, const fs::path& cookie, pid_t process) {
@@ -85,7 +73,7 @@ Status fund_at(std::uint16_t port, const fs::path& cookie, pid_t process) {
   Result<json> answer = node.wait("getblockcount", json::array(), kAnswerLimit);
   while (!answer && loop.now() < deadline) {
     if (ended())
-      return Error{ErrorKind::Preflight, "bitcoind has ended; it said why above, or in debug.log"};
+      return Error{ErrorKind::Preflight, "bitcoind exited; see its output above, or its debug.log"};
     pause();
     answer = node.wait("getblockcount", json::array(), kAnswerLimit);
   }
@@ -104,14 +92,12 @@ Status fund_at(std::uint16_t port, const fs::path& cookie, pid_t process) {
 Status fund_first(const std::vector<std::string>& bitcoind, const fs::path& folder) {
   const Result<std::vector<std::uint16_t>> port = runtime::free_ports(1);
   if (!port) return port.error();
-  const pid_t child = ::fork();
-  if (child < 0) return Error{ErrorKind::Preflight, std::string("fork: ") + strerror(errno)};
-  if (child == 0) {
-    ::prctl(PR_SET_PDEATHSIG, SIGTERM);
-    const Error error = become(words_of(bitcoind, folder, port->front()));
-    std::cerr << "error: " << error.message << std::endl;
-    ::_exit(1);
-  }
+  SpawnRequest request = like_us(words_of(bitcoind, folder, port->front()));
+  request.death_signal = SIGTERM;
+  const Result<Spawned> spawned = spawn(request);
+  if (!spawned)
+    return Error{ErrorKind::Preflight, bitcoind.front() + ": " + spawned.error().message};
+  const pid_t child = spawned->pid;
   const Status funded = fund_at(port->front(), folder / "regtest/.cookie", child);
   // Not if it was reaped: its pid may be another process's.
   if (!funded && ::waitpid(child, nullptr, WNOHANG) == 0) ::kill(child, SIGTERM);
@@ -120,7 +106,7 @@ Status fund_first(const std::vector<std::string>& bitcoind, const fs::path& fold
 
 // How to talk to this node, where there is a bitcoin-cli.
 std::string cli_line(const fs::path& folder, std::uint16_t port) {
-  std::optional<fs::path> cli = find_on_path("bitcoin-cli");
+  std::optional<fs::path> cli = system::program_on_path("bitcoin-cli");
   for (const fs::path& deps : deps_folders()) {
     const fs::path launcher = deps / "bin/bitcoin-cli";
     if (!cli && ::access(launcher.c_str(), X_OK) == 0) cli = launcher;
@@ -133,24 +119,24 @@ std::string cli_line(const fs::path& folder, std::uint16_t port) {
 
 }  // namespace
 
-int node_command(const NodeOptions& options) {
+Result<int> node_command(const NodeOptions& options) {
   const Result<std::vector<std::string>> found = find_bitcoind(options.bitcoind);
-  if (!found) return report_error(found.error());
+  if (!found) return found.error();
   std::error_code error;
   const fs::path folder = fs::absolute(options.folder, error);
   fs::create_directories(folder, error);
-  if (error) return report_error({ErrorKind::Preflight, folder.string() + ": " + error.message()});
+  if (error) return Error{ErrorKind::Preflight, folder.string() + ": " + error.message()};
   const fs::path funded = folder / "funded";
   if (!fs::exists(funded, error)) {
     if (const Status done = fund_first(*found, folder); !done)
-      return report_error(done.error().with_context("the node's wallet"));
+      return done.error().with_context("the node's wallet");
     if (!(std::ofstream(funded) << "its wallet has coins\n"))
-      return report_error({ErrorKind::Preflight, funded.string() + " cannot be written"});
+      return Error{ErrorKind::Preflight, funded.string() + " cannot be written"};
   }
   std::cout << "regtest node at http://127.0.0.1:" << options.port << ", its wallet has coins\n"
             << "cookie: " << (folder / "regtest/.cookie").string() << "\n"
             << cli_line(folder, options.port) << std::flush;
-  return report_error(become(words_of(*found, folder, options.port)));
+  return become_program(words_of(*found, folder, options.port));
 }
 
 }  // namespace roulette::chaos

@@ -8,6 +8,8 @@
 #include <cstdint>
 #include <string>
 
+#include "common/base/result.h"
+
 namespace roulette::chaos {
 
 struct NodeOptions {
@@ -15,7 +17,7 @@ struct NodeOptions {
   std::uint16_t port = 18443;
 };
 
-// Returns an exit code only if no node could be started.
-[[nodiscard]] int node_command(const NodeOptions& options);
+// Returns only if no node could be started.
+[[nodiscard]] Result<int> node_command(const NodeOptions& options);
 
 }  // namespace roulette::chaos

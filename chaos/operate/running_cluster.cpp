@@ -70,8 +70,7 @@ Status announce(const std::string& run_dir, const std::string& up_json, bool res
 }
 
 Result<RunningCluster> find_running(const std::string& run_dir, const std::string& runs_dir) {
-  const std::string remedy =
-      ": `roulette up` starts one, and says `ready` when it can be paid from";
+  const std::string remedy = ": start one with `roulette up` and wait for `ready`";
   if (!run_dir.empty()) {
     if (runs(run_dir)) return read(run_dir);
     return Error{ErrorKind::Preflight, "no cluster of `roulette up` runs in " + run_dir + remedy};
@@ -87,12 +86,12 @@ Result<RunningCluster> find_running(const std::string& run_dir, const std::strin
   std::sort(found.begin(), found.end());
   std::string folders;
   for (const fs::path& folder : found) folders += "\n  --run " + shell_word(folder.string());
-  return Error{ErrorKind::Usage, "several clusters run: say which one" + folders};
+  return Error{ErrorKind::Usage, "several clusters are running: choose one with" + folders};
 }
 
 Result<RequestSigner> request_signer(const RunningCluster::Client& client) {
   if (std::error_code unused; !fs::exists(client.key_file, unused))
-    return Error{ErrorKind::Preflight, "no client's key at " + client.key_file};
+    return Error{ErrorKind::Preflight, "the client key does not exist: " + client.key_file};
   Result<crypto::Ed25519Key> key = evidence::read_operator_key(client.key_file);
   if (!key) return key.error();
   return RequestSigner(client.cluster_id, client.name, client.key_file, std::move(key).value());

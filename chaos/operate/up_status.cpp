@@ -1,8 +1,7 @@
 // See up_status.h.
 #include "chaos/operate/up_status.h"
 
-#include <cstdio>
-
+#include "common/base/strings.h"
 #include "common/base/whole_number.h"
 
 namespace roulette::chaos {
@@ -14,9 +13,7 @@ constexpr Duration kCountExpires = seconds(5);
 constexpr char kPayments[] = "\nroulette_ledger_withdrawals ";
 
 std::string seconds_text(Duration span) {
-  char text[32];
-  std::snprintf(text, sizeof text, "%.1f s", static_cast<double>(span.us) / 1e6);
-  return text;
+  return formatted("%.1f s", static_cast<double>(span.us) / 1e6);
 }
 
 std::optional<std::uint64_t> payments_in(const std::string& metrics) {

@@ -9,7 +9,7 @@
 #include "chaos/experiment/experiment.h"
 #include "chaos/judge/record_reader.h"
 #include "chaos/judge/wording.h"
-#include "chaos/sweep/shrunk.h"
+#include "chaos/sim/seed_run.h"
 #include "common/base/whole_number.h"
 #include "common/runtime/kill_point_table.h"
 
@@ -129,7 +129,7 @@ std::variant<sim::Fault, std::string> sim_fault(const Fired& fired, const FaultR
   fault.at = microseconds(std::max<std::int64_t>(fired.sent_us - began_us, 0));
   if (victim->role == Role::Bitcoind) {
     if (fault.blow == sim::Blow::Stop) return "the simulated node knows no orderly stop";
-    if (!fired.timed) return "the node is struck at a time only, not at a point of another process";
+    if (!fired.timed) return "the simulated node takes only timed faults";
     fault.kind = fault.blow == sim::Blow::Kill ? sim::FaultKind::KillNode
                                                : sim::FaultKind::PauseNode;
     fault.a = {};
@@ -146,7 +146,7 @@ std::variant<sim::Fault, std::string> sim_fault(const Fired& fired, const FaultR
     return fault;
   }
   if (fired.recover != "restart" && fired.recover != "continue")
-    return "a strike at a place is followed by a restart, not by '" + fired.recover + "'";
+    return "a simulated fault at a point recovers by restart, not by '" + fired.recover + "'";
   if (!fired.trigger_process.empty() && fired.trigger_process != fired.victim) {
     return "its point is another process's (" + fired.trigger_process + ")";
   }
@@ -196,10 +196,9 @@ std::optional<Named> named(const sim::Outcome& outcome, const sim::Fault& fault)
     Named found{place, 0};
     for (std::size_t j = 0; j <= i; ++j) {
       const sim::Place& earlier = places->second[j];
-      found.occurrence += std::string_view(earlier.effect) == place.effect &&
-                                  std::string_view(earlier.subject) == place.subject
-                              ? 1
-                              : 0;
+      if (std::string_view(earlier.effect) == place.effect &&
+          std::string_view(earlier.subject) == place.subject)
+        ++found.occurrence;
     }
     return found;
   }
@@ -264,13 +263,13 @@ std::string head_of(const sim::ScheduleFile& file, std::uint32_t duration_s) {
 
 Result<CarriedSchedule> schedule_of_run(const std::string& run_dir) {
   namespace fs = std::filesystem;
-  if (!fs::is_directory(run_dir)) return Error{ErrorKind::Usage, run_dir + " is no run's folder"};
+  if (!fs::is_directory(run_dir)) return Error{ErrorKind::Usage, run_dir + " is not a folder"};
   const auto experiment = load_experiment((fs::path(run_dir) / "experiment.yaml").string());
   if (!experiment) return experiment.error();
   if (experiment->system)
     return Error{ErrorKind::Usage,
                  run_dir + " is a run on a system of your own, which no simulator has: `roulette "
-                           "run " + run_dir + "/experiment.yaml` strikes it again"};
+                           "run " + run_dir + "/experiment.yaml` repeats it"};
   check::History history;
   history.experiment = *experiment;
   const std::vector<Fired> fired = read_fired(run_dir, history);
@@ -325,7 +324,6 @@ Result<CarriedExperiment> experiment_of(const sim::ScheduleFile& file) {
   CarriedExperiment out;
   std::string rules;
   Duration last{};
-  std::map<Role, std::uint32_t> roles;
   for (const sim::Fault& fault : file.schedule.faults) {
     const auto rule = live_rule(fault, outcome);
     if (!rule) {

@@ -12,11 +12,13 @@
 
 #include "chaos/sim/ceremony_world.h"
 #include "chaos/sweep/sweep.h"
+#include "common/runtime/clock.h"
 
 namespace roulette::chaos {
 namespace {
 
 using nlohmann::json;
+using runtime::monotonic_s;
 using sim::CeremonyPlan;
 
 constexpr std::uint64_t kEveryLieFrom = 1000;  // smaller sweeps may miss one by chance
@@ -50,14 +52,14 @@ std::string why_inconclusive(const Sum& sum, std::uint64_t ran, std::uint64_t wa
   if (ran < kEveryLieFrom) return "";
   if (sum.kills == 0) return "no kill happened";
   if (sum.lies.size() <= static_cast<std::size_t>(CeremonyPlan::kLastLie))
-    return "not every lie was told";
+    return "not every Byzantine behaviour occurred";
   return "";
 }
 
 }  // namespace
 
 int sweep_ceremonies(const SweepOptions& options) {
-  const double began_s = now_s();
+  const double began_s = monotonic_s();
   const std::uint64_t wanted = options.wanted();
   Sum sum;
   const auto object = [&](json violation) {
@@ -79,7 +81,7 @@ int sweep_ceremonies(const SweepOptions& options) {
   hooks.broke = [&](std::uint64_t piece, const std::string& why) {
     object({{"seed", options.seed + piece}, {"id", "process-ended"}, {"text", why}});
   };
-  hooks.go_on = [&] { return !interrupted() && !options.out_of_time(now_s() - began_s); };
+  hooks.go_on = [&] { return !interrupted() && !options.out_of_time(monotonic_s() - began_s); };
   (void)interrupted();
   const unsigned jobs = options.processes();
   const auto ran = fan_out({wanted, jobs, 120}, hooks);
@@ -92,9 +94,9 @@ int sweep_ceremonies(const SweepOptions& options) {
   const char* verdict = verdict_word(code);
   std::fprintf(stderr,
                "%" PRIu64 " ceremonies from seed %" PRIu64 ", %" PRIu64 " kills, %" PRIu64
-               " with a liar, %" PRIu64 " messages in %.1f s with %u jobs\n%s%s%s\n",
+               " with a Byzantine member, %" PRIu64 " messages in %.1f s with %u jobs\n%s%s%s\n",
                *ran, options.seed, sum.kills, *ran - std::min(*ran, sum.lies[0]), sum.heard,
-               now_s() - began_s, jobs, verdict, why.empty() ? "" : ": ", why.c_str());
+               monotonic_s() - began_s, jobs, verdict, why.empty() ? "" : ": ", why.c_str());
   if (!sum.violations.empty())
     std::fprintf(stderr, "next: roulette sim --ceremonies --schedules 1 --seed %" PRIu64 "\n",
                  sum.violations[0]["seed"].get<std::uint64_t>());
@@ -106,7 +108,7 @@ int sweep_ceremonies(const SweepOptions& options) {
                       {"kills", sum.kills},
                       {"messages", sum.heard},
                       {"violations", sum.violations},
-                      {"seconds", now_s() - began_s}}
+                      {"seconds", monotonic_s() - began_s}}
                      .dump()
               << std::endl;
   return code;

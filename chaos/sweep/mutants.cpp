@@ -13,16 +13,19 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/discover/joined.h"
 #include "chaos/sim/mutant_hunt.h"
+#include "chaos/stats/quantile.h"
 #include "chaos/sweep/shrunk.h"
+#include "common/base/strings.h"
 #include "common/base/whole_number.h"
+#include "common/runtime/clock.h"
 
 namespace roulette::chaos {
 namespace {
 
 using mutants::Mutant;
 using nlohmann::json;
+using runtime::monotonic_s;
 namespace fs = std::filesystem;
 
 constexpr std::uint64_t kControlSchedules = 300;  // green, each of them
@@ -102,7 +105,7 @@ Result<Row> hunt(const Mutant& mutant, const MutantOptions& options) {
   row.scheme = sim::hunted_under(mutant, *sim::scheme_named(options.scheme));
   const std::uint64_t own = row.scheme == sim::SimScheme::StandIn ? kStandInCap : kFrostCap;
   const std::uint64_t cap = row.control() ? kControlSchedules : options.schedules.value_or(own);
-  const double began = now_s();
+  const double began = monotonic_s();
   if (!mutants::select(mutant.name)) return Error{ErrorKind::Internal, "a bug without a name"};
   std::optional<std::uint64_t> found;
   bool as_named = false;  // by an invariant of its row; until then the hunt goes on
@@ -131,7 +134,7 @@ Result<Row> hunt(const Mutant& mutant, const MutantOptions& options) {
   hooks.go_on = [&] { return !as_named && !interrupted(); };
   const auto ran = fan_out({cap, options.processes(), 120}, hooks);
   if (!ran) return ran.error();
-  row.seconds = now_s() - began;
+  row.seconds = monotonic_s() - began;
   row.schedules = as_named ? *found + 1 : *ran;
   if (found) row.seed = options.seed + *found;
   row.cut_short = interrupted();
@@ -163,22 +166,21 @@ void print(const Row& row, std::FILE* to) {
 }
 
 json as_json(const Row& row) {
-  json out{{"mutant", row.mutant->name},
-           {"wrong", row.mutant->wrong},
-           {"exposed_by", row.mutant->exposed_by},
-           {"must_fail", row.mutant->must_fail},
-           {"scheme", sim::scheme_name(row.scheme)},
-           {"control", row.control()},
-           {"judged", row.judged()},
-           {"found_by", sim::ids_of(row.violations)},
-           {"schedules", row.schedules},
-           {"reached", row.reached},
-           {"seconds", row.seconds},
-           {"smallest", row.smallest ? json(*row.smallest) : json(nullptr)},
-           {"faults_before", row.faults_before},
-           {"faults", row.faults},
-           {"seed", row.seed ? json(*row.seed) : json(nullptr)}};
-  return out;
+  return {{"mutant", row.mutant->name},
+          {"wrong", row.mutant->wrong},
+          {"exposed_by", row.mutant->exposed_by},
+          {"must_fail", row.mutant->must_fail},
+          {"scheme", sim::scheme_name(row.scheme)},
+          {"control", row.control()},
+          {"judged", row.judged()},
+          {"found_by", sim::ids_of(row.violations)},
+          {"schedules", row.schedules},
+          {"reached", row.reached},
+          {"seconds", row.seconds},
+          {"smallest", row.smallest ? json(*row.smallest) : json(nullptr)},
+          {"faults_before", row.faults_before},
+          {"faults", row.faults},
+          {"seed", row.seed ? json(*row.seed) : json(nullptr)}};
 }
 
 int conclude(const std::vector<Row>& rows, const MutantOptions& options, std::FILE* to) {
@@ -192,8 +194,8 @@ int conclude(const std::vector<Row>& rows, const MutantOptions& options, std::FI
     seconds += row.seconds;
     if (!row.control() && row.seed) needed.push_back(row.schedules);
   }
-  std::sort(needed.begin(), needed.end());
-  const std::uint64_t median = needed.empty() ? 0 : needed[needed.size() / 2];
+  const std::uint64_t median =
+      needed.empty() ? 0 : stats::quantile(needed, 0.5, stats::Tie::Upper);
   const bool stopped = interrupted();
   const int code = stopped ? kExitInconclusive : good == rows.size() ? kExitPass : kExitFail;
   std::fprintf(to, "%zu bugs, %zu found; %zu controls; median %llu schedules; %.0f s: %s\n", bugs,

@@ -15,9 +15,10 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/discover/joined.h"
 #include "chaos/judge/history.h"
 #include "chaos/strategy/one_run.h"
+#include "common/base/strings.h"
+#include "common/runtime/clock.h"
 #include "common/runtime/planted_bug.h"
 
 namespace roulette::chaos {
@@ -25,6 +26,7 @@ namespace {
 
 using mutants::Mutant;
 using nlohmann::json;
+using runtime::monotonic_s;
 namespace fs = std::filesystem;
 
 constexpr double kAnswerWithinS = 400;  // a run that hangs ends here
@@ -81,13 +83,13 @@ std::string run_with_bug(const Mutant& mutant, const MutantOptions& options) {
   if (!mutant.control()) run.heal_s = kHealSeconds;
   run.overtime_s = mutant.control() ? kControlOvertimeSeconds : kBugOvertimeSeconds;
   const fs::path cell = fs::path(options.cells_dir) / (std::string(mutant.live_cell) + ".yaml");
-  const double began_s = now_s();
+  const double began_s = monotonic_s();
   const Result<Experiment> experiment = experiment_of(cell.string(), run);
   if (!experiment) return json{{"broke", experiment.error().message}}.dump();
   const Result<RunEnd> end = run_experiment(*experiment, run);
   if (!end) return json{{"broke", end.error().message}}.dump();
   json out{{"verdict", check::verdict_name(end->verdict.verdict)},
-           {"seconds", now_s() - began_s},
+           {"seconds", monotonic_s() - began_s},
            {"run_dir", end->run_dir},
            {"reasons", end->verdict.reasons},
            {"failed", json::array()}};

@@ -4,12 +4,12 @@
 #include "chaos/sweep/shrunk.h"
 
 #include <algorithm>
-#include <chrono>
 #include <cstdio>
 #include <filesystem>
 
 #include "chaos/process/fan_out.h"
 #include "chaos/sim/shrink.h"
+#include "common/runtime/clock.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos {
@@ -17,11 +17,6 @@ namespace {
 
 constexpr double kAnswerWithinS = 120;
 constexpr std::size_t kMaxFileBytes = 8U << 20;
-
-bool violates(const sim::SeedRecord& record, const std::string& id) {
-  return std::any_of(record.violations.begin(), record.violations.end(),
-                     [&](const sim::Violation& violation) { return violation.id == id; });
-}
 
 }  // namespace
 
@@ -45,14 +40,13 @@ Result<sim::SeedRecord> run_apart(const sim::Schedule& schedule,
 Result<ShrunkFile> shrink_to_file(const sim::Schedule& failing, const std::string& scheme,
                                   const std::string& id, const std::string& folder,
                                   const ShrinkLimits& limits) {
-  const auto until = std::chrono::steady_clock::now() +
-                     std::chrono::milliseconds(static_cast<std::int64_t>(limits.seconds * 1000));
+  const double until_s = runtime::monotonic_s() + limits.seconds;
   sim::ShrinkBudget budget;
   budget.runs = limits.runs;
-  budget.go_on = [until] { return !interrupted() && std::chrono::steady_clock::now() < until; };
+  budget.go_on = [until_s] { return !interrupted() && runtime::monotonic_s() < until_s; };
   const auto still_fails = [&](const sim::Schedule& candidate) {
     const auto record = run_apart(candidate);
-    return record.ok() && violates(*record, id);
+    return record.ok() && std::ranges::count(record->violations, id, &sim::Violation::id) > 0;
   };
   ShrunkFile out;
   out.runs = 1;

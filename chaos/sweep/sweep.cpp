@@ -14,14 +14,16 @@
 #include <unistd.h>
 #include <nlohmann/json.hpp>
 
-#include "chaos/discover/joined.h"
 #include "chaos/sim/seed_run.h"
 #include "chaos/sweep/shrunk.h"
+#include "common/base/strings.h"
+#include "common/runtime/clock.h"
 
 namespace roulette::chaos {
 namespace {
 
 using nlohmann::json;
+using runtime::monotonic_s;
 
 constexpr std::size_t kShownViolations = 10;
 constexpr std::size_t kShrunkKinds = 3;
@@ -36,7 +38,7 @@ class SimSweep {
       : options_(options), tally_(options.seed), terminal_(isatty(STDERR_FILENO) == 1) {}
 
   Status run() {
-    began_s_ = now_s();
+    began_s_ = monotonic_s();
     FanOutHooks hooks;
     hooks.work = [this](std::uint64_t piece) { return work(options_.seed + piece); };
     hooks.done = [this](std::uint64_t piece, const std::string& text) { done(piece, text); };
@@ -46,11 +48,11 @@ class SimSweep {
     };
     hooks.go_on = [this] {
       show();
-      return !interrupted() && !options_.out_of_time(now_s() - began_s_);
+      return !interrupted() && !options_.out_of_time(monotonic_s() - began_s_);
     };
     (void)interrupted();
     const auto ran = fan_out({options_.wanted(), options_.processes(), 120}, hooks);
-    took_s_ = now_s() - began_s_;
+    took_s_ = monotonic_s() - began_s_;
     if (terminal_) std::fprintf(stderr, "\r\033[K");
     if (!ran) return ran.error();
     if (!bad_record_.empty()) return Error{ErrorKind::Internal, bad_record_};
@@ -82,8 +84,12 @@ class SimSweep {
   }
 
   [[nodiscard]] int conclude() {
-    std::vector<std::string> reasons;
-    const int code = judge(reasons);
+    const auto wanted = options_.minutes ? std::nullopt : std::optional(options_.wanted());
+    const auto [word, reasons] =
+        sim::judge_sweep(tally_, wanted, interrupted(), *sim::scheme_named(options_.scheme));
+    using Word = sim::SweepVerdict::Word;
+    const int code =
+        word == Word::Pass ? kExitPass : word == Word::Fail ? kExitFail : kExitInconclusive;
     print(code, reasons);
     if (options_.json) std::cout << as_json(code, reasons).dump() << std::endl;
     return code;
@@ -121,7 +127,7 @@ class SimSweep {
   }
 
   void show() {
-    const double elapsed = now_s() - began_s_;
+    const double elapsed = monotonic_s() - began_s_;
     if (elapsed - shown_s_ < 1.0) return;
     shown_s_ = elapsed;
     const double rate = static_cast<double>(tally_.schedules) / elapsed;
@@ -138,20 +144,6 @@ class SimSweep {
                  terminal_ ? "\r\033[K" : "", elapsed, tally_.schedules, rate, tally_.faults_fired,
                  tally_.withdrawals, tally_.failed.size(), left.c_str(), terminal_ ? "" : "\n");
     std::fflush(stderr);
-  }
-
-  int judge(std::vector<std::string>& reasons) const {
-    std::optional<std::uint64_t> wanted;
-    if (!options_.minutes) wanted = options_.wanted();
-    sim::SweepVerdict verdict = sim::judge_sweep(tally_, wanted, interrupted(),
-                                                  *sim::scheme_named(options_.scheme));
-    reasons = std::move(verdict.reasons);
-    switch (verdict.word) {
-      case sim::SweepVerdict::Word::Pass: return kExitPass;
-      case sim::SweepVerdict::Word::Fail: return kExitFail;
-      case sim::SweepVerdict::Word::Inconclusive: return kExitInconclusive;
-    }
-    return kExitInternal;
   }
 
   void print(int code, const std::vector<std::string>& reasons) const {
@@ -217,9 +209,7 @@ class SimSweep {
 }  // namespace
 
 std::string hex64(std::uint64_t number) {
-  char text[17];
-  std::snprintf(text, sizeof text, "%016" PRIx64, number);
-  return text;
+  return formatted("%016" PRIx64, number);
 }
 
 Result<sim::SimScheme> simulated_scheme(const std::string& name) {

@@ -4,7 +4,6 @@
 // and returns an exit code. What one seed means is in chaos/sim.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -44,9 +43,6 @@ struct ScheduleSweepOptions : SweepOptions {
 [[nodiscard]] Result<sim::SimScheme> simulated_scheme(const std::string& name);
 [[nodiscard]] std::string hex64(std::uint64_t number);
 
-[[nodiscard]] inline double now_s() {
-  return std::chrono::duration<double>(std::chrono::steady_clock::now().time_since_epoch()).count();
-}
 [[nodiscard]] inline const char* verdict_word(int code) {
   return code == kExitPass ? "pass" : code == kExitFail ? "fail" : "inconclusive";
 }

@@ -11,6 +11,8 @@
 #include <arpa/inet.h>
 #include <nlohmann/json.hpp>
 
+#include "common/base/json_text.h"
+#include "common/base/strings.h"
 #include "common/base/whole_number.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_client.h"
@@ -30,10 +32,7 @@ struct Line {
   std::int64_t t_us = 0;
   std::string process, boot, event;
   json fields;
-  [[nodiscard]] std::string text(const char* name) const {
-    const auto found = fields.find(name);
-    return found != fields.end() && found->is_string() ? found->get<std::string>() : "";
-  }
+  [[nodiscard]] std::string text(const char* name) const { return string_member(fields, name); }
 };
 
 struct Span {
@@ -48,9 +47,7 @@ struct Span {
 std::string span_id(const std::string& text) {
   std::uint64_t hash = 14695981039346656037ULL;
   for (const char c : text) hash = (hash ^ static_cast<unsigned char>(c)) * 1099511628211ULL;
-  char out[17];
-  std::snprintf(out, sizeof out, "%016llx", static_cast<unsigned long long>(hash | 1));
-  return out;
+  return formatted("%016llx", static_cast<unsigned long long>(hash | 1));
 }
 
 class Records {
@@ -345,7 +342,8 @@ Result<Traces> read_traces(const std::string& run_dir, const std::string& only) 
     some.clear();
   }
   if (!some.empty()) out.requests.push_back(export_request(records, some).dump());
-  if (out.traces == 0) return Error{ErrorKind::Usage, "no such withdrawal in the event logs"};
+  if (out.traces == 0)
+    return Error{ErrorKind::Usage, "no such withdrawal in the event logs of " + run_dir};
   return out;
 }
 

@@ -232,12 +232,12 @@ class Begin(unittest.TestCase):
             folder, "echo 'payout.service loaded active running Pays'")
         done = self.call("discover", "mine.yaml", "--proc", "proc", "--engine", "engine",
                          folder=folder, env=environment)
-        self.assertIn("3 programs that listen, 1 Bitcoin nodes, 1 containers", done.stdout)
+        self.assertIn("3 listening programs, 1 Bitcoin node, 1 container;", done.stdout)
         text = (folder / "mine.yaml").read_text()
         for said in ('rpc: "http://127.0.0.1:18443"', f'cookie: "{folder}/node/regtest/.cookie"',
                      "        payout:\n          systemd: \"payout.service\"\n",
                      'url: "http://127.0.0.1:8080/payouts"', "container payout-db",
-                     "127.0.0.1:22  of others' processes", "#   payout.service\n"):
+                     "127.0.0.1:22  belong to other users", "#   payout.service\n"):
             self.assertIn(said, text)
         self.assertNotIn("postgres:\n", text, "who does not talk to the node is a comment")
 

@@ -111,7 +111,7 @@ class Deploy(unittest.TestCase):
         done = roulette("deploy", runs / "three", "--hosts", hosts, "--signers", 3, "--threshold",
                         3)
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn("without it nothing is signed", done.stderr)
+        self.assertIn("if it fails, signing stops", done.stderr)
 
 
 if __name__ == "__main__":

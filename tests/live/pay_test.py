@@ -227,7 +227,7 @@ class Pay(unittest.TestCase):
         runs = fresh_runs("pay-which")
         none = roulette("pay", "--runs", runs)
         self.assertEqual(none.returncode, 2)
-        self.assertIn("`roulette up` starts one", none.stderr)
+        self.assertIn("start one with `roulette up`", none.stderr)
         with cluster(runs, withdrawal("confirmed")):
             with cluster(runs, withdrawal("confirmed"), name="20261127T000000Z-up-0002"):
                 both = roulette("pay", "--runs", runs)

@@ -74,7 +74,7 @@ class ReleasedBundles(unittest.TestCase):
         def check(sample):
             done = sample.call(TOOL, "judge", sample.run, "--json")
             self.assertEqual(done.returncode, EXIT_CODES[sample.worse], done.said)
-            self.assertNotIn("says something else", done.stderr)
+            self.assertNotIn("differs from this verdict", done.stderr)
             self.names_both_results(sample, done.stderr)
             judged = json.loads(done.stdout)
             self.assertEqual(judged["verdict"], sample.worse)
@@ -106,7 +106,7 @@ class ReleasedBundles(unittest.TestCase):
                 "tests": [{"bundle": "old.tar", "service": "payouts", "tested_by": "Ben Example",
                            "reason": "quarterly test"}]}))
             done = sample.call(TOOL, "programme", year, "--as-of", "2026-12-31")
-            self.assertIn("1 verified tests", done.said)
+            self.assertIn("1 verified test of", done.said)
             tests = json.loads((year / "programme.json").read_text())["tests"]
             self.assertEqual([test["verdict"] for test in tests], [sample.worse])
             if sample.worse != "pass":

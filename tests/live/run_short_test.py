@@ -438,7 +438,7 @@ class ShortRun(unittest.TestCase):
         run = run_folder(FOLDER)
         done = roulette("explain", run)
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn("Nothing speaks against it", done.stdout)
+        self.assertIn("Every required invariant was checked", done.stdout)
         with tempfile.TemporaryDirectory() as folder:
             lied = pathlib.Path(folder) / "lied"
             shutil.copytree(run, lied, ignore=shutil.ignore_patterns("work", "secrets"))

@@ -219,8 +219,8 @@ class Payout(unittest.TestCase):
             self.assertEqual(answer.status, 200)
         self.assertEqual(self.service(), before)
         place = f"127.0.0.1:{self.tap_port}"
-        self.assertIn(f"tap: {place} leads to 127.0.0.1:{self.rpc_port}; once nobody talks through "
-                      f"it: roulette tap stop {place}\n", self.tool("doctor").stdout)
+        self.assertIn(f"tap: {place} leads to 127.0.0.1:{self.rpc_port}; stop it when "
+                      f"unused: roulette tap stop {place}\n", self.tool("doctor").stdout)
 
     def test_dry_run(self):
         path = self.experiment("careful")
