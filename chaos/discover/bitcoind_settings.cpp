@@ -1,6 +1,8 @@
-// See bitcoind_settings.h.
-#include "chaos/discover/bitcoind_settings.h"
-
+// Where a running bitcoind serves RPC and keeps its cookie, from its command line and its files.
+//
+// Follows Bitcoin Core's doc/bitcoin-conf.md and doc/files.md: the command line (last value) goes
+// before settings.json, the network's section and the top of bitcoin.conf (first value).
+// Invariant: no value of the configuration leaves this file except the network, a port and paths.
 #include <algorithm>
 #include <charconv>
 #include <map>
@@ -9,6 +11,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/discover/running_here.h"
 #include "chaos/experiment/yaml_input.h"
 #include "common/base/whole_number.h"
 
@@ -45,10 +48,17 @@ void add_option(OptionSource& source, const std::string& name, const std::string
     source[name.substr(2)].emplace_back("1");  // a double negative
 }
 
+struct BitcoindRpc {
+  bool regtest = false;  // if not, the other fields are not set
+  std::uint16_t port = 0;
+  std::string cookie;  // as bitcoind sees the path; empty: it writes none
+};
+
 class NodeOptionsReader {
  public:
-  explicit NodeOptionsReader(const BitcoindStart& start) : start_(start) {
-    for (const std::string& word : start.arguments) {
+  NodeOptionsReader(const RunningProcess& process, const std::vector<std::string>& arguments)
+      : process_(process) {
+    for (const std::string& word : arguments) {
       if (!word.starts_with('-')) continue;
       const std::size_t begin = word.starts_with("--") ? 2 : 1, equals = word.find('=');
       add_option(line_, word.substr(begin, equals - begin),
@@ -56,6 +66,7 @@ class NodeOptionsReader {
     }
   }
 
+  // An error if a file that the node has read cannot be read here: defaults would be a guess.
   Result<BitcoindRpc> rpc() {
     if (const Status read = read_configuration(); !read) return read.error();
     BitcoindRpc out;
@@ -107,7 +118,7 @@ class NodeOptionsReader {
 
   fs::path data_folder() {
     const std::string given = text("datadir", "").value_or("");
-    return given.empty() ? start_.home / ".bitcoin" : start_.folder / given;
+    return given.empty() ? fs::path(process_.home) / ".bitcoin" : fs::path(process_.folder) / given;
   }
 
   // A port in -rpcbind overrides -rpcport. -rpcbind is ignored without -rpcallowip.
@@ -121,7 +132,7 @@ class NodeOptionsReader {
   }
 
   [[nodiscard]] fs::path here(const fs::path& path) const {
-    return start_.root / path.relative_path();
+    return process_.root / path.relative_path();
   }
 
   Status read_file(const fs::path& path) {
@@ -177,16 +188,53 @@ class NodeOptionsReader {
     }
   }
 
-  const BitcoindStart& start_;
+  const RunningProcess& process_;
   OptionSource line_, settings_;
   std::map<std::string, OptionSource> file_;  // by section; "" is the top
   std::string section_;                       // empty until the network is known
 };
 
+bool is_bitcoind(const std::string& program) {
+  const fs::path name = fs::path(program).filename();
+  return name == "bitcoind" || name == "bitcoin-qt" || name == "bitcoin-node";
+}
+
+std::optional<BitcoinNode> as_node(const RunningProcess& process) {
+  // Started through the dynamic loader, the program is one of the arguments.
+  const bool loader = fs::path(process.executable).filename().string().starts_with("ld-");
+  auto program = process.words.begin();
+  if (loader) program = std::ranges::find_if(process.words, is_bitcoind);
+  if (program == process.words.end()) return std::nullopt;
+  if (!is_bitcoind(*program) && !is_bitcoind(process.executable)) return std::nullopt;
+  BitcoinNode out;
+  out.pid = process.pid;
+  const Result<BitcoindRpc> rpc =
+      NodeOptionsReader(process, {std::next(program), process.words.end()}).rpc();
+  if (!rpc) out.doubt = rpc.error().message;
+  if (!rpc || !rpc->regtest) return out;
+  const std::string port = ":" + std::to_string(rpc->port);
+  const auto place = std::ranges::find_if(
+      process.listens, [&](const std::string& one) { return one.ends_with(port); });
+  if (place == process.listens.end()) {
+    out.doubt =
+        "its configuration names a port at which it does not listen (" + port.substr(1) + ")";
+    return out;
+  }
+  out.regtest = true;
+  out.rpc = *place;
+  out.cookie = rpc->cookie;
+  if (!process.container.empty()) out.doubt = "the cookie's path is the one inside its container";
+  return out;
+}
+
 }  // namespace
 
-Result<BitcoindRpc> bitcoind_rpc(const BitcoindStart& start) {
-  return NodeOptionsReader(start).rpc();
+std::vector<BitcoinNode> bitcoin_nodes(const RunningHere& here) {
+  std::vector<BitcoinNode> out;
+  for (const RunningProcess& process : here.listeners) {
+    if (const auto node = as_node(process)) out.push_back(*node);
+  }
+  return out;
 }
 
 }  // namespace roulette::chaos

@@ -15,7 +15,6 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/discover/running_here.h"
-#include "chaos/discover/safe_command.h"
 #include "chaos/process/program_answer.h"
 #include "common/base/strings.h"
 #include "common/runtime/descriptor.h"

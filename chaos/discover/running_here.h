@@ -47,4 +47,11 @@ struct BitcoinNode {
 // Of those that run bitcoind, by their command lines and their bitcoin.conf.
 [[nodiscard]] std::vector<BitcoinNode> bitcoin_nodes(const RunningHere& here);
 
+struct SafeCommand {
+  std::vector<std::string> words;
+  bool complete = true;  // nothing was hidden, so the command can be run
+};
+// Its command line, without anything that could be a secret.
+[[nodiscard]] SafeCommand safe_command(const RunningProcess& process);
+
 }  // namespace roulette::chaos

@@ -1,12 +1,15 @@
-// See safe_command.h.
-#include "chaos/discover/safe_command.h"
-
+// A running process's command line, without anything that could be a secret.
+//
+// Invariant: no rule recognises every secret (`-p x`, a positional token), so an argument is hidden
+// unless it is known to be harmless: a flag's name, a file, an address that the process uses, or
+// the value of a flag such as --port.
 #include <algorithm>
 #include <filesystem>
 #include <initializer_list>
 #include <utility>
 
-#include "chaos/text/safe_message.h"
+#include "chaos/discover/running_here.h"
+#include "chaos/text/secret_text.h"
 
 namespace roulette::chaos {
 namespace {

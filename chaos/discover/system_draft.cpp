@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/text/terminal_text.h"
+#include "chaos/text/words.h"
 #include "common/base/json_text.h"
 
 namespace roulette::chaos {
@@ -23,7 +24,7 @@ constexpr std::string_view kHead =
 )";
 
 constexpr std::string_view kPartNotes =
-    R"(      # The processes that may be killed, under names that you choose. Identify each by one of:
+    R"(      # The processes that may be killed, under your own names. Identify each by one of:
       #   systemd: payout.service    a unit
       #   container: payout          a container of Docker or Podman, by its name
       #   pid_file, executable       you keep it running; add `start` if nothing else restarts it
@@ -39,7 +40,7 @@ constexpr std::string_view kExamplePart = R"(        payout:
 )";
 
 constexpr std::string_view kTapNotes =
-    R"(      # A proxy between your service and its node. A fault can fire at any message through it.
+    R"(      # A proxy between your service and its node. A fault can fire at any message.
       # Configure the service to use `listen` as its node's address.
 )";
 
@@ -122,11 +123,9 @@ std::string system_file(const SystemDraft& draft) {
 
 std::string part_name(std::string_view text) {
   std::string out;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    const bool plain = byte < 0x80 && std::isalnum(byte) != 0;
-    if (plain)
-      out += static_cast<char>(std::tolower(byte));
+  for (const char c : lower_case(text)) {
+    if (is_alphanumeric(c))
+      out += c;
     else if (!out.empty() && out.back() != '-')
       out += '-';
   }

@@ -1,5 +1,6 @@
 // Tells the kinds of file apart, and keeps track of a document's fields: see foreign_plan.h.
 #include "chaos/import/foreign_plan.h"
+#include "chaos/text/words.h"
 
 #include <algorithm>
 #include <charconv>
@@ -67,12 +68,7 @@ std::optional<std::int64_t> scaled_ms(std::string_view digits, double unit_ms) {
 
 bool can_be_name(const std::string& name, bool unit) {
   constexpr std::string_view kUnit = ".service";
-  const auto fits = [&](char c) {
-    const bool letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-    return letter || std::string_view(unit ? "_.-@:\\" : "_.-").find(c) != std::string_view::npos;
-  };
-  if (name.empty() || name.front() == '-' || !std::all_of(name.begin(), name.end(), fits))
-    return false;
+  if (!is_word_of(name, unit ? "_.-@:\\" : "_.-") || name.front() == '-') return false;
   return unit ? name.size() > kUnit.size() && name.ends_with(kUnit)
               : name.front() != '_' && name.front() != '.';
 }

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "chaos/import/foreign_plan.h"
+#include "chaos/text/words.h"
 #include "common/base/whole_number.h"
 
 namespace roulette::chaos {
@@ -275,9 +276,8 @@ std::string without_margins(const std::string& text) {
 }
 
 Names comma_separated(const std::string& text) {
-  Names out;
-  std::istringstream in(text);
-  for (std::string one; std::getline(in, one, ',');) out.push_back(without_margins(one));
+  Names out = split_at(text, ',');
+  std::ranges::transform(out, out.begin(), without_margins);
   return out;
 }
 

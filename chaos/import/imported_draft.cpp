@@ -6,7 +6,7 @@
 #include <tuple>
 
 #include "chaos/import/foreign_plan.h"
-#include "chaos/text/safe_message.h"
+#include "chaos/text/secret_text.h"
 #include "chaos/text/terminal_text.h"
 
 namespace roulette::chaos {

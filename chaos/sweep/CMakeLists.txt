@@ -1,5 +1,5 @@
 # Drives the simulator from real processes: sweeps, shrinking, replays, hunts for planted bugs.
-add_library(roulette_chaos_sweep STATIC carry.cpp ceremonies.cpp shrunk.cpp sweep.cpp)
+add_library(roulette_chaos_sweep STATIC carry.cpp shrunk.cpp sweep.cpp)
 target_link_libraries(roulette_chaos_sweep PUBLIC roulette_chaos_process roulette_chaos_sim
   roulette_chaos_text PRIVATE roulette_chaos_judge roulette_runtime nlohmann_json::nlohmann_json)
 if(ROULETTE_MUTANTS)

@@ -126,12 +126,12 @@ class Records {
 class Trace {
  public:
   Trace(const Records& records, std::string withdrawal)
-      : records_(records), withdrawal_(std::move(withdrawal)) {}
+      : records_(records), withdrawal_(std::move(withdrawal)),
+        lines_(records.withdrawals().at(withdrawal_)) {}
 
   std::vector<Span> spans() {
     spans_.push_back(
         {span_id(withdrawal_), "", "withdrawal", "client", 0, 0, kInternal, false, {}});
-    for (const std::size_t i : records_.withdrawals().at(withdrawal_)) lines_.push_back(i);
     for (const std::size_t i : lines_) {
       const Line& line = records_.line(i);
       if (line.event == "answered") request(line);
@@ -237,7 +237,7 @@ class Trace {
 
   const Records& records_;
   std::string withdrawal_;
-  std::vector<std::size_t> lines_;
+  const std::vector<std::size_t>& lines_;
   std::vector<Span> spans_;
 };
 
@@ -278,24 +278,6 @@ json export_request(const Records& records,
   return {{"resourceSpans", resources}};
 }
 
-Status post(runtime::EventLoop& loop, runtime::HttpClient& http, const Collector& collector,
-            std::string body) {
-  std::optional<Result<runtime::HttpResponse>> answer;
-  runtime::HttpCall call;
-  call.method = "POST";
-  call.target = collector.path;
-  call.body = std::move(body);
-  call.deadline = kPostLimit;
-  http.call(std::move(call), [&](Result<runtime::HttpResponse> r) { answer = std::move(r); });
-  if (!loop.run_until([&] { return answer.has_value(); }, kPostLimit + seconds(1)))
-    return Error{ErrorKind::Network, "the collector did not answer in time"};
-  if (!*answer) return answer->error().with_context("the collector");
-  if ((*answer)->status / 100 != 2)
-    return Error{ErrorKind::Refused,
-                 "the collector answered HTTP " + std::to_string((*answer)->status)};
-  return {};
-}
-
 }  // namespace
 
 Result<Collector> parse_collector(const std::string& url) {
@@ -316,8 +298,21 @@ Result<Collector> parse_collector(const std::string& url) {
 Status send_traces(const Collector& collector, const Traces& traces) {
   runtime::EventLoop loop;
   runtime::HttpClient http(loop, {.address = collector.host, .port = collector.port});
-  for (const std::string& request : traces.requests)
-    if (Status status = post(loop, http, collector, request); !status) return status;
+  for (const std::string& request : traces.requests) {
+    std::optional<Result<runtime::HttpResponse>> answer;
+    runtime::HttpCall call;
+    call.method = "POST";
+    call.target = collector.path;
+    call.body = request;
+    call.deadline = kPostLimit;
+    http.call(std::move(call), [&](Result<runtime::HttpResponse> r) { answer = std::move(r); });
+    if (!loop.run_until([&] { return answer.has_value(); }, kPostLimit + seconds(1)))
+      return Error{ErrorKind::Network, "the collector did not answer in time"};
+    if (!*answer) return answer->error().with_context("the collector");
+    if ((*answer)->status / 100 != 2)
+      return Error{ErrorKind::Refused,
+                   "the collector answered HTTP " + std::to_string((*answer)->status)};
+  }
   return {};
 }
 

@@ -28,6 +28,4 @@ struct BenchOptions {
 [[nodiscard]] Result<nlohmann::json> bench_signing(const BenchOptions& options, std::FILE* to);
 [[nodiscard]] Result<nlohmann::json> bench_service(const BenchOptions& options, std::FILE* to);
 
-[[nodiscard]] double rounded(double value);  // to three decimals
-
 }  // namespace roulette::chaos
