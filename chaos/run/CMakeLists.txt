@@ -1,9 +1,8 @@
 # The engine: one experiment from its file to its verdict.
-add_library(roulette_chaos_run STATIC cluster_subject.cpp fault_record.cpp faults.cpp kpi_watch.cpp
-  machine_watch.cpp preflight.cpp run.cpp run_end.cpp run_folder.cpp session.cpp stop_rules.cpp
-  subjects.cpp)
+add_library(roulette_chaos_run STATIC fault_record.cpp faults.cpp kpi_watch.cpp preflight.cpp
+  run.cpp run_end.cpp stop_rules.cpp subjects.cpp)
 target_link_libraries(roulette_chaos_run PUBLIC roulette_chaos_signing roulette_chaos_experiment
   roulette_chaos_govern roulette_chaos_http roulette_chaos_judge roulette_chaos_process
-  roulette_chaos_target roulette_chaos_cluster roulette_chaos_system roulette_chaos_text
-  roulette_chaos_payments roulette_runtime PRIVATE roulette_crypto roulette_bitcoin roulette_wire
-  nlohmann_json::nlohmann_json)
+  roulette_chaos_run_folder roulette_chaos_target roulette_chaos_text roulette_chaos_workload
+  roulette_chaos_payments roulette_chaos_system_payments roulette_runtime
+  PRIVATE roulette_crypto roulette_bitcoin roulette_wire nlohmann_json::nlohmann_json)

@@ -14,7 +14,7 @@
 #include "chaos/http/payment_request.h"
 #include "chaos/process/program_answer.h"
 #include "chaos/text/secret_text.h"
-#include "chaos/workload/payments/payment_answer.h"
+#include "chaos/workload/response_error.h"
 
 namespace roulette::chaos {
 namespace {

@@ -1,27 +1,18 @@
 // See preflight.h.
 #include "chaos/run/preflight.h"
 
-#include <algorithm>
 #include <filesystem>
 
 #include <sys/timex.h>
 
 #include "chaos/process/program_answer.h"
-#include "chaos/target/cluster/environment.h"
-#include "chaos/target/cluster/supervisor.h"
-#include "chaos/target/system/system_check.h"
+#include "chaos/run/subjects.h"
 
 namespace roulette::chaos {
 namespace {
 
 Error missing(const std::string& what) {
   return Error{ErrorKind::Preflight, what};
-}
-
-// Of a cluster of its own the run makes every victim.
-Status targets(const Experiment& experiment) {
-  if (!experiment.system) return {};
-  return system::describe_system(with_part_signals(experiment), [](const std::string&) {});
 }
 
 Status disk(std::uint64_t least_mb, const std::string& runs_dir) {
@@ -48,7 +39,7 @@ Status carry_out(const PreflightCheck& check, const Experiment& experiment,
     const auto said = system::program_answer(check.command, seconds(check.within_s));
     return said ? Status{} : said.error();
   }
-  if (check.name == "targets") return targets(experiment);
+  if (check.name == "targets") return describe_subject(experiment, [](const std::string&) {});
   return check.name == "disk" ? disk(check.least_mb, runs_dir) : clock();
 }
 
@@ -65,19 +56,6 @@ Status preflight(const Experiment& experiment, const std::vector<PreflightCheck>
     if (!found) wrong += (wrong.empty() ? "" : "; ") + check.name + ": " + found.error().message;
   }
   return wrong.empty() ? Status{} : missing("before the run: " + wrong);
-}
-
-Status check_cluster_needs(const Experiment& experiment, const Binaries& binaries) {
-  const bool drill =
-      std::any_of(experiment.faults.begin(), experiment.faults.end(),
-                  [](const FaultRule& rule) { return rule.recover.how == RecoverHow::Renewed; });
-  if (drill && !binaries.guest_signer.empty())
-    return Error{ErrorKind::Usage, experiment.path +
-                                       ": no signer comes back `renewed` where one "
-                                       "is somebody else's program (--signer), "
-                                       "which makes no new share"};
-  if (Status token = can_run(experiment.cluster, binaries); !token) return token;
-  return experiment.cluster.lose_power.empty() ? Status{} : Supervisor::check_power_loss();
 }
 
 }  // namespace roulette::chaos

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
+#include "chaos/experiment/experiment.h"
 #include "chaos/experiment/run_rules.h"
-#include "chaos/target/cluster/cluster.h"
 
 namespace roulette::chaos {
 
@@ -19,9 +19,5 @@ namespace roulette::chaos {
                                const std::vector<PreflightCheck>& checks,
                                const std::string& runs_dir,
                                const std::function<void(const std::string& line)>& say);
-
-// What the built-in cluster of this experiment needs beyond its programs: a token, a kernel that
-// can simulate a power loss, a signer that can renew its share. Creates nothing.
-[[nodiscard]] Status check_cluster_needs(const Experiment& experiment, const Binaries& binaries);
 
 }  // namespace roulette::chaos

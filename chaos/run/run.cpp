@@ -13,13 +13,6 @@ constexpr Duration kTick = milliseconds(200);
 constexpr Duration kFirstFigures = seconds(10);
 constexpr Duration kLookAtRules = milliseconds(100);  // a lever stops a run within a second
 
-// Somebody else's service remembers whom it has paid: in each run of a file it is asked for other
-// payments, by other ids.
-std::uint64_t load_seed(const Experiment& experiment, const std::string& run_dir) {
-  if (!experiment.system) return experiment.seed;
-  return experiment.seed ^ std::hash<std::string>()(run_dir);
-}
-
 }  // namespace
 
 Run::Run(Experiment experiment, const RunSettings& settings, RunWatcher& watcher)
@@ -32,7 +25,10 @@ Run::Run(Experiment experiment, const RunSettings& settings, RunWatcher& watcher
 }
 
 Result<RunEnd> Run::execute() {
-  const Result<MakeSubject> make = find_subject(e_, settings_.binaries, settings_.keep);
+  const Result<MakeUnderTest> make =
+      settings_.script != nullptr
+          ? MakeUnderTest([this](RunFolder& folder) { return settings_.script->make(folder); })
+          : find_subject(e_, settings_.binaries, settings_.keep);
   if (!make) return make.error();
   if (const Status ready = prepare(); !ready) return ready.error();
   if (settings_.seat) {
@@ -57,11 +53,10 @@ Status Run::prepare() {
   if (settings_.seat)
     if (Status allowed = govern::GovernedRun::may_begin(*settings_.seat, e_, schedule_); !allowed)
       return allowed;
-  return preflight(e_, rules->preflight, settings_.runs_dir,
-                   [this](const std::string& line) { watcher_.say(line); });
+  return preflight(e_, rules->preflight, settings_.runs_dir, say_);
 }
 
-Result<RunEnd> Run::carry_out(const MakeSubject& make) {
+Result<RunEnd> Run::carry_out(const MakeUnderTest& make) {
   const std::string label = std::filesystem::path(e_.path).stem().string();
   auto folder = RunFolder::create(settings_.runs_dir, label);
   if (!folder) return folder.error();
@@ -70,19 +65,21 @@ Result<RunEnd> Run::carry_out(const MakeSubject& make) {
     signalled_ = true;
     interrupt("interrupted by a signal");
   });
-  if (const Status written = folder_->write("experiment.yaml", e_.text); !written)
-    return written.error();
-  auto subject = make(*folder_);
-  if (!subject) return subject.error();
-  subject_ = std::move(subject).value();
+  if (!e_.text.empty())
+    if (const Status written = folder_->write("experiment.yaml", e_.text); !written)
+      return written.error();
+  Result<UnderTest> made = make(*folder_);
+  if (!made) return made.error();
+  subject_ = std::move(made->subject);
+  workload_ = std::move(made->workload);
   watcher_.began(e_, folder_->path());
   if (governed_) watch_rules();
   if (const Status started = start(); !started) return abandoned(started.error());
-  load_phase();
+  if (const Status driven = drive(); !driven) return abandoned(driven.error());
   if (governed_ && facts_.interrupted)
     if (const Status told = governed_->stopped(facts_.interruption); !told)
-      problems_.push_back("the audit log does not say that it was stopped: " +
-                          told.error().message);
+      facts_.problems.push_back("the audit log does not say that it was stopped: " +
+                                told.error().message);
   heal();
   finish();
   Result<check::Verdict> verdict = judge();
@@ -94,14 +91,16 @@ Result<RunEnd> Run::carry_out(const MakeSubject& make) {
 void Run::watch_rules() {
   watcher_.say("under rules: " + governed_->told());
   rules_ = std::make_unique<runtime::Timer>(folder_->loop(), [this] {
-    if (const auto why = governed_->must_stop(!load_over_)) return interrupt(*why);
+    const auto why = governed_->must_stop(!load_over_);
+    emergency_stopped_ = why.has_value();
+    if (why) return interrupt(*why);
     rules_->arm(folder_->loop().now() + kLookAtRules);
   });
   rules_->arm(folder_->loop().now());
 }
 
-void Run::phase(const std::string& name) {
-  folder_->phase(name);
+void Run::phase(const std::string& name, const runtime::EventFields& fields) {
+  folder_->phase(name, fields);
   watcher_.phase(name, subject_->victims());
 }
 
@@ -115,21 +114,21 @@ void Run::interrupt(const std::string& why) {
 }
 
 Status Run::start() {
-  phase("setup");
+  // Flags can override these two, and the live page redraws the schedule from them.
+  runtime::EventFields plan;
+  plan.add("seed", e_.seed).add("duration_s", std::uint64_t{e_.workload.duration_s});
+  phase("setup", plan);
   faults_ = std::make_unique<FaultEngine>(folder_->loop(), folder_->log(), subject_->victims(),
                                           subject_->points(), e_, schedule_);
   subject_->watch(faults_.get(), faults_.get());
-  Status up = subject_->start([this](const std::string& line) { watcher_.say(line); });
-  if (!up) return up;
+  if (Status up = subject_->start(say_); !up) return up;
+  if (Status up = workload_->start(say_); !up) return up;
   if (Status written = folder_->write("environment.json", subject_->environment_json()); !written)
     return written;
   auto load =
-      Load::create(folder_->loop(), e_.workload, load_seed(e_, folder_->path()), subject_->payer(),
-                   folder_->path() + "/history.ndjson", subject_->longest_retry());
+      Load::create(folder_->loop(), e_.workload, *workload_, folder_->path() + "/history.ndjson");
   if (!load) return load.error();
   load_ = std::move(load).value();
-  load_->limit_orders([this] { return subject_->admit_order(); },
-                      [this](Instant since) { return subject_->held_since(since); });
   return look_at_kpis();
 }
 
@@ -151,12 +150,26 @@ Error Run::abandoned(const Error& error) {
   folder_->log().write("not_started", why);
   if (facts_.interrupted) return Error{ErrorKind::Preflight, facts_.interruption};
   if (error.kind == ErrorKind::Usage) return error;
-  return Error{ErrorKind::Preflight, std::string(e_.system ? "the system" : "the cluster") +
-                                         " did not start: " + error.message +
-                                         " (logs: " + folder_->path() + "/work)"};
+  return Error{ErrorKind::Preflight, std::string(subject_->name()) + " did not start: " +
+                                         error.message + " (logs: " + folder_->path() + "/work)"};
+}
+
+Status Run::drive() {
+  Status driven;
+  if (settings_.script == nullptr)
+    load_phase();
+  else
+    driven = settings_.script->drive(
+        {*folder_, *faults_, *load_, [this] { return stopped_; },
+         [this](const std::string& problem) { facts_.problems.push_back(problem); }});
+  load_->stop();
+  faults_->end();
+  load_over_ = true;
+  return driven;
 }
 
 void Run::load_phase() {
+  workload_->begin();
   subject_->begin();
   began_ = folder_->loop().now();
   phase("undisturbed");
@@ -165,9 +178,6 @@ void Run::load_phase() {
   tick_ = std::make_unique<runtime::Timer>(folder_->loop(), [this] { tick(); });
   tick_->arm(began_ + kTick);
   folder_->loop().run();
-  load_->stop();
-  faults_->end();
-  load_over_ = true;
 }
 
 void Run::tick() {
@@ -188,15 +198,15 @@ void Run::tick() {
   tick_->arm(now + kTick);
 }
 
-// While blocks are held there are few new orders, so that time is not taken from the load.
+// A suspended workload admits few new operations, so that time is not taken from the load.
 Duration Run::load_time(Instant now) const {
-  return (now - began_) - subject_->held_since(began_);
+  return (now - began_) - workload_->suspended_since(began_);
 }
 
 void Run::stop_if_hopeless() {
   const int status = load_->counts().last_status;
   const bool lasting_error = status != 0 && status < 500 && status != 408 && status != 429;
-  if (const auto why = subject_->hopeless(lasting_error || load_over_); why && !stopped_)
+  if (const auto why = workload_->hopeless(lasting_error || load_over_); why && !stopped_)
     interrupt("stopped early: " + *why);
 }
 

@@ -1,11 +1,13 @@
 // One experiment from its file to its verdict: start, load, faults, healing, records, judgement.
 //
-// Invariants: what is under test is reached through its seams alone (chaos/target); a run that
-// ends for whatever reason has ended its subject; the verdict is written last, so where something
-// went wrong before it, there is none. Nothing is printed here: a watcher is told.
+// Invariants: what is under test is reached through its seams alone (chaos/target and
+// chaos/workload); a run that ends for whatever reason has ended its subject; the verdict is
+// written last, so where something went wrong before it, there is none. Nothing is printed here: a
+// watcher is told.
 #pragma once
 
 #include <ctime>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -15,23 +17,46 @@
 #include "chaos/govern/governed_run.h"
 #include "chaos/judge/verdict.h"
 #include "chaos/run/faults.h"
+#include "chaos/run/folder/run_folder.h"
 #include "chaos/run/kpi_watch.h"
-#include "chaos/run/run_folder.h"
 #include "chaos/run/stop_rules.h"
 #include "chaos/run/subjects.h"
-#include "chaos/workload/payments/load.h"
+#include "chaos/workload/load.h"
 #include "common/runtime/process.h"
 
 namespace roulette::chaos {
 
+// A run whose subject and workload have started, as a script sees it.
+struct StartedRun {
+  RunFolder& folder;
+  FaultEngine& faults;
+  Load& load;
+  std::function<bool()> stopped;                    // by a signal or a rule: drive() should return
+  std::function<void(const std::string&)> problem;  // the run cannot pass any more
+};
+
+// Takes the place of an experiment's timed load and schedule. Start, healing, records and verdict
+// remain the engine's.
+class RunScript {
+ public:
+  // In place of find_subject().
+  [[nodiscard]] virtual Result<UnderTest> make(RunFolder& folder) = 0;
+  // Calls begin() of what it uses, and logs the phases. An error ends the run without a verdict.
+  [[nodiscard]] virtual Status drive(const StartedRun& run) = 0;
+
+ protected:
+  ~RunScript() = default;
+};
+
 struct RunSettings {
   std::string runs_dir = "runs";
   bool keep = false;                    // keeps work/
-  std::optional<std::uint32_t> heal_s;  // for accepted withdrawals to settle; nothing: the usual
+  std::optional<std::uint32_t> heal_s;  // for operations to complete; nothing: the usual
   // The load goes on for at most this much longer while a fault has not fired or not recovered.
   std::uint32_t overtime_s = 0;
   BinaryOptions binaries;
   std::optional<govern::Seat> seat;  // nothing: no rules but the experiment's own
+  RunScript* script = nullptr;       // null: the experiment's load and schedule
 };
 
 struct RunEnd {
@@ -60,19 +85,24 @@ class RunWatcher {
 
 class Run {
  public:
+  // An experiment without `text` has no file to be judged again from, so it gets no journal.
   Run(Experiment experiment, const RunSettings& settings, RunWatcher& watcher);
   [[nodiscard]] Result<RunEnd> execute();
+  // Why it was stopped, also where execute() returned an error.
+  [[nodiscard]] bool signalled() const { return signalled_; }
+  [[nodiscard]] bool emergency_stopped() const { return emergency_stopped_; }
 
  private:
   [[nodiscard]] Status prepare();
-  [[nodiscard]] Result<RunEnd> carry_out(const MakeSubject& make);
+  [[nodiscard]] Result<RunEnd> carry_out(const MakeUnderTest& make);
   void watch_rules();
-  void phase(const std::string& name);
+  void phase(const std::string& name, const runtime::EventFields& fields = {});
   void interrupt(const std::string& why);
   [[nodiscard]] Status start();
   [[nodiscard]] Status look_at_kpis();
   [[nodiscard]] Error abandoned(const Error& error);
 
+  [[nodiscard]] Status drive();
   void load_phase();
   void tick();
   [[nodiscard]] Duration load_time(Instant now) const;
@@ -81,7 +111,7 @@ class Run {
 
   // Its end (run_end.cpp).
   void heal();
-  void settle();
+  void await_completion();
   [[nodiscard]] bool quorum_is_gone();
   void heal_without_quorum();
   void finish();
@@ -89,6 +119,7 @@ class Run {
   [[nodiscard]] Status resolve();
   [[nodiscard]] Result<check::Verdict> judge();
   [[nodiscard]] Result<check::Verdict> written_verdict();
+  [[nodiscard]] Result<check::Verdict> journalled_verdict();
 
   Experiment e_;
   RunSettings settings_;
@@ -99,19 +130,20 @@ class Run {
   std::unique_ptr<RunFolder> folder_;
   std::unique_ptr<runtime::TerminationSignals> signals_;
   std::unique_ptr<Subject> subject_;
+  std::unique_ptr<Workload> workload_;
   std::unique_ptr<FaultEngine> faults_;
   std::unique_ptr<Load> load_;
   std::unique_ptr<runtime::Timer> tick_, rules_;
   StopRules stop_rules_;
   std::vector<KpiRule> kpi_rules_;
   std::unique_ptr<KpiWatch> kpis_;  // where there are such rules, once all has started
-  std::vector<std::string> problems_;
   check::RunFacts facts_;
   Instant began_{}, faults_pending_at_{};
   std::int64_t started_s_ = std::time(nullptr);
   bool disturbed_ = false, load_over_ = false;
   bool stopped_ = false;
-  bool signalled_ = false;
+  bool signalled_ = false, emergency_stopped_ = false;
+  Say say_ = [this](const std::string& line) { watcher_.say(line); };
 };
 
 }  // namespace roulette::chaos

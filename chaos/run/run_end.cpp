@@ -16,7 +16,7 @@ constexpr Duration kResolveLimit = seconds(30);
 
 }  // namespace
 
-// Victims come back, clients get their answers, everything accepted settles; blocks go on.
+// Victims come back, clients get their answers, every accepted operation completes.
 void Run::heal() {
   if (facts_.interrupted) return;
   phase("drain");
@@ -34,70 +34,74 @@ void Run::heal() {
   tick_->cancel();
   if (stopped_) return;
   if (!drained) {
-    problems_.push_back("after " + std::to_string(limit.us / 1000000) +
-                        " s not every victim was back or not every client was answered");
+    facts_.problems.push_back("after " + std::to_string(limit.us / 1000000) +
+                              " s not every victim was back or not every client was answered");
   }
-  quorum_is_gone() ? heal_without_quorum() : settle();
+  quorum_is_gone() ? heal_without_quorum() : await_completion();
 }
 
-void Run::settle() {
-  watcher_.say("waiting until every accepted withdrawal is settled");
+void Run::await_completion() {
+  watcher_.say(workload_->labels().waiting);
   runtime::EventLoop& loop = folder_->loop();
   // An answer may come when nobody waits here any more.
   struct Question {
-    bool settled = false;
+    bool complete = false;
     bool asking = false;
   };
   const auto question = std::make_shared<Question>();
-  const Duration bound = settings_.heal_s ? seconds(*settings_.heal_s) : subject_->settle_limit();
+  const Duration bound =
+      settings_.heal_s ? seconds(*settings_.heal_s) : workload_->completion_limit();
   const Instant from = loop.now();
   const Duration paused = folder_->paused();
   const auto late = [&] {
-    return loop.now() >= from + bound + (folder_->paused() - paused) + subject_->held_since(from);
+    return loop.now() >=
+           from + bound + (folder_->paused() - paused) + workload_->suspended_since(from);
   };
-  while (!question->settled && !stopped_ && !late()) {
+  while (!question->complete && !stopped_ && !late()) {
     if (!question->asking) {
       question->asking = true;
-      subject_->ask_settled([question](Result<bool> all) {
+      workload_->ask_complete([question](Result<bool> all) {
         question->asking = false;
-        question->settled = all.ok() && *all;
+        question->complete = all.ok() && *all;
       });
     }
     // A short wait between questions, cut short by the answer that ends it.
     [[maybe_unused]] const bool done =
-        loop.run_until([&] { return question->settled || stopped_; }, kNextQuestion);
+        loop.run_until([&] { return question->complete || stopped_; }, kNextQuestion);
   }
   [[maybe_unused]] const bool answered =
       loop.run_until([&] { return !question->asking; }, kLastAnswer);
-  if (!question->settled)
-    problems_.push_back("not every accepted withdrawal settled within the heal bound");
+  if (!question->complete) facts_.problems.emplace_back(workload_->labels().incomplete);
 }
 
-// Declared (`expect: refusal`), and nobody is on the way back: too few signers stay for good.
+// Declared (`expect: refusal`), and nobody is on the way back: too few members stay for good.
 bool Run::quorum_is_gone() {
   if (e_.expect != Expectation::Refusal || !faults_->settled()) return false;
   const Standing standing = subject_->standing();
   return standing.up < standing.needed;
 }
 
-// What was signed settles; what was not stays, and the checkers name it.
+// What needs no quorum any more completes; the rest stays open, and the checkers name it.
 void Run::heal_without_quorum() {
-  watcher_.say("the quorum is gone for good: what was signed settles, the rest stays");
-  const Duration blocks = milliseconds(e_.cluster.block_interval_ms) * (kSettleDepth + 2);
-  [[maybe_unused]] const bool early =
-      folder_->loop().run_until([this] { return stopped_; }, blocks + kLastRefusals);
+  watcher_.say(workload_->labels().quorum_lost);
+  [[maybe_unused]] const bool early = folder_->loop().run_until(
+      [this] { return stopped_; }, workload_->completion_without_quorum() + kLastRefusals);
 }
 
 void Run::finish() {
   phase("settle");
-  const Status finished = subject_->finish([this] { return resolve(); },
-                                           [this](const std::string& line) { watcher_.say(line); });
-  if (!finished) problems_.push_back("end of run: " + finished.error().message);
+  const auto last_questions = [this] {
+    const Status resolved = resolve();
+    return both(resolved, workload_->last_questions(say_));
+  };
+  const Status finished =
+      subject_->finish({last_questions, [this] { return workload_->export_records(say_); }}, say_);
+  if (!finished) facts_.problems.push_back("end of run: " + finished.error().message);
   load_->close();
   std::string text;
   for (const std::string& line : faults_->records()) text += line + "\n";
   if (const Status written = folder_->write("faults.ndjson", text); !written)
-    problems_.push_back(written.error().message);
+    facts_.problems.push_back(written.error().message);
   if (governed_) close_log();
 }
 
@@ -107,7 +111,8 @@ void Run::close_log() {
   const auto log = governed_->ended(folder_->path(), facts_.interruption);
   const Status written = log ? folder_->write(govern::kLogFile, *log) : log.error();
   if (!written)
-    problems_.push_back("the audit log does not have this run's end: " + written.error().message);
+    facts_.problems.push_back("the audit log does not have this run's end: " +
+                              written.error().message);
 }
 
 Status Run::resolve() {
@@ -121,20 +126,31 @@ Result<check::Verdict> Run::judge() {
   SubjectFacts seen = subject_->facts();
   facts_.unasked_exits = std::move(seen.unasked_exits);
   facts_.memory_mb = std::move(seen.memory_mb);
-  facts_.problems = problems_;
+  facts_.unscheduled = faults_->unscheduled();
   Result<check::Verdict> verdict = written_verdict();
   // A folder that cannot be written or was taken away: not our error, and no verdict.
   if (!verdict) {
     std::string why = "there is no verdict: " + verdict.error().message;
-    for (const std::string& problem : problems_) why += "; " + problem;
+    for (const std::string& problem : facts_.problems) why += "; " + problem;
     return Error{ErrorKind::Preflight, why};
   }
-  if (!settings_.keep) folder_->drop_work();
+  // Without a file the run cannot be repeated, so work/ stays unless it passed.
+  const bool expendable = !e_.text.empty() || verdict->verdict == check::VerdictKind::Pass;
+  if (!settings_.keep && expendable) folder_->drop_work();
   return verdict;
 }
 
 // The verdict last: where something went wrong before it, there is none.
 Result<check::Verdict> Run::written_verdict() {
+  Result<check::Verdict> verdict =
+      e_.text.empty() ? check::judge(folder_->path(), e_, facts_) : journalled_verdict();
+  if (!verdict) return verdict;
+  const Status written = folder_->write("verdict.json", check::verdict_json(*verdict));
+  if (!written) return written.error();
+  return verdict;
+}
+
+Result<check::Verdict> Run::journalled_verdict() {
   const auto journal =
       check::run_journal_json(folder_->path(), e_, facts_, {started_s_, std::time(nullptr)});
   if (!journal) return journal.error();
@@ -142,13 +158,11 @@ Result<check::Verdict> Run::written_verdict() {
     return written.error();
   Result<check::Verdict> verdict = check::judge_folder(folder_->path());
   if (!verdict) return verdict;
-  const std::string text = check::verdict_json(*verdict);
-  const auto vouched = subject_->vouch(*journal, text);
+  const auto vouched = subject_->vouch(*journal, check::verdict_json(*verdict));
   if (!vouched) return vouched.error();
   if (*vouched)
     if (const Status written = folder_->write(evidence::kIdentityFile, **vouched); !written)
       return written.error();
-  if (const Status written = folder_->write("verdict.json", text); !written) return written.error();
   return verdict;
 }
 

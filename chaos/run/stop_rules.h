@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "chaos/experiment/experiment.h"
-#include "chaos/workload/payments/load.h"
+#include "chaos/workload/load.h"
 
 namespace roulette::chaos {
 

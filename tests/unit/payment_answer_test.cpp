@@ -1,5 +1,6 @@
 // What a service's response means, and its error text without secrets.
 #include "chaos/workload/payments/payment_answer.h"
+#include "chaos/workload/response_error.h"
 
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>

@@ -8,7 +8,7 @@
 #include "chaos/experiment/request_checks.h"
 #include "chaos/experiment/web_address.h"
 #include "chaos/http/payment_request.h"
-#include "chaos/target/system/which_node.h"
+#include "chaos/workload/payments/which_node.h"
 #include "chaos/workload/payments/http_payer.h"
 #include "chaos/workload/payments/node_rpc.h"
 #include "tests/unit/runtime_fixture.h"

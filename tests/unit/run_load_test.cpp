@@ -8,7 +8,8 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/run/stop_rules.h"
-#include "chaos/workload/payments/load.h"
+#include "chaos/workload/load.h"
+#include "chaos/workload/payments/payer.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
@@ -20,7 +21,7 @@ namespace {
 constexpr Duration kPatience = seconds(20);
 
 // Answers in the loop's next turn with what the test lays ready, the last of it for ever.
-class Service final : public Payer {
+class Service final : public Payer, public Workload {
  public:
   explicit Service(runtime::EventLoop& loop) : loop_(loop) {}
   struct Asked {
@@ -30,7 +31,7 @@ class Service final : public Payer {
   std::vector<std::optional<PaymentAnswer>> answers;
   std::vector<Asked> asked;
 
-  const std::vector<std::string>& doors() const override { return doors_; }
+  const std::vector<std::string>& endpoints() const override { return doors_; }
   const std::vector<std::string>& accounts() const override { return accounts_; }
   void pay(std::size_t door, const Order& order, Done done) override {
     asked.push_back({door, order});
@@ -39,6 +40,15 @@ class Service final : public Payer {
   void state(std::size_t, const std::string&, const std::string&, Done done) override {
     answer(std::move(done));
   }
+
+  Duration retry = kLongestRetry;
+  Status start(const Say&) override { return {}; }
+  Generator& generator() override { return generator_; }
+  Client& client() override { return *this; }
+  std::uint64_t seed() const override { return 1; }
+  Duration longest_retry() const override { return retry; }
+  WorkloadLabels labels() const override { return kPaymentLabels; }
+  void ask_complete(std::function<void(Result<bool>)> done) override { done(true); }
 
  private:
   void answer(Done done) {
@@ -51,6 +61,7 @@ class Service final : public Payer {
   }
   runtime::EventLoop& loop_;
   std::vector<std::string> doors_{"payouts-a", "payouts-b"}, accounts_{"treasury"};
+  PaymentGenerator generator_{{}, 1, accounts_};
 };
 
 struct Clients {
@@ -61,8 +72,8 @@ struct Clients {
     plan.clients = 0;
     plan.rate_per_s = 0;
     plan.duplicate_share = plan.conflict_share = 0;
-    auto made =
-        Load::create(loop, plan, 1, service, (folder / "history.ndjson").string(), longest_retry);
+    service.retry = longest_retry;
+    auto made = Load::create(loop, plan, service, (folder / "history.ndjson").string());
     REQUIRE(made.ok());
     load = std::move(made).value();
     load->request(0);

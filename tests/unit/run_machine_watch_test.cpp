@@ -5,7 +5,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "chaos/run/machine_watch.h"
+#include "chaos/run/folder/machine_watch.h"
 
 using namespace roulette::chaos;
 

@@ -18,7 +18,7 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
-#include "chaos/target/system/keeper.h"
+#include "chaos/target/system/kill_hazard.h"
 #include "chaos/target/system/part.h"
 #include "tests/unit/runtime_fixture.h"
 
@@ -153,9 +153,9 @@ struct Books {
     REQUIRE(loop.run_until([&] { return gone.has_value(); }, kPatience));
     CHECK(gone->ok());
   }
-  Result<ProcessFacts> back() {
-    std::optional<Result<ProcessFacts>> out;
-    REQUIRE(part.bring_back(kPatience, [&](Result<ProcessFacts> now) { out = std::move(now); }));
+  Result<Incarnation> back() {
+    std::optional<Result<Incarnation>> out;
+    REQUIRE(part.bring_back(kPatience, [&](Result<Incarnation> now) { out = std::move(now); }));
     REQUIRE(loop.run_until([&] { return out.has_value(); }, kPatience));
     return *out;
   }
@@ -169,13 +169,13 @@ struct Books {
 
 TEST_CASE("a container's process is killed from outside, and its engine is asked for a start") {
   Books books;
-  const Result<ProcessFacts> before = books.part.find();
+  const Result<Incarnation> before = books.part.find();
   REQUIRE(before.ok());
-  CHECK(books.part.terms() == "container books, restart policy no");
+  CHECK(books.part.description().value().ends_with("; container books, restart policy no"));
   books.kill();
-  const Result<ProcessFacts> now = books.back();
+  const Result<Incarnation> now = books.back();
   REQUIRE(now.ok());
-  CHECK_FALSE(now->same_as(*before));
+  CHECK(now->id != before->id);
   for (const std::string& what : books.engine.asked())
     CHECK((what == "GET /containers/books/json" || what == "POST /containers/books/start"));
 }
@@ -185,13 +185,14 @@ TEST_CASE("an engine that does not follow its restart policy is named, and start
   books.engine.restarts = true;
   REQUIRE(books.part.find().ok());
   books.kill();
-  const Result<ProcessFacts> back = books.back();
+  const Result<Incarnation> back = books.back();
   REQUIRE_FALSE(back.ok());
   CHECK(back.error().kind == ErrorKind::Refused);
   CHECK(back.error().message ==
         "the engine leaves books down: it is exited (137), with restart policy always");
-  std::optional<Result<ProcessFacts>> now;
-  REQUIRE(books.part.start_again(kPatience, [&](Result<ProcessFacts> p) { now = std::move(p); }));
+  std::optional<Result<Incarnation>> now;
+  const auto told = [&](Result<Incarnation> found) { now = std::move(found); };
+  REQUIRE(books.part.bring_back(kPatience, told, true));
   REQUIRE(books.loop.run_until([&] { return now.has_value(); }, kPatience));
   CHECK(now->ok());
 }
@@ -199,14 +200,14 @@ TEST_CASE("an engine that does not follow its restart policy is named, and start
 TEST_CASE("a container with --rm is refused at the start, and again at the kill") {
   Books books;
   REQUIRE(books.part.check_signals().ok());
-  const ProcessFacts before = books.part.find().value();
+  const ProcessFacts before = books.part.local_process().value();
   books.engine.removes = true;
   const Status killed = books.part.strike(GENERATE(SIGKILL, SIGTERM), [](const Status&) {});
   REQUIRE_FALSE(killed.ok());
   CHECK(killed.error().kind == ErrorKind::Refused);
   CHECK_THAT(killed.error().message, Catch::Contains("Create it again without --rm"));
   CHECK_FALSE(start_all(books.loop, {&books.part}, kPatience, [] { return false; }).ok());
-  CHECK(books.part.find().value().same_as(before));
+  CHECK(books.part.local_process().value().same_as(before));
   CHECK_FALSE(HeldProcess::hold(before.pid).value().stopped());
 }
 
@@ -315,21 +316,23 @@ TEST_CASE("a container of a real engine is killed and comes back", "[.][engine]"
   plan.engine = engine;
   Part part(loop, plan, "/dev/null");
   for (int i = 0; i < 3; ++i) {
-    const Result<ProcessFacts> before = part.find();
-    INFO((before ? before->cgroup : before.error().message));
+    const Result<Incarnation> before = part.find();
+    INFO((before ? before->process->cgroup : before.error().message));
     REQUIRE(before.ok());
+    const std::string terms = part.description().value();
     std::optional<Status> gone;
     REQUIRE(part.strike(SIGKILL, [&](Status status) { gone = std::move(status); }).ok());
     REQUIRE(loop.run_until([&] { return gone.has_value(); }, kPatience));
     const Instant began = loop.now();
-    std::optional<Result<ProcessFacts>> back;
-    REQUIRE(part.bring_back(kPatience, [&](Result<ProcessFacts> now) { back = std::move(now); }));
+    std::optional<Result<Incarnation>> back;
+    REQUIRE(part.bring_back(kPatience, [&](Result<Incarnation> now) { back = std::move(now); }));
     REQUIRE(loop.run_until([&] { return back.has_value(); }, kPatience * 2));
-    WARN(part.terms() << ": " << (back->ok() ? "back" : back->error().message) << " after "
-                      << (loop.now() - began).us / 1000 << " ms");
+    WARN(terms << ": " << (back->ok() ? "back" : back->error().message) << " after "
+               << (loop.now() - began).us / 1000 << " ms");
     if (back->ok()) continue;
     back.reset();
-    REQUIRE(part.start_again(kPatience, [&](Result<ProcessFacts> now) { back = std::move(now); }));
+    const auto told = [&](Result<Incarnation> now) { back = std::move(now); };
+    REQUIRE(part.bring_back(kPatience, told, true));
     REQUIRE(loop.run_until([&] { return back.has_value(); }, kPatience * 2));
     REQUIRE(back->ok());
   }

@@ -167,14 +167,14 @@ TEST_CASE("a part that was killed is told to be gone, and back when another proc
     plan.command = {"sleep", "1000"};
   }
   Part part(loop, plan, (folder / "log").string());
-  std::optional<Result<ProcessFacts>> back;
-  const auto told = [&](Result<ProcessFacts> now) { back = std::move(now); };
+  std::optional<Result<Incarnation>> back;
+  const auto told = [&](Result<Incarnation> now) { back = std::move(now); };
   if (plan.command.empty())
     REQUIRE(part.bring_back(seconds(60), told).ok());
   else
     REQUIRE(part.ensure_started().ok());
   REQUIRE(comes([&] { return part.serves(); }));
-  const ProcessFacts before = part.find().value();
+  const ProcessFacts before = part.local_process().value();
   back.reset();
   std::optional<Status> gone;
   REQUIRE(part.strike(SIGKILL, [&](Status status) { gone = std::move(status); }).ok());
@@ -184,7 +184,7 @@ TEST_CASE("a part that was killed is told to be gone, and back when another proc
   REQUIRE(part.bring_back(seconds(60), told).ok());
   REQUIRE(loop.run_until([&] { return back.has_value(); }, kPatience));
   REQUIRE(back->ok());
-  CHECK_FALSE((*back)->same_as(before));
+  CHECK_FALSE((*back)->process->same_as(before));
   gone.reset();
   if (plan.command.empty()) {
     // Nobody else ends what others keep.
@@ -213,7 +213,7 @@ TEST_CASE("a paused part stands still with all that it started, and goes on as t
     return none_yet ? 0 : size;
   };
   REQUIRE(comes([&] { return part.serves() && heard() > 0; }));
-  const ProcessFacts before = part.find().value();
+  const ProcessFacts before = part.local_process().value();
   std::optional<Status> paused;
   REQUIRE(part.pause([&](Status status) { paused = std::move(status); }).ok());
   REQUIRE(loop.run_until([&] { return paused.has_value(); }, kPatience));
@@ -223,7 +223,7 @@ TEST_CASE("a paused part stands still with all that it started, and goes on as t
   CHECK(heard() == then);
   CHECK(part.go_on().ok());
   CHECK(comes([&] { return heard() > then; }));
-  CHECK(part.find().value().same_as(before));
+  CHECK(part.local_process().value().same_as(before));
   std::optional<Status> gone;
   REQUIRE(part.strike(SIGKILL, [&](Status status) { gone = std::move(status); }).ok());
   REQUIRE(loop.run_until([&] { return gone.has_value(); }, kPatience));
@@ -293,7 +293,7 @@ TEST_CASE("what a paused part had started goes on, also when its root was killed
   REQUIRE(part.pause([&](Status status) { paused = std::move(status); }).ok());
   REQUIRE(loop.run_until([&] { return paused.has_value(); }, kPatience));
   REQUIRE(held.stopped());
-  const HeldProcess root = HeldProcess::hold(part.find().value().pid).value();
+  const HeldProcess root = HeldProcess::hold(part.local_process().value().pid).value();
   REQUIRE(root.signal(SIGKILL).ok());
   REQUIRE(comes([&] { return root.gone(); }));
   CHECK_FALSE(part.go_on().ok());
@@ -310,7 +310,7 @@ TEST_CASE("a part that nobody brings back is said with what to do") {
   plan.executable = program("sleep");
   Part part(loop, plan, (folder / "log").string());
   std::string why;
-  const Status waits = part.bring_back(milliseconds(100), [&](const Result<ProcessFacts>& now) {
+  const Status waits = part.bring_back(milliseconds(100), [&](const Result<Incarnation>& now) {
     why = now ? "it is back" : now.error().message;
   });
   REQUIRE(waits.ok());
@@ -369,7 +369,7 @@ TEST_CASE("a command that exits when it is started again is reported at once, wi
   REQUIRE(part.strike(SIGKILL, [&](const Status&) { gone = true; }).ok());
   REQUIRE(loop.run_until([&] { return gone; }, kPatience));
   std::string why;
-  REQUIRE(part.bring_back(seconds(900), [&](const Result<ProcessFacts>& now) {
+  REQUIRE(part.bring_back(seconds(900), [&](const Result<Incarnation>& now) {
     why = now ? "it is back" : now.error().message;
   }));
   REQUIRE(loop.run_until([&] { return !why.empty(); }, kPatience));
@@ -398,7 +398,7 @@ TEST_CASE("the loop runs on while a readiness probe hangs, and no earlier result
   REQUIRE(part.strike(SIGKILL, [&](const Status&) { gone = true; }).ok());
   REQUIRE(loop.run_until([&] { return gone; }, kPatience));
   std::optional<bool> back;
-  REQUIRE(part.bring_back(kPatience, [&](const Result<ProcessFacts>& now) { back = now.ok(); }));
+  REQUIRE(part.bring_back(kPatience, [&](const Result<Incarnation>& now) { back = now.ok(); }));
   std::ofstream(gate).flush();
   CHECK_FALSE(loop.run_until([&] { return back.has_value(); }, milliseconds(400)));
   std::ofstream(healthy).flush();

@@ -11,7 +11,7 @@
 #include "chaos/judge/judged_run.h"
 #include "chaos/judge/run_journal.h"
 #include "chaos/judge/system/system_verdict.h"
-#include "chaos/target/system/recorder.h"
+#include "chaos/workload/payments/recorder.h"
 #include "common/base/assert.h"
 
 namespace roulette::test {

@@ -18,8 +18,8 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/target/system/left_parts.h"
-#include "chaos/target/system/system_subject.h"
-#include "chaos/target/system/which_node.h"
+#include "chaos/workload/payments/system_payments.h"
+#include "chaos/workload/payments/which_node.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_server.h"
 #include "tests/unit/runtime_fixture.h"
@@ -103,8 +103,10 @@ struct Stage {
   Stage(const Stage&) = delete;
   Stage& operator=(const Stage&) = delete;
 
-  std::unique_ptr<chaos::Subject> subject() {
-    return make_subject(loop, plan, {(folder / "run").string(), "/nowhere"}).value();
+  chaos::UnderTest make() {
+    chaos::Experiment experiment;
+    experiment.system = plan;
+    return make_payment_system(loop, experiment, (folder / "run").string()).value();
   }
   bool alive() const { return ::waitpid(pid, nullptr, WNOHANG) == 0; }
 };
@@ -116,8 +118,10 @@ void ignore(const std::string&) {}
 TEST_CASE("a node on the main network is told from its first answer and never used") {
   Node node("main");
   Stage stage(node);
-  const auto subject = stage.subject();
-  const Status started = subject->start(ignore);
+  const chaos::UnderTest made = stage.make();
+  const auto& subject = made.subject;
+  REQUIRE(subject->start(ignore).ok());
+  const Status started = made.workload->start(ignore);
   REQUIRE_FALSE(started.ok());
   CHECK(started.error().kind == ErrorKind::Refused);
   CHECK(started.error().message.ends_with(
@@ -131,8 +135,10 @@ TEST_CASE("a node on the main network is told from its first answer and never us
 TEST_CASE("nobody is struck before a payment stood on the chain that is judged") {
   Node node("regtest");
   Stage stage(node);
-  const auto subject = stage.subject();
-  const Status started = subject->start(ignore);
+  const chaos::UnderTest made = stage.make();
+  const auto& subject = made.subject;
+  REQUIRE(subject->start(ignore).ok());
+  const Status started = made.workload->start(ignore);
   INFO((started ? "" : started.error().message));
   REQUIRE(started.ok());
   const chaos::Victim payout{"payout", "payout"};

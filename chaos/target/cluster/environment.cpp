@@ -14,7 +14,7 @@
 #include <unistd.h>
 #include <nlohmann/json.hpp>
 
-#include "common/base/utf8.h"
+#include "chaos/target/cluster/node_version.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/planted_bug.h"
@@ -26,7 +26,6 @@ using nlohmann::json;
 
 constexpr std::size_t kMaxProgramBytes = 256u << 20;
 constexpr int kCommits = 50;
-constexpr std::uint64_t kDiskNeededMiB = 1024;  // three etcd members alone take 190 MB
 
 std::string quoted(const std::string& word) {
   std::string out = "'";
@@ -70,29 +69,6 @@ json machine(const std::string& folder) {
 
 }  // namespace
 
-Result<std::string> runs_folder(const std::string& runs_dir) {
-  namespace fs = std::filesystem;
-  if (runs_dir.empty()) return Error{ErrorKind::Usage, "--runs: the name of a folder is wanted"};
-  std::error_code error;
-  const fs::path folder = fs::absolute(runs_dir, error);
-  if (error) return Error{ErrorKind::Preflight, runs_dir + ": " + error.message()};
-  const std::string name = folder.string();
-  if (first_not_utf8(name) != name.size())  // configurations and records are JSON
-    return Error{ErrorKind::Usage, "--runs: " + name + ": a name that is UTF-8 is wanted"};
-  if (const Status made = runtime::create_folder_durably(folder); !made)
-    return Error{ErrorKind::Preflight, "the run folder cannot be made: " + made.error().message};
-  const fs::space_info space = fs::space(folder, error);
-  if (error) return Error{ErrorKind::Preflight, folder.string() + ": " + error.message()};
-  const std::uint64_t free_mib = space.available >> 20;
-  if (free_mib < kDiskNeededMiB) {
-    return Error{ErrorKind::Preflight, folder.string() + ": " + std::to_string(free_mib) +
-                                           " MiB free, a run needs " +
-                                           std::to_string(kDiskNeededMiB) +
-                                           ": free some, or name another folder with --runs"};
-  }
-  return folder.string();
-}
-
 std::string version_line(const std::vector<std::string>& argv) {
   std::string command;
   for (const std::string& word : argv) command += quoted(word) + " ";
@@ -106,6 +82,16 @@ std::string version_line(const std::vector<std::string>& argv) {
   if (pclose(pipe) != 0) return "";
   while (!text.empty() && (text.back() == '\n' || text.back() == '\r')) text.pop_back();
   return text;
+}
+
+Status check_node_version(const std::string& configured) {
+  const auto bitcoind = find_bitcoind(configured);
+  if (!bitcoind) return bitcoind.error();
+  const auto version = read_node_version(version_line(*bitcoind));
+  if (version && *version >= kOldestNode) return {};
+  return Error{ErrorKind::Preflight, bitcoind->back() + " is not bitcoind " +
+                                         node_version_text(kOldestNode) +
+                                         " or later: `roulette setup` fetches one"};
 }
 
 std::optional<std::int64_t> fdatasync_p50_us(const std::string& folder) {

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "chaos/run/folder/run_folder.h"
 #include "chaos/target/cluster/cluster.h"
 
 namespace roulette::chaos {
@@ -13,13 +14,12 @@ namespace roulette::chaos {
                                                const std::string& scheme);
 // `{kernel, machine, cores, fdatasync_p50_us}`: what figures of this machine stand beside.
 [[nodiscard]] std::string machine_json(const std::string& folder);
-// The folder of runs, absolute: made when it is missing, writable by nobody's promise but with room
-// for a run. Usage when the name is empty, Preflight when it cannot be or has no room.
-[[nodiscard]] Result<std::string> runs_folder(const std::string& runs_dir);
 // Median of 50 small overwrite + fdatasync in `folder`, microseconds; nothing when the folder
 // cannot be written.
 [[nodiscard]] std::optional<std::int64_t> fdatasync_p50_us(const std::string& folder);
 // First line of `argv --version`; empty when it cannot be run.
 [[nodiscard]] std::string version_line(const std::vector<std::string>& argv);
+// Preflight where the bitcoind that find_bitcoind() finds is too old.
+[[nodiscard]] Status check_node_version(const std::string& configured);
 
 }  // namespace roulette::chaos

@@ -2,7 +2,7 @@
 // takes until all are up again.
 //
 // Invariant: fed from the supervisor's own records, at the moments at which it writes them; every
-// process that is defined has its series from then on. Serves nothing: see chaos/run/session.h.
+// process that is defined has its series from then on. Serves nothing: see session.h.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Parts that Docker or Podman keep, asked over the engine's own socket: see keeper.h.
+// Parts that Docker or Podman keep, asked over the engine's own socket: see restarter.h.
 //
 // Invariant: a container's process is the one that is number 1 in there. The engine is only ever
 // asked, and told to start: its kill counts as a stop by hand, after which no policy starts it.
@@ -17,7 +17,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/tap/http_framer.h"
-#include "chaos/target/system/keeper.h"
+#include "chaos/target/system/restarter.h"
 #include "chaos/text/quoted_output.h"
 
 namespace roulette::system {
@@ -128,11 +128,11 @@ Hazards hazards_of_container(const json& told, const std::string& name) {
     return destroyed("was started by `compose run`, possibly with --rm", "Use `compose up -d`");
   if (!labels.contains("PODMAN_SYSTEMD_UNIT")) return {};
   // podman-compose names a unit that need not exist.
-  const Result<Kept> unit = unit_keeper(labels.value("PODMAN_SYSTEMD_UNIT", ""))->look();
+  const Result<Kept> unit = systemd_unit(labels.value("PODMAN_SYSTEMD_UNIT", ""))->look();
   return unit && unit->coming ? unit->hazards : Hazards{};
 }
 
-class ContainerKeeper final : public Keeper {
+class ContainerKeeper final : public Restarter {
  public:
   ContainerKeeper(std::string name, std::string engine)
       : name_(std::move(name)), engine_(std::move(engine)) {}
@@ -141,6 +141,7 @@ class ContainerKeeper final : public Keeper {
     const Result<json> told = ask();
     if (!told) return told.error();
     Kept kept;
+    kept.isolated = true;
     try {
       const json& state = told->at("State");
       const json policy = told->at("HostConfig").value("RestartPolicy", json::object());
@@ -223,14 +224,8 @@ class ContainerKeeper final : public Keeper {
 
 }  // namespace
 
-std::unique_ptr<Keeper> container_keeper(const std::string& name, const std::string& engine) {
+std::unique_ptr<Restarter> engine_container(const std::string& name, const std::string& engine) {
   return std::make_unique<ContainerKeeper>(name, engine);
-}
-
-std::unique_ptr<Keeper> keeper_of(const chaos::PartPlan& part) {
-  if (!part.unit.empty()) return unit_keeper(part.unit);
-  if (!part.container.empty()) return container_keeper(part.container, part.engine);
-  return nullptr;
 }
 
 }  // namespace roulette::system

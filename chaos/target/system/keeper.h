@@ -1,49 +1,75 @@
-// Who keeps a part's process: systemd, or a container's engine. They start it, and bring it back or
-// do not.
+// One kind of target: how a part is identified, signalled, seen to end and restored.
 //
-// Invariant: a process is held (held_process.h) before it is compared with what its keeper says of
-// it, so no number that was used again is taken for it. Nothing here ends anybody: a kill through
-// the keeper would be a stop by hand, and no crash.
+// Invariants: a keeper signals only the incarnation that it has just identified, and reports an end
+// only with proof of it. Nothing here needs a local process. No call but end() runs the loop, and
+// none blocks for longer than a tap's lease. Waiting and readiness probes are in part.h.
 #pragma once
 
 #include <memory>
 #include <optional>
 #include <string>
 
-#include "chaos/experiment/system_plan.h"
+#include "chaos/experiment/part_plan.h"
 #include "chaos/process/held_process.h"
-#include "chaos/target/system/kill_hazard.h"
-#include "common/base/result.h"
-#include "common/base/time.h"
+#include "common/runtime/event_loop.h"
 
 namespace roulette::system {
 
-// A run's taps have to hear of it within kTapLease.
-inline constexpr Duration kKeeperPatience = seconds(1);
-
-struct Kept {
-  std::optional<HeldProcess> process;  // none: it does not run now
-  std::string start;                   // names this start; another one after each
-  bool coming = false;                 // its keeper is about to start it
-  bool ours_to_start = false;          // after its end nobody else does
-  std::string terms;                   // how it is kept: "payout.service, Restart=always, ..."
-  std::string why_down;                // of one that does not run: why, and what to write instead
-  Hazards hazards;                     // of a kill, as its keeper is configured
+// A part from one start to its end.
+struct Incarnation {
+  std::string id;           // opaque; never used again for another incarnation
+  std::string description;  // "process 4711 of user 0, /usr/bin/payout"
+  // Where the keeper counts starts: a new `id` without a new `start` is not a restart.
+  std::optional<std::string> start = std::nullopt;
+  // Only on this machine. Sender tracing and pauses need it.
+  std::optional<ProcessFacts> process = std::nullopt;
 };
 
 class Keeper {
  public:
   virtual ~Keeper() = default;
-  [[nodiscard]] virtual Result<Kept> look() = 0;
-  // Asks for a start, also of one that was given up; does not wait for it.
-  [[nodiscard]] virtual Status start() = 0;
-  [[nodiscard]] virtual std::string start_by_hand() const = 0;  // the command
+
+  // ---- identify ----
+  // The incarnation that runs now, or why there is none.
+  [[nodiscard]] virtual Result<Incarnation> find() = 0;
+  // Who restarts it, and how often; empty where that is the run. As of the last find().
+  [[nodiscard]] virtual std::string terms() const { return ""; }
+  // Why launch() would fail or be harmful.
+  [[nodiscard]] virtual Status check_start() const { return {}; }
+  // Refused, with the remedy, where one of the plan's signals would do harm.
+  [[nodiscard]] virtual Status check_signals() = 0;
+
+  // ---- signal, and observe the effect ----
+  // SIGKILL or SIGTERM; returns who got it. A second one goes to what has survived the first.
+  [[nodiscard]] virtual Result<Incarnation> signal(int number) = 0;
+  // What got the signal and is not proven to have ended: "process 4711". Empty is the proof.
+  [[nodiscard]] virtual std::string survivors() = 0;
+  [[nodiscard]] virtual Status pause() { return Error{ErrorKind::Refused, "it cannot be paused"}; }
+  [[nodiscard]] virtual bool is_paused() const { return false; }
+  [[nodiscard]] virtual Status resume() { return {}; }
+
+  // ---- restore ----
+  // Starts it if only the run does that. Does not wait.
+  [[nodiscard]] virtual Status launch() { return {}; }
+  // The wait for its return begins. `force`: start it, whoever else ought to.
+  virtual void expect_return(bool /*force*/) {}
+  // After each find() of that wait. An error ends it; Refused: its restart policy leaves it down.
+  [[nodiscard]] virtual Status follow_return(bool /*found*/, Instant /*now*/) { return {}; }
+  [[nodiscard]] virtual Duration find_interval() const { return milliseconds(20); }
+  virtual void returned() {}
+  // What launch() started has exited, so waiting is pointless.
+  [[nodiscard]] virtual bool has_exited() const { return false; }
+  // Appended to the reason why it does not serve: "; its log ends: ...".
+  [[nodiscard]] virtual std::string launch_report() const { return ""; }
+  [[nodiscard]] virtual std::string start_by_hand() const = 0;  // a command; may be empty
+
+  // ---- a part that exists only for the run ----
+  [[nodiscard]] virtual bool belongs_to_run() const { return false; }
+  [[nodiscard]] virtual Status end(runtime::EventLoop& /*loop*/, Duration /*limit*/) { return {}; }
 };
 
-// None for a part that is found by a pid file, or that the run starts.
-[[nodiscard]] std::unique_ptr<Keeper> keeper_of(const chaos::PartPlan& part);
-[[nodiscard]] std::unique_ptr<Keeper> unit_keeper(const std::string& unit);
-[[nodiscard]] std::unique_ptr<Keeper> container_keeper(const std::string& name,
-                                                       const std::string& engine);
+// The one place where a kind of target is registered. `log` takes the output of what is started.
+[[nodiscard]] std::unique_ptr<Keeper> keeper_of(const chaos::PartPlan& part,
+                                                const std::string& log);
 
 }  // namespace roulette::system

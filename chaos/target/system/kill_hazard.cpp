@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "chaos/process/held_process.h"
-#include "chaos/target/system/keeper.h"
+#include "chaos/target/system/restarter.h"
 
 namespace roulette::system {
 namespace {
@@ -118,10 +118,6 @@ std::string in_words(const EngineCall& call) {
   return out + "`";
 }
 
-void append(Hazards& to, const Hazards& more) {
-  to.insert(to.end(), more.begin(), more.end());
-}
-
 // The first run of exactly 64 hex digits that follows `before`.
 std::string id_after(const std::string& text, std::string_view before) {
   for (std::size_t at = 0; (at = text.find(before, at)) != std::string::npos;) {
@@ -204,7 +200,7 @@ Hazards hazards_around(pid_t pid, const std::string& engine) {
   }
   const std::string id = container_of(pid);
   if (!monitored && !id.empty() && id != container_of(::getpid())) {
-    const Result<Kept> kept = container_keeper(id, engine)->look();
+    const Result<Kept> kept = engine_container(id, engine)->look();
     if (kept)
       append(out, kept->hazards);
     else
@@ -214,7 +210,7 @@ Hazards hazards_around(pid_t pid, const std::string& engine) {
                          kept.error().message + "). Name the engine's socket with `engine:`"});
   }
   if (const std::string unit = unit_of(pid); !unit.empty() && unit != unit_of(::getpid())) {
-    const Result<Kept> kept = unit_keeper(unit)->look();
+    const Result<Kept> kept = systemd_unit(unit)->look();
     const pid_t main = kept && kept->process ? kept->process->facts().pid : 0;
     if (main != 0 && (main == pid || main == at)) append(out, kept->hazards);
   }

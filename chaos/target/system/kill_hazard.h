@@ -26,6 +26,9 @@ struct Hazard {
   std::string what;  // with the remedy
 };
 using Hazards = std::vector<Hazard>;
+inline void append(Hazards& to, const Hazards& more) {
+  to.insert(to.end(), more.begin(), more.end());
+}
 
 // Of words, each of which may be a shell script. `source` names them: "its command". `is_the_part`:
 // their process is the one that would be signalled.

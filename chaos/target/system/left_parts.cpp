@@ -14,6 +14,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/target/system/keeper.h"
+#include "chaos/target/system/kill_hazard.h"
 #include "chaos/text/quoted_output.h"
 #include "common/runtime/environment.h"
 
@@ -44,13 +45,9 @@ bool is_back(const json& note) {
   part.unit = note.at("systemd").get<std::string>();
   part.container = note.at("container").get<std::string>();
   part.engine = note.at("engine").get<std::string>();
-  if (const auto keeper = keeper_of(part)) {
-    const Result<Kept> kept = keeper->look();
-    return kept && kept->process;
-  }
-  return find_by_pid_file(note.at("pid_file").get<std::string>(),
-                          note.at("executable").get<std::string>())
-      .ok();
+  part.pid_file = note.at("pid_file").get<std::string>();
+  part.executable = note.at("executable").get<std::string>();
+  return keeper_of(part, "")->find().ok();
 }
 
 // Empty: nothing is left of it.

@@ -122,16 +122,16 @@ Status probe_part(const chaos::PartPlan& part) {
   return said ? Status{} : said.error().with_context("the readiness command failed");
 }
 
-bool Readiness::passes(const ProcessFacts& process, Instant now) {
+bool Readiness::passes(const std::string& incarnation, Instant now) {
   if (part_.ready.empty() && !part_.proves_readiness()) return true;
   std::erase_if(abandoned_, is_done);
   // A result that nobody collected may be of any age.
   const bool outdated = running_.valid() && is_done(running_) && now - asked_ > kResultLifetime &&
                         now - began_ > milliseconds(part_.probe.timeout_ms) + kResultLifetime;
   asked_ = now;
-  if (outdated || !process.same_as(probed_)) {
+  if (outdated || incarnation != probed_) {
     if (running_.valid()) abandoned_.push_back(std::move(running_));
-    probed_ = process;
+    probed_ = incarnation;
     passed_.reset();
     began_ = {};
     failure_ = "its readiness probe has not finished";

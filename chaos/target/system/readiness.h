@@ -1,8 +1,8 @@
 // Readiness probes of a part: a TCP connection, an HTTP request, a command.
 //
-// Invariant: a result counts only for the process that was running when its probe began. Probes run
-// on threads of their own and have timeouts, so the loop, which renews the taps' leases, never
-// waits for one.
+// Invariant: a result counts only for the incarnation that ran when its probe began. Probes run on
+// threads of their own and have timeouts, so the loop, which renews the taps' leases, never waits
+// for one.
 #pragma once
 
 #include <future>
@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "chaos/experiment/part_plan.h"
-#include "chaos/process/held_process.h"
 #include "common/base/result.h"
 #include "common/base/time.h"
 
@@ -26,15 +25,15 @@ class Readiness {
  public:
   explicit Readiness(chaos::PartPlan part) : part_(std::move(part)) {}
 
-  // Whether a probe of this process has just passed. Starts the next probe when one is due and
+  // Whether a probe of this incarnation has just passed. Starts the next one when it is due and
   // returns at once: ask repeatedly. The destructor waits for running probes.
-  [[nodiscard]] bool passes(const ProcessFacts& process, Instant now);
+  [[nodiscard]] bool passes(const std::string& incarnation, Instant now);
   // Why the latest probe failed.
   [[nodiscard]] const std::string& failure() const { return failure_; }
 
  private:
   chaos::PartPlan part_;
-  ProcessFacts probed_;
+  std::string probed_;
   std::future<Status> running_;
   std::vector<std::future<Status>> abandoned_;  // of earlier processes, until their timeouts
   std::optional<Instant> passed_;

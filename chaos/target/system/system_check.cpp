@@ -8,26 +8,9 @@
 #include "chaos/target/system/part.h"
 #include "chaos/target/system/readiness.h"
 #include "chaos/text/quoted_output.h"
-#include "chaos/workload/payments/http_payer.h"
-#include "chaos/workload/payments/regtest_chain.h"
 
 namespace roulette::system {
 namespace {
-
-constexpr Duration kConnectLimit = seconds(2);
-
-// What was found, or what is wrong.
-using Checked = Result<std::string>;
-
-bool has_commands(const chaos::SystemPlan& plan) {
-  return std::ranges::any_of(plan.parts, [](const auto& part) { return !part.command.empty(); });
-}
-
-// What is missing now may appear once the run has started its own parts.
-Checked unless_started(const chaos::SystemPlan& plan, const Error& error) {
-  if (error.kind != ErrorKind::Preflight || !has_commands(plan)) return error;
-  return error.message + ", unless a part of the run makes it";
-}
 
 // Without the command probe, which is the file's own code.
 chaos::PartPlan without_command_probe(chaos::PartPlan part) {
@@ -37,12 +20,12 @@ chaos::PartPlan without_command_probe(chaos::PartPlan part) {
 
 Checked check_part(runtime::EventLoop& loop, const chaos::SystemPlan& plan,
                    const chaos::PartPlan& wanted) {
-  const Part part(loop, wanted, "/dev/null");
+  Part part(loop, wanted, "/dev/null");
   const bool runs_probe = !wanted.probe.command.empty();
   const Status startable = part.check_start(false);
-  if (!wanted.command.empty() && !startable) return startable.error();
+  if (part.belongs_to_run() && !startable) return startable.error();
   std::string found;
-  if (wanted.command.empty()) {
+  if (!part.belongs_to_run()) {
     const Result<std::string> running = part.description();
     if (!running && !startable)
       return Error{ErrorKind::Preflight,
@@ -70,33 +53,23 @@ Checked check_tap(const chaos::SystemPlan& plan, const chaos::TapPlan& tap) {
   return describe_tap(tap.listen, tap.to);
 }
 
-Checked check_payments(runtime::EventLoop& loop, const chaos::SystemPlan& plan) {
-  // A secret may be written by a part at its start.
-  if (const auto payer = HttpPayer::create(loop, plan.payment); !payer)
-    return unless_started(plan, payer.error());
-  const std::string& url = plan.payment.request.url;
-  const Status open = probe_tcp(chaos::address_of_url(url), kConnectLimit);
-  if (open || (has_commands(plan) && open.error().kind == ErrorKind::Preflight))
-    return "asked for at " + quoted_command({url});
-  return open.error();
-}
-
-Checked check_chain(const chaos::SystemPlan& plan) {
-  const std::string node = chaos::address_of_url(plan.chain.rpc);
-  const auto starts_node = [&](const chaos::PartPlan& part) {
-    return !part.command.empty() && chaos::same_address(node, part.ready);
-  };
-  if (std::ranges::any_of(plan.parts, starts_node))
-    return quoted_command({plan.chain.rpc}) + ", of a part that would be started";
-  const auto chain = RegtestChain::open(plan.chain, {});
-  if (!chain) return chain.error();
-  return "regtest at " + quoted_command({plan.chain.rpc}) + ", block " +
-         std::to_string((*chain)->start().height);
-}
-
 }  // namespace
 
-Status describe_system(const chaos::SystemPlan& plan, const chaos::Subject::Say& say) {
+Checked unless_started(const chaos::SystemPlan& plan, const Error& error) {
+  const auto is_command = [](const chaos::PartPlan& part) { return !part.command.empty(); };
+  if (error.kind != ErrorKind::Preflight || std::ranges::none_of(plan.parts, is_command))
+    return error;
+  return error.message + ", unless a part of the run makes it";
+}
+
+bool is_started_by_run(const chaos::SystemPlan& plan, const std::string& address) {
+  return std::ranges::any_of(plan.parts, [&](const chaos::PartPlan& part) {
+    return !part.command.empty() && chaos::same_address(part.ready, address);
+  });
+}
+
+Status check_system(const chaos::SystemPlan& plan, const std::vector<WorkloadCheck>& workload,
+                    const chaos::Say& say) {
   runtime::EventLoop loop;
   std::string missing;
   const auto report = [&](const std::string& name, const Checked& finding) {
@@ -108,8 +81,7 @@ Status describe_system(const chaos::SystemPlan& plan, const chaos::Subject::Say&
   for (const chaos::PartPlan& part : plan.parts)
     report("part " + part.name, check_part(loop, plan, part));
   for (const chaos::TapPlan& tap : plan.taps) report("tap " + tap.name, check_tap(plan, tap));
-  report("payments", check_payments(loop, plan));
-  report("chain", check_chain(plan));
+  for (const WorkloadCheck& one : workload) report(one.name, one.check(loop, plan));
   if (missing.empty()) return {};
   return Error{ErrorKind::Preflight, "not all is there: " + missing};
 }

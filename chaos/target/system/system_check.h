@@ -4,13 +4,32 @@
 // made without starting or signalling anything. It executes no command of the experiment file.
 #pragma once
 
+#include <string>
+#include <vector>
+
 #include "chaos/experiment/system_plan.h"
 #include "chaos/target/subject.h"
+#include "common/runtime/event_loop.h"
 
 namespace roulette::system {
 
-// Each part, tap and the chain as they are found now, a line each. Preflight where something is
-// missing, after all lines.
-[[nodiscard]] Status describe_system(const chaos::SystemPlan& plan, const chaos::Subject::Say& say);
+// What was found, or what is wrong.
+using Checked = Result<std::string>;
+struct WorkloadCheck {
+  const char* name;
+  Checked (*check)(runtime::EventLoop&, const chaos::SystemPlan&);
+};
+
+// Each part and tap as it is found now, then what the workload needs, a line each. Preflight where
+// something is missing, after all lines.
+[[nodiscard]] Status check_system(const chaos::SystemPlan& plan,
+                                  const std::vector<WorkloadCheck>& workload,
+                                  const chaos::Say& say);
+[[nodiscard]] Status describe_system(const chaos::SystemPlan& plan, const chaos::Say& say);
+
+// `error`, unless what is missing now may appear once the run has started its own parts.
+[[nodiscard]] Checked unless_started(const chaos::SystemPlan& plan, const Error& error);
+// Whether the run starts and stops the part that serves at this address.
+[[nodiscard]] bool is_started_by_run(const chaos::SystemPlan& plan, const std::string& address);
 
 }  // namespace roulette::system

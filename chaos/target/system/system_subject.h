@@ -1,30 +1,48 @@
-// A system that is not ours as the subject of a run: its parts are the victims, messages that pass
-// its taps are the points, its own API is asked for payments, and the chain says who was paid.
+// A user's own system as the subject of a run: its parts are the victims (part_victims.h), and the
+// messages that pass its taps are the points (tap_points.h).
 //
-// Invariants: nobody is struck, and no message held, before a first payment stood on the judged
-// chain: the file's chain may not be the one that the service uses. A
-// message that was held for somebody's death goes on when the kernel has told that death. The end
-// of a run leaves nothing dead that it killed, and ends only what it started.
+// Invariant: no fault is injected and no message held until the workload has seen an operation
+// succeed and calls allow_faults(): the file may describe another system than the one that answers.
 #pragma once
 
-#include <memory>
 #include <string>
 
-#include "chaos/experiment/system_plan.h"
 #include "chaos/target/subject.h"
-#include "common/runtime/event_loop.h"
+#include "chaos/target/system/tap_points.h"
 
 namespace roulette::system {
 
-struct SystemPlace {
-  std::string run_dir;
-  std::string program;                // this tool: taps are processes of it
-  Duration longest_recovery_delay{};  // that the run itself waits before it brings a part back
-};
+class SystemSubject final : public chaos::Subject {
+ public:
+  // Starts nothing. `program`: this tool; taps are processes of it.
+  SystemSubject(runtime::EventLoop& loop, chaos::SystemPlan plan, std::string run_dir,
+                std::string program);
 
-// Starts nothing.
-[[nodiscard]] Result<std::unique_ptr<chaos::Subject>> make_subject(runtime::EventLoop& loop,
-                                                                   const chaos::SystemPlan& plan,
-                                                                   const SystemPlace& place);
+  [[nodiscard]] const char* name() const override { return "the system"; }
+  void watch(chaos::VictimWatcher* victims, chaos::PointWatcher* points) override;
+  [[nodiscard]] Status start(const chaos::Say& say) override;
+  void cancel_start() override { cancelled_ = true; }
+  [[nodiscard]] chaos::Victims& victims() override { return parts_; }
+  [[nodiscard]] chaos::Points& points() override { return taps_; }
+  [[nodiscard]] chaos::Standing standing() const override;
+  [[nodiscard]] Duration return_limit() const override { return parts_.return_limit(); }
+  [[nodiscard]] Status finish(const chaos::LastSteps& steps, const chaos::Say& say) override;
+  void abandon() override;
+  [[nodiscard]] std::string environment_json() const override;
+
+  // ---- for the workload ----
+  void observe(FaultObserver& observer) { system_.observer = &observer; }  // before start()
+  void allow_faults();
+  void renew_taps() { taps_.renew(); }
+  // The run cannot pass any more.
+  void trouble(const std::string& what) { system_.trouble(what); }
+
+ private:
+  SystemState system_;
+  std::string program_;
+  PartVictims parts_{system_, taps_};
+  TapPoints taps_{system_, parts_};
+  bool cancelled_ = false;
+};
 
 }  // namespace roulette::system

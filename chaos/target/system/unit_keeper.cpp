@@ -1,4 +1,4 @@
-// Parts that systemd keeps, asked by `systemctl`: see keeper.h.
+// Parts that systemd keeps, asked by `systemctl`: see restarter.h.
 //
 // Invariant: the process of a unit is its main one, and stands in the unit's own control group.
 #include <algorithm>
@@ -8,7 +8,7 @@
 #include <sstream>
 
 #include "chaos/process/program_answer.h"
-#include "chaos/target/system/keeper.h"
+#include "chaos/target/system/restarter.h"
 #include "common/base/whole_number.h"
 
 namespace roulette::system {
@@ -62,7 +62,7 @@ Hazards hazards_of_unit(const std::string& unit, Facts& facts, const std::string
   return out;
 }
 
-class UnitKeeper final : public Keeper {
+class UnitKeeper final : public Restarter {
  public:
   explicit UnitKeeper(std::string unit) : unit_(std::move(unit)) {}
 
@@ -132,7 +132,7 @@ class UnitKeeper final : public Keeper {
 
 }  // namespace
 
-std::unique_ptr<Keeper> unit_keeper(const std::string& unit) {
+std::unique_ptr<Restarter> systemd_unit(const std::string& unit) {
   return std::make_unique<UnitKeeper>(unit);
 }
 

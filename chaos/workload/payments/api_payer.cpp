@@ -47,18 +47,20 @@ ApiPayer::ApiPayer(runtime::EventLoop& loop, const Cluster& cluster, Duration re
     options.address = endpoint.host;
     options.port = endpoint.port;
     options.connections = kConnectionsPerCoordinator;
-    doors_.push_back(
-        ProcessName{Role::Coordinator, static_cast<std::uint16_t>(doors_.size())}.text());
+    endpoints_.push_back(
+        ProcessName{Role::Coordinator, static_cast<std::uint16_t>(endpoints_.size())}.text());
     coordinators_.push_back(std::make_unique<runtime::HttpClient>(loop, options));
   }
 }
 
-std::optional<ClientIdentity> ApiPayer::client() const {
-  if (!signer_) return std::nullopt;
-  return ClientIdentity{signer_->client(), signer_->cluster_id(), to_hex(signer_->public_key())};
+RecordFields ApiPayer::identity() const {
+  if (!signer_) return {};
+  return {{"name", signer_->client()},
+          {"cluster_id", signer_->cluster_id()},
+          {"public_key", to_hex(signer_->public_key())}};
 }
 
-void ApiPayer::pay(std::size_t door, const Order& order, Done done) {
+void ApiPayer::pay(std::size_t endpoint, const Order& order, Done done) {
   runtime::HttpCall request;
   request.method = "POST";
   request.target = "/v1/withdrawals";
@@ -73,19 +75,20 @@ void ApiPayer::pay(std::size_t door, const Order& order, Done done) {
   request.body =
       json{{"account", order.account}, {"address", order.address}, {"amount_sat", order.amount_sat}}
           .dump();
-  call(door, std::move(request), std::move(done));
+  call(endpoint, std::move(request), std::move(done));
 }
 
-void ApiPayer::state(std::size_t door, const std::string& key, const std::string& id, Done done) {
+void ApiPayer::state(std::size_t endpoint, const std::string& key, const std::string& id,
+                     Done done) {
   runtime::HttpCall request;
   request.target = id.empty() ? "/v1/withdrawals?idempotency_key=" + key : "/v1/withdrawals/" + id;
-  call(door, std::move(request), std::move(done));
+  call(endpoint, std::move(request), std::move(done));
 }
 
-void ApiPayer::call(std::size_t door, runtime::HttpCall request, Done done) {
+void ApiPayer::call(std::size_t endpoint, runtime::HttpCall request, Done done) {
   request.headers.emplace_back("authorization", "Bearer " + token_);
   request.deadline = deadline_;
-  coordinators_[door]->call(std::move(request),
+  coordinators_[endpoint]->call(std::move(request),
                             [done = std::move(done)](const Result<runtime::HttpResponse>& r) {
                               if (!r) return done(r.error());
                               done(read(*r));

@@ -22,18 +22,19 @@ class ApiPayer final : public Payer {
   ApiPayer(runtime::EventLoop& loop, const Cluster& cluster,
            Duration request_deadline = kRequestDeadline);
 
-  [[nodiscard]] const std::vector<std::string>& doors() const override { return doors_; }
+  [[nodiscard]] const std::vector<std::string>& endpoints() const override { return endpoints_; }
   [[nodiscard]] const std::vector<std::string>& accounts() const override { return accounts_; }
-  [[nodiscard]] std::optional<ClientIdentity> client() const override;
-  void pay(std::size_t door, const Order& order, Done done) override;
-  void state(std::size_t door, const std::string& key, const std::string& id, Done done) override;
+  [[nodiscard]] RecordFields identity() const override;
+  void pay(std::size_t endpoint, const Order& order, Done done) override;
+  void state(std::size_t endpoint, const std::string& key, const std::string& id,
+             Done done) override;
 
  private:
-  void call(std::size_t door, runtime::HttpCall call, Done done);
+  void call(std::size_t endpoint, runtime::HttpCall call, Done done);
 
   std::string token_;
   std::shared_ptr<const RequestSigner> signer_;  // null where clients need not sign
-  std::vector<std::string> accounts_, doors_;
+  std::vector<std::string> accounts_, endpoints_;
   Duration deadline_;
   std::vector<std::unique_ptr<runtime::HttpClient>> coordinators_;
 };

@@ -11,6 +11,7 @@
 #include "chaos/http/curl_client.h"
 #include "chaos/http/payment_request.h"
 #include "chaos/workload/payments/payment_answer.h"
+#include "chaos/workload/response_error.h"
 
 namespace roulette::system {
 namespace {
@@ -55,7 +56,7 @@ struct HttpPayer::State : std::enable_shared_from_this<HttpPayer::State> {
   runtime::EventLoop& loop;
   chaos::PaymentPlan plan;
   CurlClient payments, states;  // their callbacks end with them
-  std::vector<std::string> doors = {kDoor}, accounts = {kDoor};
+  std::vector<std::string> endpoints = {kDoor}, accounts = {kDoor};
   std::vector<Order> asked, accepted;
   std::map<std::string, std::size_t> listed;  // id -> its place in `asked`
   std::set<std::string> taken;                // the ids of `accepted`
@@ -167,8 +168,8 @@ Result<std::unique_ptr<HttpPayer>> HttpPayer::create(runtime::EventLoop& loop,
   return std::unique_ptr<HttpPayer>(new HttpPayer(std::make_shared<State>(loop, plan)));
 }
 
-const std::vector<std::string>& HttpPayer::doors() const {
-  return state_->doors;
+const std::vector<std::string>& HttpPayer::endpoints() const {
+  return state_->endpoints;
 }
 const std::vector<std::string>& HttpPayer::accounts() const {
   return state_->accounts;

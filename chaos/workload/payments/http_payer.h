@@ -1,4 +1,4 @@
-// Somebody else's payout service as the clients of a run see it: one door, asked over HTTP.
+// Somebody else's payout service as the clients of a run see it: one endpoint, over HTTP.
 //
 // Invariant: one call sends at most one request; a payment that the request does not name by its id
 // is asked for once, for the service could not know it again and would rightly pay twice. Every
@@ -25,10 +25,11 @@ class HttpPayer final : public chaos::Payer {
                                                                  const chaos::PaymentPlan& plan);
   ~HttpPayer() override;
 
-  [[nodiscard]] const std::vector<std::string>& doors() const override;
+  [[nodiscard]] const std::vector<std::string>& endpoints() const override;
   [[nodiscard]] const std::vector<std::string>& accounts() const override;
-  void pay(std::size_t door, const chaos::Order& order, Done done) override;
-  void state(std::size_t door, const std::string& key, const std::string& id, Done done) override;
+  void pay(std::size_t endpoint, const chaos::Order& order, Done done) override;
+  void state(std::size_t endpoint, const std::string& key, const std::string& id,
+             Done done) override;
 
   // What was asked for, and what of it was accepted, each once.
   [[nodiscard]] const std::vector<Order>& asked() const;

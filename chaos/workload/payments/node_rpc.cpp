@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/http/payment_request.h"
-#include "chaos/workload/payments/payment_answer.h"
+#include "chaos/workload/response_error.h"
 
 namespace roulette::system {
 namespace {

@@ -1,20 +1,23 @@
-// Asks what is under test for payments, and how they stand: one question, one answer.
+// Payments as operations: their generator, and the base of the clients that send them.
 //
-// Invariants: each call sends one request and its answer comes once, also when there is none; an
-// order keeps its key over all its attempts. Who asks again, when and where, and the record of it
-// all, is the load's business (chaos/workload/payments/load.h).
+// Invariant: every order pays a fresh address, so the chain alone shows how often it was paid.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <string>
 #include <vector>
 
-#include "common/base/result.h"
+#include "chaos/experiment/experiment.h"
+#include "chaos/workload/workload.h"
 
 namespace roulette::chaos {
+
+inline constexpr WorkloadLabels kPaymentLabels{
+    "waiting until every accepted withdrawal is settled",
+    "not every accepted withdrawal settled within the heal bound",
+    "the quorum is gone for good: what was signed settles, the rest stays"};
 
 struct Order {
   std::string key;  // the client's own: whoever asks again asks for the same payment
@@ -23,9 +26,6 @@ struct Order {
   std::int64_t amount_sat = 0;
 };
 
-// What an answer means to who ordered. Unknown: it may be paid or not; ask again.
-enum class Told : std::uint8_t { Accepted, Refused, Unknown };
-
 struct PaymentAnswer {
   Told told = Told::Unknown;
   int status = 0;               // HTTP
@@ -33,25 +33,35 @@ struct PaymentAnswer {
   std::string problem;          // why not, in its own words
 };
 
-// Who asks, where requests are signed: for the client's record.
-struct ClientIdentity {
-  std::string name, cluster_id, public_key;  // the key: hex
-};
-
-class Payer {
+class Payer : public Client {
  public:
-  // An error: no answer came, and nothing is known.
   using Done = std::function<void(const Result<PaymentAnswer>&)>;
-  virtual ~Payer() = default;
-  // Where it can be asked, by name: at each the same payments.
-  [[nodiscard]] virtual const std::vector<std::string>& doors() const = 0;
   // Whom payments can be charged to; at least one.
   [[nodiscard]] virtual const std::vector<std::string>& accounts() const = 0;
-  [[nodiscard]] virtual std::optional<ClientIdentity> client() const { return std::nullopt; }
-  virtual void pay(std::size_t door, const Order& order, Done done) = 0;
-  // By its id, or, while none was told, by its key.
-  virtual void state(std::size_t door, const std::string& key, const std::string& id,
+  virtual void pay(std::size_t endpoint, const Order& order, Done done) = 0;
+  virtual void state(std::size_t endpoint, const std::string& key, const std::string& id,
                      Done done) = 0;
+
+  void submit(std::size_t endpoint, const Operation& operation, Answered done) final;
+  void query(std::size_t endpoint, const std::string& key, const std::string& id,
+             Answered done) final;
+};
+
+class PaymentGenerator final : public Generator {
+ public:
+  PaymentGenerator(const WorkloadPlan& plan, std::uint64_t seed, std::vector<std::string> accounts);
+  [[nodiscard]] RecordFields next(std::uint64_t number, Prng& prng) override;
+  [[nodiscard]] RecordFields repeated(std::uint64_t number, const RecordFields& payload) override;
+  [[nodiscard]] RecordFields conflicting(const RecordFields& payload) override;
+  [[nodiscard]] std::span<const std::string_view> states() const override;
+
+ private:
+  [[nodiscard]] std::string fresh_address(std::uint64_t number) const;
+
+  WorkloadPlan plan_;
+  std::uint64_t seed_;
+  std::vector<std::string> accounts_;
+  std::uint64_t conflicts_ = 0;
 };
 
 }  // namespace roulette::chaos

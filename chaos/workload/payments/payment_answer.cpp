@@ -2,32 +2,15 @@
 #include "chaos/workload/payments/payment_answer.h"
 
 #include <algorithm>
-#include <cctype>
-#include <initializer_list>
-#include <string_view>
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/text/secret_text.h"
+#include "chaos/workload/response_error.h"
 
 namespace roulette::system {
 namespace {
 
 using nlohmann::json;
-using Words = std::initializer_list<std::string_view>;
-
-constexpr int kMaxMessageDepth = 4;
-constexpr std::size_t kMaxPlainTextBytes = 256 * 1024;  // searched for an error text
-
-// "errorCode", "error_code" and "ErrorCode" are one name.
-bool is_one_of(std::string_view text, Words words) {
-  std::string plain;
-  for (const char c : text) {
-    if (c != '_' && c != '-' && c != ' ')
-      plain += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  }
-  return std::ranges::find(words, plain) != words.end();
-}
 
 bool says(const json& value, Words words) {
   return value.is_string() && is_one_of(value.get_ref<const std::string&>(), words);
@@ -141,34 +124,6 @@ bool contradicts_status(const chaos::PaymentPlan& plan, const runtime::HttpRespo
   return reports_error(body) || (!known_failure && has_member(body, is_failed_state));
 }
 
-// "Insufficient funds (-6)" of {"error": {"code": -6, "message": "Insufficient funds"}}.
-std::string message_in(const json& value, int depth) {
-  if (value.is_string()) return value.get<std::string>();
-  if (!value.is_structured() || depth == kMaxMessageDepth) return "";
-  std::string out;
-  for (const auto& [key, inner] : value.items()) {
-    if (value.is_object() &&
-        !is_one_of(key, {"error", "errors", "err", "errormessage", "errordescription", "errormsg",
-                         "errmsg", "message", "msg", "detail", "title", "reason", "description"}))
-      continue;
-    const std::string message = message_in(inner, depth + 1);
-    if (!message.empty()) out += (out.empty() ? "" : ": ") + message;
-  }
-  if (out.empty() || !value.contains("code") || !value.at("code").is_primitive()) return out;
-  const json& code = value.at("code");
-  return out + " (" + (code.is_string() ? code.get<std::string>() : code.dump()) + ")";
-}
-
-std::string without_tags(std::string_view html) {
-  std::string out;
-  bool in_tag = false;
-  for (const char c : html) {
-    if (c == '<' || c == '>') in_tag = c == '<';
-    if (!in_tag) out += c == '>' ? ' ' : c;
-  }
-  return out;
-}
-
 }  // namespace
 
 Outcome read_answer(const chaos::PaymentPlan& plan, const runtime::HttpResponse& response) {
@@ -198,21 +153,6 @@ std::optional<Told> read_status(const chaos::StatusTemplate& status,
   const bool has_state = std::ranges::any_of(
       status.paid, [&](const auto& wanted) { return is_present(body, wanted.first); });
   return has_state || !reports_error(body) ? std::optional(Told::Open) : std::nullopt;
-}
-
-std::string error_text(const runtime::HttpResponse& response,
-                       const std::vector<std::string>& secrets) {
-  std::string text = message_in(json::parse(response.body, nullptr, false), 0);
-  const std::string_view location = runtime::find_field(response.headers, "location");
-  if (response.status / 100 == 3 && !location.empty())
-    text = "a redirect, which is not followed, to " +
-           std::string(location.substr(0, location.find('?')));
-  if (text.empty()) {
-    text = chaos::without_secrets(response.body.substr(0, kMaxPlainTextBytes), secrets);
-    if (text.starts_with('<')) text = without_tags(text);
-  }
-  text = chaos::quoted_line(std::move(text), secrets);
-  return text.empty() ? "the response has no text" : text;
 }
 
 }  // namespace roulette::system

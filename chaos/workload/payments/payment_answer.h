@@ -1,4 +1,4 @@
-// What the response of a user's service means: for a payment, for its status, and as an error text.
+// What the response of a user's service means: for a payment, and for its status.
 //
 // Invariant: a test of the body in the experiment file decides. Where the file names only an HTTP
 // status, a body that reports an error makes the outcome unknown: as a promise it would give a
@@ -6,8 +6,6 @@
 #pragma once
 
 #include <optional>
-#include <string>
-#include <vector>
 
 #include "chaos/experiment/system_plan.h"
 #include "chaos/judge/system/who_was_paid.h"
@@ -21,8 +19,5 @@ namespace roulette::system {
 // Nothing where the response has no state: an HTTP error, no JSON, an error in place of the state.
 [[nodiscard]] std::optional<Told> read_status(const chaos::StatusTemplate& status,
                                               const runtime::HttpResponse& response);
-// The server's own words, as chaos::quoted_line() makes them; never empty.
-[[nodiscard]] std::string error_text(const runtime::HttpResponse& response,
-                                     const std::vector<std::string>& secrets);
 
 }  // namespace roulette::system

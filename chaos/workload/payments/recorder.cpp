@@ -1,5 +1,5 @@
 // Writing the records of a system under test: see recorder.h.
-#include "chaos/target/system/recorder.h"
+#include "chaos/workload/payments/recorder.h"
 
 #include <cerrno>
 #include <cstring>

@@ -1,5 +1,5 @@
 // Sleeping and looking at the clock: see machine_watch.h.
-#include "chaos/run/machine_watch.h"
+#include "chaos/run/folder/machine_watch.h"
 
 #include <chrono>
 #include <utility>

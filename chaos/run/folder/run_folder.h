@@ -9,12 +9,16 @@
 #include <optional>
 #include <string>
 
-#include "chaos/run/machine_watch.h"
+#include "chaos/run/folder/machine_watch.h"
 #include "common/runtime/event_log.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/folder_lock.h"
 
 namespace roulette::chaos {
+
+// The folder of runs, absolute: made when it is missing, writable by nobody's promise but with room
+// for a run. Usage when the name is empty, Preflight when it cannot be or has no room.
+[[nodiscard]] Result<std::string> runs_folder(const std::string& runs_dir);
 
 class RunFolder {
  public:
@@ -25,8 +29,8 @@ class RunFolder {
   [[nodiscard]] const std::string& path() const { return path_; }
   [[nodiscard]] runtime::EventLoop& loop() { return loop_; }
   [[nodiscard]] runtime::EventLog& log() { return *log_; }
-  // With the machine's pauses until then.
-  void phase(const std::string& name);
+  // Logs its begin with `fields` and the machine's pauses so far, unless it has begun already.
+  void phase(const std::string& name, runtime::EventFields fields = {});
   // How long the machine has stood still so far.
   [[nodiscard]] Duration paused() { return machine_.paused(); }
   // As the loop's, but `limit` is of time in which the machine did not stand still.
@@ -38,7 +42,7 @@ class RunFolder {
 
  private:
   RunFolder() = default;
-  std::string path_;
+  std::string path_, phase_;
   std::optional<runtime::FolderLock> lock_;
   runtime::EventLoop loop_;
   std::unique_ptr<runtime::EventLog> log_;

@@ -1,5 +1,5 @@
 // Telling the node from other parts: see which_node.h.
-#include "chaos/target/system/which_node.h"
+#include "chaos/workload/payments/which_node.h"
 
 #include <filesystem>
 #include <fstream>

@@ -1,5 +1,5 @@
 // Wiring of one cluster under the tool: see session.h.
-#include "chaos/run/session.h"
+#include "chaos/target/cluster/session.h"
 
 #include <filesystem>
 

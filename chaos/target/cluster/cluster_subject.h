@@ -1,4 +1,4 @@
-// A cluster of ours as what is under test: the first kind of subject.
+// A cluster of ours as what is under test.
 //
 // Invariant: it adds nothing to what Session, Cluster and their victims do; a run that names
 // `cluster:` in its file gets this.
@@ -9,35 +9,37 @@
 #include <string>
 #include <utility>
 
-#include "chaos/run/session.h"
 #include "chaos/target/cluster/health_watch.h"
+#include "chaos/target/cluster/session.h"
 #include "chaos/target/cluster/vouching.h"
 #include "chaos/target/subject.h"
-#include "chaos/workload/payments/api_payer.h"
 
 namespace roulette::chaos {
 
 class ClusterSubject final : public Subject {
  public:
+  // Session::preflight(), and what this experiment needs beyond the programs: a token, a kernel
+  // that can simulate a power loss, a signer that can renew its share. Creates nothing.
+  [[nodiscard]] static Result<Binaries> preflight(const Experiment& experiment,
+                                                  const BinaryOptions& options);
   // Writes the cluster's files; starts nothing. `keep`: what it wrote to an etcd that the user runs
   // stays there.
-  [[nodiscard]] static Result<std::unique_ptr<Subject>> create(RunFolder& folder,
-                                                               const Experiment& experiment,
-                                                               const Binaries& binaries, bool keep);
+  [[nodiscard]] static Result<std::unique_ptr<ClusterSubject>> create(
+      RunFolder& folder, const Experiment& experiment, const Binaries& binaries,
+      std::uint64_t coins, bool keep);
+  [[nodiscard]] Session& session() { return session_; }
 
+  [[nodiscard]] const char* name() const override { return "the cluster"; }
   void watch(VictimWatcher* victims, PointWatcher* points) override;
   [[nodiscard]] Status start(const Say& say) override;
-  void cancel_start() override;
+  void cancel_start() override { session_.cluster->cancel_start(); }
   void begin() override;
   [[nodiscard]] Victims& victims() override { return *session_.victims; }
   [[nodiscard]] Points& points() override { return *session_.victims; }
-  [[nodiscard]] Payer& payer() override { return *payer_; }
   [[nodiscard]] Standing standing() const override;
   [[nodiscard]] Duration return_limit() const override;
-  void ask_settled(std::function<void(Result<bool>)> done) override;
-  [[nodiscard]] Status finish(const std::function<Status()>& last_questions,
-                              const Say& say) override;
-  void abandon() override;
+  [[nodiscard]] Status finish(const LastSteps& steps, const Say& say) override;
+  void abandon() override { session_.cluster->stop_all(); }
   [[nodiscard]] SubjectFacts facts() const override;
   [[nodiscard]] std::string environment_json() const override;
   [[nodiscard]] Result<std::optional<std::string>> vouch(const std::string& journal,
@@ -52,7 +54,6 @@ class ClusterSubject final : public Subject {
   ClusterPlan plan_;
   std::string signer_program_;
   Session session_;
-  std::unique_ptr<ApiPayer> payer_;
   std::unique_ptr<HealthWatch> health_;  // from begin() until finish()
 };
 

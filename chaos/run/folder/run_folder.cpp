@@ -1,12 +1,12 @@
 // Making a run's folder: see run_folder.h.
-#include "chaos/run/run_folder.h"
+#include "chaos/run/folder/run_folder.h"
 
-#include <ctime>
 #include <filesystem>
+#include <utility>
 
-#include "chaos/target/cluster/environment.h"
 #include "common/base/bytes.h"
 #include "common/base/utf8.h"
+#include "common/runtime/clock.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/process.h"
 
@@ -16,17 +16,31 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::size_t kMostLabelBytes = 200;
-
-std::string utc_now() {
-  const std::time_t now = std::time(nullptr);
-  std::tm parts{};
-  gmtime_r(&now, &parts);
-  char text[32];
-  std::strftime(text, sizeof text, "%Y%m%dT%H%M%SZ", &parts);
-  return text;
-}
+constexpr std::uint64_t kDiskNeededMiB = 1024;  // three etcd members alone take 190 MB
 
 }  // namespace
+
+Result<std::string> runs_folder(const std::string& runs_dir) {
+  if (runs_dir.empty()) return Error{ErrorKind::Usage, "--runs: the name of a folder is wanted"};
+  std::error_code error;
+  const fs::path folder = fs::absolute(runs_dir, error);
+  if (error) return Error{ErrorKind::Preflight, runs_dir + ": " + error.message()};
+  const std::string name = folder.string();
+  if (first_not_utf8(name) != name.size())  // configurations and records are JSON
+    return Error{ErrorKind::Usage, "--runs: " + name + ": a name that is UTF-8 is wanted"};
+  if (const Status made = runtime::create_folder_durably(folder); !made)
+    return Error{ErrorKind::Preflight, "the run folder cannot be made: " + made.error().message};
+  const fs::space_info space = fs::space(folder, error);
+  if (error) return Error{ErrorKind::Preflight, folder.string() + ": " + error.message()};
+  const std::uint64_t free_mib = space.available >> 20;
+  if (free_mib < kDiskNeededMiB) {
+    return Error{ErrorKind::Preflight, folder.string() + ": " + std::to_string(free_mib) +
+                                           " MiB free, a run needs " +
+                                           std::to_string(kDiskNeededMiB) +
+                                           ": free some, or name another folder with --runs"};
+  }
+  return folder.string();
+}
 
 Result<std::unique_ptr<RunFolder>> RunFolder::create(const std::string& runs_dir,
                                                      const std::string& label) {
@@ -37,7 +51,7 @@ Result<std::unique_ptr<RunFolder>> RunFolder::create(const std::string& runs_dir
   if (!runs) return runs.error();
   std::string words = label.substr(0, kMostLabelBytes);  // a file's name holds 255 bytes
   words.resize(first_not_utf8(words));
-  const fs::path path = fs::path(*runs) / (utc_now() + "-" + words + "-" + to_hex(tag));
+  const fs::path path = fs::path(*runs) / (runtime::utc_stamp() + "-" + words + "-" + to_hex(tag));
   if (fs::exists(path)) return Error{ErrorKind::Preflight, path.string() + " exists already"};
   if (const Status made = runtime::create_folder_durably(path / "work"); !made)
     return Error{ErrorKind::Preflight, "the run folder cannot be made: " + made.error().message};
@@ -53,8 +67,8 @@ Result<std::unique_ptr<RunFolder>> RunFolder::create(const std::string& runs_dir
   return folder;
 }
 
-void RunFolder::phase(const std::string& name) {
-  runtime::EventFields fields;
+void RunFolder::phase(const std::string& name, runtime::EventFields fields) {
+  if (std::exchange(phase_, name) == name) return;
   fields.add("name", name);
   std::string pauses;
   for (const MachinePause& pause : machine_.take()) {

@@ -1,5 +1,5 @@
 // A cluster behind the seams of a run: see cluster_subject.h.
-#include "chaos/run/cluster_subject.h"
+#include "chaos/target/cluster/cluster_subject.h"
 
 #include <algorithm>
 #include <cstdio>
@@ -15,33 +15,41 @@ namespace {
 constexpr Duration kStartLimit = seconds(60);
 constexpr Duration kRenewalLimit = seconds(120);
 
-// Every withdrawal may take two coins, and change comes back only with the next block.
-std::uint64_t coins_for(const WorkloadPlan& workload) {
-  const double closed = workload.clients * 1000.0 / std::max(20u, workload.think_ms + 20);
-  const double expected = (closed + workload.rate_per_s) * workload.duration_s;
-  return std::clamp<std::uint64_t>(static_cast<std::uint64_t>(expected * 1.3) + 200, 400, 5'000);
+bool recovers_by(const Experiment& experiment, RecoverHow how) {
+  return std::ranges::any_of(experiment.faults,
+                             [how](const FaultRule& rule) { return rule.recover.how == how; });
 }
 
 }  // namespace
 
-Result<std::unique_ptr<Subject>> ClusterSubject::create(RunFolder& folder,
-                                                        const Experiment& experiment,
-                                                        const Binaries& binaries, bool keep) {
-  std::unique_ptr<ClusterSubject> subject(
-      new ClusterSubject(folder, experiment.cluster, binaries.signer));
-  const Status made =
-      subject->session_.prepare(experiment.cluster, coins_for(experiment.workload), binaries);
-  if (!made) return made.error();
-  const bool restores =
-      std::any_of(experiment.faults.begin(), experiment.faults.end(),
-                  [](const FaultRule& rule) { return rule.recover.how == RecoverHow::Restored; });
-  if (restores)
-    if (const Status kept =
-            subject->session_.victims->back_up_keys(binaries.signer, experiment.cluster.signers);
-        !kept)
-      return kept.error();
-  if (keep) subject->session_.cluster->keep_remote_keys();
-  return std::unique_ptr<Subject>(std::move(subject));
+Result<Binaries> ClusterSubject::preflight(const Experiment& experiment,
+                                           const BinaryOptions& options) {
+  Result<Binaries> found = Session::preflight(experiment.cluster, options);
+  if (!found) return found;
+  if (recovers_by(experiment, RecoverHow::Renewed) && !found->guest_signer.empty())
+    return Error{ErrorKind::Usage, experiment.path +
+                                       ": no signer comes back `renewed` where one is somebody "
+                                       "else's program (--signer), which makes no new share"};
+  if (const Status token = can_run(experiment.cluster, *found); !token) return token.error();
+  if (experiment.cluster.lose_power.empty()) return found;
+  if (const Status kernel = Supervisor::check_power_loss(); !kernel) return kernel.error();
+  return found;
+}
+
+Result<std::unique_ptr<ClusterSubject>> ClusterSubject::create(RunFolder& folder,
+                                                               const Experiment& experiment,
+                                                               const Binaries& binaries,
+                                                               std::uint64_t coins, bool keep) {
+  const ClusterPlan& plan = experiment.cluster;
+  std::unique_ptr<ClusterSubject> subject(new ClusterSubject(folder, plan, binaries.signer));
+  Session& session = subject->session_;
+  if (const Status made = session.prepare(plan, coins, binaries); !made) return made.error();
+  if (recovers_by(experiment, RecoverHow::Restored)) {
+    const Status kept = session.victims->back_up_keys(binaries.signer, plan.signers);
+    if (!kept) return kept.error();
+  }
+  if (keep) session.cluster->keep_remote_keys();
+  return subject;
 }
 
 void ClusterSubject::watch(VictimWatcher* victims, PointWatcher* points) {
@@ -49,17 +57,10 @@ void ClusterSubject::watch(VictimWatcher* victims, PointWatcher* points) {
 }
 
 Status ClusterSubject::start(const Say& say) {
-  Status started = session_.cluster->start(kStartLimit, say);
-  if (started) payer_ = std::make_unique<ApiPayer>(session_.loop, *session_.cluster);
-  return started;
-}
-
-void ClusterSubject::cancel_start() {
-  session_.cluster->cancel_start();
+  return session_.cluster->start(kStartLimit, say);
 }
 
 void ClusterSubject::begin() {
-  session_.cluster->start_mining(plan_.block_interval_ms);
   health_ = std::make_unique<HealthWatch>(session_.loop, session_.log, *session_.supervisor,
                                           *session_.cluster);
 }
@@ -78,18 +79,15 @@ Duration ClusterSubject::return_limit() const {
   return session_.victims->empties_a_disk() ? kRenewalLimit : Subject::return_limit();
 }
 
-void ClusterSubject::ask_settled(std::function<void(Result<bool>)> done) {
-  session_.cluster->ask_settled(std::move(done));
-}
-
-Status ClusterSubject::finish(const std::function<Status()>& last_questions, const Say& say) {
+Status ClusterSubject::finish(const LastSteps& steps, const Say& say) {
   health_.reset();
   session_.victims->give_up();
-  return session_.cluster->finish(last_questions, say);
-}
-
-void ClusterSubject::abandon() {
-  session_.cluster->stop_all();
+  return session_.cluster->finish(
+      [&] {
+        const Status asked = steps.last_questions();
+        return both(asked, steps.export_records());
+      },
+      say);
 }
 
 SubjectFacts ClusterSubject::facts() const {

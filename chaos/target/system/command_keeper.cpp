@@ -1,0 +1,84 @@
+// A part that the run starts from its `command`, restarts after a fault, and stops at its end.
+//
+// Invariant: signals reach all that the command started, also what has detached from it.
+#include <csignal>
+#include <utility>
+
+#include "chaos/process/program_answer.h"
+#include "chaos/target/system/left_parts.h"
+#include "chaos/target/system/local_keeper.h"
+#include "chaos/text/quoted_output.h"
+
+namespace roulette::system {
+namespace {
+
+class CommandKeeper final : public LocalKeeper {
+ public:
+  using LocalKeeper::LocalKeeper;
+  bool belongs_to_run() const override { return true; }
+  bool has_exited() const override { return exited_.has_value(); }
+
+  Status launch() override {
+    if (find()) return {};  // it runs, but was not ready in time
+    if (Status started = LocalKeeper::launch(); !started) return started;
+    const Result<HeldProcess> now = HeldProcess::hold(latest_);
+    return note(now ? now->facts() : ProcessFacts{latest_, 0, 0, 0, {}, {}});
+  }
+
+  Status end(runtime::EventLoop& loop, Duration limit) override {
+    reap();
+    Processes roots = detached();
+    if (runs()) {
+      Result<HeldProcess> root = HeldProcess::hold_unread(latest_);
+      if (root) roots.push_back(std::move(root).value());
+    }
+    Processes all;
+    const Status sent = signal_trees(std::move(roots), SIGTERM, all);
+    const auto over = [&] {
+      reap();
+      return pids_of(all).empty();
+    };
+    for (const Instant until = loop.now() + limit; !over() && loop.now() < until;)
+      static_cast<void>(loop.run_until(over, find_interval()));
+    if (!sent) return sent.error().with_context("part " + plan_.name + " still runs");
+    if (const std::string left = pids_of(all); !left.empty())
+      return Error{ErrorKind::Preflight, plan_.name + " was told to end and has not: process " +
+                                             left + " is left to you"};
+    forget_part(plan_);
+    return {};
+  }
+
+ private:
+  // It is not reaped, so its pid is still its own.
+  bool runs() const { return latest_ >= 0 && !exited_; }
+
+  Result<HeldProcess> hold() override {
+    if (runs()) return HeldProcess::hold(latest_);
+    if (!exited_) return Error{ErrorKind::Preflight, "it does not run"};
+    const std::string left = pids_of(roots_of(lineage_));
+    const std::string daemon =
+        left.empty() ? ""
+                     : " and left process " + left +
+                           " in the background: a `command` must stay in the foreground (no "
+                           "-daemon, no &), or use `pid_file` with `start`";
+    return Error{ErrorKind::Preflight,
+                 "its command " + exit_in_words(*exited_) + daemon + "; " + log_report()};
+  }
+
+  // What the command started and is no longer its descendant. Containers are their engine's.
+  Processes detached() const override {
+    Processes out = roots_of(lineage_);
+    std::erase_if(out, [this](const HeldProcess& root) {
+      return (runs() && root.facts().pid == latest_) || is_engine_helper(root.facts().pid);
+    });
+    return out;
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<Keeper> command_keeper(const chaos::PartPlan& part, const std::string& log) {
+  return std::make_unique<CommandKeeper>(part, part.command, log, new_lineage());
+}
+
+}  // namespace roulette::system

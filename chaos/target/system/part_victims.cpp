@@ -1,0 +1,204 @@
+// See part_victims.h.
+#include "chaos/target/system/part_victims.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <csignal>
+#include <utility>
+
+#include "chaos/target/system/tap_points.h"
+
+namespace roulette::system {
+namespace {
+
+using chaos::Victim;
+
+constexpr Duration kReturnLimit = seconds(60);      // for a part without an objective,
+constexpr Duration kBeyondObjective = seconds(10);  // with one to say how late it was,
+constexpr Duration kMaxReturnLimit = seconds(900);  // but not for ever
+constexpr Duration kLastProbeLimit = seconds(5);    // for a part that is on its way back by itself
+constexpr Duration kLastProbeInterval = milliseconds(100);
+
+Duration return_limit_of(const chaos::PartPlan& part) {
+  if (!part.returns_within_ms) return kReturnLimit;
+  return std::clamp(milliseconds(*part.returns_within_ms) + kBeyondObjective, kReturnLimit,
+                    kMaxReturnLimit);
+}
+
+}  // namespace
+
+PartVictims::PartVictims(SystemState& system, TapPoints& taps) : system_(system), taps_(taps) {
+  for (const chaos::PartPlan& part : system.plan.parts)
+    members_.try_emplace(part.name, system.loop, part, system.log_of(part.name));
+}
+
+Status PartVictims::start(const chaos::Say& say, const std::function<bool()>& cancelled) {
+  std::vector<Part*> parts;
+  for (auto& [name, member] : members_) parts.push_back(&member.part);
+  if (Status up = start_all(system_.loop, parts, kSystemStartLimit, cancelled); !up) return up;
+  for (auto& [name, member] : members_) {
+    member.up = true;
+    const Result<std::string> found = member.part.description();
+    if (!found) return found.error();
+    say("part " + name + ": " + *found);
+  }
+  return {};
+}
+
+Duration PartVictims::return_limit() const {
+  Duration longest = kReturnLimit;
+  for (const chaos::PartPlan& part : system_.plan.parts)
+    longest = std::max(longest, return_limit_of(part));
+  return longest;
+}
+
+std::vector<Victim> PartVictims::all() const {
+  std::vector<Victim> out;
+  for (const auto& [name, member] : members_) out.push_back(victim_named(name));
+  return out;
+}
+
+std::optional<pid_t> PartVictims::pid(const Victim& victim) const {
+  const std::optional<ProcessFacts> found = members_.at(victim.name).part.local_process();
+  return found ? std::optional(found->pid) : std::nullopt;
+}
+
+bool PartVictims::serving(const Victim& victim) const {
+  return members_.at(victim.name).up;
+}
+
+int PartVictims::signal(const Victim& victim, int number) {
+  if (!system_.faults_allowed) return -EAGAIN;
+  FaultObserver& observer = *system_.observer;
+  observer.before_fault();
+  taps_.renew();
+  if (number == SIGSTOP) return pause(victim.name);
+  Member& member = members_.at(victim.name);
+  member.is_witness = observer.is_witness(member.part);
+  if (member.is_witness) observer.before_witness_ends(victim.name);
+  const Status sent = member.part.strike(
+      number, [this, name = victim.name](const Status& gone) { on_gone(name, gone); });
+  observer.after_signal();
+  system_.check(sent);
+  if (!sent) return -ESRCH;
+  member.up = false;
+  member.dying = member.struck = true;
+  member.killed = number == SIGKILL;
+  member.awaited = member.started = false;
+  return 0;
+}
+
+// A tap guards the process first: if the run dies, nothing else would resume it.
+int PartVictims::pause(const std::string& name) {
+  Member& member = members_.at(name);
+  const std::optional<ProcessFacts> found = member.part.local_process();
+  if (!found || !taps_.can_guard()) return -ESRCH;
+  member.up = false;
+  member.dying = member.killed = true;
+  member.paused = found->pid;
+  taps_.guard(*found);
+  return 0;
+}
+
+void PartVictims::on_guarded(pid_t pid) {
+  for (auto& [name, member] : members_) {
+    if (member.paused != pid) continue;
+    const Status sent =
+        member.part.pause([this, one = name](const Status& paused) { on_paused(one, paused); });
+    if (!sent) on_paused(name, sent);
+  }
+}
+
+void PartVictims::on_paused(const std::string& name, const Status& paused) {
+  members_.at(name).dying = false;
+  system_.check(paused);
+  taps_.release_waiting();
+  if (paused) system_.ends->paused(victim_named(name));
+}
+
+Status PartVictims::resume(const Victim& victim) {
+  Member& member = members_.at(victim.name);
+  Status resumed = member.part.go_on();
+  taps_.unguard(std::exchange(member.paused, 0));
+  member.up = resumed.ok();
+  system_.observer->recovered();
+  system_.check(resumed);
+  if (resumed)
+    system_.loop.post([this, victim] { system_.ends->went_on(victim); });
+  else
+    member.struck = true;
+  return resumed;
+}
+
+void PartVictims::on_gone(const std::string& name, const Status& gone) {
+  Member& member = members_.at(name);
+  member.dying = false;
+  system_.check(gone);
+  taps_.release_waiting();
+  if (gone) system_.ends->ended(victim_named(name), {system_.loop.now(), {}, {}, {}});
+}
+
+Status PartVictims::bring_back(const Victim& victim) {
+  if (members_.at(victim.name).struck) return wait_for(victim.name, false);
+  // The end of the run has restored it already.
+  system_.loop.post([this, victim] { system_.ends->serves(victim); });
+  return {};
+}
+
+Status PartVictims::wait_for(const std::string& name, bool start) {
+  Member& member = members_.at(name);
+  const auto back = [this, name](const Result<Incarnation>& now) {
+    on_back(name, now ? Status{} : now.error());
+  };
+  Status waits = member.part.bring_back(return_limit_of(member.part.plan()), back, start);
+  member.awaited = waits.ok();
+  if (start && waits) member.started = true;
+  return waits;
+}
+
+void PartVictims::on_back(const std::string& name, const Status& back) {
+  Member& member = members_.at(name);
+  member.awaited = false;
+  if (back) {
+    member.up = true;
+    member.struck = false;
+    system_.observer->recovered();
+    return system_.ends->serves(victim_named(name));
+  }
+  if (back.error().kind != ErrorKind::Refused || member.started) return system_.check(back);
+  // Its keeper has failed. The run starts it, so that the remaining faults still test something.
+  system_.ends->stays_away(victim_named(name), back.error().message);
+  system_.check(wait_for(name, true));
+}
+
+void PartVictims::restore_all() {
+  runtime::EventLoop& loop = system_.loop;
+  for (auto& [name, member] : members_) {
+    if (member.paused != 0) static_cast<void>(resume(victim_named(name)));
+    const bool tried = member.started && !member.awaited;
+    if (!member.struck || tried ||
+        !loop.run_until([&one = member] { return !one.dying; }, kPartEndLimit))
+      continue;
+    if (!member.awaited) system_.check(wait_for(name, true));
+    // on_back() reports the outcome.
+    static_cast<void>(loop.run_until([&one = member] { return !one.awaited; },
+                                     return_limit_of(member.part.plan()) + kPartEndLimit));
+  }
+}
+
+void PartVictims::check_all_serve() {
+  runtime::EventLoop& loop = system_.loop;
+  for (auto& [name, member] : members_) {
+    const Instant until = loop.now() + kLastProbeLimit + member.part.probe_time();
+    while (member.up && !member.part.serves() && loop.now() < until)
+      static_cast<void>(loop.run_until([] { return false; }, kLastProbeInterval));
+    if (!member.up || !member.part.serves())
+      system_.trouble("part " + name + " is down: start it again");
+  }
+}
+
+void PartVictims::end_all() {
+  for (auto& [name, member] : members_) system_.check(member.part.end(kPartEndLimit));
+}
+
+}  // namespace roulette::system

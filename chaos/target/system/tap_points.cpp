@@ -1,0 +1,181 @@
+// See tap_points.h.
+#include "chaos/target/system/tap_points.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "chaos/tap/standing_taps.h"
+#include "chaos/tap/tap_address.h"
+#include "chaos/target/system/system_check.h"
+#include "common/base/assert.h"
+
+namespace roulette::system {
+namespace {
+
+bool is_being_killed(const PartVictims::Member& member) {
+  return member.dying && member.killed && member.paused == 0;
+}
+
+}  // namespace
+
+TapHolder::Hooks TapPoints::hooks() {
+  const auto trouble = [this](const std::string& what) { system_.trouble(what); };
+  return {[this](const TapMessage& message) {
+            system_.observer->delivered(message);
+            system_.observer->record(message);
+          },
+          [this](std::int64_t number, const TapMessage& message) {
+            system_.observer->while_held(message, [&] { on_hit(number, message); });
+          },
+          [this](std::int64_t, const TapMessage& message) {
+            system_.observer->record(message);
+            system_.observer->recovered();
+            system_.ends->ended(victim_named(message.tap), {Instant{message.at_us}, {}, {}, {}});
+          },
+          trouble,
+          [this](pid_t pid) { parts_.on_guarded(pid); },
+          trouble};
+}
+
+Status TapPoints::start(const std::string& program, const chaos::Say& say) {
+  for (const chaos::TapPlan& tap : system_.plan.taps) {
+    const Result<std::string> control = tap_control(tap.listen);
+    const Result<bool> started =
+        !control ? control.error()
+                 : ensure_tap(program, tap.listen, tap.to, system_.log_of(tap.name));
+    if (!started) return started.error().with_context("tap " + tap.name);
+    if (*started) started_.insert(tap.listen);
+    auto held = TapHolder::hold(system_.loop, tap.name, *control, hooks());
+    if (!held) return held.error();
+    taps_[tap.name] = std::move(held).value();
+    say("tap " + tap.name + ": " + tap.listen + " to " + tap.to +
+        (*started ? "" : ", from an earlier run"));
+  }
+  return {};
+}
+
+void TapPoints::renew() {
+  for (const auto& [name, tap] : taps_) tap->renew();
+}
+
+void TapPoints::unguard(pid_t pid) {
+  if (can_guard()) taps_.begin()->second->unguard(pid);
+}
+
+void TapPoints::arm(const chaos::Victim& by, const chaos::Arm& arm) {
+  const auto point = chaos::parse_tap_point(arm.point);
+  ROULETTE_ASSERT(point && taps_.contains(by.name));  // a file that names another is refused
+  armed_[++last_number_] = {by.name, arm, *point};
+  if (system_.faults_allowed) send(last_number_);
+}
+
+void TapPoints::send_armed() {
+  for (const auto& [number, armed] : armed_) send(number);
+}
+
+void TapPoints::send(std::int64_t number) {
+  const Armed& armed = armed_.at(number);
+  taps_.at(armed.tap)->arm(number, armed.point.method, armed.point.answer,
+                           static_cast<std::int64_t>(armed.arm.passes));
+}
+
+void TapPoints::disarm(const chaos::Victim& by, std::uint32_t arm_id) {
+  std::erase_if(armed_, [&](const auto& one) {
+    if (one.second.arm.id != arm_id) return false;
+    taps_.at(by.name)->release(one.first);
+    return true;
+  });
+}
+
+void TapPoints::on_hit(std::int64_t number, TapMessage message) {
+  trace_sender(message);
+  system_.observer->record(message);
+  const chaos::Victim tap = victim_named(message.tap);
+  const auto armed = armed_.extract(number);
+  if (armed) {
+    const chaos::Arm& point = armed.mapped().arm;
+    if (system_.observer->is_worth_a_fault(message))
+      return system_.hits->hit(tap, {point.id, point.point, point.passes,
+                                     static_cast<std::uint64_t>(number), system_.loop.now()});
+    arm(tap, {point.id, point.point, 1});
+  }
+  taps_.at(message.tap)->release(number);
+}
+
+// Reading /proc keeps the loop from running, for long on a busy machine.
+void TapPoints::trace_sender(TapMessage& message) {
+  renew();
+  std::vector<RunningPart> running;
+  for (const auto& [name, member] : parts_.members()) {
+    const Result<Incarnation> found = member.part.find();
+    if (!found) continue;
+    const bool is_witness = system_.observer->is_witness_address(member.part.plan().ready);
+    if (found->process)
+      running.push_back({name, found->process->pid, is_witness});
+    else
+      untraceable_.insert(name);
+  }
+  trace_ = std::make_unique<SenderTrace>(taps_.at(message.tap)->route(), std::move(running));
+  message.sender = trace_->part();
+  renew();
+}
+
+chaos::Sender TapPoints::sender(const std::string& victim) const {
+  chaos::Sender found = trace_->relative_to(victim);
+  if (untraceable_.contains(victim)) found.relation = chaos::SenderRelation::Unknown;
+  return found;
+}
+
+// The part that would have sent the answer a moment later is being killed.
+bool TapPoints::kills_server_of(const std::string& tap) const {
+  const std::string& server = std::ranges::find(system_.plan.taps, tap, &chaos::TapPlan::name)->to;
+  const bool to_witness = system_.observer->is_witness_address(server);
+  return std::ranges::any_of(parts_.members(), [&](const auto& one) {
+    const PartVictims::Member& member = one.second;
+    const bool serves =
+        chaos::same_address(member.part.plan().ready, server) || (to_witness && member.is_witness);
+    return serves && is_being_killed(member);
+  });
+}
+
+void TapPoints::release(const chaos::Victim& by, const chaos::Hit& hit) {
+  const auto point = chaos::parse_tap_point(hit.point);
+  const bool lost = point && point->answer && kills_server_of(by.name);
+  const bool killed = std::ranges::any_of(
+      parts_.members(), [](const auto& one) { return is_being_killed(one.second); });
+  released_.push_back({by.name, static_cast<std::int64_t>(hit.sequence), lost, killed});
+  release_waiting();
+}
+
+void TapPoints::release_waiting() {
+  const auto is_dying = [](const auto& one) { return one.second.dying && one.second.killed; };
+  if (std::ranges::any_of(parts_.members(), is_dying)) return;
+  for (const auto& [tap, number, lost, killed] : std::exchange(released_, {})) {
+    TapHolder& holder = *taps_.at(tap);
+    lost     ? holder.lose(number)
+    : killed ? holder.release_after_kill(number)
+             : holder.release(number);
+  }
+}
+
+Status TapPoints::lose(const chaos::Victim& by, const chaos::Hit& hit) {
+  system_.observer->before_fault();
+  taps_.at(by.name)->lose(static_cast<std::int64_t>(hit.sequence));
+  return {};
+}
+
+void TapPoints::report_blind_spots(const chaos::Say& say) const {
+  for (const auto& [name, tap] : taps_) {
+    if (const std::string unseen = tap->blind_spots(); !unseen.empty()) say(unseen);
+  }
+}
+
+// Other taps stay: one of the user's programs may talk through them.
+void TapPoints::stop_own() {
+  for (const chaos::TapPlan& tap : system_.plan.taps) {
+    if (is_started_by_run(system_.plan, tap.to) && started_.erase(tap.listen) != 0)
+      system_.check(stop_tap(tap.listen));
+  }
+}
+
+}  // namespace roulette::system

@@ -1,0 +1,82 @@
+// The messages that pass the taps of a user's system, as kill points.
+//
+// Invariants: no message is held before faults are allowed. A message that was held for a kill or a
+// pause is released only after that fault has taken effect.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "chaos/tap/tap_holder.h"
+#include "chaos/target/senders.h"
+#include "chaos/target/system/part_victims.h"
+#include "chaos/target/system/sender.h"
+
+namespace roulette::system {
+
+class TapPoints final : public chaos::Points, public chaos::Senders {
+ public:
+  TapPoints(SystemState& system, PartVictims& parts) : system_(system), parts_(parts) {}
+
+  void arm(const chaos::Victim& by, const chaos::Arm& arm) override;
+  void disarm(const chaos::Victim& by, std::uint32_t arm_id) override;
+  void release(const chaos::Victim& by, const chaos::Hit& hit) override;
+  [[nodiscard]] Status lose(const chaos::Victim& by, const chaos::Hit& hit) override;
+
+  [[nodiscard]] chaos::Sender sender(const std::string& victim) const override;
+  [[nodiscard]] std::string blind_spots(const std::string& tap) const override {
+    return taps_.at(tap)->blind_spots();
+  }
+
+  // Starts each tap that no earlier run left, as a process of `program`, and takes its lease.
+  [[nodiscard]] Status start(const std::string& program, const chaos::Say& say);
+  // Faults are allowed now: sends the points that were armed before.
+  void send_armed();
+  // Renews the leases; for callers that keep the loop from running.
+  void renew();
+  // Lets released messages go on, unless a part is still being killed or paused.
+  void release_waiting();
+  // A tap resumes a guarded process when its lease ends.
+  [[nodiscard]] bool can_guard() const { return !taps_.empty(); }
+  void guard(const ProcessFacts& process) { taps_.begin()->second->guard(process); }
+  void unguard(pid_t pid);
+
+  void report_blind_spots(const chaos::Say& say) const;
+  void end_leases() { taps_.clear(); }
+  // Stops the taps that this run started in front of parts that it started.
+  void stop_own();
+
+ private:
+  // The engine arms a point again while its message is still held, so each arming has a number.
+  struct Armed {
+    std::string tap;
+    chaos::Arm arm;
+    chaos::TapPoint point;
+  };
+  struct Released {
+    std::string tap;
+    std::int64_t number;
+    bool lost, killed;
+  };
+  [[nodiscard]] TapHolder::Hooks hooks();
+  void send(std::int64_t number);
+  void on_hit(std::int64_t number, TapMessage message);
+  void trace_sender(TapMessage& message);
+  [[nodiscard]] bool kills_server_of(const std::string& tap) const;
+
+  SystemState& system_;
+  PartVictims& parts_;
+  std::map<std::string, std::unique_ptr<TapHolder>> taps_;
+  std::unique_ptr<SenderTrace> trace_;  // of the message that was held last
+  std::set<std::string> untraceable_;   // parts without a local process
+  std::set<std::string> started_;       // addresses of taps that no earlier run left
+  std::map<std::int64_t, Armed> armed_;
+  std::int64_t last_number_ = 0;
+  std::vector<Released> released_;  // for release_waiting()
+};
+
+}  // namespace roulette::system

@@ -1,0 +1,93 @@
+// The clients of a run: make keys, send operations, retry at the next endpoint, and keep their own
+// record.
+//
+// Invariants: a key is in the record before its first request leaves; the same key always carries
+// the same payload (but for declared `conflict` requests); latency counts from the intended start.
+// What an operation is, and how it is sent, only the workload knows.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "chaos/experiment/experiment.h"
+#include "chaos/workload/workload.h"
+#include "common/runtime/event_loop.h"
+
+namespace roulette::chaos {
+
+// What a client knows of one operation.
+struct OperationSeen {
+  std::string key;
+  bool acknowledged = false;
+  bool rejected = false;  // 4xx, or a business refusal: final
+  std::string state;      // the latest one answered
+  int status = 0;         // of the last answer to a create
+  std::string problem;
+  Instant sent{};
+  std::span<const std::string_view> states;  // the generator's
+  // Its state is this one or a later one.
+  [[nodiscard]] bool reached(std::string_view wanted) const;
+  [[nodiscard]] bool is_signed() const { return reached("signed"); }
+  [[nodiscard]] bool is_broadcast() const { return reached("broadcast"); }
+};
+
+struct LoadCounts {
+  std::uint64_t requested = 0;     // operations made (keys)
+  std::uint64_t acknowledged = 0;  // 2xx seen for the key
+  std::uint64_t rejected = 0;      // recorded business refusals
+  std::uint64_t open = 0;          // neither yet
+  std::uint64_t answers = 0;       // requests that got any HTTP answer
+  std::uint64_t errors = 0;        // no answer or 5xx
+  int last_status = 0;             // HTTP status of the newest answer; 0: none came
+  double p99_ms = 0;               // of the last acknowledgements, from the intended start
+};
+
+class Load {
+ public:
+  // `history_path` is history.ndjson (docs/RECORDS.md, section 2). `workload` has started. While it
+  // admits no new operation, a closed-loop client waits and the open loop skips its turn.
+  [[nodiscard]] static Result<std::unique_ptr<Load>> create(runtime::EventLoop& loop,
+                                                            const WorkloadPlan& plan,
+                                                            Workload& workload,
+                                                            const std::string& history_path);
+  template <class P>
+  static Result<std::unique_ptr<Load>> create(runtime::EventLoop& loop, const WorkloadPlan& plan,
+                                              std::uint64_t seed, P& payer, const std::string& path,
+                                              Duration retry);
+  ~Load();
+
+  void begin(Instant began);
+  // No new operations; open ones are retried until answered or drained.
+  void stop();
+  // Why the client's record could not be written any more; empty while it is whole. Nothing is
+  // asked after that, and no verdict can rest on it.
+  [[nodiscard]] const std::string& broken() const;
+  // Every key has a final answer.
+  [[nodiscard]] bool drained() const;
+  // Gives up on what is still open (it stays indeterminate) and closes the record.
+  void close();
+  // Asks for every key that never got an answer, by key, at any endpoint (`resolve`); `done` is
+  // called once.
+  void resolve(std::function<void()> done);
+
+  // One operation now, by hand, at this endpoint first; repeated like any other. Its number.
+  std::size_t request(std::size_t endpoint);
+  // Asks there for its state (`poll`), unless a question is still open. seen() follows.
+  void poll(std::size_t number, std::size_t endpoint);
+  [[nodiscard]] OperationSeen seen(std::size_t number) const;
+
+  [[nodiscard]] LoadCounts counts() const;
+  // Errors / requests of the last second, for stop conditions.
+  [[nodiscard]] double error_rate() const;
+
+ private:
+  struct State;
+  explicit Load(std::unique_ptr<State> state);
+  std::unique_ptr<Workload> owned_;
+  std::unique_ptr<State> state_;
+};
+
+}  // namespace roulette::chaos

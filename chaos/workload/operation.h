@@ -1,0 +1,70 @@
+// One operation of a workload, the generator that makes it and the client that sends it.
+//
+// Invariant: only the generator and the client interpret a payload or a result. The load (load.h)
+// decides when and where an operation is sent, and copies both into history.ndjson.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <span>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "chaos/experiment/prng.h"
+#include "common/base/result.h"
+
+namespace roulette::chaos {
+
+// Named values of a record. The names that the load itself writes to that record are reserved.
+using RecordFields = std::map<std::string, std::variant<std::string, std::int64_t>>;
+
+struct Operation {
+  std::string key;  // the idempotency key: the same for all attempts
+  RecordFields payload;
+};
+
+// What an answer means to the client. Unknown: the operation may have been carried out; ask again.
+enum class Told : std::uint8_t { Accepted, Refused, Unknown };
+
+struct Answer {
+  Told told = Told::Unknown;
+  int status = 0;         // HTTP
+  std::string id, state;  // assigned by the service; may be empty
+  std::string problem;    // the service's error text
+  RecordFields result;
+};
+
+class Generator {
+ public:
+  virtual ~Generator() = default;
+  // The payload of operation `number`, counted from 1. All randomness comes from `prng`.
+  [[nodiscard]] virtual RecordFields next(std::uint64_t number, Prng& prng) = 0;
+  // The payload with which a client without idempotency keys repeats an unanswered operation.
+  [[nodiscard]] virtual RecordFields repeated(std::uint64_t number,
+                                              const RecordFields& payload) = 0;
+  // A different payload, which the service must refuse under the key of `payload`.
+  [[nodiscard]] virtual RecordFields conflicting(const RecordFields& payload) = 0;
+  // The states that an accepted operation passes, in order. They have static storage.
+  [[nodiscard]] virtual std::span<const std::string_view> states() const { return {}; }
+};
+
+// Each call sends one request, and `done` is called once, from the loop.
+class Client {
+ public:
+  using Answered = std::function<void(const Result<Answer>&)>;  // an error: no answer came
+  virtual ~Client() = default;
+  // Names of the endpoints, each of which serves all operations. At least one.
+  [[nodiscard]] virtual const std::vector<std::string>& endpoints() const = 0;
+  // The `client` record of the history, where requests are signed; otherwise empty.
+  [[nodiscard]] virtual RecordFields identity() const { return {}; }
+  virtual void submit(std::size_t endpoint, const Operation& operation, Answered done) = 0;
+  // Asks for the state of an operation by its id or, while `id` is empty, by its key.
+  virtual void query(std::size_t endpoint, const std::string& key, const std::string& id,
+                     Answered done) = 0;
+};
+
+}  // namespace roulette::chaos

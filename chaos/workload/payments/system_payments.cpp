@@ -1,0 +1,287 @@
+// See system_payments.h.
+#include "chaos/workload/payments/system_payments.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <optional>
+#include <utility>
+
+#include "chaos/target/system/readiness.h"
+#include "chaos/target/system/system_check.h"
+#include "chaos/target/system/system_subject.h"
+#include "chaos/text/quoted_output.h"
+#include "chaos/text/secret_text.h"
+#include "chaos/workload/payments/block_hold.h"
+#include "chaos/workload/payments/http_payer.h"
+#include "chaos/workload/payments/open_orders.h"
+#include "chaos/workload/payments/payment_messages.h"
+#include "chaos/workload/payments/recorder.h"
+#include "chaos/workload/payments/regtest_chain.h"
+#include "chaos/workload/payments/which_node.h"
+
+namespace roulette::system {
+namespace {
+
+constexpr Duration kStatesLimit = seconds(60);
+constexpr Duration kChainLimit = seconds(60);
+constexpr Duration kOrderLook = milliseconds(100);
+constexpr Duration kAskAgain = seconds(1);             // about orders that are still open
+constexpr Duration kLongestPause = milliseconds(250);  // the resolution of a measured outage
+constexpr Duration kSeenLimit = seconds(8);            // for the node to report what it holds
+constexpr Duration kConnectLimit = seconds(2);
+
+class SystemPayments final : public chaos::Workload, public FaultObserver {
+ public:
+  // The user's service remembers whom it has paid, so each run of a file has a seed of its own.
+  SystemPayments(runtime::EventLoop& loop, SystemSubject& system,
+                 const chaos::Experiment& experiment, const std::string& run_dir,
+                 std::unique_ptr<Recorder> recorder)
+      : loop_(loop),
+        system_(system),
+        experiment_(experiment),
+        seed_(experiment.seed ^ std::hash<std::string>()(run_dir)),
+        recorder_(std::move(recorder)) {}
+
+  // ---- Workload
+  Status start(const chaos::Say& say) override;
+  void begin() override {
+    chain_->mine_steadily();
+    gate_.arm(loop_.now() + kOrderLook);
+  }
+  chaos::Generator& generator() override { return *generator_; }
+  chaos::Client& client() override { return *payer_; }
+  std::uint64_t seed() const override { return seed_; }
+  Duration longest_retry() const override { return kLongestPause; }
+  bool admit() override { return hold_->admit_order(); }
+  Duration suspended_since(Instant since) const override { return hold_->held_since(since); }
+  std::optional<std::string> hopeless(bool rejecting) override {
+    return orders_->hopeless(rejecting);
+  }
+  chaos::WorkloadLabels labels() const override { return chaos::kPaymentLabels; }
+  void ask_complete(std::function<void(Result<bool>)> done) override;
+  Duration completion_limit() const override { return orders_->longest_wait() + kPartEndLimit; }
+  Status last_questions(const chaos::Say& say) override;
+  Status export_records(const chaos::Say& say) override;
+
+  // ---- FaultObserver
+  bool is_witness_address(const std::string& address) const override {
+    return is_place_of(plan_.chain, address);
+  }
+  bool is_witness(const Part& part) const override;
+  std::string why_no_faults() const override { return "no payment reached this chain"; }
+  void before_fault() override;
+  void before_witness_ends(const std::string& part) override;
+  void after_signal() override { chain_->mine_on(); }
+  void recovered() override { orders_->recovered(); }
+  void record(const TapMessage& message) override { recorder_->message(message); }
+  void delivered(const TapMessage& message) override { messages_.delivered(message.txid); }
+  void while_held(const TapMessage& message, const std::function<void()>& handle) override;
+  bool is_worth_a_fault(const TapMessage& message) override {
+    return messages_.is_worth_a_fault(message.txid, payer_->asked(), *chain_, hold_->enabled(),
+                                      renew_taps_);
+  }
+
+ private:
+  bool is_in_block(const Order& order) const { return chain_->arrived(order.address) > 0; }
+  void watch_orders();
+  void look_for_payment();
+  void follow_recent_orders();
+  bool ask_open(const std::vector<Order>& open);
+
+  runtime::EventLoop& loop_;
+  SystemSubject& system_;
+  const chaos::Experiment experiment_;
+  const chaos::SystemPlan& plan_ = *experiment_.system;
+  const std::uint64_t seed_;
+  const std::function<void()> renew_taps_ = [this] { system_.renew_taps(); };
+  std::unique_ptr<Recorder> recorder_;
+  std::unique_ptr<RegtestChain> chain_;  // these five exist once it has started
+  std::unique_ptr<HttpPayer> payer_;
+  std::optional<chaos::PaymentGenerator> generator_;
+  std::optional<BlockHold> hold_;
+  std::optional<OpenOrders> orders_;
+  PaymentMessages messages_;
+  std::uint64_t faults_ = 0;
+  runtime::Timer gate_{loop_, [this] { look_for_payment(); }};
+  runtime::Timer recent_{loop_, [this] { follow_recent_orders(); }};
+  Instant next_question_;
+  bool asking_ = false, asked_all_ = false, recorded_ = false;
+};
+
+Status SystemPayments::start(const chaos::Say& say) {
+  Result<std::unique_ptr<RegtestChain>> chain = RegtestChain::open(plan_.chain, kSystemStartLimit);
+  if (!chain) return chain.error();
+  chain_ = std::move(chain).value();
+  say("chain: regtest at " + chaos::without_secrets(plan_.chain.rpc) + ", block " +
+      std::to_string(chain_->start().height));
+  // Only now: a request may need the node's cookie, which it writes after it has opened its port.
+  Result<std::unique_ptr<HttpPayer>> payer = HttpPayer::create(loop_, plan_.payment);
+  if (!payer) return payer.error();
+  payer_ = std::move(payer).value();
+  generator_.emplace(experiment_.workload, seed_, payer_->accounts());
+  watch_orders();
+  return {};
+}
+
+void SystemPayments::watch_orders() {
+  Duration recovery_delay{};  // the longest that the run itself waits before it restores a part
+  for (const chaos::FaultRule& rule : experiment_.faults)
+    recovery_delay = std::max(recovery_delay, milliseconds(rule.recover.after_ms));
+  const auto part_is_down = [this] { return system_.standing().up < system_.standing().all; };
+  hold_.emplace(loop_, seconds(plan_.chain.hold_blocks_s),
+                recovery_delay + system_.return_limit() + kPartEndLimit,
+                BlockHold::Hooks{[this] { chain_->hold(kSeenLimit, renew_taps_); },
+                                 [this] { chain_->resume(); }, [this] { return chain_->height(); },
+                                 part_is_down});
+  orders_.emplace(
+      plan_, OpenOrders::View{[this] { return loop_.now(); },
+                              [this](Instant since) { return hold_->held_since(since); },
+                              [this]() -> const std::vector<Order>& { return payer_->asked(); },
+                              [this]() -> const std::vector<Order>& { return payer_->accepted(); },
+                              [this](const Order& order) { return is_in_block(order); }});
+}
+
+void SystemPayments::look_for_payment() {
+  if (std::ranges::any_of(payer_->accepted(),
+                          [this](const Order& one) { return is_in_block(one); }))
+    return system_.allow_faults();
+  gate_.arm(loop_.now() + kOrderLook);
+}
+
+// By its address, or by its program.
+bool SystemPayments::is_witness(const Part& part) const {
+  if (is_witness_address(part.plan().ready)) return true;
+  const std::optional<ProcessFacts> found = part.local_process();
+  return found && runs_bitcoin(*found);
+}
+
+void SystemPayments::before_fault() {
+  hold_->begin();
+  if (++faults_ == 1) recent_.arm(loop_.now() + kOrderLook);
+}
+
+// A network would have heard of the newest payments; a node alone forgets them.
+void SystemPayments::before_witness_ends(const std::string& part) {
+  if (chain_->see_all(kSeenLimit, renew_taps_)) return;
+  const std::string why = chain_->trouble();
+  system_.trouble("part " + part + " did not tell which payments it held when it was struck" +
+                  (why.empty() ? "" : ": " + why));
+}
+
+void SystemPayments::while_held(const TapMessage& message, const std::function<void()>& handle) {
+  const bool stops_mining = hold_->enabled() && !hold_->active();
+  if (stops_mining) chain_->hold(kSeenLimit, renew_taps_);
+  const std::uint64_t faults_before = faults_;
+  handle();
+  if (faults_ == faults_before) delivered(message);
+  if (stops_mining && !hold_->active()) chain_->resume();  // no fault was injected
+}
+
+// A service may report an order as failed for a while after a crash, and pay it all the same.
+void SystemPayments::follow_recent_orders() {
+  ask_open(orders_->recent());
+  recent_.arm(loop_.now() + kOrderLook);
+}
+
+void SystemPayments::ask_complete(std::function<void(Result<bool>)> done) {
+  recent_.cancel();
+  const OpenOrders::Look look = orders_->look();
+  if (!look.gave_up.empty()) system_.trouble(look.gave_up);
+  // The first round asks about every order: one without an answer may be open at the service.
+  if (!look.over && ask_open(asked_all_ ? look.open : payer_->asked())) asked_all_ = true;
+  const bool over = look.over && !hold_->active();
+  loop_.post([over, done = std::move(done)] { done(over); });
+}
+
+// False where it is too early for the next round.
+bool SystemPayments::ask_open(const std::vector<Order>& open) {
+  if (open.empty() || asking_ || loop_.now() < next_question_) return false;
+  asking_ = true;
+  payer_->ask_states(
+      open,
+      [this](const StatusAnswer& answer) {
+        if (!recorded_ && orders_->heard(answer)) recorder_->status(answer);
+      },
+      [this] {
+        asking_ = false;
+        next_question_ = loop_.now() + kAskAgain;
+      });
+  return true;
+}
+
+Status SystemPayments::last_questions(const chaos::Say& say) {
+  say("asking the service how each payment stands");
+  const auto done = std::make_shared<bool>(false);  // answers may come when nobody waits any more
+  payer_->ask_states(
+      payer_->asked(),
+      [this](const StatusAnswer& answer) {
+        if (!recorded_) recorder_->status(answer);
+      },
+      [done] { *done = true; });
+  if (loop_.run_until([done] { return *done; }, kStatesLimit)) return {};
+  return Error{ErrorKind::Network, "the service did not tell the state of every payment"};
+}
+
+Status SystemPayments::export_records(const chaos::Say& say) {
+  say("exporting the chain");
+  std::vector<Hold> holds = hold_->finish();
+  Result<Chain> chain = chain_->finish(plan_.chain.confirmations, kChainLimit);
+  recorded_ = true;
+  gate_.cancel();
+  recent_.cancel();
+  if (chain_->lost_blocks()) {
+    system_.trouble(
+        "the node forgot blocks, so its wallet may hold payments that the chain lacks: if a "
+        "part is that node, give it the address of chain/rpc as its `ready`");
+  }
+  if (!chain) return chain.error();
+  chain->holds = std::move(holds);
+  return recorder_->close(*chain, loop_.now().us);
+}
+
+Checked check_payments(runtime::EventLoop& loop, const chaos::SystemPlan& plan) {
+  // A secret may be written by a part at its start.
+  if (const auto payer = HttpPayer::create(loop, plan.payment); !payer)
+    return unless_started(plan, payer.error());
+  const std::string& url = plan.payment.request.url;
+  const Status open = probe_tcp(chaos::address_of_url(url), kConnectLimit);
+  if (open || unless_started(plan, open.error())) return "asked for at " + quoted_command({url});
+  return open.error();
+}
+
+Checked check_chain(runtime::EventLoop& /*loop*/, const chaos::SystemPlan& plan) {
+  if (is_started_by_run(plan, chaos::address_of_url(plan.chain.rpc)))
+    return quoted_command({plan.chain.rpc}) + ", of a part that would be started";
+  const auto chain = RegtestChain::open(plan.chain, {});
+  if (!chain) return chain.error();
+  return "regtest at " + quoted_command({plan.chain.rpc}) + ", block " +
+         std::to_string((*chain)->start().height);
+}
+
+}  // namespace
+
+Result<chaos::UnderTest> make_payment_system(runtime::EventLoop& loop,
+                                             const chaos::Experiment& experiment,
+                                             const std::string& run_dir) {
+  std::error_code error;
+  const std::string program = std::filesystem::read_symlink("/proc/self/exe", error).string();
+  if (error) return Error{ErrorKind::Preflight, "/proc/self/exe: " + error.message()};
+  Result<std::unique_ptr<Recorder>> recorder = Recorder::create(run_dir);
+  if (!recorder) return Error{ErrorKind::Preflight, recorder.error().message};
+  auto system =
+      std::make_unique<SystemSubject>(loop, with_part_signals(experiment), run_dir, program);
+  auto payments = std::make_unique<SystemPayments>(loop, *system, experiment, run_dir,
+                                                   std::move(recorder).value());
+  system->observe(*payments);
+  return chaos::UnderTest{std::move(system), std::move(payments)};
+}
+
+Status describe_payment_system(const chaos::SystemPlan& plan, const chaos::Say& say) {
+  return check_system(plan, {{"payments", check_payments}, {"chain", check_chain}}, say);
+}
+
+Status describe_system(const chaos::SystemPlan& plan, const chaos::Say& say) {
+  return describe_payment_system(plan, say);
+}
+
+}  // namespace roulette::system

@@ -1,0 +1,23 @@
+// The payment workload on a user's own system: its API is asked for payments, and a regtest chain
+// shows who was paid.
+//
+// Invariant: faults are allowed only once a payment is in a block of the judged chain, because the
+// file's chain may not be the one that the service uses.
+#pragma once
+
+#include <string>
+
+#include "chaos/experiment/experiment.h"
+#include "chaos/workload/workload.h"
+#include "common/runtime/event_loop.h"
+
+namespace roulette::system {
+
+// Creates the record files in `run_dir`; starts nothing.
+[[nodiscard]] Result<chaos::UnderTest> make_payment_system(runtime::EventLoop& loop,
+                                                           const chaos::Experiment& experiment,
+                                                           const std::string& run_dir);
+// check_system() with the payment API and the chain.
+[[nodiscard]] Status describe_payment_system(const chaos::SystemPlan& plan, const chaos::Say& say);
+
+}  // namespace roulette::system
