@@ -46,6 +46,7 @@ Result<RunEnd> Run::execute() {
 // Nothing of a file that was not allowed is executed, and no approval is used up by a disk that is
 // full.
 Status Run::prepare() {
+  if (e_.text.empty()) return {};  // rules are read from the file
   Result<RunRules> rules = run_rules(e_);
   if (!rules) return rules.error();
   kpi_rules_ = std::move(rules->kpis);

@@ -12,8 +12,10 @@
 #include <unistd.h>
 #include <nlohmann/json.hpp>
 
+#include "chaos/stats/quantile.h"
 #include "common/base/assert.h"
 #include "common/base/bytes.h"
+#include "common/runtime/descriptor.h"
 
 namespace roulette::chaos {
 namespace {
@@ -81,7 +83,7 @@ struct Load::State {
   const std::size_t endpoints = service.endpoints().size();
   const Duration longest_retry = workload.longest_retry();
   Prng prng{workload.seed() ^ 0x6c6f6164ULL};
-  int history_fd = -1;
+  runtime::Descriptor history;
   std::string history_path, broken;
   std::deque<Tracked> operations;  // stable addresses
   std::vector<std::unique_ptr<runtime::Timer>> client_timers;
@@ -100,22 +102,19 @@ struct Load::State {
 
   State(runtime::EventLoop& l, const WorkloadPlan& p, Workload& w)
       : loop(l), plan(p), workload(w) {}
-  ~State() {
-    if (history_fd >= 0) ::close(history_fd);
-  }
 
   // One line, one write(2), before what it tells of is done.
   void record(const json& line) {
     const std::string text = line.dump() + "\n";
-    if (history_fd < 0) return;
+    if (!history) return;
     errno = 0;
-    const ssize_t written = write(history_fd, text.data(), text.size());
+    const ssize_t written = write(history.get(), text.data(), text.size());
     if (written == static_cast<ssize_t>(text.size())) return;
     // A client record with holes would make every later judgement void: nothing is written behind
     // the hole, so the record has no end, and nothing new is asked.
     broken = history_path + " cannot be written: " +
              (written >= 0 ? "the disk took a part of a line" : strerror(errno));
-    ::close(std::exchange(history_fd, -1));
+    history = runtime::Descriptor();
     stopping = true;
   }
 
@@ -349,11 +348,9 @@ Result<std::unique_ptr<Load>> Load::create(runtime::EventLoop& loop, const Workl
                                            Workload& workload, const std::string& history_path) {
   auto state = std::make_unique<State>(loop, plan, workload);
   state->history_path = history_path;
-  state->history_fd =
-      open(history_path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_APPEND | O_CLOEXEC, 0600);
-  if (state->history_fd < 0) {
-    return Error{ErrorKind::Io, history_path + ": " + strerror(errno)};
-  }
+  state->history = runtime::Descriptor(
+      open(history_path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_APPEND | O_CLOEXEC, 0600));
+  if (!state->history) return Error{ErrorKind::Io, history_path + ": " + strerror(errno)};
   state->record({{"format", "roulette-history"}, {"version", 2}});
   if (const RecordFields identity = state->service.identity(); !identity.empty())
     state->record(with_fields({{"type", "client"}}, identity));
@@ -452,9 +449,9 @@ const std::string& Load::broken() const {
 
 LoadCounts Load::counts() const {
   LoadCounts out = state_->counts;
-  std::vector<double> sorted(state_->latencies_ms.begin(), state_->latencies_ms.end());
-  std::sort(sorted.begin(), sorted.end());
-  if (!sorted.empty()) out.p99_ms = sorted[std::min(sorted.size() - 1, sorted.size() * 99 / 100)];
+  const std::deque<double>& latencies = state_->latencies_ms;
+  out.p99_ms =
+      stats::quantile<double>({latencies.begin(), latencies.end()}, 0.99, stats::Tie::Upper);
   return out;
 }
 

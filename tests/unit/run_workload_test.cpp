@@ -195,7 +195,7 @@ TEST_CASE("a script that fails leaves no verdict, and its subject is ended") {
   run.outcome = Error{ErrorKind::Preflight, "too slow"};
   const Result<RunEnd> end = run.execute();
   REQUIRE_FALSE(end.ok());
-  CHECK(end.error().message.starts_with("the calculator did not start: too slow"));
+  REQUIRE(end.error().message.starts_with("the calculator did not start: too slow"));
   CHECK(run.steps.back() == "abandoned");
   CHECK_FALSE(std::filesystem::exists(run.run_dir + "/verdict.json"));
 }

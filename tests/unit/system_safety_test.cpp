@@ -31,8 +31,6 @@ namespace fs = std::filesystem;
 
 namespace {
 
-constexpr Duration kPatience = seconds(60);
-
 // A node that says which network it is on, and is asked for nothing else before that is known.
 struct Node {
   explicit Node(const std::string& network) {

@@ -8,4 +8,4 @@ target_link_libraries(roulette_chaos_cluster PUBLIC roulette_chaos_experiment ro
   roulette_chaos_process roulette_chaos_run_folder roulette_chaos_signing roulette_chaos_target
   roulette_runtime roulette_etcd roulette_group_file
   PRIVATE roulette_crypto roulette_bitcoin roulette_wire nlohmann_json::nlohmann_json
-  OpenSSL::Crypto Threads::Threads)
+  roulette_chaos_stats OpenSSL::Crypto Threads::Threads)

@@ -1,7 +1,5 @@
 // Finding the programs of a run: see Binaries in cluster.h.
-#include <array>
 #include <cctype>
-#include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -10,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/process/own_files.h"
+#include "chaos/process/program_answer.h"
 #include "chaos/target/cluster/cluster.h"
 #include "chaos/target/cluster/remote_etcd.h"
 #include "common/crypto/schemes.h"
@@ -24,22 +23,6 @@ using nlohmann::json;
 bool runnable(const fs::path& path) {
   return access(path.c_str(), X_OK) == 0 && fs::is_regular_file(path);
 }
-
-}  // namespace
-
-std::optional<fs::path> find_on_path(const std::string& program) {
-  std::string rest = runtime::environment_value("PATH").value_or("");
-  while (!rest.empty()) {
-    const auto colon = rest.find(':');
-    const fs::path candidate = fs::path(rest.substr(0, colon)) / program;
-    if (runnable(candidate)) return candidate;
-    if (colon == std::string::npos) break;
-    rest = rest.substr(colon + 1);
-  }
-  return std::nullopt;
-}
-
-namespace {
 
 // A program of the manifest as argv prefix: through its own loader where it needs another libc.
 std::optional<std::vector<std::string>> from_manifest(const fs::path& deps,
@@ -63,21 +46,10 @@ Error missing(const std::string& program, const std::string& remedy) {
   return Error{ErrorKind::Preflight, program + " was not found: " + remedy};
 }
 
-std::string quoted(const std::string& word) {
-  std::string out = "'";
-  for (const char c : word) out += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return out + "'";
-}
-
 // The first line of what it says when it is asked for its version, errors too.
-std::string first_words(const std::vector<std::string>& argv) {
-  std::string command = "timeout 10";
-  for (const std::string& word : argv) command += " " + quoted(word);
-  std::FILE* pipe = popen((command + " --version </dev/null 2>&1").c_str(), "re");
-  if (pipe == nullptr) return "";
-  std::array<char, 256> line{};
-  std::string out = std::fgets(line.data(), line.size(), pipe) == nullptr ? "" : line.data();
-  pclose(pipe);
+std::string first_words(std::vector<std::string> argv) {
+  argv.emplace_back("--version");
+  std::string out = system::program_output(argv, seconds(10), system::Stderr::Keep).first_line();
   while (!out.empty() && std::isspace(static_cast<unsigned char>(out.back())) != 0) out.pop_back();
   return out;
 }
@@ -97,7 +69,8 @@ Result<std::vector<std::string>> named_program(const std::string& program,
                                                const std::string& flag) {
   const bool name = configured.find('/') == std::string::npos && !fs::exists(configured);
   const fs::path path =
-      name ? find_on_path(configured).value_or(fs::path(configured)) : fs::path(configured);
+      name ? system::program_on_path(configured).value_or(fs::path(configured))
+           : fs::path(configured);
   const std::string given = "'" + configured + "' (given by " + flag + ") ";
   if (!runnable(path)) return missing(program, given + "is not an executable file");
   const std::vector<std::string> plain{fs::absolute(path).lexically_normal().string()};
@@ -122,7 +95,8 @@ Result<std::vector<std::string>> outside_program(const std::string& program,
     return std::vector<std::string>{beside.string()};
   for (const fs::path& deps : deps_folders())
     if (const auto found = from_manifest(deps, program)) return *found;
-  if (const auto found = find_on_path(program)) return std::vector<std::string>{found->string()};
+  if (const auto found = system::program_on_path(program))
+    return std::vector<std::string>{found->string()};
   return missing(program,
                  "`roulette setup` fetches it; or put it on PATH, or name it with " + flag);
 }
@@ -137,6 +111,10 @@ Result<std::string> own_program(const std::string& program) {
 
 Result<std::vector<std::string>> find_bitcoind(const std::string& configured) {
   return outside_program("bitcoind", configured, "--bitcoind");
+}
+
+std::optional<fs::path> find_on_path(const std::string& program) {
+  return system::program_on_path(program);
 }
 
 Result<Binaries> find_binaries(const BinaryOptions& options, bool want_node) {
@@ -173,7 +151,6 @@ Result<Binaries> find_binaries(const BinaryOptions& options, bool want_node) {
   const auto bitcoind = find_bitcoind(options.bitcoind);
   if (!bitcoind) return bitcoind.error();
   out.bitcoind = *bitcoind;
-  if (const auto cli = outside_program("bitcoin-cli", "", "PATH")) out.bitcoin_cli = *cli;
   return out;
 }
 

@@ -8,8 +8,8 @@
 
 #include <algorithm>
 
+#include "chaos/process/program_answer.h"
 #include "chaos/process/spawner.h"
-#include "chaos/target/cluster/cluster_folder.h"
 
 namespace roulette::chaos {
 namespace {
@@ -80,10 +80,11 @@ Status run_ceremony(const std::vector<CeremonyProcess>& processes, const crypto:
   }
   while (!children.none()) {
     const auto ended = children.wait(kLimitMs);
-    if (!ended) return failed(*who.front(), "does not end: " + last_line(who.front()->output));
+    if (!ended)
+      return failed(*who.front(), "does not end: " + system::last_error_line(who.front()->output));
     const CeremonyProcess& process = *who[ended->which];
     if (!WIFEXITED(ended->status) || WEXITSTATUS(ended->status) != 0)
-      return failed(process, last_line(process.output));
+      return failed(process, system::last_error_line(process.output));
     who.erase(who.begin() + static_cast<std::ptrdiff_t>(ended->which));
   }
   return {};

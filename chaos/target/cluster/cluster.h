@@ -36,7 +36,6 @@ struct Binaries {
   std::string signer, coordinator, ledger, etcd;
   EtcdAccess remote_etcd;  // then `etcd` is empty
   std::vector<std::string> bitcoind;  // argv prefix: loader and library path where needed
-  std::vector<std::string> bitcoin_cli;
   std::string pkcs11;  // a PKCS#11 module, for keys in tokens: SoftHSM's; empty: not found
   std::string faulty_token;  // the module before it that fails as it is told; empty: not found
   std::string guest_signer;  // somebody else's program, run as the last signer; empty: none

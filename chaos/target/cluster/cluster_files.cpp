@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/target/cluster/ceremony.h"
+#include "chaos/target/cluster/cluster_folder.h"
 #include "chaos/target/cluster/export.h"
 #include "chaos/target/cluster/guest_signer.h"
 #include "chaos/target/cluster/token_command.h"
@@ -301,9 +302,7 @@ class Maker {
 
   Status add_daemon(const ProcessName& name, const std::string& program, const json& config) {
     const fs::path file = out_.work / name.text() / "config.json";
-    const std::string body = config.dump(2) + "\n";
-    if (const Status status = runtime::write_file_durably(file, as_bytes(body)); !status)
-      return status;
+    if (const Status status = write_json(file, config); !status) return status;
     ProcessSpec spec = base_spec(name, {program, "--config", file.string()});
     spec.control = true;
     out_.specs.push_back(spec);
@@ -351,9 +350,7 @@ class Maker {
     make_guest_config(config, out_.secrets, name);
     if (const Status status = give_clients(name, config); !status) return status;
     const fs::path file = out_.work / name.text() / "config.json";
-    const std::string body = config.dump(2) + "\n";
-    if (const Status status = runtime::write_file_durably(file, as_bytes(body)); !status)
-      return status;
+    if (const Status status = write_json(file, config); !status) return status;
     ProcessSpec spec = base_spec(name, guest_command(binaries_.guest_signer, "", file));
     spec.environment[0] = guest_path();
     if (spec.disk) spec.disk->loses_names = spec.disk->confined = true;
@@ -451,9 +448,7 @@ class Maker {
     config["folder"] = (out_.work / name.text()).string();
     config["share_key"] = share_key_file(name).string();
     const fs::path file = out_.secrets / (name.text() + ".sealing.json");
-    const std::string body = config.dump(2) + "\n";
-    if (const Status status = runtime::write_file_durably(file, as_bytes(body)); !status)
-      return status;
+    if (const Status status = write_json(file, config); !status) return status;
     const Status moved = run_to_file(
         "the share of " + name.text(),
         with_token(name, {binaries_.signer, "seal-into-token", "--config", file.string(),
@@ -532,9 +527,7 @@ class Maker {
     json config = coordinator_config(0);
     config["members"] = members_file().string();
     const fs::path file = out_.work / carrier.text() / "ceremony.json";
-    if (const Status status = runtime::write_file_durably(file, as_bytes(config.dump(2) + "\n"));
-        !status)
-      return status;
+    if (const Status status = write_json(file, config); !status) return status;
     processes.push_back({carrier.text(),
                          {binaries_.coordinator, "ceremony", "--config", file.string()},
                          out_.work / carrier.text() / "ceremony.log"});

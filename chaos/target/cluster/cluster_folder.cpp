@@ -1,24 +1,12 @@
 // See cluster_folder.h.
 #include "chaos/target/cluster/cluster_folder.h"
 
-#include <cstdlib>
-#include <fstream>
-
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos {
-namespace {
 
 namespace fs = std::filesystem;
 using nlohmann::json;
-
-std::string quoted(const std::string& word) {
-  std::string out = "'";
-  for (const char c : word) out += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return out + "'";
-}
-
-}  // namespace
 
 fs::path work_of(const std::string& run_dir) {
   std::error_code failed;
@@ -56,27 +44,6 @@ json parsed_lines(const std::vector<std::string>& lines) {
   json out = json::array();
   for (const std::string& line : lines) out.push_back(json::parse(line, nullptr, false));
   return out;
-}
-
-std::string last_line(const fs::path& file) {
-  std::ifstream in(file);
-  std::string line, last = "no reason given";
-  while (std::getline(in, line))
-    if (!line.empty()) last = line;
-  return last;
-}
-
-Status run_into(const std::vector<std::string>& argv, const fs::path& out) {
-  std::string command;
-  for (const std::string& word : argv) command += quoted(word) + " ";
-  const fs::path errors = out.string() + ".stderr";
-  command += "> " + quoted(out.string()) + " 2> " + quoted(errors.string());
-  if (std::system(command.c_str()) == 0) {
-    std::error_code ignored;
-    fs::remove(errors, ignored);
-    return {};
-  }
-  return Error{ErrorKind::Preflight, last_line(errors)};
 }
 
 }  // namespace roulette::chaos

@@ -12,6 +12,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/process/program_answer.h"
 #include "common/base/result.h"
 
 namespace roulette::chaos {
@@ -36,11 +37,6 @@ inline constexpr std::size_t kMostConfigBytes = 1 << 20;
 // Each line one value: what several commands said, as one array.
 [[nodiscard]] nlohmann::json parsed_lines(const std::vector<std::string>& lines);
 
-// What a program that failed said last.
-[[nodiscard]] std::string last_line(const std::filesystem::path& file);
-
-// Runs a command with its output in a file; an error carries its last words.
-[[nodiscard]] Status run_into(const std::vector<std::string>& argv,
-                              const std::filesystem::path& out);
+using system::run_into;
 
 }  // namespace roulette::chaos

@@ -1,11 +1,8 @@
 // What a run ran on: see environment.h.
 #include "chaos/target/cluster/environment.h"
 
-#include <algorithm>
 #include <array>
-#include <cstdio>
 #include <filesystem>
-#include <fstream>
 #include <thread>
 
 #include <fcntl.h>
@@ -14,8 +11,11 @@
 #include <unistd.h>
 #include <nlohmann/json.hpp>
 
+#include "chaos/process/program_answer.h"
+#include "chaos/stats/quantile.h"
 #include "chaos/target/cluster/node_version.h"
 #include "common/crypto/hash.h"
+#include "common/runtime/clock.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/planted_bug.h"
 
@@ -26,12 +26,7 @@ using nlohmann::json;
 
 constexpr std::size_t kMaxProgramBytes = 256u << 20;
 constexpr int kCommits = 50;
-
-std::string quoted(const std::string& word) {
-  std::string out = "'";
-  for (const char c : word) out += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return out + "'";
-}
+constexpr Duration kVersionLimit = seconds(60);
 
 json program(const std::vector<std::string>& argv) {
   if (argv.empty()) return nullptr;
@@ -51,12 +46,6 @@ json etcd_program(const Binaries& binaries) {
   return {{"path", members}, {"version", "run by the user"}, {"sha256", nullptr}};
 }
 
-std::int64_t now_us() {
-  timespec now{};
-  clock_gettime(CLOCK_MONOTONIC, &now);
-  return now.tv_sec * 1'000'000 + now.tv_nsec / 1000;
-}
-
 json machine(const std::string& folder) {
   utsname kernel{};
   uname(&kernel);
@@ -69,19 +58,10 @@ json machine(const std::string& folder) {
 
 }  // namespace
 
-std::string version_line(const std::vector<std::string>& argv) {
-  std::string command;
-  for (const std::string& word : argv) command += quoted(word) + " ";
-  FILE* pipe = popen((command + "--version 2>/dev/null").c_str(), "re");
-  if (pipe == nullptr) return "";
-  std::array<char, 256> line{};
-  const char* read = std::fgets(line.data(), line.size(), pipe);
-  std::string text = read == nullptr ? "" : read;
-  while (std::fgets(line.data(), line.size(), pipe) != nullptr) {
-  }
-  if (pclose(pipe) != 0) return "";
-  while (!text.empty() && (text.back() == '\n' || text.back() == '\r')) text.pop_back();
-  return text;
+std::string version_line(std::vector<std::string> argv) {
+  argv.emplace_back("--version");
+  const auto said = system::program_output(argv, kVersionLimit, system::Stderr::Discard);
+  return said.succeeded() ? said.first_line() : "";
 }
 
 Status check_node_version(const std::string& configured) {
@@ -101,17 +81,16 @@ std::optional<std::int64_t> fdatasync_p50_us(const std::string& folder) {
   std::vector<std::int64_t> times;
   const std::array<char, 512> block{};
   for (int i = 0; i < kCommits; ++i) {
-    const std::int64_t begin = now_us();
+    const std::int64_t begin = runtime::monotonic_us();
     if (pwrite(fd, block.data(), block.size(), 0) != static_cast<ssize_t>(block.size()) ||
         fdatasync(fd) != 0)
       break;
-    times.push_back(now_us() - begin);
+    times.push_back(runtime::monotonic_us() - begin);
   }
   close(fd);
   unlink(path.c_str());
   if (times.size() != kCommits) return std::nullopt;
-  std::sort(times.begin(), times.end());
-  return times[times.size() / 2];
+  return stats::quantile(times, 0.5, stats::Tie::Upper);
 }
 
 std::string machine_json(const std::string& folder) {

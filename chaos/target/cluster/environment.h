@@ -18,7 +18,7 @@ namespace roulette::chaos {
 // cannot be written.
 [[nodiscard]] std::optional<std::int64_t> fdatasync_p50_us(const std::string& folder);
 // First line of `argv --version`; empty when it cannot be run.
-[[nodiscard]] std::string version_line(const std::vector<std::string>& argv);
+[[nodiscard]] std::string version_line(std::vector<std::string> argv);
 // Preflight where the bitcoind that find_bitcoind() finds is too old.
 [[nodiscard]] Status check_node_version(const std::string& configured);
 

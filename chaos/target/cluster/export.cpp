@@ -2,13 +2,12 @@
 #include "chaos/target/cluster/export.h"
 
 #include <algorithm>
-#include <array>
-#include <cstdio>
 #include <fstream>
 #include <optional>
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/process/program_answer.h"
 #include "common/bitcoin/address.h"
 
 namespace roulette::chaos {
@@ -19,34 +18,16 @@ using nlohmann::json;
 
 constexpr Duration kCallLimit = seconds(10);
 
-std::string quoted(const std::string& word) {
-  std::string out = "'";
-  for (const char c : word) out += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return out + "'";
+// A record file whose first line names its format.
+std::ofstream begin_record(const fs::path& file, const char* format) {
+  std::ofstream out(file);
+  out << json{{"format", format}, {"version", 1}}.dump() << "\n";
+  return out;
 }
 
-}  // namespace
-
-Status run_to_file(const std::string& what, const std::vector<std::string>& argv,
-                   const fs::path& to) {
-  std::string command;
-  for (const std::string& word : argv) command += quoted(word) + " ";
-  command += "> " + quoted(to.string()) + " 2> " + quoted(to.string() + ".stderr");
-  const int status = std::system(command.c_str());
-  if (status == 0) {
-    std::error_code ignored;
-    fs::remove(to.string() + ".stderr", ignored);
-    return {};
-  }
-  std::ifstream errors(to.string() + ".stderr");
-  std::string line, last;
-  while (std::getline(errors, line)) {
-    if (!line.empty()) last = line;
-  }
-  return Error{ErrorKind::Io, what + " failed: " + (last.empty() ? "no reason given" : last)};
+Status end_record(std::ofstream& out, const std::string& name) {
+  return out.flush() ? Status{} : Error{ErrorKind::Io, name + " could not be written"};
 }
-
-namespace {
 
 Result<std::vector<json>> read_lines(const fs::path& path) {
   std::ifstream file(path);
@@ -93,8 +74,7 @@ Result<std::vector<json>> reference_export(const ClusterFiles& files) {
 Status write_transactions(const ClusterFiles& files) {
   const Result<std::vector<json>> lines = reference_export(files);
   if (!lines) return lines.error();
-  std::ofstream out(files.state / "transactions.ndjson");
-  out << json{{"format", "roulette-transactions"}, {"version", 1}}.dump() << "\n";
+  auto out = begin_record(files.state / "transactions.ndjson", "roulette-transactions");
   for (const json& line : *lines) {
     if (line.value("type", "") != "withdrawal" || line.value("signed_tx", "").empty()) continue;
     const auto address = address_of(line.value("script", ""));
@@ -109,9 +89,7 @@ Status write_transactions(const ClusterFiles& files) {
                .dump()
         << "\n";
   }
-  out.flush();
-  if (!out) return Error{ErrorKind::Io, "transactions.ndjson could not be written"};
-  return {};
+  return end_record(out, "transactions.ndjson");
 }
 
 // All event logs by time; ties by process, then sequence.
@@ -144,12 +122,9 @@ Status merge_events(const ClusterFiles& files) {
   std::stable_sort(events.begin(), events.end(), [](const Event& a, const Event& b) {
     return std::tie(a.t_us, a.process, a.seq) < std::tie(b.t_us, b.process, b.seq);
   });
-  std::ofstream out(fs::path(files.run_dir) / "events.ndjson");
-  out << json{{"format", "roulette-events"}, {"version", 1}}.dump() << "\n";
+  auto out = begin_record(fs::path(files.run_dir) / "events.ndjson", "roulette-events");
   for (const Event& event : events) out << event.text << "\n";
-  out.flush();
-  if (!out) return Error{ErrorKind::Io, "events.ndjson could not be written"};
-  return {};
+  return end_record(out, "events.ndjson");
 }
 
 // What the signers' token modules answered otherwise than a token would, by their own record.
@@ -157,12 +132,11 @@ Status export_tokens(const ClusterFiles& files) {
   if (!files.faulty_tokens) return {};
   for (const ProcessSpec& spec : files.specs) {
     if (spec.name.role != Role::Signer) continue;
-    std::ofstream out(files.state / ("token-" + spec.name.text() + ".ndjson"));
-    out << json{{"format", "roulette-token"}, {"version", 1}}.dump() << "\n";
+    auto out =
+        begin_record(files.state / ("token-" + spec.name.text() + ".ndjson"), "roulette-token");
     std::ifstream record(token_control(files, spec.name).string() + ".faults");
     for (std::string line; std::getline(record, line);) out << line << "\n";
-    out.flush();
-    if (!out) return Error{ErrorKind::Io, "the tokens' records could not be written"};
+    if (Status written = end_record(out, "the tokens' records"); !written) return written;
   }
   return {};
 }
@@ -180,11 +154,16 @@ void keep_logs(const ClusterFiles& files) {
 
 }  // namespace
 
+Status run_to_file(const std::string& what, const std::vector<std::string>& argv,
+                   const fs::path& to) {
+  const Status done = system::run_into(argv, to);
+  return done ? done : Error{ErrorKind::Io, what + " failed: " + done.error().message};
+}
+
 Status export_chain(Node& node, const ClusterFiles& files) {
   const auto height = node.wait("getblockcount", json::array(), kCallLimit);
   if (!height) return height.error();
-  std::ofstream out(files.state / "chain.ndjson");
-  out << json{{"format", "roulette-chain"}, {"version", 1}}.dump() << "\n";
+  auto out = begin_record(files.state / "chain.ndjson", "roulette-chain");
   for (std::int64_t at = 0; at <= height->get<std::int64_t>(); ++at) {
     const auto hash = node.wait("getblockhash", json::array({at}), kCallLimit);
     if (!hash) return hash.error();
@@ -192,9 +171,7 @@ Status export_chain(Node& node, const ClusterFiles& files) {
     if (!hex) return hex.error();
     out << json{{"height", at}, {"hash", *hash}, {"hex", *hex}}.dump() << "\n";
   }
-  out.flush();
-  if (!out) return Error{ErrorKind::Io, "chain.ndjson could not be written"};
-  return {};
+  return end_record(out, "chain.ndjson");
 }
 
 Status export_process(const ClusterFiles& files, const ProcessName& name, const fs::path& to) {

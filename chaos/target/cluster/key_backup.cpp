@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/process/program_answer.h"
 #include "chaos/target/cluster/cluster_folder.h"
 #include "common/runtime/durable_file.h"
 
@@ -64,7 +65,7 @@ Status KeyBackup::restore(const std::string& program) const {
   if (const Status back = copy_durably(folder / kRecovery, home / kRecovery); !back) return back;
   const fs::path said = home / "restored.json";
   const Status done =
-      run_into({program, "restore", "--config", (home / "config.json").string()}, said);
+      system::run_into({program, "restore", "--config", (home / "config.json").string()}, said);
   if (!done) return done;
   const auto told = read_json(said);
   if (!told) return told.error();

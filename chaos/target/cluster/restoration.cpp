@@ -12,8 +12,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "chaos/process/program_answer.h"
 #include "chaos/process/spawner.h"
-#include "chaos/target/cluster/cluster_folder.h"
 
 namespace roulette::chaos {
 namespace {
@@ -142,7 +142,7 @@ struct Restoration::State {
       note("ended", lost, std::nullopt);
       return hooks.ended({});
     }
-    failed(Error{ErrorKind::Preflight, last_line(output())});
+    failed(Error{ErrorKind::Preflight, system::last_error_line(output())});
   }
 
   void failed(const Status& why) {

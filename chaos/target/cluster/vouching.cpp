@@ -14,6 +14,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/process/program_answer.h"
 #include "chaos/process/spawner.h"
 #include "chaos/target/cluster/cluster_folder.h"
 #include "common/crypto/hash.h"
@@ -79,7 +80,8 @@ class Voice {
       const ssize_t got = ::poll(&ready, 1, kAnswerMs) == 1
                               ? ::recv(control_, buffer, sizeof buffer, 0)
                               : ssize_t{0};
-      if (got <= 0 || heard_.size() > kMostAnswerBytes) return failed(last_line(output()));
+      if (got <= 0 || heard_.size() > kMostAnswerBytes)
+        return failed(system::last_error_line(output()));
       heard_.append(buffer, static_cast<std::size_t>(got));
     }
     const json told = json::parse(heard_.substr(0, end), nullptr, false);

@@ -12,13 +12,13 @@
 #include <poll.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <unistd.h>
 
 #include <nlohmann/json.hpp>
 
 #include "chaos/tap/http_framer.h"
 #include "chaos/target/system/restarter.h"
 #include "chaos/text/quoted_output.h"
+#include "common/runtime/descriptor.h"
 
 namespace roulette::system {
 namespace {
@@ -33,28 +33,22 @@ Error missing(const std::string& what) {
 
 class Connection {
  public:
-  Connection() = default;
-  ~Connection() { close(); }
-  Connection(const Connection&) = delete;
-  Connection& operator=(const Connection&) = delete;
-
   Status open(const std::string& path) {
-    close();
     sockaddr_un at{};
     at.sun_family = AF_UNIX;
     if (path.size() >= sizeof at.sun_path)
       return Error{ErrorKind::Usage, path + ": longer than a socket's path may be"};
     path.copy(static_cast<char*>(at.sun_path), path.size());
-    socket_ = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    socket_ = runtime::Descriptor(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
     const timeval patience{kKeeperPatience.us / 1'000'000, 0};
-    ::setsockopt(socket_, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
-    ::setsockopt(socket_, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
-    if (::connect(socket_, reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0) return {};
+    ::setsockopt(socket_.get(), SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
+    ::setsockopt(socket_.get(), SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
+    if (::connect(socket_.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0) return {};
     return missing("no container engine answers at " + path + ": " + std::strerror(errno));
   }
 
   bool send(const std::string& text) {
-    return ::send(socket_, text.data(), text.size(), MSG_NOSIGNAL) ==
+    return ::send(socket_.get(), text.data(), text.size(), MSG_NOSIGNAL) ==
            static_cast<ssize_t>(text.size());
   }
 
@@ -66,11 +60,11 @@ class Connection {
     const auto until =
         std::chrono::steady_clock::now() + std::chrono::microseconds(kKeeperPatience.us);
     while (!framer.complete() && !framer.lost()) {
-      pollfd waiting{socket_, POLLIN, 0};
+      pollfd waiting{socket_.get(), POLLIN, 0};
       const bool late = std::chrono::steady_clock::now() >= until;
       if (late && (::poll(&waiting, 1, 0) != 1 || ++late_reads > kMaxLateReads))
         return std::nullopt;
-      const ssize_t got = ::recv(socket_, buffer.data(), buffer.size(), 0);
+      const ssize_t got = ::recv(socket_.get(), buffer.data(), buffer.size(), 0);
       if (got < 0) return std::nullopt;
       if (got == 0) framer.end();
       if (got == 0 && !framer.complete()) return std::nullopt;
@@ -79,13 +73,8 @@ class Connection {
     return framer.complete() ? std::optional(framer.take()) : std::nullopt;
   }
 
-  void close() {
-    if (socket_ >= 0) ::close(socket_);
-    socket_ = -1;
-  }
-
  private:
-  int socket_ = -1;
+  runtime::Descriptor socket_;
 };
 
 // Where the groups of the kernel do not show it: what an engine mounts in a container (its hosts

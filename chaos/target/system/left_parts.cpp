@@ -16,6 +16,7 @@
 #include "chaos/target/system/keeper.h"
 #include "chaos/target/system/kill_hazard.h"
 #include "chaos/text/quoted_output.h"
+#include "common/base/json_text.h"
 #include "common/runtime/environment.h"
 
 namespace roulette::system {
@@ -106,7 +107,7 @@ Status note_part(const chaos::PartPlan& part, const ProcessFacts& process, const
   const std::string fresh = path->string() + ".new";
   {
     std::ofstream out(fresh, std::ios::trunc);
-    out << note.dump(-1, ' ', false, json::error_handler_t::replace) << std::flush;
+    out << json_line(note) << std::flush;
     if (!out) return Error{ErrorKind::Preflight, fresh + ": " + std::strerror(errno)};
   }
   if (::rename(fresh.c_str(), path->c_str()) == 0) return {};

@@ -12,6 +12,7 @@
 
 #include "chaos/target/system/left_parts.h"
 #include "chaos/text/secret_text.h"
+#include "common/base/json_text.h"
 
 namespace roulette::system {
 
@@ -65,7 +66,7 @@ std::string SystemSubject::environment_json() const {
   }
   for (const chaos::TapPlan& tap : plan.taps)
     out["taps"][tap.name] = {{"listen", tap.listen}, {"to", tap.to}};
-  return out.dump(2, ' ', false, json::error_handler_t::replace) + "\n";
+  return json_document(out);
 }
 
 // A run that ends early is no reason to leave a part down.

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/assert.h"
+#include "common/base/json_text.h"
 #include "common/bitcoin/address.h"
 
 namespace roulette::chaos {
@@ -15,11 +16,6 @@ using nlohmann::json;
 
 constexpr std::size_t kConnectionsPerCoordinator = 96;
 
-std::string text_or_empty(const json& object, const char* name) {
-  const auto found = object.find(name);
-  return found != object.end() && found->is_string() ? found->get<std::string>() : "";
-}
-
 // A 5xx means unknown (rule answers-from-apply), everything else that is no success: refused.
 PaymentAnswer read(const runtime::HttpResponse& response) {
   PaymentAnswer answer;
@@ -28,10 +24,10 @@ PaymentAnswer read(const runtime::HttpResponse& response) {
     answer.told = response.status >= 200 && response.status < 300 ? Told::Accepted : Told::Refused;
   const json body = json::parse(response.body, nullptr, false);
   if (!body.is_object()) return answer;
-  answer.id = text_or_empty(body, "id");
-  answer.state = text_or_empty(body, "state");
-  answer.txid = text_or_empty(body, "txid");
-  answer.problem = text_or_empty(body, "type");
+  answer.id = string_member(body, "id");
+  answer.state = string_member(body, "state");
+  answer.txid = string_member(body, "txid");
+  answer.problem = string_member(body, "type");
   return answer;
 }
 

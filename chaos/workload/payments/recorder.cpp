@@ -11,7 +11,9 @@
 
 #include <nlohmann/json.hpp>
 
+#include "common/base/json_text.h"
 #include "common/bitcoin/transaction.h"
+#include "common/runtime/descriptor.h"
 
 namespace roulette::system {
 namespace {
@@ -20,17 +22,11 @@ using nlohmann::json;
 
 class LineFile {
  public:
-  LineFile() = default;
-  ~LineFile() {
-    if (fd_ >= 0) ::close(fd_);
-  }
-  LineFile(const LineFile&) = delete;
-  LineFile& operator=(const LineFile&) = delete;
-
   Status create(const std::string& run_dir, const RecordFile& file) {
     path_ = run_dir + "/" + file.path;
-    fd_ = ::open(path_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_APPEND | O_CLOEXEC, 0644);
-    if (fd_ < 0)
+    fd_ = runtime::Descriptor(
+        ::open(path_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_APPEND | O_CLOEXEC, 0644));
+    if (!fd_)
       fail();
     else
       put({{"format", file.format}, {"version", kRecordVersion}});
@@ -46,7 +42,7 @@ class LineFile {
 
   Status end(std::int64_t at_us) {
     put({{"record", "end"}, {"t_us", at_us}, {"records", records_}});
-    if (status_ && ::fsync(fd_) != 0) fail();
+    if (status_ && ::fsync(fd_.get()) != 0) fail();
     return status_;
   }
 
@@ -54,14 +50,14 @@ class LineFile {
   // What others say (a method's name) may be no UTF-8.
   void put(const json& line) {
     if (!status_) return;
-    const std::string text = line.dump(-1, ' ', false, json::error_handler_t::replace) + "\n";
+    const std::string text = json_line(line) + "\n";
     errno = ENOSPC;  // what a short write means
-    if (::write(fd_, text.data(), text.size()) != static_cast<ssize_t>(text.size())) fail();
+    if (::write(fd_.get(), text.data(), text.size()) != static_cast<ssize_t>(text.size())) fail();
   }
   void fail() { status_ = Error{ErrorKind::Io, path_ + ": " + std::strerror(errno)}; }
 
   std::string path_;
-  int fd_ = -1;
+  runtime::Descriptor fd_;
   std::uint64_t records_ = 0;
   Status status_;
 };
