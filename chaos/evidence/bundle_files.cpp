@@ -11,13 +11,13 @@
 #include "chaos/evidence/attached.h"
 #include "chaos/evidence/event_chain.h"
 #include "chaos/evidence/signing/run_identity.h"
+#include "chaos/evidence/statement.h"
 #include "chaos/evidence/views.h"
 #include "chaos/experiment/desktop_files.h"
+#include "chaos/experiment/outline.h"
 #include "chaos/experiment/request_checks.h"
-#include "chaos/judge/judged_run.h"
 #include "chaos/judge/run_journal.h"
 #include "chaos/judge/stated_verdict.h"
-#include "common/crypto/hash.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::evidence {
@@ -130,29 +130,30 @@ Result<Derived> derive(const RunFiles& files, const std::string& run_dir) {
     derived.attached_defect = shown.error().message;
     attached = {};
   }
-  for (View& view : views_of({files.run(), judged->history, judged->verdict,
+  const check::Details details = judged->details();
+  for (View& view : views_of({files.run(), *judged->records, judged->verdict, details,
                               files.text("environment.json"), files.text("journal.json"),
                               files.text("events.ndjson"), attached}))
     derived.files.emplace_back(std::move(view.name), std::move(view.content));
-  derived.of_own_system = judged->history.experiment.system.has_value();
-  derived.wallet_key = judged->history.wallet_key();
-  derived.written_secret = chaos::secret_in_file(judged->history.experiment);
+  derived.approval_scope = chaos::outline_of(judged->records->experiment).approval_scope;
+  derived.public_key = details.public_key;
+  derived.written_secret = chaos::secret_in_file(judged->records->experiment);
   derived.verdict = std::move(judged->verdict);
   return derived;
 }
 
 govern::AuditedRun check_audit(const RunFiles& files, const Derived& derived) {
   if (!files.has(kAuditFile)) return {};
-  const auto sha256 = [&](const char* name) {
-    return to_hex(crypto::sha256(as_bytes(files.text(name))));
-  };
   // derive() has read it.
   const nlohmann::json journal = nlohmann::json::parse(files.text("journal.json"));
   return govern::check_audited_run(
       files.text(kAuditFile),
-      {sha256("experiment.yaml"), sha256("history.ndjson"),
-       journal.at("schedule_hash").get<std::string>(), journal.at("seed").get<std::uint64_t>(),
-       journal.at("duration_s").get<std::uint64_t>(), derived.of_own_system});
+      {.experiment = sha256_hex(files.text("experiment.yaml")),
+       .history = sha256_hex(files.text("history.ndjson")),
+       .schedule = journal.at("schedule_hash").get<std::string>(),
+       .seed = journal.at("seed").get<std::uint64_t>(),
+       .duration_s = journal.at("duration_s").get<std::uint64_t>(),
+       .approval_scope = derived.approval_scope});
 }
 
 Status check_cluster_signature(const RunFiles& files, const Derived& derived) {
@@ -160,18 +161,18 @@ Status check_cluster_signature(const RunFiles& files, const Derived& derived) {
     return Error{ErrorKind::Corrupt, std::string(kIdentityFile) + ": " + what};
   };
   // Nothing there holds a key of ours; what vouches for the records is the operator's signature.
-  if (derived.of_own_system)
+  if (derived.verdict.labels.signature_file.empty())
     return files.has(kIdentityFile) ? wrong("no cluster signed a run on a system of your own")
                                     : Status{};
-  const auto& key = derived.wallet_key;
+  const Bytes& key = derived.public_key;
   if (!files.has(kIdentityFile)) {
-    const bool in_token = key && key->size() != kXOnlyKeyBytes;
+    const bool in_token = !key.empty() && key.size() != kXOnlyKeyBytes;
     if (in_token) return {};
     return wrong("missing: the cluster's own key signed nothing of this run");
   }
-  if (!key) return wrong("no record names the wallet's key");
+  if (key.empty()) return wrong("no record names the wallet's key");
   const Status status = check_identity(files.text(kIdentityFile), files.text("journal.json"),
-                                       files.text("verdict.json"), {key->data(), key->size()});
+                                       files.text("verdict.json"), key);
   return status ? status : wrong(status.error().message);
 }
 

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <map>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -15,7 +14,6 @@
 #include "chaos/evidence/ustar.h"
 #include "chaos/govern/audited_run.h"
 #include "chaos/judge/verdict.h"
-#include "common/crypto/signature_form.h"
 
 namespace roulette::evidence {
 
@@ -57,9 +55,9 @@ class RunFiles {
 struct Derived {
   check::Verdict verdict;  // under the rules that verdict.json names; `other` is today's result
   std::vector<std::pair<std::string, std::string>> files;  // chains.json and the views
-  std::optional<crypto::WalletKey> wallet_key;  // that the run's coins were spent with
+  Bytes public_key;  // of the system's own signature; empty where no record names one
   std::string written_secret;  // where experiment.yaml has a password or token; else empty
-  bool of_own_system = false;  // somebody's own payout service: it has no cluster and no such key
+  std::string approval_scope;  // that an audit log must name for this run
   std::string attached_defect;  // why what is attached cannot be shown; the report is without it
 };
 // The cluster's own signature is there and of these records. A key in a token signs payments only:

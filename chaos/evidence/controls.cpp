@@ -18,4 +18,10 @@ bool asks_of_keys(std::string_view reference) {
   return std::find(kOfKeys.begin(), kOfKeys.end(), reference) != kOfKeys.end();
 }
 
+bool shows_keys(const check::Verdict& verdict) {
+  return std::ranges::any_of(verdict.invariants, [](const check::InvariantResult& result) {
+    return result.id == "signing-policy-respected";
+  });
+}
+
 }  // namespace roulette::evidence

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
 
 #include <nlohmann/json.hpp>
 
@@ -14,85 +13,40 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-// Protocol steps, the one that is later in a payment counts for a slice that has several.
-constexpr const char* kSteps[] = {"answer",    "session",   "share",
-                                  "aggregate", "broadcast", "checkpoint"};
-constexpr std::size_t step_number(std::string_view name) {
-  for (std::size_t i = 0; i < std::size(kSteps); ++i) {
-    if (name == kSteps[i]) return i;
-  }
-  return std::size(kSteps);
-}
+constexpr std::string_view kEventsFile = "events.ndjson";
 
 struct Slice {
   std::size_t step = 0;
   std::uint64_t records = 0;
   std::uint32_t line = 0;
 };
-struct Away {
-  std::int64_t from = 0, to = 0;
-  std::string why;
-  std::uint32_t line = 0;
-};
-struct Lane {
-  std::map<int, Slice> slices;
-  std::vector<Away> away;
-};
 
-class Lanes {
- public:
-  Lanes(const check::History& history, const RunSpan& span) : span_(span) {
-    const check::Events& e = history.events;
-    for (const auto& one : e.answers) add(one, "answer");
-    for (const auto& one : e.opened) add(one, "session");
-    for (const auto& one : e.released) add(one, "share");
-    for (const auto& one : e.aggregated) add(one, "aggregate");
-    for (const auto& one : e.broadcasts) add(one, "broadcast");
-    for (const auto& one : e.digests) add(one, "checkpoint");
-    absences(e);
+Json lane_json(const Facts& facts, const check::Lane& lane, const EventLines& lines,
+               const RunSpan& span) {
+  std::string file = lane.file;
+  std::map<std::int64_t, Slice> sliced;
+  for (const check::Lane::Step& step : lane.steps) {
+    if (step.t_us < span.begin || step.t_us >= span.end) continue;
+    Slice& slice = sliced[(step.t_us - span.begin) * kSlices / (span.end - span.begin)];
+    if (slice.records++ == 0) slice.line = step.at.line;
+    slice.step = std::max(slice.step, step.kind);
+    file = facts.records.source(step.at.file).file;
   }
-  [[nodiscard]] const std::map<std::string, Lane>& all() const { return lanes_; }
-
- private:
-  void add(const check::EventHead& event, std::string_view step) {
-    if (event.t_us < span_.begin || event.t_us >= span_.end) return;
-    const auto number = static_cast<int>((event.t_us - span_.begin) * kSlices /
-                                         std::max<std::int64_t>(1, span_.end - span_.begin));
-    Slice& slice = lanes_[event.process].slices[number];
-    if (slice.records++ == 0) slice.line = event.at.line;
-    slice.step = std::max(slice.step, step_number(step));
+  Json slices = Json::array(), away = Json::array();
+  for (const auto& [number, slice] : sliced)
+    slices.push_back({number, facts.details.steps.at(slice.step), slice.records, slice.line,
+                      file == kEventsFile ? lines.leaf_hash(slice.line).substr(0, 16) : ""});
+  for (const auto& [time, why, at] : lane.away) {
+    if (time.to <= span.begin || time.from >= span.end) continue;
+    away.push_back({span.ms(std::max(time.from, span.begin)), span.ms(std::min(time.to, span.end)),
+                    why, at.line});
+    file = facts.records.source(at.file).file;
   }
-
-  void absences(const check::Events& events) {
-    std::map<std::string, Away> open;
-    for (const check::UpDown& change : events.up_down) {
-      lanes_[change.name];
-      const auto away = open.find(change.name);
-      if (!change.up && away == open.end()) {
-        open[change.name] = {change.t_us, span_.end, change.why, change.at.line};
-      } else if (change.up && away != open.end()) {
-        away->second.to = change.t_us;
-        lanes_[change.name].away.push_back(away->second);
-        open.erase(away);
-      }
-    }
-    for (const auto& [name, away] : open) lanes_[name].away.push_back(away);
-  }
-
-  RunSpan span_;
-  std::map<std::string, Lane> lanes_;
-};
-
-std::string role_of(const std::string& process) {
-  return process.substr(0, process.rfind('-'));
-}
-
-// Clients' side first, then down the way of a payment.
-int rank(const std::string& process) {
-  constexpr const char* kOrder[] = {"coordinator", "signer", "ledger", "etcd", "bitcoind"};
-  const std::string role = role_of(process);
-  const auto* found = std::find(std::begin(kOrder), std::end(kOrder), role);
-  return static_cast<int>(found - std::begin(kOrder));
+  Json out{{"process", lane.process}, {"role", lane.role}};
+  if (file != kEventsFile) out["file"] = file;
+  out["slices"] = std::move(slices);
+  out["away"] = std::move(away);
+  return out;
 }
 
 }  // namespace
@@ -121,44 +75,19 @@ RunSpan span_of(const check::Events& events) {
   return span;
 }
 
-Json lanes_json(const check::History& history, const EventLines& lines, const RunSpan& span) {
-  const Lanes made(history, span);
-  std::vector<std::string> names;
-  for (const auto& [name, lane] : made.all()) {
-    if (role_of(name) != "tool") names.push_back(name);
-  }
-  std::stable_sort(names.begin(), names.end(),
-                   [](const auto& a, const auto& b) { return rank(a) < rank(b); });
+Json lanes_json(const Facts& facts, const EventLines& lines, const RunSpan& span) {
   Json out = Json::array();
-  for (const std::string& name : names) {
-    const Lane& lane = made.all().at(name);
-    Json slices = Json::array(), away = Json::array();
-    for (const auto& [number, slice] : lane.slices)
-      slices.push_back({number, kSteps[slice.step], slice.records, slice.line,
-                        lines.leaf_hash(slice.line).substr(0, 16)});
-    for (const Away& one : lane.away) {
-      if (one.to <= span.begin || one.from >= span.end) continue;
-      away.push_back({span.ms(std::max(one.from, span.begin)), span.ms(std::min(one.to, span.end)),
-                      one.why, one.line});
-    }
-    out.push_back({{"process", name},
-                   {"role", role_of(name)},
-                   {"slices", std::move(slices)},
-                   {"away", std::move(away)}});
-  }
+  for (const check::Lane& lane : facts.details.lanes)
+    out.push_back(lane_json(facts, lane, lines, span));
   return out;
 }
 
-Json quorum_json(const check::Events& events, const RunSpan& span) {
-  std::set<std::string> up;
+Json members_json(const check::Details& details, const RunSpan& span) {
   Json out = Json::array();
-  for (const check::UpDown& change : events.up_down) {
-    if (role_of(change.name) != "signer") continue;
-    if (change.up) up.insert(change.name);
-    else up.erase(change.name);
-    const double at = std::max(0.0, span.ms(change.t_us));
-    if (!out.empty() && out.back().at(0) == at) out.back().at(1) = up.size();
-    else out.push_back({at, up.size()});
+  for (const auto& [t_us, up] : details.members_up) {
+    const double at = std::max(0.0, span.ms(t_us));
+    if (!out.empty() && out.back().at(0) == at) out.back().at(1) = up;
+    else out.push_back({at, up});
   }
   return out;
 }

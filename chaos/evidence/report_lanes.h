@@ -6,7 +6,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "chaos/judge/history.h"
+#include "chaos/evidence/views.h"
 
 namespace roulette::evidence {
 
@@ -32,12 +32,12 @@ struct RunSpan {
 
 inline constexpr int kSlices = 480;
 
-// `[{process, role, slices: [[slice, step, records, line, hash16]], away: [[from_ms, to_ms, why,
-// line]]}]`, by role and number.
-[[nodiscard]] nlohmann::ordered_json lanes_json(const check::History& history,
-                                                const EventLines& lines, const RunSpan& span);
-// `[[ms, signers ready]]`, each change.
-[[nodiscard]] nlohmann::ordered_json quorum_json(const check::Events& events,
-                                                 const RunSpan& span);
+// `[{process, role, file, slices: [[slice, step, records, line, hash16]], away: [[from_ms, to_ms,
+// why, line]]}]`. Without `file`, the lines are of events.ndjson.
+[[nodiscard]] nlohmann::ordered_json lanes_json(const Facts& facts, const EventLines& lines,
+                                                const RunSpan& span);
+// `[[ms, members that serve]]`, each change.
+[[nodiscard]] nlohmann::ordered_json members_json(const check::Details& details,
+                                                  const RunSpan& span);
 
 }  // namespace roulette::evidence

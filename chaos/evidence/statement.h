@@ -16,6 +16,8 @@ namespace roulette::evidence {
 
 inline constexpr int kManifestVersion = 2;  // 1 did not say which views it lists
 
+[[nodiscard]] std::string sha256_hex(std::string_view bytes);
+
 // manifest.json: `{format: "roulette-manifest", version: 2, run, views, files[{name, size,
 // sha256}]}`, by name, of every file of the bundle but itself, the envelope and a time stamp.
 // `views`: kViews of the build that made them (views.h).

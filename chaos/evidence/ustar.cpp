@@ -3,10 +3,10 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdio>
 #include <cstring>
 
 #include "common/base/assert.h"
+#include "common/base/strings.h"
 #include "common/base/utf8.h"
 
 namespace roulette::evidence {
@@ -33,10 +33,7 @@ void put(Header& header, const Field& field, std::string_view text) {
 }
 
 std::string octal(std::uint64_t value, int digits) {
-  std::array<char, 24> text{};
-  std::snprintf(text.data(), text.size(), "%0*llo", digits,
-                static_cast<unsigned long long>(value));
-  return text.data();
+  return formatted("%0*llo", digits, static_cast<unsigned long long>(value));
 }
 
 Header header_of(std::string_view name, std::uint64_t size) {

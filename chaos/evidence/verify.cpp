@@ -20,10 +20,6 @@ namespace {
 namespace fs = std::filesystem;
 using nlohmann::json;
 
-std::string sha256_hex(std::string_view bytes) {
-  return to_hex(crypto::sha256(as_bytes(bytes)));
-}
-
 class Verifier {
  public:
   Verifier(std::string_view archive, const std::string& trusted, const std::string& authority,
@@ -160,7 +156,7 @@ class Verifier {
     const Status status = check_cluster_signature(*files_, derived);
     if (!status) return find(status.error().message);
     if (files_->has(kIdentityFile))
-      out_.identity = to_hex(ByteSpan(derived.wallet_key->data(), derived.wallet_key->size()));
+      out_.identity = to_hex(derived.public_key);
   }
 
   void check_governance(const Derived& derived) {

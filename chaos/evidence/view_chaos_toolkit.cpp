@@ -8,9 +8,8 @@
 
 #include "chaos/evidence/view_times.h"
 #include "chaos/experiment/yaml_tree.h"
-#include "chaos/judge/system/system_records.h"
-#include "chaos/judge/timelines.h"
 #include "chaos/judge/verdict_summary.h"
+#include "common/base/json_text.h"
 
 namespace roulette::evidence {
 namespace {
@@ -35,9 +34,7 @@ json list_of(const json& experiment, const char* name) {
   return found != experiment.end() && found->is_array() ? *found : json::array();
 }
 
-struct Span {
-  std::int64_t from = 0, to = 0;
-};
+using Span = check::Interval;
 
 // The hypothesis as measured in one span; `suffix` as the verdict names its measurements.
 json steady_state(const Facts& facts, const RunClock& clock, const json& experiment,
@@ -47,7 +44,7 @@ json steady_state(const Facts& facts, const RunClock& clock, const json& experim
       hypothesis == experiment.end() ? json::array() : list_of(*hypothesis, "probes");
   json probes = json::array();
   bool met = true;
-  const auto& planned = facts.history.experiment.steady_state;
+  const auto& planned = facts.records.experiment.steady_state;
   for (std::size_t i = 0; i < planned.size(); ++i) {
     const auto found = facts.verdict.steady_state.find(planned[i].metric + suffix);
     const bool measured = found != facts.verdict.steady_state.end();
@@ -63,8 +60,7 @@ json steady_state(const Facts& facts, const RunClock& clock, const json& experim
   return {{"steady_state_met", met}, {"probes", std::move(probes)}};
 }
 
-json fault_activity(const check::History& history, const RunClock& clock,
-                    const check::FaultRecord& fault, Span load) {
+json fault_activity(const RunClock& clock, const check::FaultRecord& fault, Span load) {
   const json what{{"type", "action"},
                   {"name", "fault " + std::to_string(fault.fault_id) + ": " + fault.signal +
                                " to " + fault.victim + " at " + fault.point},
@@ -75,11 +71,10 @@ json fault_activity(const check::History& history, const RunClock& clock,
                     {"victim", fault.victim},
                     {"point", fault.point},
                     {"recover", fault.recover}}}};
-  const std::string defect = fault.fired ? check::fault_defect(history, fault) : fault.why_not;
   const std::int64_t from = fault.fired ? fault.sent_us : load.from;
   const std::int64_t to = fault.ready_us.value_or(fault.reaped_us.value_or(from));
-  json out = activity(clock, what, fault.fired && defect.empty(), from, to);
-  out["output"] = fault.fired && defect.empty() ? "proven" : "not proven: " + defect;
+  json out = activity(clock, what, fault.counts(), from, to);
+  out["output"] = fault.counts() ? "proven" : "not proven: " + unproven_text(fault);
   return out;
 }
 
@@ -97,11 +92,11 @@ json run_of(const Facts& facts, const RunClock& clock, const json& experiment, S
   json out = json::array();
   for (const json& step : list_of(experiment, "method")) {
     json done = activity(clock, step, !clock.interrupted(), load.from, load.to);
-    done["output"] = said.dump(-1, ' ', false, json::error_handler_t::replace);
+    done["output"] = json_line(said);
     out.push_back(std::move(done));
   }
-  for (const check::FaultRecord& fault : facts.history.faults)
-    out.push_back(fault_activity(facts.history, clock, fault, load));
+  for (const check::FaultRecord& fault : facts.records.faults)
+    out.push_back(fault_activity(clock, fault, load));
   return out;
 }
 
@@ -119,12 +114,12 @@ std::string platform_of(const Facts& facts) {
 
 std::string chaos_toolkit_journal(const Facts& facts) {
   json experiment = json::object();
-  const auto& plan = facts.history.experiment;
+  const auto& plan = facts.records.experiment;
   if (!chaos::parse_yaml(plan.text, "experiment.yaml", experiment) || !experiment.is_object())
     experiment = {{"title", plan.title}, {"description", plan.description}};
-  if (plan.system && !experiment.contains("method")) experiment["method"] = json::array();
+  if (!experiment.contains("method")) experiment["method"] = json::array();
   const RunClock clock(facts);
-  const check::Phases phases = check::phases_of(facts.history.events);
+  const check::Phases phases = check::phases_of(facts.records.log());
   const std::int64_t from = phases.undisturbed.value_or(0);
   const Span before{from, phases.disturbed.value_or(from)}, load{from, phases.drain.value_or(from)};
   json states = json::object();
@@ -134,7 +129,7 @@ std::string chaos_toolkit_journal(const Facts& facts) {
     states["after"] = steady_state(facts, clock, experiment, "", load);
     met = states["after"]["steady_state_met"].get<bool>();
   }
-  return view_text({{"chaoslib-version", "none: written by quorum-roulette"},
+  return json_document(json{{"chaoslib-version", "none: written by quorum-roulette"},
                     {"platform", platform_of(facts)},
                     {"node", "localhost"},
                     {"experiment", experiment},

@@ -2,7 +2,6 @@
 #include <algorithm>
 
 #include "chaos/evidence/views.h"
-#include "chaos/judge/system/system_records.h"
 #include "chaos/judge/verdict_summary.h"
 #include "chaos/text/xml_text.h"
 
@@ -35,16 +34,16 @@ Case case_of(const check::InvariantResult& invariant) {
   return out;
 }
 
-Case case_of(const check::History& history, const check::FaultRecord& fault) {
+Case case_of(const check::FaultRecord& fault) {
   Case out{"faults", "fault " + std::to_string(fault.fault_id) + ": " + fault.signal + " " +
                          fault.victim + " at " + fault.point,
            Result::Passed, {}};
   if (!fault.fired) {
     out.result = Result::Skipped;
     out.message = "did not fire: " + fault.why_not;
-  } else if (const std::string defect = check::fault_defect(history, fault); !defect.empty()) {
+  } else if (fault.defect) {
     out.result = Result::Failed;
-    out.message = "not proven: " + defect;
+    out.message = "not proven: " + unproven_text(fault);
   }
   return out;
 }
@@ -103,7 +102,7 @@ std::string junit_xml(const Facts& facts) {
   }
   std::vector<Case> invariants, faults;
   for (const auto& invariant : facts.verdict.invariants) invariants.push_back(case_of(invariant));
-  for (const auto& fault : facts.history.faults) faults.push_back(case_of(facts.history, fault));
+  for (const auto& fault : facts.records.faults) faults.push_back(case_of(fault));
   return "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"" + xml_text(facts.run) +
          "\">\n" + suite("verdict", verdict, verdict_properties(facts.verdict)) +
          suite("invariants", invariants) + suite("faults", faults) + "</testsuites>\n";

@@ -10,11 +10,11 @@
 #include <nlohmann/json.hpp>
 #include <openssl/evp.h>
 
+#include "chaos/evidence/statement.h"
 #include "chaos/evidence/view_times.h"
-#include "chaos/judge/system/system_records.h"
 #include "chaos/judge/verdict_summary.h"
 #include "common/base/assert.h"
-#include "common/crypto/hash.h"
+#include "common/base/json_text.h"
 
 namespace roulette::evidence {
 namespace {
@@ -25,17 +25,11 @@ using nlohmann::json;
 constexpr char kOscalVersion[] = "1.1.2";
 constexpr char kNamespace[] = "urn:quorum-roulette:oscal";
 
-// What a run consists of: roles of its cluster, or the parts of a system that is not ours.
-std::vector<std::string> components_of(const chaos::Experiment& experiment) {
-  if (!experiment.system) return {"signer", "coordinator", "ledger", "etcd", "bitcoind", "tool"};
+std::vector<std::string> components_of(const check::Labels& labels) {
   std::vector<std::string> out;
-  for (const chaos::PartPlan& part : experiment.system->parts) out.push_back(part.name);
+  for (const check::Component& component : labels.components) out.push_back(component.name);
   out.emplace_back("tool");
   return out;
-}
-
-std::string sha256_hex(std::string_view bytes) {
-  return to_hex(crypto::sha256(as_bytes(bytes)));
 }
 
 // RFC 9562, 5.5, under a name space of this project's own.
@@ -61,7 +55,7 @@ class Documents {
   explicit Documents(const Facts& facts)
       : facts_(facts),
         clock_(facts),
-        components_(components_of(facts.history.experiment)),
+        components_(components_of(facts.verdict.labels)),
         root_(facts.run + "\n" + sha256_hex(facts.journal) + "\n" +
               sha256_hex(check::verdict_json(facts.verdict)) + "\n") {}
 
@@ -88,7 +82,7 @@ class Documents {
     json result{
         {"uuid", id("result")},
         {"title", "Run " + facts_.run},
-        {"description", facts_.history.experiment.title},
+        {"description", facts_.records.experiment.title},
         {"start", clock_.start()},
         {"end", clock_.end()},
         {"props", json::array({prop("verdict", check::verdict_name(facts_.verdict.verdict))})},
@@ -130,13 +124,12 @@ class Documents {
 
   [[nodiscard]] json components() const {
     json out = json::array();
-    const bool own = facts_.history.experiment.system.has_value();
     for (const std::string& name : components_)
       out.push_back({{"uuid", id("component " + name)},
                      {"type", "software"},
                      {"title", name},
-                     {"description", "The processes named " + name + (own ? "" : "-N") +
-                                         " in the records."},
+                     {"description", "The processes named " + name +
+                                         facts_.verdict.labels.process_suffix + " in the records."},
                      {"status", {{"state", "operational"}}}});
     return out;
   }
@@ -184,7 +177,7 @@ class Documents {
                                                {"include-all", json::object()}}})}};
     return {{"uuid", id("task")},
             {"type", "action"},
-            {"title", facts_.history.experiment.title},
+            {"title", facts_.records.experiment.title},
             {"timing",
              {{"within-date-range", {{"start", clock_.start()}, {"end", clock_.end()}}}}},
             {"associated-activities", json::array({done})}};
@@ -222,13 +215,12 @@ class Documents {
       for (const std::string& violation : one.violations) text += "\n" + violation;
       out.push_back(observation(one.id, one.id, text, "verdict.json"));
     }
-    for (const check::FaultRecord& fault : facts_.history.faults) out.push_back(of_fault(fault));
+    for (const check::FaultRecord& fault : facts_.records.faults) out.push_back(of_fault(fault));
     return out;
   }
 
   [[nodiscard]] json of_fault(const check::FaultRecord& fault) const {
-    const std::string defect =
-        fault.fired ? check::fault_defect(facts_.history, fault) : "did not fire: " + fault.why_not;
+    const std::string defect = (fault.fired ? "" : "did not fire: ") + unproven_text(fault);
     const std::string name = "fault " + std::to_string(fault.fault_id) + " " + fault.victim;
     json out = observation(name, name,
                            fault.signal + " to " + fault.victim + " at " + fault.point + ": " +
@@ -273,11 +265,11 @@ class Documents {
 }  // namespace
 
 std::string oscal_plan(const Facts& facts) {
-  return view_text(Documents(facts).plan());
+  return json_document(Documents(facts).plan());
 }
 
 std::string oscal_results(const Facts& facts) {
-  return view_text(Documents(facts).results());
+  return json_document(Documents(facts).results());
 }
 
 }  // namespace roulette::evidence

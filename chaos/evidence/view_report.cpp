@@ -1,18 +1,14 @@
 // report.json: all that a report shows. See views.h; web/render.mjs makes the page of it.
 #include <algorithm>
 #include <map>
-#include <set>
 
 #include <nlohmann/json.hpp>
 
 #include "chaos/evidence/controls.h"
 #include "chaos/evidence/report_lanes.h"
-#include "chaos/evidence/report_system.h"
 #include "chaos/evidence/views.h"
-#include "chaos/judge/latency.h"
-#include "chaos/judge/system/system_records.h"
-#include "chaos/judge/timelines.h"
 #include "chaos/judge/verdict_summary.h"
+#include "common/base/json_text.h"
 
 namespace roulette::evidence {
 namespace {
@@ -30,19 +26,7 @@ Json parsed(std::string_view text) {
 
 // ---- what was asked for ----
 
-Json cluster_json(const chaos::ClusterPlan& cluster) {
-  return {{"scheme", cluster.scheme},
-          {"vault", cluster.vault},
-          {"signers", cluster.signers},
-          {"threshold", cluster.threshold},
-          {"coordinators", cluster.coordinators},
-          {"ledgers", cluster.ledgers},
-          {"etcd", cluster.etcd},
-          {"log", cluster.log},
-          {"block_interval_ms", cluster.block_interval_ms}};
-}
-
-Json plan_json(const chaos::Experiment& e) {
+Json plan_json(const chaos::Experiment& e, const check::Labels& labels) {
   Json radius = Json::object(), hypothesis = Json::array();
   for (const auto& [role, count] : e.blast_radius) radius[role_name(role)] = count;
   for (const chaos::SteadyProbe& probe : e.steady_state)
@@ -50,35 +34,34 @@ Json plan_json(const chaos::Experiment& e) {
                           {"metric", probe.metric},
                           {"least", probe.least},
                           {"most", probe.most}});
-  return {{"title", e.title},
-          {"description", e.description},
-          {"tags", e.tags},
-          {"expect", chaos::expectation_name(e.expect)},
-          {e.system ? "system" : "cluster",
-           e.system ? system_plan_json(*e.system) : cluster_json(e.cluster)},
-          {"workload",
-           {{"clients", e.workload.clients},
-            {"rate_per_s", e.workload.rate_per_s},
-            {"duration_s", e.workload.duration_s},
-            {"undisturbed_s", e.workload.undisturbed_s},
-            {"duplicate_share", e.workload.duplicate_share},
-            {"conflict_share", e.workload.conflict_share}}},
-          {"blast_radius", std::move(radius)},
-          {"floor",
-           {{"settled", e.floor.settled}, {"kills", e.floor.kills}, {"points", e.floor.points}}},
-          {"require", e.require},
-          {"hypothesis", std::move(hypothesis)}};
+  Json out{{"title", e.title},
+           {"description", e.description},
+           {"tags", e.tags},
+           {"expect", chaos::expectation_name(e.expect)}};
+  out.update(Json::parse(labels.plan_json));
+  out["workload"] = {{"clients", e.workload.clients},
+                     {"rate_per_s", e.workload.rate_per_s},
+                     {"duration_s", e.workload.duration_s},
+                     {"undisturbed_s", e.workload.undisturbed_s},
+                     {"duplicate_share", e.workload.duplicate_share},
+                     {"conflict_share", e.workload.conflict_share}};
+  out["blast_radius"] = std::move(radius);
+  out["floor"] = {{"settled", e.floor.settled},
+                  {"kills", e.floor.kills},
+                  {"points", e.floor.points}};
+  out["require"] = e.require;
+  out["hypothesis"] = std::move(hypothesis);
+  return out;
 }
 
 // ---- what happened ----
 
-Json faults_json(const check::History& history, const EventLines& lines, const RunSpan& span) {
+Json faults_json(const check::RunRecords& run, const EventLines& lines, const RunSpan& span) {
   std::map<std::uint64_t, std::map<std::string, const check::FaultMoment*>> moments;
-  for (const check::FaultMoment& moment : history.events.moments)
+  for (const check::FaultMoment& moment : run.log().moments)
     moments[moment.fault_id].emplace(moment.moment, &moment);
   Json out = Json::array();
-  for (const check::FaultRecord& fault : history.faults) {
-    const std::string defect = check::fault_defect(history, fault);
+  for (const check::FaultRecord& fault : run.faults) {
     const auto at = [&](const std::optional<std::int64_t>& t_us) {
       return t_us && *t_us > 0 ? Json(span.ms(*t_us)) : Json(nullptr);
     };
@@ -86,7 +69,7 @@ Json faults_json(const check::History& history, const EventLines& lines, const R
     for (const auto& [name, moment] : moments[fault.fault_id])
       records.push_back({{"moment", name},
                          {"ms", span.ms(moment->t_us)},
-                         {"record", history.where(moment->at)},
+                         {"record", run.where(moment->at)},
                          {"hash", lines.leaf_hash(moment->at.line)}});
     out.push_back({{"id", fault.fault_id},
                    {"rule", fault.rule},
@@ -98,12 +81,12 @@ Json faults_json(const check::History& history, const EventLines& lines, const R
                    {"occurrence", fault.occurrence},
                    {"trigger_process", fault.trigger_process},
                    {"fired", fault.fired},
-                   {"proven", fault.fired && defect.empty()},
-                   {"why_not", fault.fired ? defect : fault.why_not},
+                   {"proven", fault.counts()},
+                   {"why_not", unproven_text(fault)},
                    {"sent_ms", at(fault.sent_us)},
                    {"reaped_ms", at(fault.reaped_us)},
                    {"ready_ms", at(fault.ready_us)},
-                   {"record", history.where(fault.at)},
+                   {"record", run.where(fault.at)},
                    {"moments", std::move(records)}});
   }
   return out;
@@ -127,55 +110,39 @@ Json curve(std::vector<double> values) {
   return {{"n", n}, {"points", std::move(points)}};
 }
 
-// Client's intended start to the ledger's signature, by phase and by second.
-struct Payment {
-  std::int64_t intended_us = 0;
-  double ms = 0;
-};
-// Of a service that is not ours: to its yes.
-std::vector<Payment> payments_of(const check::History& history) {
-  const auto done_us = history.experiment.system
-                           ? check::first_accepted(history)
-                           : check::times_by_key(history, check::first_signed(history));
-  std::vector<Payment> out;
-  for (const check::Wait& wait : check::waits_until(history, done_us))
-    out.push_back({wait.start_us, static_cast<double>(wait.end_us - wait.start_us) / 1000.0});
-  return out;
-}
-
 // The last thing that any fault did or undid, a return too; nothing when none was recorded.
-std::optional<std::int64_t> last_fault_us(const check::History& history) {
+std::optional<std::int64_t> last_fault_us(const check::RunRecords& run) {
   std::optional<std::int64_t> last;
-  for (const check::FaultMoment& moment : history.events.moments)
+  for (const check::FaultMoment& moment : run.log().moments)
     last = std::max(last.value_or(moment.t_us), moment.t_us);
   return last;
 }
 
-Json phase_figures(std::vector<double> values) {
+Json phase_figures(const std::vector<double>& values) {
   const auto quick = std::count_if(values.begin(), values.end(),
                                    [](double ms) { return ms <= kSoonMs; });
   const double share = static_cast<double>(quick) / static_cast<double>(values.size());
-  const check::Quantiles q = check::quantiles(std::move(values));
+  const check::Quantiles q = check::quantiles(values);
   return {{"n", q.n}, {"p50", q.p50}, {"p99", q.p99}, {"max", q.max}, {"signed_within_1_s", share}};
 }
 
-Json latency_json(const check::History& history, const RunSpan& span) {
-  const check::Phases phases = check::phases_of(history.events);
+Json latency_json(const Facts& facts, const RunSpan& span) {
+  const check::Phases phases = check::phases_of(facts.records.log());
   std::map<std::string, std::vector<double>> by_phase;
   std::map<std::int64_t, std::vector<double>> by_second;
-  const std::optional<std::int64_t> last_fault = last_fault_us(history);
-  for (const Payment& payment : payments_of(history)) {
+  const std::optional<std::int64_t> last_fault = last_fault_us(facts.records);
+  for (const check::Wait& wait : facts.details.waits) {
     const char* phase = "during";
-    if (phases.disturbed && payment.intended_us < *phases.disturbed) phase = "before";
-    else if (last_fault && payment.intended_us > *last_fault) phase = "after";
-    by_phase[phase].push_back(payment.ms);
-    by_second[(payment.intended_us - span.begin) / 1'000'000].push_back(payment.ms);
+    if (phases.disturbed && wait.start_us < *phases.disturbed) phase = "before";
+    else if (last_fault && wait.start_us > *last_fault) phase = "after";
+    by_phase[phase].push_back(wait.ms());
+    by_second[(wait.start_us - span.begin) / 1'000'000].push_back(wait.ms());
   }
   Json curves = Json::object(), figures = Json::object(), seconds = Json::array();
   for (const auto& [phase, values] : by_phase) figures[phase] = phase_figures(values);
   for (auto& [phase, values] : by_phase) curves[phase] = curve(std::move(values));
   for (auto& [second, values] : by_second) {
-    const check::Quantiles q = check::quantiles(std::move(values));
+    const check::Quantiles q = check::quantiles(values);
     seconds.push_back({second, q.n, q.p50, q.p99, q.max});
   }
   return {{"curves", std::move(curves)},
@@ -183,57 +150,43 @@ Json latency_json(const check::History& history, const RunSpan& span) {
           {"seconds", std::move(seconds)}};
 }
 
-// Whether its client knows no more than before: no answer, or one that says neither yes nor no.
-bool tells_nothing(const check::History& history, const check::Operation& op) {
-  if (!history.experiment.system || op.get())
-    return op.unanswered || (op.answered && op.status >= 500);
-  const auto outcome = check::outcome_of(op, history.experiment.system->payment);
-  return outcome != system::Outcome::Accepted && outcome != system::Outcome::Refused;
+// Operations whose first request told the client nothing, and what became of them.
+Json indeterminate_json(const Facts& facts, const RunSpan& span) {
+  Json rows = Json::array();
+  for (const check::UnknownOutcome& one : facts.details.unknown) {
+    if (rows.size() == kMostListed) break;
+    const bool resolved = one.resolved_us.has_value();
+    rows.push_back({{"key", one.key},
+                    {"ms", span.ms(one.asked_us)},
+                    {"record", facts.records.where(one.at)},
+                    {"coordinator", one.endpoint},
+                    {"status", one.status ? Json(*one.status) : Json(nullptr)},
+                    {"resolved_ms", resolved ? Json(span.ms(*one.resolved_us)) : Json(nullptr)},
+                    {"resolved_by", one.resolved_by},
+                    {"resolved_record", resolved ? facts.records.where(one.resolved_at) : ""},
+                    {"txid", one.result},
+                    {"state", resolved ? one.state : "unknown to the client to the end"}});
+  }
+  return {{"total", facts.details.unknown.size()}, {"rows", std::move(rows)}};
 }
 
-// Keys whose first request told the client nothing, and what became of them.
-Json indeterminate_json(const check::History& history, const RunSpan& span) {
-  struct Story {
-    const check::Operation* first = nullptr;
-    const check::Operation* resolved = nullptr;
-  };
-  std::map<std::string, Story> stories;
-  std::vector<std::string> order;
-  for (const check::Operation& op : history.operations) {
-    if (op.conflict()) continue;
-    const bool unknown = tells_nothing(history, op);
-    auto story = stories.find(op.key);
-    if (story == stories.end()) {
-      if (op.get()) continue;
-      story = stories.emplace(op.key, Story{}).first;
-      if (unknown) {
-        story->second.first = &op;
-        order.push_back(op.key);
-      }
-      continue;
-    }
-    if (story->second.first != nullptr && story->second.resolved == nullptr && op.ok())
-      story->second.resolved = &op;
+// `ms` is null for a block.
+Json stories_json(const check::Verdict& verdict, const RunSpan& span) {
+  Json out = Json::array();
+  for (const check::PaymentStory& story : verdict.stories) {
+    Json steps = Json::array();
+    for (const check::StoryStep& step : story.steps)
+      steps.push_back({{"ms", step.t_us ? Json(span.ms(*step.t_us)) : Json(nullptr)},
+                       {"who", step.who},
+                       {"what", step.what},
+                       {"record", step.record}});
+    out.push_back({{"rule", story.rule},
+                   {"subject", story.subject},
+                   {"title", story.title},
+                   {"remedy", story.remedy},
+                   {"steps", std::move(steps)}});
   }
-  Json rows = Json::array();
-  for (const std::string& key : order) {
-    if (rows.size() == kMostListed) break;
-    const Story& story = stories[key];
-    const check::Operation* end = story.resolved;
-    rows.push_back({{"key", key},
-                    {"ms", span.ms(story.first->invoked_us)},
-                    {"record", history.where(story.first->at)},
-                    {"coordinator", story.first->coordinator},
-                    {"status", story.first->answered ? Json(story.first->status) : Json(nullptr)},
-                    {"resolved_ms", end ? Json(span.ms(end->answered_us)) : Json(nullptr)},
-                    {"resolved_by", end ? end->intent : ""},
-                    {"resolved_record", end ? history.where(end->answer_at) : ""},
-                    {"txid", end ? end->txid : ""},
-                    {"state", end == nullptr ? "unknown to the client to the end"
-                              : history.experiment.system ? "promised"
-                                                          : end->state}});
-  }
-  return {{"total", order.size()}, {"rows", std::move(rows)}};
+  return out;
 }
 
 // The reasons that are no violation of an invariant.
@@ -246,24 +199,25 @@ std::vector<std::string> run_reasons(const check::Verdict& verdict) {
   return out;
 }
 
-void leave_out_keys(Json& entries) {
-  Json left = Json::array();
-  for (const Json& entry : entries) {
-    if (!asks_of_keys(entry.at("reference").get<std::string>())) left.push_back(entry);
+Json controls_json(const check::Verdict& verdict) {
+  Json out = parsed(controls_text()), entries = Json::array();
+  for (const Json& entry : out["entries"]) {
+    if (shows_keys(verdict) || !asks_of_keys(entry.at("reference").get<std::string>()))
+      entries.push_back(entry);
   }
-  entries = std::move(left);
+  out["entries"] = std::move(entries);
+  return out;
 }
 
 }  // namespace
 
 std::string report_json(const Facts& facts) {
   const EventLines lines(facts.events);
-  const RunSpan span = span_of(facts.history.events);
-  const bool own = facts.history.experiment.system.has_value();
+  const RunSpan span = span_of(facts.records.log());
   Json out = {{"format", "roulette-report"},
               {"version", 1},
               {"run", facts.run},
-              {"plan", plan_json(facts.history.experiment)},
+              {"plan", plan_json(facts.records.experiment, facts.verdict.labels)},
               {"verdict", parsed(check::verdict_json(facts.verdict))},
               {"run_reasons", run_reasons(facts.verdict)},
               {"under_other_rules", check::other_result_lines(facts.verdict)},
@@ -273,22 +227,19 @@ std::string report_json(const Facts& facts) {
               {"journal", parsed(facts.journal)},
               {"duration_ms", span.ms(span.end)},
               {"slices", kSlices},
-              {"phases", phases_json(facts.history.events, span)},
-              {"lanes", own ? system_lanes_json(facts.history, span)
-                            : lanes_json(facts.history, lines, span)},
-              {"quorum",
-               own ? parts_up_json(facts.history, span) : quorum_json(facts.history.events, span)},
-              {"faults", faults_json(facts.history, lines, span)},
-              {"latency", latency_json(facts.history, span)},
-              {"indeterminate", indeterminate_json(facts.history, span)},
+              {"phases", phases_json(facts.records.log(), span)},
+              {"lanes", lanes_json(facts, lines, span)},
+              {"quorum", members_json(facts.details, span)},
+              {"faults", faults_json(facts.records, lines, span)},
+              {"latency", latency_json(facts, span)},
+              {"indeterminate", indeterminate_json(facts, span)},
               {"attached", attached_json(facts.attached)},
-              {"controls", parsed(controls_text())}};
-  if (own) {
+              {"controls", controls_json(facts.verdict)}};
+  if (!shows_keys(facts.verdict)) {
     out["headline"] = facts.verdict.headline;
     out["stories"] = stories_json(facts.verdict, span);
-    leave_out_keys(out["controls"]["entries"]);
   }
-  return out.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
+  return json_line(out) + "\n";
 }
 
 }  // namespace roulette::evidence

@@ -7,8 +7,6 @@
 #include <cstdint>
 #include <string>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/evidence/views.h"
 
 namespace roulette::evidence {
@@ -30,8 +28,5 @@ class RunClock {
   std::int64_t start_us_ = 0, end_us_ = 0, shift_us_ = 0;
   bool interrupted_ = false;
 };
-
-// The one way in which a view is written as JSON.
-[[nodiscard]] std::string view_text(const nlohmann::json& value);
 
 }  // namespace roulette::evidence

@@ -14,4 +14,9 @@ std::vector<View> views_of(const Facts& facts) {
           {kReportModelFile, report_json(facts)}};
 }
 
+std::string unproven_text(const check::FaultRecord& fault) {
+  if (!fault.fired) return fault.why_not;
+  return fault.defect ? check::text_of(*fault.defect) : "";
+}
+
 }  // namespace roulette::evidence

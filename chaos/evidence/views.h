@@ -9,8 +9,7 @@
 #include <vector>
 
 #include "chaos/evidence/attached.h"
-#include "chaos/judge/history.h"
-#include "chaos/judge/verdict.h"
+#include "chaos/judge/judged_run.h"
 #include "chaos/judge/wording.h"
 
 namespace roulette::evidence {
@@ -27,13 +26,17 @@ struct View {
 // `environment`, `journal` and `events` are texts of their files.
 struct Facts {
   std::string run;
-  const check::History& history;
+  const check::RunRecords& records;
   const check::Verdict& verdict;
+  const check::Details& details;
   std::string_view environment, journal, events;
   AttachedTexts attached;  // they hold: check_attached()
 };
 
 [[nodiscard]] std::vector<View> views_of(const Facts& facts);
+
+// Why a fault did not fire, or is not proven; empty for one that counts.
+[[nodiscard]] std::string unproven_text(const check::FaultRecord& fault);
 
 // ---- one a file (view_*.cpp) ----
 // A case for each invariant and each fault: failed, skipped (not exercised, inconclusive, not

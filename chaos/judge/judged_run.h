@@ -1,16 +1,68 @@
-// A verdict beside the history that it rests on, for who shows both.
+// A verdict with the records that it rests on, and the details that reports and programmes show.
 //
-// Invariant: the history is the one that the checkers saw.
+// Invariant: the records are those that the checkers saw. No result depends on a detail.
 #pragma once
 
-#include "chaos/judge/history.h"
-#include "chaos/judge/verdict.h"
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "chaos/judge/latency.h"
+#include "common/base/bytes.h"
 
 namespace roulette::check {
 
+// What one process did, and when it was down.
+struct Lane {
+  struct Step {
+    std::int64_t t_us = 0;
+    std::size_t kind = 0;  // index into Details::steps
+    At at;
+  };
+  struct Away {
+    Interval time;
+    std::string why;
+    At at;
+  };
+  std::string process, role;
+  std::string file = {};  // of its records, where that is known without one
+  std::vector<Step> steps = {};
+  std::vector<Away> away = {};
+};
+
+// An operation whose first request told the client nothing.
+struct UnknownOutcome {
+  std::string key, endpoint;
+  std::int64_t asked_us = 0;
+  At at;
+  std::optional<int> status;
+  std::optional<std::int64_t> resolved_us = {};  // the rest is of the answer that resolved it
+  At resolved_at = {};
+  std::string resolved_by = {}, state = {}, result = {};
+};
+
+struct Details {
+  std::vector<std::string> steps;  // their names; of several in one moment, the later is shown
+  std::vector<Lane> lanes;
+  std::vector<std::pair<std::int64_t, int>> members_up;  // from each time on
+  std::vector<Wait> waits;     // of each operation, as a report's charts show them
+  PhaseSamples latencies;      // what the verdict's quantiles are made of
+  std::vector<Sample> prompt;  // 1 for an operation that was accepted within a second, else 0
+  std::vector<UnknownOutcome> unknown;
+  std::vector<std::vector<std::string>> requests;  // a table; the first row has its headings
+  std::map<std::string, Recoveries> outages;       // what a recovery objective is compared with
+  Bytes public_key;                                // that verifies Labels::signature_file
+};
+
 struct JudgedRun {
   Verdict verdict;
-  History history;
+  std::shared_ptr<const RunRecords> records;
+  std::function<Details()> details;
 };
 
 }  // namespace roulette::check

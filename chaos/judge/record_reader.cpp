@@ -2,9 +2,13 @@
 #include "chaos/judge/record_reader.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <fstream>
+#include <sstream>
 
 #include <nlohmann/json.hpp>
+
+#include "common/base/json_text.h"
 
 namespace roulette::check {
 namespace {
@@ -214,18 +218,18 @@ std::optional<Fields> Fields::object(const char* name) {
 }
 
 std::uint16_t read_records(const std::string& run_dir, const std::string& file,
-                           const std::string& format, History& history,
+                           const std::string& format, RunRecords& records,
                            const std::function<void(Fields&)>& take) {
-  const auto index = static_cast<std::uint16_t>(history.sources.size());
-  history.sources.push_back({file, false, {}, 0});
+  const auto index = static_cast<std::uint16_t>(records.sources.size());
+  records.sources.push_back({file, false, {}, 0});
   std::ifstream in(run_dir + "/" + file, std::ios::binary);
   if (!in) return index;
-  history.sources[index].present = true;
+  records.sources[index].present = true;
   std::string line;
   std::uint32_t number = 0;
   while (std::getline(in, line)) {
     ++number;
-    Source& source = history.sources[index];
+    Source& source = records.sources[index];
     if (in.eof()) {  // no newline behind it: whoever wrote it died inside the write
       keep_defect(source, number, {"record-torn"});
       break;
@@ -244,9 +248,24 @@ std::uint16_t read_records(const std::string& run_dir, const std::string& file,
     Fields fields(value, source, At{index, number});
     take(fields);
   }
-  if (in.bad()) keep_defect(history.sources[index], number, {"record-unreadable"});
-  if (number == 0) keep_defect(history.sources[index], 0, {"record-empty"});
+  if (in.bad()) keep_defect(records.sources[index], number, {"record-unreadable"});
+  if (number == 0) keep_defect(records.sources[index], 0, {"record-empty"});
   return index;
+}
+
+Status check_folder(const std::string& run_dir) {
+  std::error_code error;
+  if (std::filesystem::is_directory(run_dir, error)) return {};
+  return Error{ErrorKind::Io, run_dir + ": not a folder that can be read"};
+}
+
+json read_document(const std::string& path, const char* format) {
+  std::ostringstream text;
+  text << std::ifstream(path, std::ios::binary).rdbuf();
+  json read = json::parse(text.str(), nullptr, false);
+  const bool intact = read.is_object() && read.value("format", json()) == format &&
+                      json_document(read) == text.str();
+  return intact ? read : json();
 }
 
 }  // namespace roulette::check

@@ -11,11 +11,13 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <nlohmann/json_fwd.hpp>
 
 #include "chaos/judge/history.h"
+#include "chaos/judge/run_records.h"
 
 namespace roulette::check {
 
@@ -79,7 +81,21 @@ class Fields {
 // Registers the file as a source and delivers its lines. `take` must look at fields.good() before
 // it keeps anything.
 std::uint16_t read_records(const std::string& run_dir, const std::string& file,
-                           const std::string& format, History& history,
+                           const std::string& format, RunRecords& records,
                            const std::function<void(Fields&)>& take);
+template <class Value>
+void keep(const Fields& fields, std::vector<Value>& list, Value value) {
+  if (fields.good()) list.push_back(std::move(value));
+}
+
+[[nodiscard]] Status check_folder(const std::string& run_dir);
+void read_faults(const std::string& run_dir, RunRecords& records);
+// Takes an event that not every run has; false when it does not know the event either.
+using MoreEvents = std::function<bool(Fields&, const EventHead&, const std::string& event)>;
+// `writers`: the processes, besides the tool, that must have written an event.
+void read_events(const std::string& run_dir, RunRecords& records, Events& events,
+                 const std::vector<std::string>& writers = {}, const MoreEvents& more = {});
+// A JSON file in the one spelling that the tool writes; null for any other, or another format.
+[[nodiscard]] nlohmann::json read_document(const std::string& path, const char* format);
 
 }  // namespace roulette::check

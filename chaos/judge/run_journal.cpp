@@ -10,12 +10,11 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/experiment/desktop_files.h"
-#include "chaos/judge/judged_run.h"
+#include "chaos/judge/checker.h"
 #include "chaos/judge/stated_verdict.h"
-#include "chaos/judge/system/system_verdict.h"
-#include "chaos/judge/whole_records.h"
 #include "common/base/base64.h"
 #include "common/base/bytes.h"
+#include "common/base/json_text.h"
 #include "common/crypto/hash.h"
 
 namespace roulette::check {
@@ -96,10 +95,6 @@ JournalFile parse_journal(const json& j) {
   return out;
 }
 
-std::string spelled(const json& value) {
-  return value.dump(2, ' ', false, json::error_handler_t::replace) + "\n";
-}
-
 // The cluster's own signature, where there is one, names the journal that it is of. Whether it is
 // the cluster's, `roulette verify` says.
 bool signed_by_cluster(const std::string& run_dir, const std::string& journal) {
@@ -135,7 +130,7 @@ Result<JournalFile> read_journal(const std::string& run_dir) {
     JournalFile journal = parse_journal(j);
     journal.facts.recorded_under = version == kOldestVersion ? kFirstRules : kFirstRules + 1;
     // A line twice, moved or cut where it does not show: what else was lost, nobody knows.
-    if (spelled(j) != text.str())
+    if (json_document(j) != text.str())
       journal.damage.push_back({"file-reformatted", {{"file", "journal.json"}}});
     if (!signed_by_cluster(run_dir, text.str())) journal.damage.push_back({"journal-not-signed"});
     return journal;
@@ -160,12 +155,6 @@ void compare_records(const std::map<std::string, std::string>& then,
   }
 }
 
-void add_doubts(Verdict& verdict, const std::vector<Finding>& doubts) {
-  Reasons reasons = std::move(verdict.findings);
-  reasons.inconclusive.insert(reasons.inconclusive.end(), doubts.begin(), doubts.end());
-  conclude(verdict, std::move(reasons));
-}
-
 Status check_rules(const std::string& run_dir, RulesVersion rules, RulesVersion recorded_under) {
   const std::string named = run_dir + "/verdict.json names rules " + std::to_string(rules);
   if (rules > kCurrentRules)
@@ -184,21 +173,21 @@ Result<std::string> run_journal_json(const std::string& run_dir,
                                      const RunSpan& span) {
   const auto records = digests(run_dir);
   if (!records) return records.error();
-  return spelled({{"format", kFormat},
-              {"version", kVersion},
-              {"title", experiment.title},
-              {"status", facts.interrupted ? "interrupted" : "completed"},
-              {"start", span.start_s},
-              {"end", span.end_s},
-              {"seed", experiment.seed},
-              {"duration_s", experiment.workload.duration_s},
-              {"schedule_hash", facts.schedule_hash},
-              {"interrupted", facts.interrupted},
-              {"interruption", facts.interruption},
-              {"problems", facts.problems},
-              {"unasked_exits", facts.unasked_exits},
-              {"memory_mb", facts.memory_mb},
-              {"records", *records}});
+  return json_document(json{{"format", kFormat},
+                            {"version", kVersion},
+                            {"title", experiment.title},
+                            {"status", facts.interrupted ? "interrupted" : "completed"},
+                            {"start", span.start_s},
+                            {"end", span.end_s},
+                            {"seed", experiment.seed},
+                            {"duration_s", experiment.workload.duration_s},
+                            {"schedule_hash", facts.schedule_hash},
+                            {"interrupted", facts.interrupted},
+                            {"interruption", facts.interruption},
+                            {"problems", facts.problems},
+                            {"unasked_exits", facts.unasked_exits},
+                            {"memory_mb", facts.memory_mb},
+                            {"records", *records}});
 }
 
 Result<JudgedRun> judge_folder_records(const std::string& run_dir, RulesVersion rules) {
@@ -214,13 +203,8 @@ Result<JudgedRun> judge_folder_records(const std::string& run_dir, RulesVersion 
   const auto now = digests(run_dir);
   if (!now) return now.error();
   compare_records(journal->records, *now, journal->damage);
-  if (const auto defect = experiment->system ? std::nullopt : environment_defect(run_dir))
-    journal->damage.push_back(*defect);
-  Result<JudgedRun> judged = experiment->system
-                                 ? judge_system_records(run_dir, *experiment, journal->facts)
-                                 : judge_records(run_dir, *experiment, journal->facts);
-  if (judged) add_doubts(judged->verdict, journal->damage);
-  return judged;
+  journal->facts.damage = std::move(journal->damage);
+  return judge(run_dir, checkers_for(*experiment), journal->facts);
 }
 
 Result<JudgedRun> judge_folder_again(const std::string& run_dir) {
@@ -246,10 +230,11 @@ Result<Verdict> judge_finished(const std::string& run_dir) {
   Result<JudgedRun> judged = judge_folder_again(run_dir);
   if (!judged) return judged.error();
   Result<Verdict> verdict = std::move(judged->verdict);
-  // A system that is not ours has no key of ours that could sign.
-  if (judged->history.experiment.system || fs::exists(fs::path(run_dir) / "identity.dsse.json"))
-    return verdict;
-  add_doubts(*verdict, {Finding("identity-missing")});
+  const std::string& signature = verdict->labels.signature_file;
+  if (signature.empty() || fs::exists(fs::path(run_dir) / signature)) return verdict;
+  Reasons reasons = std::move(verdict->findings);
+  reasons.inconclusive.emplace_back("identity-missing");
+  conclude(*verdict, std::move(reasons));
   if (verdict->other && verdict->other->verdict == VerdictKind::Pass) verdict->other.reset();
   return verdict;
 }

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/judge/verdict.h"
+#include "chaos/judge/judged_run.h"
 
 namespace roulette::check {
 
@@ -29,7 +29,7 @@ struct RunSpan {
 // judge_folder_again() of a run that is over for good: the cluster signed its journal then, and
 // records without that signature show nothing (rule no-false-pass).
 [[nodiscard]] Result<Verdict> judge_finished(const std::string& run_dir);
-// As judge_folder(), with the history (judged_run.h). Rules that this build does not know, or that
+// As judge_folder(), with records and details. Rules that this build does not know, or that
 // are older than the records' format, are ErrorKind::Preflight.
 [[nodiscard]] Result<JudgedRun> judge_folder_records(const std::string& run_dir,
                                                      RulesVersion rules = kCurrentRules);

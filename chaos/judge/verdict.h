@@ -1,5 +1,4 @@
-// From records to a verdict: loads a run's folder, runs the fifteen checkers, weighs coverage, says
-// pass or not.
+// From records to a verdict: one judge reads a run's folder through a list of checkers (checker.h).
 //
 // Invariant: a missing source, a fault without proof, an unmet floor or an unchecked required
 // invariant can never become `pass` (rule no-false-pass). Reads files of docs/RECORDS.md only;
@@ -33,7 +32,7 @@ struct InvariantResult {
   std::vector<std::string> violations;  // each names the record (file:line) and what is wrong;
                                         // capped, with the rest counted
   std::string note;                     // why inconclusive or not exercised
-  // What `violations` and `note` display (Findings in checkers.h fills all of them).
+  // What `violations` and `note` display (Findings in checker.h fills all of them).
   std::vector<Finding> findings = {}, notes = {};
   std::uint64_t violation_count = 0;  // also those beyond the cap
 };
@@ -64,6 +63,27 @@ struct OtherResult {
   std::vector<std::string> reasons;
 };
 
+// One part of the system under test.
+struct Component {
+  std::string name;
+  std::string restart, ready;  // how to start it again, and how to see that it serves; may be empty
+};
+
+// What is under test, and the words for it. Displays read these and never ask which kind of system
+// it was. They follow from the experiment alone and are not in verdict.json.
+struct Labels {
+  std::string operation;          // "payment"
+  std::string operation_latency;  // what `withdrawal_*` measures: "request to broadcast"
+  std::string signing_latency;    // likewise `signing_*`; empty where it is not measured
+  std::string record_folders;     // "state/, logs/"
+  std::string signature_file;     // in which the system signs the run's records; empty: it cannot
+  std::vector<Component> components;
+  std::string process_suffix;  // after a component's name in the records: "-N"
+  std::string plan_json;       // an object: what a report's plan says about the system
+  std::string identity_json;   // runs are comparable only where this is equal
+};
+[[nodiscard]] Labels labels_of(const chaos::Experiment& experiment);
+
 struct Verdict {
   VerdictKind verdict = VerdictKind::Inconclusive;
   RulesVersion rules = kCurrentRules;
@@ -71,7 +91,7 @@ struct Verdict {
   std::vector<std::string> reasons;  // the text of each of `findings`, the gravest first
   std::uint64_t seed = 0;
   std::string schedule_hash;
-  std::vector<InvariantResult> invariants;  // all fifteen, in that page's order
+  std::vector<InvariantResult> invariants;  // in the order of docs/INVARIANTS.md
   std::uint64_t faults_requested = 0, faults_fired = 0, faults_proven = 0;
   std::map<std::string, std::uint64_t> faults_by_point;
   std::uint64_t load_requested = 0, load_acknowledged = 0, load_settled = 0, load_rejected = 0,
@@ -92,7 +112,8 @@ struct Verdict {
   // verdict.json.
   std::string headline;
   bool of_own_system = false;         // its user's, not a cluster of ours; not there either
-  std::vector<PaymentStory> stories;  // of such a run: each payment that went wrong; likewise
+  std::vector<PaymentStory> stories;  // where a checker has them: what went wrong; likewise
+  Labels labels;
 };
 // Sets `verdict`, `findings` and `reasons`.
 void conclude(Verdict& verdict, Reasons reasons);
@@ -112,16 +133,13 @@ struct RunFacts {
   std::vector<chaos::FaultInstance> unscheduled;  // struck besides the schedule: a matrix's cells
   RulesVersion rules = kCurrentRules;             // to judge by
   RulesVersion recorded_under = kCurrentRules;    // the oldest rules that may judge these records
+  // Where these facts are from journal.json: what happened to the folder since the run ended.
+  std::optional<std::vector<Finding>> damage;
 };
 
 // `run_dir` is a finished run folder. Fails only when the folder itself cannot be read.
 [[nodiscard]] Result<Verdict> judge(const std::string& run_dir, const chaos::Experiment& experiment,
                                     const RunFacts& facts);
-// The same with what it rests on (judged_run.h).
-struct JudgedRun;
-[[nodiscard]] Result<JudgedRun> judge_records(const std::string& run_dir,
-                                              const chaos::Experiment& experiment,
-                                              const RunFacts& facts);
 [[nodiscard]] std::string verdict_json(const Verdict& verdict);  // verdict.json of docs/RECORDS.md
 
 }  // namespace roulette::check

@@ -3,6 +3,7 @@
 
 #include "chaos/judge/verdict.h"
 #include "chaos/judge/wording.h"
+#include "common/base/json_text.h"
 
 namespace roulette::check {
 namespace {
@@ -138,7 +139,7 @@ std::string verdict_json(const Verdict& v) {
   if (!v.steady_state.empty()) out["steady_state"] = v.steady_state;
   add_versioned_keys(v, out);
   // Reasons quote what others wrote: bytes that are no UTF-8 must not cost the verdict.
-  return out.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
+  return json_document(out);
 }
 
 }  // namespace roulette::check

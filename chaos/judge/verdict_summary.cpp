@@ -4,22 +4,20 @@
 #include <algorithm>
 
 #include "chaos/judge/wording.h"
+#include "common/base/strings.h"
 
 namespace roulette::check {
 namespace {
 
 constexpr std::size_t kMostPointsListed = 8;  // verdict.json has all
 
-std::string seconds_text(std::int64_t ms) {
+// Rounded down: a watch or a hold never looks longer than it was.
+std::string whole_tenths(std::int64_t ms) {
   return std::to_string(ms / 1000) + "." + std::to_string(ms % 1000 / 100) + " s";
 }
 
-std::string number_of(std::uint64_t count, const std::string& what) {
-  return std::to_string(count) + " " + what + (count == 1 ? "" : "s");
-}
-
 std::string points_line(const Coverage& coverage) {
-  std::string out = number_of(coverage.points_tested.size(), "point") + " tested, " +
+  std::string out = counted(coverage.points_tested.size(), "point") + " tested, " +
                     std::to_string(coverage.points_observed.size()) + " observed";
   std::size_t untested = 0;
   for (const auto& point : coverage.points_observed) {
@@ -35,10 +33,10 @@ std::string chain_line(const ChainConditions& chain) {
   std::string out = chain.block_interval_ms
                         ? "a block every " + std::to_string(*chain.block_interval_ms) + " ms"
                         : "blocks were not mined by the tool";
-  out += "; a payment needs " + number_of(chain.confirmations, "confirmation");
+  out += "; a payment needs " + counted(chain.confirmations, "confirmation");
   if (chain.holds == 0) return out + "; blocks were never held";
-  return out + "; blocks were held " + number_of(chain.holds, "time") + " for " +
-         seconds_text(chain.held_ms) + " in total (hold_blocks_s " +
+  return out + "; blocks were held " + counted(chain.holds, "time") + " for " +
+         whole_tenths(chain.held_ms) + " in total (hold_blocks_s " +
          std::to_string(chain.hold_blocks_s) + ")";
 }
 
@@ -48,7 +46,7 @@ std::vector<std::string> coverage_lines(const Verdict& verdict) {
   const Coverage& coverage = verdict.coverage;
   std::vector<std::string> out{points_line(coverage)};
   if (coverage.watched_ms)
-    out.push_back("watched for " + seconds_text(*coverage.watched_ms) + " after the last fault");
+    out.push_back("watched for " + whole_tenths(*coverage.watched_ms) + " after the last fault");
   out.push_back(chain_line(coverage.chain));
   for (const Finding& limit : coverage.limits) out.push_back("limit: " + text_of(limit));
   return out;
@@ -71,8 +69,7 @@ std::vector<std::string> outage_lines(const Verdict& verdict) {
 std::string unanswered_line(const Quantiles& undisturbed, const Quantiles& disturbed) {
   const std::uint64_t count = undisturbed.unanswered + disturbed.unanswered;
   if (count == 0) return "";
-  return "includes " + number_of(count, "unanswered request") +
-         ", each counted until the run ended";
+  return "includes " + counted(count, "unanswered request") + ", each counted until the run ended";
 }
 
 std::vector<std::string> other_result_lines(const Verdict& verdict) {

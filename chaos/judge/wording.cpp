@@ -3,11 +3,13 @@
 
 #include <algorithm>
 
+#include "common/base/strings.h"
+
 namespace roulette::check {
 namespace {
 
 const Wording* wording_for(const std::string& code) {
-  for (const auto table : {run_wording(), cluster_wording(), system_wording()}) {
+  for (const auto table : wording_tables()) {
     const auto found = std::ranges::find(table, code, &Wording::code);
     if (found != table.end()) return &*found;
   }
@@ -17,10 +19,7 @@ const Wording* wording_for(const std::string& code) {
 std::string argument_text(const ArgumentValue& value) {
   if (const auto* number = std::get_if<std::int64_t>(&value)) return std::to_string(*number);
   if (const auto* text = std::get_if<std::string>(&value)) return *text;
-  std::string out;
-  for (const std::string& one : std::get<std::vector<std::string>>(value))
-    out += (out.empty() ? "" : ", ") + one;
-  return out;
+  return joined(std::get<std::vector<std::string>>(value), ", ");
 }
 
 std::string placeholder_text(const Finding& finding, const std::string& name) {
@@ -30,11 +29,8 @@ std::string placeholder_text(const Finding& finding, const std::string& name) {
     return text_of(found->second);
   if (name == "detail") return finding.detail;
   if (name == "invariant") return finding.invariant;
-  std::string out;
-  if (name == "causes") {
-    for (const Finding& cause : finding.causes) out += (out.empty() ? "" : "; ") + text_of(cause);
-  }
-  return out;
+  if (name != "causes") return "";
+  return joined(finding.causes, "; ", [](const Finding& cause) { return text_of(cause); });
 }
 
 // One pass over the template, so that braces in a user's text stay text.
@@ -83,6 +79,10 @@ std::string remedy_of(const Finding& finding) {
   }
   const Wording* wording = wording_for(finding.code);
   return wording == nullptr ? "" : std::string(wording->remedy);
+}
+
+std::string seconds_text(double ms) {
+  return formatted("%.1f s", ms / 1000);
 }
 
 }  // namespace roulette::check

@@ -10,6 +10,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "chaos/judge/finding.h"
 
@@ -29,10 +30,12 @@ struct Wording {
 [[nodiscard]] std::span<const Wording> run_wording();      // records, faults, coverage: any run
 [[nodiscard]] std::span<const Wording> cluster_wording();  // the built-in cluster's invariants
 [[nodiscard]] std::span<const Wording> system_wording();   // a user's own system
+[[nodiscard]] std::vector<std::span<const Wording>> wording_tables();  // all of them
 
 [[nodiscard]] std::string text_of(const Finding& finding);
 [[nodiscard]] std::string text_of(const RecordRef& record);  // "events.ndjson:12"
 // The remedy of its first cause that has one, else its own; empty where there is none.
 [[nodiscard]] std::string remedy_of(const Finding& finding);
+[[nodiscard]] std::string seconds_text(double ms);  // "1.5 s"
 
 }  // namespace roulette::check

@@ -11,13 +11,13 @@ std::span<const Wording> run_wording() {
       {"token-return-not-logged", "the tool's log tells no return of its token at that time"},
       {"exit-not-logged", "the tool's log tells no such end of its victim at that time"},
       {"return-not-logged", "the tool's log tells no return of its victim at that time"},
-      // power_losses.cpp
+      // chaos/fault
       {"not-killed", "it was not seen to die of signal 9"},
       {"power-loss-undescribed", "it does not say what was dropped"},
       {"power-loss-in-doubt", "{doubt}"},
       {"power-loss-unwatched", "no write and no sync of its victim was seen"},
       {"power-loss-not-logged", "the tool's log tells no such loss at the end of its victim"},
-      // coverage.cpp
+      // judge.cpp, schedule_check.cpp and the cluster's checkers
       {"no-shutdown-started", "no shutdown_started"},
       {"no-clean-exit", "it was not seen to exit with 0"},
       {"not-stopped", "it was not seen stopped"},
@@ -65,6 +65,7 @@ std::span<const Wording> run_wording() {
        "steady state: {metric} ({probe}) {causes} is {value}, outside {least}..{most}",
        "the value is outside the file's tolerance: use a less busy machine, or widen the "
        "tolerance"},
+      {"fault-too-short", "it lasted for less time than the file asks"},
       {"no-proof", "it has no proof"},
       {"signal-not-sent", "the signal was not sent: {result}"},
       {"point-not-hit", "its point was never hit"},
@@ -78,7 +79,7 @@ std::span<const Wording> run_wording() {
       {"run-problem", "{problem}"},
       {"unasked-exit", "unasked exit: {exit}[ ({at})]",
        "a process ended by itself: see its log in logs/"},
-      // whole_records.cpp
+      // completeness of the records
       {"second-tables-digest", "a second digest of the tables"},
       {"memory-not-recorded", "journal.json does not say what memory a {role} took"},
       {"record-of-no-process", "{file} is a record of no process that the experiment has"},
@@ -102,7 +103,7 @@ std::span<const Wording> run_wording() {
       // findings.cpp
       {"several-defects", "{causes} (and {more} more defects)"},
       {"nothing-checked", "nothing was checked"},
-      // verdict.cpp
+      // required invariants and coverage
       {"no-fault-tested", "no fault was proven, so the run says nothing about failures"},
       {"invariant-untested", "{id} was not exercised"},
       {"required-not-exercised", "{invariant} is not-exercised[: {causes}]",

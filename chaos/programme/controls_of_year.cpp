@@ -9,6 +9,7 @@
 
 #include "chaos/evidence/controls.h"
 #include "chaos/programme/programme.h"
+#include "common/base/strings.h"
 
 namespace roulette::programme {
 namespace {
@@ -36,22 +37,16 @@ constexpr std::array<Aspect, 5> kCcss{{
      false},
 }};
 
-std::string joined(const json& texts) {
-  std::string out;
-  for (const json& text : texts) out += (out.empty() ? "" : "; ") + text.get<std::string>();
-  return out;
-}
-
-// Services with a test that came to a verdict; where keys are asked about, those with a cluster.
+// Services with a test that came to a verdict; where keys are asked about, those that show them.
 std::vector<std::string> tested(const std::vector<ServiceRow>& services,
                                 const std::vector<TestRow>& tests, bool of_keys) {
   std::vector<std::string> out;
   for (const ServiceRow& service : services) {
     bool shown = false;
     for (const TestRow& test : tests)
-      shown = shown || (test.entry.service == service.name &&
-                        test.verdict != check::VerdictKind::Inconclusive &&
-                        !(of_keys && test.of_own_system));
+      shown = shown ||
+              (test.entry.service == service.name &&
+               test.verdict != check::VerdictKind::Inconclusive && (!of_keys || test.shows_keys));
     if (shown) out.push_back(service.name);
   }
   return out;
@@ -69,8 +64,9 @@ std::vector<ControlRow> controls_of(const std::vector<ServiceRow>& services,
     out.push_back({framework, reference, entry.at("subject"),
                    entry.at("source").get<std::string>() + ", " +
                        entry.at("source_version").get<std::string>(),
-                   entry.at("certainty"), joined(entry.at("evidence")), entry.at("limits"),
-                   tested(services, tests, evidence::asks_of_keys(reference))});
+                   entry.at("certainty"),
+                   joined(entry.at("evidence").get<std::vector<std::string>>(), "; "),
+                   entry.at("limits"), tested(services, tests, evidence::asks_of_keys(reference))});
   }
   for (const Aspect& aspect : kCcss)
     out.push_back({"CCSS", aspect.reference, "see the standard", kCcssVersion, "number",

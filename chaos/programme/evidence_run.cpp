@@ -6,12 +6,10 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/comparison/comparison.h"
 #include "chaos/evidence/bundle.h"
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/ustar.h"
 #include "chaos/experiment/yaml_tree.h"
-#include "chaos/judge/judged_run.h"
 #include "chaos/judge/run_journal.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/durable_file.h"
@@ -23,28 +21,6 @@ using nlohmann::json;
 namespace fs = std::filesystem;
 
 constexpr std::size_t kMaxSmallRecord = std::size_t{16} << 20;
-constexpr std::uint32_t kLateMs = 1000;  // what a comparison calls late; nobody counts it here
-
-json subject_json(const chaos::Experiment& e) {
-  if (e.system) {
-    json parts = json::array(), taps = json::array();
-    for (const chaos::PartPlan& part : e.system->parts) parts.push_back(part.name);
-    for (const chaos::TapPlan& tap : e.system->taps) taps.push_back(tap.name);
-    return {{"parts", parts}, {"taps", taps}, {"confirmations", e.system->chain.confirmations}};
-  }
-  const chaos::ClusterPlan& c = e.cluster;
-  return {{"scheme", c.scheme},
-          {"vault", c.vault},
-          {"signers", c.signers},
-          {"threshold", c.threshold},
-          {"coordinators", c.coordinators},
-          {"ledgers", c.ledgers},
-          {"etcd", c.etcd},
-          {"log", c.log},
-          {"nodes", c.nodes},
-          {"client_signatures", c.client_signatures},
-          {"block_interval_ms", c.block_interval_ms}};
-}
 
 json workload_json(const chaos::WorkloadPlan& w) {
   return {{"clients", w.clients},
@@ -94,28 +70,22 @@ std::int64_t seconds(const json& journal, const char* name) {
 Result<EvidenceRun> measured(const std::string& run_dir) {
   Result<check::JudgedRun> judged = check::judge_folder_again(run_dir);
   if (!judged) return judged.error();
-  judged->history.rules = check::kCurrentRules;  // figures of all runs are measured alike
-  const check::History& history = judged->history;
+  // The figures of all runs are measured alike, under today's rules.
+  const Result<check::JudgedRun> today =
+      judged->verdict.rules == check::kCurrentRules ? judged : check::judge_folder_records(run_dir);
+  if (!today) return today.error();
+  check::Details details = today->details();
   EvidenceRun out;
   const json journal = small_record(fs::path(run_dir) / "journal.json");
   out.start_s = seconds(journal, "start");
   out.end_s = seconds(journal, "end");
   out.machine = machine_of(small_record(fs::path(run_dir) / "environment.json"));
-  out.title = history.experiment.title;
-  out.of_own_system = history.experiment.system.has_value();
-  out.plan = plan_of(history.experiment);
-  out.payment_ms = check::payment_latencies(history);
-  out.prompt = check::prompt_promises(history);
-  out.recoveries = check::recoveries(history);
-  if (!out.of_own_system) {
-    check::RunFigures figures;
-    check::measure_figures(history, kLateMs, figures);
-    out.longest_stall_ms = figures.longest_stall_ms;
-    out.stalled_to_the_end = figures.stalled_to_the_end;
-    const auto& rules = history.experiment.faults;
-    out.quorum_kept_away =
-        std::any_of(rules.begin(), rules.end(), [](const auto& rule) { return rule.over_budget; });
-  }
+  out.title = today->records->experiment.title;
+  out.plan = plan_of(today->records->experiment);
+  out.payment_ms = std::move(details.latencies);
+  out.prompt = std::move(details.prompt);
+  out.recoveries = check::recoveries(*today->records);
+  out.outages = std::move(details.outages);
   out.verdict = std::move(judged->verdict);
   return out;
 }
@@ -130,7 +100,7 @@ std::map<std::string, std::string> files_of(const std::vector<evidence::Archived
 }  // namespace
 
 TestPlan plan_of(const chaos::Experiment& experiment) {
-  return {subject_json(experiment).dump(), workload_json(experiment.workload).dump(),
+  return {check::labels_of(experiment).identity_json, workload_json(experiment.workload).dump(),
           faults_json(experiment).dump()};
 }
 

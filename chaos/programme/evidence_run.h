@@ -42,17 +42,14 @@ struct EvidenceRun {
   std::string signer;  // fingerprint; empty for a folder
   std::string title;
   std::int64_t start_s = 0, end_s = 0;  // Unix time
-  bool of_own_system = false;
-  bool views_checked = true;  // false: made by a build whose views this one does not know
+  bool views_checked = true;            // false: made by a build whose views this one does not know
   TestPlan plan;
   Machine machine;
   check::Verdict verdict;  // the worse one of its own rules and today's
   check::PhaseSamples payment_ms;
   std::vector<check::Sample> prompt;
   std::map<std::string, check::Recoveries> recoveries;
-  double longest_stall_ms = 0;  // of a cluster: something was owed and nothing was signed
-  bool stalled_to_the_end = false;
-  bool quorum_kept_away = false;  // by the test, on purpose
+  std::map<std::string, check::Recoveries> outages;  // as check::Details has them
 };
 
 // `trusted`: a fingerprint whose bundle it must be, or empty. Corrupt with the first finding where

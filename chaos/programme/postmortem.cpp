@@ -1,15 +1,15 @@
 // The post-mortem: see postmortem.h. The runbook is runbook.cpp's.
 #include "chaos/programme/postmortem.h"
 
-#include <cstdio>
 #include <ctime>
 #include <filesystem>
 
-#include "chaos/judge/judged_run.h"
 #include "chaos/judge/run_journal.h"
 #include "chaos/judge/verdict_summary.h"
+#include "chaos/judge/wording.h"
 #include "chaos/programme/markdown.h"
 #include "chaos/programme/programme_file.h"
+#include "common/base/strings.h"
 
 namespace roulette::programme {
 namespace {
@@ -24,23 +24,18 @@ std::string clock_text(const Incident& incident, std::int64_t t_us) {
   const std::time_t seconds = wall_us / 1'000'000;
   std::tm parts{};
   gmtime_r(&seconds, &parts);
-  char text[64];
-  std::snprintf(text, sizeof text, "%02d:%02d:%02d.%03d", parts.tm_hour, parts.tm_min, parts.tm_sec,
-                static_cast<int>(wall_us / 1000 % 1000));
-  return text;
+  return formatted("%02d:%02d:%02d.%03d", parts.tm_hour, parts.tm_min, parts.tm_sec,
+                   static_cast<int>(wall_us / 1000 % 1000));
 }
 
 std::string impact(const check::Verdict& v) {
-  char available[32];
-  std::snprintf(available, sizeof available, "%.1f %%", 100 * v.availability);
+  const std::string available = formatted("%.1f %%", 100 * v.availability);
   std::string out = "| | |\n|---|---|\n| payments asked for | " + std::to_string(v.load_requested) +
                     " |\n| in blocks | " + std::to_string(v.load_settled) +
                     " |\n| promised within a second | " + available + " |\n";
-  for (const auto& [role, q] : v.recovery_ms) {
-    char worst[32];
-    std::snprintf(worst, sizeof worst, "%.1f s", q.max / 1000);
-    out += "| longest return of " + markdown_text(role) + " | " + worst + " |\n";
-  }
+  for (const auto& [role, q] : v.recovery_ms)
+    out +=
+        "| longest return of " + markdown_text(role) + " | " + check::seconds_text(q.max) + " |\n";
   out += "\n";
   for (const std::string& line : check::outage_lines(v)) out += "- " + markdown_text(line) + "\n";
   for (const std::string& line : check::coverage_lines(v))
@@ -106,13 +101,13 @@ Result<Incident> read_incident(const std::string& run_dir) {
   out.run = (std::filesystem::path(run_dir) / "").parent_path().filename().string();
   out.story = story_of(run_dir, *verdict);
   out.verdict = *verdict;
-  for (const check::Phase& phase : judged->history.events.phases) {
+  for (const check::Phase& phase : judged->records->log().phases) {
     if (phase.wall_us == 0) continue;
     out.wall_from_us = phase.wall_us - phase.t_us;
     out.start_s = phase.wall_us / 1'000'000;
     break;
   }
-  out.experiment = std::move(judged->history.experiment);
+  out.experiment = judged->records->experiment;
   return out;
 }
 

@@ -8,7 +8,6 @@
 #include <string>
 #include <vector>
 
-#include "chaos/judge/history.h"
 #include "chaos/programme/run_story.h"
 
 namespace roulette::programme {

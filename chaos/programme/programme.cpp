@@ -2,26 +2,23 @@
 #include "chaos/programme/programme.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <map>
 #include <set>
 
+#include "chaos/evidence/controls.h"
 #include "chaos/judge/verdict_summary.h"
+#include "chaos/judge/wording.h"
 #include "chaos/programme/person_name.h"
 
 namespace roulette::programme {
 namespace {
 
+using check::seconds_text;
+
 // With both results, where the run's own rules and today's give different ones.
 std::string headline_with_rules(const check::Verdict& verdict) {
   const std::vector<std::string> lines = check::other_result_lines(verdict);
   return lines.empty() ? verdict.headline : verdict.headline + "; " + lines.front();
-}
-
-std::string seconds_text(double ms) {
-  char text[48];
-  std::snprintf(text, sizeof text, "%.1f s", ms / 1000);
-  return text;
 }
 
 std::optional<std::string> same_person(const std::vector<std::string>& a,
@@ -32,22 +29,10 @@ std::optional<std::string> same_person(const std::vector<std::string>& a,
   return std::nullopt;
 }
 
-// Of a service that is not ours how long its parts were away; of a cluster how long nothing was
-// signed, for a signer that is away costs nobody anything. Where the test kept the quorum away on
-// purpose, that time is the test's.
 void measure_recovery(const EvidenceRun& run, TestRow& row) {
-  const auto worse = [&](double ms) {
-    row.recovery_ms = std::max(row.recovery_ms.value_or(0), ms);
-  };
-  if (!run.of_own_system) {
-    if (run.quorum_kept_away || run.verdict.faults_fired == 0) return;
-    worse(run.longest_stall_ms);
-    row.never_back = run.stalled_to_the_end;
-    return;
-  }
-  for (const auto& [part, recoveries] : run.recoveries) {
-    for (const double ms : recoveries.ms) worse(ms);
-    row.never_back = row.never_back || recoveries.away > 0;
+  for (const auto& [what, outages] : run.outages) {
+    for (const double ms : outages.ms) row.recovery_ms = std::max(row.recovery_ms.value_or(0), ms);
+    row.never_back = row.never_back || outages.away > 0;
   }
 }
 
@@ -133,7 +118,7 @@ class Maker {
                 {},
                 false,
                 run.views_checked,
-                run.of_own_system};
+                evidence::shows_keys(run.verdict)};
     measure_recovery(run, row);
     const auto& operators = file_.services.at(entry.service).operated_by;
     if (const auto person = same_person(entry.tested_by, operators))

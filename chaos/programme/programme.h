@@ -37,7 +37,7 @@ struct TestRow {
   std::optional<double> recovery_ms;  // the worst of that run; none where nobody had to recover
   bool never_back = false;            // or not before the load ended
   bool views_checked = true;
-  bool of_own_system = false;
+  bool shows_keys = false;  // as evidence/controls.h has it
 };
 struct ServiceRow {
   std::string name;

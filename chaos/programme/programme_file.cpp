@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstdio>
 #include <initializer_list>
 #include <set>
 
@@ -11,6 +10,7 @@
 
 #include "chaos/experiment/yaml_input.h"
 #include "chaos/programme/person_name.h"
+#include "common/base/strings.h"
 #include "common/base/whole_number.h"
 
 namespace roulette::programme {
@@ -43,8 +43,7 @@ class Fields {
   }
 
   void only(std::initializer_list<const char*> known) const {
-    std::string list;
-    for (const char* key : known) list += (list.empty() ? "" : ", ") + std::string(key);
+    const std::string list = joined(known, ", ");
     for (const auto& [key, value] : object_.items()) {
       if (std::find(known.begin(), known.end(), key) == known.end())
         refuse(key, "unknown key '" + key + "': " + list + " can stand here");
@@ -234,10 +233,8 @@ std::optional<Day> read_day(const std::string& text) {
 
 std::string day_text(Day day) {
   const std::chrono::year_month_day date{std::chrono::sys_days(std::chrono::days(day))};
-  char text[32];
-  std::snprintf(text, sizeof text, "%04d-%02u-%02u", static_cast<int>(date.year()),
-                static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()));
-  return text;
+  return formatted("%04d-%02u-%02u", static_cast<int>(date.year()),
+                   static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()));
 }
 
 Result<ProgrammeFile> parse_programme(const std::string& text, const std::string& name) {

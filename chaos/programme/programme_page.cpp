@@ -2,15 +2,18 @@
 //
 // Invariant: every text is escaped where it is written (cell(), text()): names, reasons and titles
 // come from people and from bundles of others. The page loads nothing.
-#include <cstdio>
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/judge/wording.h"
 #include "chaos/programme/programme.h"
+#include "common/base/json_text.h"
+#include "common/base/strings.h"
 
 namespace roulette::programme {
 namespace {
 
+using check::seconds_text;
 using Json = nlohmann::ordered_json;
 
 constexpr char kHead[] = R"(<!doctype html>
@@ -60,18 +63,6 @@ std::string text(const std::string& raw) {
         out += static_cast<unsigned char>(c) < 0x20 && c != '\n' ? ' ' : c;
     }
   }
-  return out;
-}
-
-std::string joined(const std::vector<std::string>& texts) {
-  std::string out;
-  for (const std::string& one : texts) out += (out.empty() ? "" : ", ") + one;
-  return out;
-}
-
-std::string seconds(double ms) {
-  char out[48];
-  std::snprintf(out, sizeof out, "%.1f s", ms / 1000);
   return out;
 }
 
@@ -137,14 +128,16 @@ class Page {
            "Reason", "Tested by", "Verdict"});
     for (const ServiceRow& service : p_.services) {
       const double objective_ms = service.entry.recovery_objective_s * 1000;
-      std::string cells = cell(joined(service.entry.operated_by)) + cell(seconds(objective_ms));
-      cells += service.worst ? cell(seconds(service.worst->ms) + " (" + service.worst->bundle + ")",
-                                    service.worst->ms > objective_ms)
-                             : cell("not measured", true);
+      std::string cells =
+          cell(joined(service.entry.operated_by, ", ")) + cell(seconds_text(objective_ms));
+      cells += service.worst
+                   ? cell(seconds_text(service.worst->ms) + " (" + service.worst->bundle + ")",
+                          service.worst->ms > objective_ms)
+                   : cell("not measured", true);
       if (service.last_test) {
         const TestRow& last = p_.tests[*service.last_test];
         cells += cell(day_text(last.day)) + cell(last.scenario) + cell(last.entry.reason) +
-                 cell(joined(last.entry.tested_by)) +
+                 cell(joined(last.entry.tested_by, ", ")) +
                  cell(check::verdict_name(last.verdict), last.verdict != check::VerdictKind::Pass);
       } else {
         cells += cell("none", true) + "<td colspan=\"4\"></td>";
@@ -158,16 +151,17 @@ class Page {
     table("Tests", "Each is an authentic bundle; its verdict was derived again from its records.",
           {"Day", "Service", "Scenario", "Reason", "Tested by", "Verdict", "Recovery", "Bundle"});
     for (const TestRow& test : p_.tests) {
-      out_ +=
-          "<tr><th scope=\"row\">" + day_text(test.day) + "</th>" + cell(test.entry.service) +
-          cell(test.scenario) + cell(test.entry.reason) + cell(joined(test.entry.tested_by)) +
-          cell(std::string(check::verdict_name(test.verdict)) + ": " + test.headline,
-               test.verdict != check::VerdictKind::Pass) +
-          (test.never_back ? cell("not back when the run ended", true)
-                           : cell(test.recovery_ms ? seconds(*test.recovery_ms) : "none needed")) +
-          "<td>" + text(test.entry.bundle) + "<br><code>" + text(test.sha256) + "</code>" +
-          (test.views_checked ? "" : "<br>its views are of another build: not read") +
-          "</td></tr>\n";
+      out_ += "<tr><th scope=\"row\">" + day_text(test.day) + "</th>" + cell(test.entry.service) +
+              cell(test.scenario) + cell(test.entry.reason) +
+              cell(joined(test.entry.tested_by, ", ")) +
+              cell(std::string(check::verdict_name(test.verdict)) + ": " + test.headline,
+                   test.verdict != check::VerdictKind::Pass) +
+              (test.never_back
+                   ? cell("not back when the run ended", true)
+                   : cell(test.recovery_ms ? seconds_text(*test.recovery_ms) : "none needed")) +
+              "<td>" + text(test.entry.bundle) + "<br><code>" + text(test.sha256) + "</code>" +
+              (test.views_checked ? "" : "<br>its views are of another build: not read") +
+              "</td></tr>\n";
     }
     end_table();
   }
@@ -199,7 +193,7 @@ class Page {
           cell(control.subject + " (" + control.source + ")") + cell(control.evidence) +
               cell(control.limits) +
               (control.services.empty() ? cell("none in this time")
-                                        : cell(joined(control.services))) +
+                                        : cell(joined(control.services, ", "))) +
               cell(control.certainty));
     end_table();
   }
@@ -282,7 +276,7 @@ std::string programme_json(const Programme& p) {
                     {"tests", tests_json(p)},
                     {"findings", std::move(findings)},
                     {"controls", std::move(controls)}};
-  return out.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
+  return json_document(out);
 }
 
 std::string programme_page(const Programme& programme) {

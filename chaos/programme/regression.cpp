@@ -11,6 +11,8 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/experiment/prng.h"
+#include "common/base/json_text.h"
+#include "common/base/strings.h"
 
 namespace roulette::programme {
 namespace {
@@ -246,11 +248,7 @@ RegressionLine invariants(const std::vector<EvidenceRun>& baseline,
                                         [&](const auto& id) { return held.contains(id); }));
   const auto count = static_cast<double>(held.size());
   RegressionLine line{"invariants that hold", Holding::Holds, count, still, count, "", ""};
-  const auto names = [](const std::set<std::string>& ids) {
-    std::string out;
-    for (const std::string& id : ids) out += (out.empty() ? "" : ", ") + id;
-    return out;
-  };
+  const auto names = [](const std::set<std::string>& ids) { return joined(ids, ", "); };
   if (!failed.empty()) {
     line.holding = Holding::Worse;
     line.why = "violated: " + names(failed);
@@ -263,9 +261,7 @@ RegressionLine invariants(const std::vector<EvidenceRun>& baseline,
 
 std::string figure(const std::optional<double>& value, const std::string& unit) {
   if (!value) return "-";
-  char text[48];
-  std::snprintf(text, sizeof text, unit.empty() ? "%.0f" : "%.1f %s", *value, unit.c_str());
-  return text;
+  return formatted(unit.empty() ? "%.0f" : "%.1f %s", *value, unit.c_str());
 }
 
 }  // namespace
@@ -345,7 +341,7 @@ std::string regression_json(const Regression& regression) {
                     {"baseline", regression.baseline},
                     {"runs", regression.runs},
                     {"lines", std::move(lines)}};
-  return out.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
+  return json_document(out);
 }
 
 }  // namespace roulette::programme

@@ -10,6 +10,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "common/base/json_text.h"
+
 namespace roulette::programme {
 namespace {
 
@@ -17,11 +19,6 @@ using nlohmann::json;
 namespace fs = std::filesystem;
 
 constexpr std::int64_t kAroundUs = 1'500'000;  // faults so near belong to the story
-// Empty where it is missing or no text: records are shown here, whoever wrote them.
-std::string text_of(const json& fields, const char* name) {
-  const auto found = fields.find(name);
-  return found != fields.end() && found->is_string() ? found->get<std::string>() : "";
-}
 // 0: no time, or none of this century.
 std::int64_t time_of(const json& fields) {
   constexpr std::uint64_t kLatestUs = std::uint64_t{1} << 60;
@@ -46,11 +43,12 @@ class Story {
       const bool ours = concerns(fields);
       if (ours && op != fields.end()) ops_.insert(*op);
       if (ours || (op != fields.end() && ops_.contains(*op)))
-        add(fields, line, "history.ndjson", "client", text_of(fields, "type"));
+        add(fields, line, "history.ndjson", "client", string_member(fields, "type"));
     });
     each_line("events.ndjson", [&](std::size_t line, const json& fields) {
       if (concerns(fields))
-        add(fields, line, "events.ndjson", text_of(fields, "process"), text_of(fields, "event"));
+        add(fields, line, "events.ndjson", string_member(fields, "process"),
+            string_member(fields, "event"));
     });
     add_faults();
     std::ranges::stable_sort(told_, {}, &Moment::t_us);
@@ -91,7 +89,7 @@ class Story {
   }
 
   [[nodiscard]] bool named(const json& fields, const char* field) const {
-    return names_.contains(text_of(fields, field));
+    return names_.contains(string_member(fields, field));
   }
   [[nodiscard]] bool concerns(const json& fields) const {
     for (const char* field : {"withdrawal_id", "id", "key", "txid", "session_digest"})
@@ -100,21 +98,21 @@ class Story {
   }
   void learn(const json& fields, std::initializer_list<const char*> wanted) {
     for (const char* field : wanted) {
-      const std::string name = text_of(fields, field);
+      const std::string name = string_member(fields, field);
       if (!name.empty()) names_.insert(name);
     }
   }
 
   void widen_by_rows(const std::string& file) {
     each_line(file, [&](std::size_t, const json& fields) {
-      if (text_of(fields, "type") == "withdrawal" && concerns(fields))
+      if (string_member(fields, "type") == "withdrawal" && concerns(fields))
         learn(fields, {"withdrawal_id", "key", "txid"});
     });
   }
   // Sessions of the withdrawals that are known by now.
   void widen_by_sessions() {
     each_line("events.ndjson", [&](std::size_t, const json& fields) {
-      if (text_of(fields, "event") == "session_opened" && concerns(fields))
+      if (string_member(fields, "event") == "session_opened" && concerns(fields))
         learn(fields, {"session_digest"});
     });
   }
@@ -127,9 +125,7 @@ class Story {
     std::string out = what;
     for (const auto& [name, value] : fields.items()) {
       if (kLeftOut.contains(name)) continue;
-      std::string text = value.is_string()
-                             ? value.get<std::string>()
-                             : value.dump(-1, ' ', false, json::error_handler_t::replace);
+      std::string text = value.is_string() ? value.get<std::string>() : json_line(value);
       if (text.size() > 20 && value.is_string()) text = text.substr(0, 12) + "...";
       if (!text.empty() && text != "null") out += "  " + name + " " + text;
     }
@@ -149,7 +145,7 @@ class Story {
     const auto [first, last] = std::ranges::minmax_element(told_, {}, &Moment::t_us);
     const std::int64_t from = first->t_us - kAroundUs, to = last->t_us + kAroundUs;
     each_line("events.ndjson", [&](std::size_t line, const json& fields) {
-      const std::string event = text_of(fields, "event");
+      const std::string event = string_member(fields, "event");
       const std::int64_t t_us = time_of(fields);
       if (t_us < from || t_us > to || (event != "fault" && event != "down" && event != "up"))
         return;
@@ -164,10 +160,9 @@ class Story {
   std::vector<Moment> told_;
 };
 
-// Of somebody's own system, whose judge tells it already.
+// Where a checker has already written it.
 std::vector<Moment> moments_of(const check::Verdict& verdict) {
   std::vector<Moment> out;
-  if (verdict.stories.empty()) return out;
   for (const check::StoryStep& step : verdict.stories.front().steps)
     out.push_back({step.t_us.value_or(0), step.who, step.what, step.record});
   return out;
@@ -182,7 +177,7 @@ std::string first_violation(const check::Verdict& verdict) {
 }
 
 std::vector<Moment> story_of(const std::string& run_dir, const check::Verdict& verdict) {
-  if (verdict.of_own_system) return moments_of(verdict);
+  if (!verdict.stories.empty()) return moments_of(verdict);
   for (const check::InvariantResult& result : verdict.invariants)
     if (!result.findings.empty()) return Story(run_dir, result.findings.front()).tell();
   return {};

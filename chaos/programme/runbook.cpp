@@ -1,9 +1,10 @@
 // The runbook: what to do when what the run showed happens for real. See postmortem.h.
+#include <algorithm>
 #include <array>
-#include <cstdio>
 #include <set>
 #include <string_view>
 
+#include "chaos/judge/wording.h"
 #include "chaos/programme/markdown.h"
 #include "chaos/programme/postmortem.h"
 
@@ -51,13 +52,16 @@ std::string what_to_do(const check::Verdict& verdict) {
   std::set<std::string_view> told;
   for (const check::InvariantResult& result : verdict.invariants) {
     if (result.status != check::InvariantStatus::Fail) continue;
+    const auto of_violation = [&](const Steps& steps) {
+      return std::ranges::count(result.findings, steps.wrong, &check::Finding::code) > 0;
+    };
+    // The steps for a violation's own code are more exact than those for its invariant.
+    const bool exact = std::ranges::any_of(kSteps, of_violation);
     bool known = false;
     for (const Steps& steps : kSteps) {
-      bool fits = result.id == steps.wrong && !verdict.of_own_system;
-      for (const check::Finding& violation : result.findings)
-        fits = fits || violation.code == steps.wrong;
-      known = known || fits;
-      if (fits && told.insert(steps.heading).second)
+      if (exact ? !of_violation(steps) : result.id != steps.wrong) continue;
+      known = true;
+      if (told.insert(steps.heading).second)
         out += "### " + std::string(steps.heading) + "\n" + steps.steps + "\n";
     }
     if (!known)
@@ -68,40 +72,18 @@ std::string what_to_do(const check::Verdict& verdict) {
   return out.empty() ? "Fill in: how to keep it from spreading, and whom to call.\n\n" : out;
 }
 
-std::string words_of(const std::vector<std::string>& command) {
-  std::string out;
-  for (const std::string& word : command) out += (out.empty() ? "" : " ") + word;
-  return out;
-}
-
-std::string how_to_start(const chaos::PartPlan& part) {
-  if (!part.unit.empty()) return "systemctl restart " + part.unit;
-  if (!part.container.empty()) return "docker restart " + part.container;
-  if (!part.start.empty()) return words_of(part.start);
-  return part.command.empty() ? "Fill in" : words_of(part.command);
-}
-
-std::string worst_return(const check::Verdict& verdict, const std::string& name) {
-  const auto found = verdict.recovery_ms.find(name);
-  if (found == verdict.recovery_ms.end()) return "not measured";
-  char text[32];
-  std::snprintf(text, sizeof text, "%.1f s", found->second.max / 1000);
-  return text;
-}
-
-std::string bring_back(const Incident& incident) {
+std::string bring_back(const check::Verdict& verdict) {
+  const auto cell = [](const std::string& text) {
+    return text.empty() ? "Fill in" : markdown_text(text);
+  };
   std::string out = "| part | how | serves when | took at most |\n|---|---|---|---|\n";
-  if (incident.experiment.system) {
-    for (const chaos::PartPlan& part : incident.experiment.system->parts)
-      out += "| " + markdown_text(part.name) + " | " + markdown_text(how_to_start(part)) + " | " +
-             (part.ready.empty() ? "Fill in" : markdown_text(part.ready) + " takes connections") +
-             " | " + worst_return(incident.verdict, part.name) + " |\n";
-    return out;
+  for (const check::Component& part : verdict.labels.components) {
+    const auto back = verdict.recovery_ms.find(part.name);
+    out += "| " + cell(part.name) + " | " + cell(part.restart) + " | " + cell(part.ready) + " | " +
+           (back == verdict.recovery_ms.end() ? "not measured"
+                                              : check::seconds_text(back->second.max)) +
+           " |\n";
   }
-  for (const char* role : {"signer", "coordinator", "ledger", "etcd", "bitcoind"})
-    out += "| " + std::string(role) + " | systemctl restart 'roulette-" + role +
-           "@\\*' on its host | `/readyz` says 200, or its own probe | " +
-           worst_return(incident.verdict, role) + " |\n";
   return out;
 }
 
@@ -124,7 +106,7 @@ std::string runbook_markdown(const Incident& incident) {
   out += "## How it shows\n" + markdown_text(incident.verdict.headline) +
          "\n\nFill in: which alarm or which customer tells you, and where to look.\n\n";
   out += "## First\n" + what_to_do(incident.verdict) + payments(incident.verdict);
-  out += "## Bring it back\n" + bring_back(incident);
+  out += "## Bring it back\n" + bring_back(incident.verdict);
   out +=
       "\n## Before you take payments again\n"
       "1. Every payment of that time is held against the chain.\n"

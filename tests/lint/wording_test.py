@@ -8,13 +8,14 @@ import re
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-TABLES = sorted((ROOT / "chaos/judge").glob("wording_*.cpp"))
+TABLES = sorted((ROOT / "chaos/judge").rglob("wording_*.cpp"))
 SOURCES = [path for path in sorted((ROOT / "chaos").rglob("*.cpp")) if path not in TABLES]
 STRING = r'"(?:[^"\\]|\\.)*"'
 # A literal code, where a Finding is constructed or where braces stand for one.
 MADE = re.compile(r'(?:\bFinding(?: \w+)?\(|\{(?="[a-z]+-[^"]*",\s*\{\{")|'
-                  r'(?:violation|inconclusive|not_exercised|note|(?:inconclusive|fail|limits)'
+                  r'(?:violation|inconclusive|not_exercised|note|doubt|fail|(?:inconclusive|fail|limits)'
                   r'\.push_back)\((?:[^;"{}]*,)?\s*\{)\s*"([^"]*)"')
+FOR_ANY_FAULT = {"fault-too-short"}  # a new kind of fault must not change the judge
 MEMBERS = {"causes", "detail", "invariant", "at"}
 
 
@@ -41,7 +42,7 @@ def argument_names(text, start):
 def findings():
     for path in SOURCES:
         text = path.read_text()
-        if path.parent.name == "check" or "check::Finding" in text:
+        if ROOT / "chaos/judge" in path.parents or "check::Finding" in text:
             for made in MADE.finditer(text):
                 yield path.name, made[1], argument_names(text, made.end())
 
@@ -63,7 +64,8 @@ class Wording(unittest.TestCase):
 
     def test_each_template_is_used(self):
         sources = "".join(path.read_text() for path in SOURCES)
-        self.assertEqual([code for code in templates() if '"%s"' % code not in sources], [])
+        unused = [code for code in templates() if '"%s"' % code not in sources]
+        self.assertEqual(set(unused) - FOR_ANY_FAULT, set())
 
 
 if __name__ == "__main__":

@@ -1,9 +1,9 @@
 // Findings as data, their wording, the coverage of a verdict, and requests that got no answer.
 #include <catch2/catch.hpp>
 
-#include "chaos/judge/history.h"
-#include "chaos/judge/latency.h"
+#include "chaos/judge/cluster/timelines.h"
 #include "chaos/judge/stated_verdict.h"
+#include "chaos/judge/system/system_records.h"
 #include "chaos/judge/verdict_summary.h"
 #include "tests/unit/check_run.h"
 
@@ -17,13 +17,9 @@ Run paying_twice() {
 }
 
 // Three payments in the disturbed phase: one done after 10 ms, one refused, one without an answer.
-History with_an_unanswered_request(bool of_own_system) {
-  History history;
-  if (of_own_system) {
-    history.experiment.system.emplace();
-    history.experiment.system->payment.accepted = {202};
-    history.experiment.system->payment.refused = {409};
-  }
+template <class Records>
+Records with_an_unanswered_request() {
+  Records history;
   const auto phase = [&](const char* name, std::int64_t t_us) {
     history.events.phases.emplace_back().name = name;
     history.events.phases.back().t_us = t_us;
@@ -43,11 +39,30 @@ History with_an_unanswered_request(bool of_own_system) {
     op.answered = status != 0;
     op.unanswered = !op.answered;
   }
+  return history;
+}
+
+Verdict measured_on_cluster(RulesVersion rules) {
+  auto history = with_an_unanswered_request<History>();
+  history.rules = rules;
   BroadcastResult& sent = history.events.broadcast_results.emplace_back();
   sent.withdrawal_id = "done";
   sent.outcome = "accepted";
   sent.t_us = 1'010'000;
-  return history;
+  Verdict verdict;
+  measure_cluster(history, verdict);
+  return verdict;
+}
+
+Verdict measured_on_service(RulesVersion rules) {
+  auto history = with_an_unanswered_request<SystemHistory>();
+  history.rules = rules;
+  history.experiment.system.emplace();
+  history.experiment.system->payment.accepted = {202};
+  history.experiment.system->payment.refused = {409};
+  Verdict verdict;
+  measure_payments(history, service_progress(history), verdict);
+  return verdict;
 }
 
 }  // namespace
@@ -99,23 +114,21 @@ TEST_CASE("a cluster's verdict states its points, the time that it watched and i
 }
 
 TEST_CASE("a request that was never answered counts in the latency figures until the run ended") {
-  History history = with_an_unanswered_request(GENERATE(false, true));
-  Verdict verdict;
-  measure(history, verdict);
+  const auto measured = GENERATE(false, true) ? measured_on_service : measured_on_cluster;
+  Verdict verdict = measured(kCurrentRules);
   CHECK(verdict.withdrawal_disturbed.n == 2);
   CHECK(verdict.withdrawal_disturbed.unanswered == 1);
   CHECK(verdict.withdrawal_disturbed.p99 == 8000);
-  history.rules = kFirstRules;
-  measure(history, verdict);
+  verdict = measured(kFirstRules);
   CHECK(verdict.withdrawal_disturbed.n == 1);
   CHECK(verdict.withdrawal_disturbed.p99 == 10);
 }
 
 TEST_CASE("a signing session that never completed counts in the latency figures") {
-  History history = with_an_unanswered_request(false);
+  auto history = with_an_unanswered_request<History>();
   history.events.opened.emplace_back().t_us = 2'000'000;
   Verdict verdict;
-  measure(history, verdict);
+  measure_cluster(history, verdict);
   CHECK(verdict.signing_disturbed.unanswered == 1);
   CHECK(verdict.signing_disturbed.max == 7000);
 }

@@ -1,8 +1,8 @@
 // What a fault's line must say for a power loss to count, and what the tool's log must say of it.
 #include <catch2/catch.hpp>
 
-#include "chaos/judge/cluster/power_losses.h"
-#include "chaos/judge/coverage.h"
+#include "chaos/judge/cluster/told.h"
+#include "chaos/judge/fault_proof.h"
 #include "tests/unit/check_run.h"
 
 using namespace roulette::check;
@@ -19,7 +19,7 @@ FaultRecord power_loss() {
   fault.send_result = 0;
   fault.sent_us = 1000;
   fault.wtermsig = 9;
-  fault.dropped = Dropped{
+  fault.dropped = roulette::chaos::PowerLoss{
       .files = 1, .writes = 2, .bytes = 300, .writes_seen = 9, .syncs_seen = 4, .doubt = ""};
   return fault;
 }
@@ -29,10 +29,10 @@ FaultRecord power_loss() {
 TEST_CASE("a power loss is proven by the death and by what was dropped") {
   FaultRecord fault = power_loss();
   CHECK(roulette::check::test::defect_text(proof_defect(fault)).empty());
-  fault.dropped = Dropped{};
+  fault.dropped = roulette::chaos::PowerLoss{};
   fault.dropped->syncs_seen = 1;  // all was synced: a fact, no defect
   CHECK(roulette::check::test::defect_text(proof_defect(fault)).empty());
-  fault.dropped = Dropped{};
+  fault.dropped = roulette::chaos::PowerLoss{};
   CHECK(roulette::check::test::defect_text(proof_defect(fault)) ==
         "no write and no sync of its victim was seen");
   fault.dropped->writes_seen = 7;

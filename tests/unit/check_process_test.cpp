@@ -6,7 +6,7 @@
 
 #include "chaos/judge/cluster/token_faults.h"
 #include "chaos/judge/cluster/told.h"
-#include "chaos/judge/timelines.h"
+#include "chaos/judge/cluster/timelines.h"
 #include "check_run.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/script.h"

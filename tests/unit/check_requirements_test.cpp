@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "chaos/judge/checkers.h"
+#include "chaos/judge/cluster/checkers.h"
 #include "chaos/judge/requirements.h"
 
 namespace roulette::check {

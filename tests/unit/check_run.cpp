@@ -10,7 +10,7 @@
 #include <catch2/catch.hpp>
 
 #include "chaos/experiment/schedule.h"
-#include "chaos/judge/checkers.h"
+#include "chaos/judge/cluster/checkers.h"
 #include "chaos/judge/cluster/journal_chain.h"
 #include "chaos/sim/soft_ecdsa.h"
 #include "common/base/assert.h"

@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "chaos/judge/coverage.h"
+#include "chaos/judge/fault_proof.h"
 #include "chaos/judge/latency.h"
 #include "chaos/judge/run_journal.h"
 #include "check_run.h"

@@ -43,10 +43,9 @@ EvidenceRun a_test(const std::string& name, const char* day, check::VerdictKind 
   run.signer = "SHA256:" + std::string(64, '1');
   run.title = "the service dies";
   run.start_s = noon(day);
-  run.of_own_system = true;
   run.plan = {"a service", "a load", "one kill"};
   run.verdict.verdict = verdict;
-  run.recoveries["payout"].ms = {1000, recovery_ms};
+  run.outages["payout"].ms = {1000, recovery_ms};
   return run;
 }
 
@@ -140,13 +139,13 @@ TEST_CASE("names are compared after Unicode normalisation and case folding") {
 
 TEST_CASE("a recovery beyond the objective is a finding, also when the run passed") {
   Year year;
-  year.autumn.recoveries["payout"].ms.push_back(10'001);
+  year.autumn.outages["payout"].ms.push_back(10'001);
   expect(year, Gravity::Finding, "recovery took 10.0 s in autumn.tar");
 }
 
 TEST_CASE("a part that never came back is a finding, whatever others took") {
   Year year;
-  year.autumn.recoveries["node"].away = 1;
+  year.autumn.outages["node"].away = 1;
   expect(year, Gravity::Finding, "was not back when the run ended");
 }
 
@@ -197,8 +196,8 @@ TEST_CASE("a service without a test that came to a verdict is not shown, nor is 
   year.spring.verdict.verdict = year.autumn.verdict.verdict = check::VerdictKind::Inconclusive;
   expect(year, Gravity::Missing, "no test of this time came to a verdict");
   Year calm;
-  calm.spring.recoveries.clear();
-  calm.autumn.recoveries.clear();
+  calm.spring.outages.clear();
+  calm.autumn.outages.clear();
   expect(calm, Gravity::Missing, "no test measured a recovery");
 }
 

@@ -8,7 +8,6 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/experiment/schedule.h"
-#include "chaos/judge/system/system_verdict.h"
 #include "tests/unit/system_run.h"
 
 using namespace roulette;

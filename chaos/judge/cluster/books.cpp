@@ -7,7 +7,7 @@
 #include <map>
 #include <set>
 
-#include "chaos/judge/checkers.h"
+#include "chaos/judge/cluster/checkers.h"
 #include "chaos/judge/cluster/ledger_model.h"
 
 namespace roulette::check {
@@ -301,8 +301,8 @@ InvariantResult check_books(const History& history) {
   Findings out(history, "books-balance");
   bool whole = out.need(history.chain_file);
   whole = out.need(history.faults_file) && whole;
-  whole = out.need_journals() && whole;
-  whole = out.need_replicas() && whole;
+  whole = need_journals(history, out) && whole;
+  whole = need_replicas(history, out) && whole;
   if (!whole) return out.result();
   for (const Replica& replica : history.replicas) {
     if (!replica.closed()) continue;

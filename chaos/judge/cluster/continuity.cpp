@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <cmath>
 
-#include "chaos/judge/checkers.h"
+#include "chaos/judge/cluster/checkers.h"
+#include "chaos/judge/cluster/timelines.h"
 #include "chaos/judge/latency.h"
-#include "chaos/judge/timelines.h"
 
 namespace roulette::check {
 namespace {
@@ -295,7 +295,7 @@ InvariantResult check_quorum_continuity(const History& history) {
   bool whole = out.need(history.client);
   whole = out.need(history.events_file) && whole;
   whole = out.need(history.faults_file) && whole;
-  whole = out.need_replicas() && whole;
+  whole = need_replicas(history, out) && whole;
   if (!whole) return out.result();
   const auto within = phases_of(history.events).load_and_drain();
   if (!within) {

@@ -6,7 +6,7 @@
 // The digest of its base is compared by replicas.cpp like any other.
 #include <algorithm>
 
-#include "chaos/judge/history.h"
+#include "chaos/judge/cluster/history.h"
 #include "chaos/judge/record_reader.h"
 
 namespace roulette::check::load {

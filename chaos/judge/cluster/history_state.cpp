@@ -8,6 +8,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/judge/cluster/history.h"
 #include "chaos/judge/cluster/journal_chain.h"
 #include "chaos/judge/record_reader.h"
 #include "common/bitcoin/chain_facts.h"

@@ -5,7 +5,7 @@
 // one there would show.
 #pragma once
 
-#include "chaos/judge/history.h"
+#include "chaos/judge/cluster/history.h"
 
 namespace roulette::check {
 

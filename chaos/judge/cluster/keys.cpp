@@ -5,7 +5,7 @@
 // nothing (rule one-payment).
 #include <map>
 
-#include "chaos/judge/checkers.h"
+#include "chaos/judge/cluster/checkers.h"
 #include "chaos/judge/cluster/told.h"
 #include "common/wire/commands.h"
 
@@ -172,7 +172,7 @@ InvariantResult check_idempotency(const History& history) {
   bool whole = out.need(history.client);
   whole = out.need(history.events_file) && whole;
   whole = out.need(history.faults_file) && whole;
-  whole = out.need_replicas() && whole;
+  whole = need_replicas(history, out) && whole;
   if (!whole) return out.result();
   KeyCheck(history, out).run();
   check_answers_told(history, out);

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/judge/history.h"
+#include "chaos/judge/cluster/history.h"
 
 namespace roulette::check {
 

@@ -7,6 +7,8 @@
 #include <map>
 #include <optional>
 
+#include "chaos/judge/fault_proof.h"
+
 namespace roulette::check {
 namespace {
 

@@ -8,8 +8,8 @@
 
 #include <string>
 
-#include "chaos/judge/coverage.h"
-#include "chaos/judge/history.h"
+#include "chaos/judge/cluster/history.h"
+#include "chaos/judge/verdict.h"
 
 namespace roulette::check {
 

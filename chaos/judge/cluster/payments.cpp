@@ -7,7 +7,7 @@
 #include <map>
 #include <set>
 
-#include "chaos/judge/checkers.h"
+#include "chaos/judge/cluster/checkers.h"
 #include "chaos/judge/cluster/ledger_model.h"
 
 namespace roulette::check {
@@ -131,7 +131,8 @@ InvariantResult check_duplicate_payment(const History& history) {
   Findings out(history, "no-duplicate-payment");
   bool whole = out.need(history.client);
   whole = out.need(history.chain_file) && whole;
-  whole = out.need_journals() && whole;  // the threshold key says which script is the wallet's
+  // The threshold key says which script is the wallet's.
+  whole = need_journals(history, out) && whole;
   if (!whole) return out.result();
   const auto payments = payments_by_key(history);
   auto told = what_was_told(history);
@@ -184,7 +185,7 @@ InvariantResult check_lost_withdrawal(const History& history) {
   bool whole = out.need(history.client);
   whole = out.need(history.chain_file) && whole;
   whole = out.need(history.faults_file) && whole;
-  whole = out.need_replicas() && whole;
+  whole = need_replicas(history, out) && whole;
   if (!whole) return out.result();
   if (history.interrupted) out.inconclusive({"no-time-to-settle"});
   const auto payments = payments_by_key(history);
@@ -332,8 +333,8 @@ InvariantResult check_chain_and_ledger(const History& history) {
   bool whole = out.need(history.client);
   whole = out.need(history.faults_file) && whole;
   whole = out.need(history.chain_file) && whole;
-  whole = out.need_journals() && whole;
-  whole = out.need_replicas() && whole;
+  whole = need_journals(history, out) && whole;
+  whole = need_replicas(history, out) && whole;
   if (!whole) return out.result();
   const Bytes wallet = *history.wallet_script();
   for (const Replica& replica : history.replicas) {

@@ -5,10 +5,11 @@
 #include <algorithm>
 
 #include "chaos/experiment/cluster_shape.h"
-#include "chaos/judge/checkers.h"
+#include "chaos/judge/cluster/checkers.h"
 #include "chaos/judge/cluster/ledger_model.h"
+#include "chaos/judge/cluster/timelines.h"
 #include "chaos/judge/cluster/told.h"
-#include "chaos/judge/timelines.h"
+#include "chaos/judge/fault_proof.h"
 #include "common/wire/limits.h"
 #include "coordinator/core/limits.h"
 #include "ledger/core/limits.h"
@@ -62,7 +63,8 @@ class Stops {
 
   void run() {
     for (const FaultRecord& fault : history_.faults) {
-      if (fault.fired && fault.signal == "SIGTERM" && is_daemon(fault.victim)) check_fault(fault);
+      if (fault.fired && has_effect(fault, chaos::FaultEffect::Stops) && is_daemon(fault.victim))
+        check_fault(fault);
     }
     for (const UpDown& e : history_.events.up_down) {
       if (!e.up && e.why == "SIGTERM" && is_daemon(e.name)) check_announced(e);
@@ -142,7 +144,7 @@ class Stops {
   bool killed_meanwhile(const Lifecycle& start) const {
     return std::any_of(history_.faults.begin(), history_.faults.end(), [&](const FaultRecord& f) {
       return f.fired && f.victim == start.process &&
-             (f.signal == "SIGKILL" || f.signal == "power-loss") && f.sent_us >= start.t_us &&
+             has_effect(f, chaos::FaultEffect::Kills) && f.sent_us >= start.t_us &&
              f.sent_us - start.t_us <= kGraceUs;
     });
   }
@@ -201,7 +203,7 @@ InvariantResult check_orderly_stop(const History& history) {
   Findings out(history, "orderly-stop-finishes");
   bool whole = out.need(history.events_file);
   whole = out.need(history.faults_file) && whole;
-  whole = out.need_replicas() && whole;
+  whole = need_replicas(history, out) && whole;
   if (!whole) return out.result();
   Stops(history, out).run();
   check_requests_told(history, out);
@@ -217,7 +219,7 @@ InvariantResult check_limits(const History& history) {
   Findings out(history, "limits-respected");
   bool whole = out.need(history.events_file);
   whole = out.need(history.faults_file) && whole;
-  whole = out.need_replicas() && whole;
+  whole = need_replicas(history, out) && whole;
   if (!whole) return out.result();
   std::set<std::string> reported;
   for (const LimitsEvent& e : history.events.limits) {

@@ -6,8 +6,8 @@
 // ping, a busy machine), not more.
 #include <algorithm>
 
-#include "chaos/judge/checkers.h"
-#include "chaos/judge/timelines.h"
+#include "chaos/judge/cluster/checkers.h"
+#include "chaos/judge/cluster/timelines.h"
 
 namespace roulette::check {
 namespace {
@@ -144,7 +144,7 @@ InvariantResult check_safe_refusal(const History& history) {
   bool whole = out.need(history.client);
   whole = out.need(history.events_file) && whole;
   whole = out.need(history.faults_file) && whole;
-  whole = out.need_replicas() && whole;
+  whole = need_replicas(history, out) && whole;
   if (!whole) return out.result();
   const auto within = phases_of(history.events).load_and_drain();
   if (!within) {

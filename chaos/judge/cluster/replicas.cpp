@@ -8,7 +8,7 @@
 #include <span>
 #include <tuple>
 
-#include "chaos/judge/checkers.h"
+#include "chaos/judge/cluster/checkers.h"
 #include "chaos/judge/cluster/ledger_model.h"
 #include "chaos/judge/cluster/told.h"
 #include "chaos/judge/cluster/trims.h"
@@ -358,7 +358,7 @@ InvariantResult check_replicas_agree(const History& history) {
   bool whole = out.need(history.client);
   whole = out.need(history.events_file) && whole;
   whole = out.need(history.faults_file) && whole;
-  whole = out.need_replicas() && whole;
+  whole = need_replicas(history, out) && whole;
   if (!whole) return out.result();
   Agreement(history, out).run();
   check_linearizable(history, out);

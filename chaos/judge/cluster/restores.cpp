@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "chaos/judge/fault_proof.h"
+
 namespace roulette::check {
 namespace {
 

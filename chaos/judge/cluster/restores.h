@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "chaos/judge/coverage.h"
-#include "chaos/judge/history.h"
+#include "chaos/judge/cluster/history.h"
+#include "chaos/judge/verdict.h"
 
 namespace roulette::check {
 

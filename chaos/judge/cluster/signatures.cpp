@@ -7,7 +7,7 @@
 #include <map>
 #include <set>
 
-#include "chaos/judge/checkers.h"
+#include "chaos/judge/cluster/checkers.h"
 #include "chaos/judge/cluster/restores.h"
 #include "chaos/judge/cluster/told.h"
 
@@ -147,8 +147,8 @@ InvariantResult check_conflicting_signature(const History& history) {
   whole = out.need(history.chain_file) && whole;
   whole = out.need(history.transactions_file) && whole;
   whole = out.need(history.faults_file) && whole;
-  whole = out.need_journals() && whole;
-  whole = out.need_replicas() && whole;
+  whole = need_journals(history, out) && whole;
+  whole = need_replicas(history, out) && whole;
   if (!whole) return out.result();
   bool signed_anything = false;
   for (const Journal& journal : history.journals)
@@ -290,8 +290,8 @@ InvariantResult check_share_record(const History& history) {
   Findings out(history, "share-has-its-record");
   bool whole = out.need(history.events_file);
   whole = out.need(history.faults_file) && whole;
-  whole = out.need_journals() && whole;
-  whole = out.need_replicas() && whole;
+  whole = need_journals(history, out) && whole;
+  whole = need_replicas(history, out) && whole;
   if (!whole) return out.result();
   std::map<std::pair<std::string, std::string>, std::vector<const SigningRecord*>>
       records;  // signer, session digest
@@ -453,7 +453,7 @@ InvariantResult check_nonce_reuse(const History& history) {
   Findings out(history, "nonce-never-reused");
   if (history.scheme().nonce_size == 0) out.not_exercised({"scheme-without-nonces"});
   bool whole = out.need(history.events_file);
-  whole = out.need_journals() && whole;
+  whole = need_journals(history, out) && whole;
   if (!whole) return out.result();
   NonceUses uses(history, out);
   for (const Journal& journal : history.journals) {

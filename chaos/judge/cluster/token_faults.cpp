@@ -23,11 +23,6 @@ bool hangs(const FaultRecord& fault) {
 
 }  // namespace
 
-const chaos::FaultKind* token_fault(const std::string& name) {
-  const chaos::FaultKind* kind = chaos::find_fault(name);
-  return kind != nullptr && kind->applies_to(chaos::FaultTarget::Token) ? kind : nullptr;
-}
-
 std::vector<const TokenAnswer*> calls_met(const History& history, const FaultRecord& fault) {
   std::vector<const TokenAnswer*> out;
   const chaos::FaultKind* known = token_fault(fault.signal);

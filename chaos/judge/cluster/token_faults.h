@@ -10,13 +10,11 @@
 #include <string>
 #include <vector>
 
-#include "chaos/fault/fault_kind.h"
-#include "chaos/judge/history.h"
+#include "chaos/judge/cluster/history.h"
+#include "chaos/judge/fault_proof.h"
 
 namespace roulette::check {
 
-// The fault of a token that a record names; nothing for a signal.
-[[nodiscard]] const chaos::FaultKind* token_fault(const std::string& name);
 // The calls of its victim's token that met this fault, in the record's order; none where it is no
 // fault of a token, or where the token was not given back.
 [[nodiscard]] std::vector<const TokenAnswer*> calls_met(const History& history,

@@ -159,6 +159,16 @@ std::optional<Finding> untold_moment(const History& history, const FaultRecord& 
   return std::nullopt;
 }
 
+std::optional<Finding> untold_loss(const History& history, const FaultRecord& fault) {
+  if (!fault.dropped) return std::nullopt;
+  const auto& exits = history.events.exited;
+  const bool told = std::any_of(exits.begin(), exits.end(), [&](const Exited& e) {
+    return e.name == fault.victim && e.t_us >= fault.sent_us && e.dropped == fault.dropped;
+  });
+  if (told) return std::nullopt;
+  return Finding("power-loss-not-logged");
+}
+
 void check_planned(const History& history, Findings& out) {
   std::map<std::string, std::string> planned;  // withdrawal -> txid
   for (const WithdrawalRow& row : history.reference()->withdrawals)

@@ -5,7 +5,7 @@
 // the checker whose comparison its silence would empty, and does not count as one by itself.
 #pragma once
 
-#include "chaos/judge/checkers.h"
+#include "chaos/judge/cluster/checkers.h"
 
 namespace roulette::check {
 
@@ -19,6 +19,8 @@ void check_checkpoints_told(const History& history, Findings& out);
 // What a fault's record says of times stands in the tool's log as well; nothing, or what does not.
 [[nodiscard]] std::optional<Finding> untold_moment(const History& history,
                                                    const FaultRecord& fault);
+// Of a power loss, that the tool's log has the same of the victim's end.
+[[nodiscard]] std::optional<Finding> untold_loss(const History& history, const FaultRecord& fault);
 // Every event about a withdrawal names one of the ledger, and the transaction planned for it.
 void check_planned(const History& history, Findings& out);
 // What a replica exports is of the last entry that it holds.

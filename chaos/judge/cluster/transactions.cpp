@@ -7,7 +7,7 @@
 #include <map>
 #include <set>
 
-#include "chaos/judge/checkers.h"
+#include "chaos/judge/cluster/checkers.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/fees.h"
 #include "common/bitcoin/script.h"
@@ -216,7 +216,7 @@ InvariantResult check_partial_transaction(const History& history) {
   whole = out.need(history.faults_file) && whole;
   whole = out.need(history.chain_file) && whole;
   whole = out.need(history.transactions_file) && whole;
-  whole = out.need_replicas() && whole;
+  whole = need_replicas(history, out) && whole;
   if (!whole) return out.result();
   if (history.interrupted) out.inconclusive({"no-time-to-finish"});
   Parts(history, out).run();
@@ -617,8 +617,8 @@ InvariantResult check_signing_policy(const History& history) {
   whole = out.need(history.faults_file) && whole;
   whole = out.need(history.chain_file) && whole;
   whole = out.need(history.transactions_file) && whole;
-  whole = out.need_journals() && whole;
-  whole = out.need_replicas() && whole;
+  whole = need_journals(history, out) && whole;
+  whole = need_replicas(history, out) && whole;
   if (!whole) return out.result();
   std::uint64_t records = 0;
   for (const Journal& journal : history.journals) records += journal.records.size();

@@ -4,7 +4,7 @@
 // Part of ledger-replicas-agree; the digests themselves are compared there.
 #pragma once
 
-#include "chaos/judge/checkers.h"
+#include "chaos/judge/cluster/checkers.h"
 
 namespace roulette::check {
 

@@ -1,12 +1,11 @@
-// See system_coverage.h.
-#include "chaos/judge/system/system_coverage.h"
-
+// What a run on a user's system covered, and whether that is enough for a pass: points, holds, the
+// time watched, and how long each fault interrupted the service. See system_records.h.
 #include <algorithm>
-#include <limits>
 #include <map>
 #include <set>
 #include <sstream>
 
+#include "chaos/judge/fault_proof.h"
 #include "chaos/judge/system/system_records.h"
 
 namespace roulette::check {
@@ -21,14 +20,8 @@ constexpr std::int64_t kClockSlackUs = 250'000;  // between two records of one m
 constexpr std::size_t kMaxPointsObserved = 1000;
 constexpr std::size_t kMaxPointsNamed = 24;
 
-const chaos::PartPlan* part_named(const History& history, const std::string& name) {
-  const auto& parts = history.experiment.system->parts;
-  const auto found = std::ranges::find(parts, name, &chaos::PartPlan::name);
-  return found == parts.end() ? nullptr : &*found;
-}
-
 // A lost message is also recorded as held.
-std::map<std::string, std::uint64_t> observed_points(const History& history) {
+std::map<std::string, std::uint64_t> observed_points(const SystemHistory& history) {
   std::map<std::string, std::uint64_t> out;
   for (const TapSeen& seen : history.taps) {
     if (seen.fate == "lost") continue;
@@ -56,66 +49,44 @@ std::optional<std::int64_t> first_acceptance(const Payments& payments, std::int6
   return out;
 }
 
-struct Stall {
-  std::int64_t from_us = 0, until_us = 0;
-};
-
 // Each time in which a client waited and no order was accepted.
-std::vector<Stall> stalls_of(const Payments& payments) {
-  struct Waiting {
-    std::int64_t from_us = std::numeric_limits<std::int64_t>::max();
-    std::optional<std::int64_t> answered_us;
-  };
-  std::map<std::string, Waiting> orders;
-  struct Change {
-    int waiting = 0;
-    bool accepted = false;
-  };
-  std::map<std::int64_t, Change> changes;
+std::vector<Interval> stalls_of(const Payments& payments) {
+  std::map<std::string, Interval> orders;
+  std::vector<std::int64_t> accepted_us;
   for (const Attempt& attempt : payments.attempts) {
-    Waiting& order = orders[attempt.order];
-    order.from_us = std::min(order.from_us, attempt.sent_us);
-    if (attempt.outcome == Outcome::Accepted) changes[attempt.ended_us].accepted = true;
+    Interval& order = orders.emplace(attempt.order, Interval{kForever, kForever}).first->second;
+    order.from = std::min(order.from, attempt.sent_us);
+    if (attempt.outcome == Outcome::Accepted) accepted_us.push_back(attempt.ended_us);
     if (attempt.outcome == Outcome::Accepted || attempt.outcome == Outcome::Refused)
-      order.answered_us = std::min(order.answered_us.value_or(attempt.ended_us), attempt.ended_us);
+      order.to = std::min(order.to, attempt.ended_us);
   }
-  for (const auto& [id, order] : orders) {
-    ++changes[order.from_us].waiting;
-    --changes[order.answered_us.value_or(payments.end_us)].waiting;
-  }
-  std::vector<Stall> out;
-  int waiting = 0;
-  std::int64_t from_us = 0;
-  for (const auto& [at_us, change] : changes) {
-    const bool ends = change.accepted || waiting + change.waiting <= 0;
-    if (waiting > 0 && ends) out.push_back({from_us, at_us});
-    if (waiting <= 0 || ends) from_us = at_us;
-    waiting += change.waiting;
-  }
-  return out;
+  std::vector<Interval> waiting;
+  for (const auto& [id, order] : orders)
+    waiting.push_back({order.from, order.to == kForever ? payments.end_us : order.to});
+  return stalls_between(waiting, accepted_us);
 }
 
 // The longest stall between the fault and the first order that was accepted after its recovery.
 std::int64_t outage_us(const FaultRecord& fault, const Payments& payments,
-                       const std::vector<Stall>& stalls) {
+                       const std::vector<Interval>& stalls) {
   const std::int64_t until_us = first_acceptance(payments, fault.ready_us.value_or(payments.end_us))
                                     .value_or(payments.end_us);
   std::int64_t longest = 0;
-  for (const Stall& stall : stalls) {
-    if (stall.from_us < until_us)
-      longest = std::max(longest, stall.until_us - std::max(stall.from_us, fault.sent_us));
+  for (const Interval& stall : stalls) {
+    if (stall.from < until_us)
+      longest = std::max(longest, stall.to - std::max(stall.from, fault.sent_us));
   }
   return longest;
 }
 
-bool return_is_proven(const History& history, const FaultRecord& fault) {
-  const chaos::PartPlan* part = part_named(history, fault.victim);
-  return loses_message(fault) || pauses_victim(fault) ||
+bool return_is_proven(const SystemHistory& history, const FaultRecord& fault) {
+  const chaos::PartPlan* part = history.part(fault.victim);
+  return hits_message(fault) || pauses_victim(fault) ||
          (part != nullptr && part->proves_readiness());
 }
 
-void describe_outages(const History& history, const Payments& payments, Verdict& verdict) {
-  const std::vector<Stall> stalls = stalls_of(payments);
+void describe_outages(const SystemHistory& history, const Payments& payments, Verdict& verdict) {
+  const std::vector<Interval> stalls = stalls_of(payments);
   std::set<std::string> unproven;
   for (const FaultRecord& fault : history.faults) {
     if (!fault.fired) continue;
@@ -132,11 +103,12 @@ void describe_outages(const History& history, const Payments& payments, Verdict&
 }
 
 // Older releases held no blocks, whatever the default of the file's reader is today.
-std::uint32_t hold_blocks_s(const History& history) {
-  return history.recorded_under == kFirstRules ? 0 : history.experiment.system->chain.hold_blocks_s;
+std::uint32_t hold_blocks_s(const SystemHistory& history) {
+  return history.recorded_under == kFirstRules ? 0 : history.plan().chain.hold_blocks_s;
 }
 
-void weigh_holds(const History& history, const Payments& payments, std::vector<Finding>& doubts) {
+void weigh_holds(const SystemHistory& history, const Payments& payments,
+                 std::vector<Finding>& doubts) {
   const std::vector<Hold>& holds = payments.chain.holds;
   std::int64_t mined = 0;
   for (const Hold& hold : holds) mined += std::abs(hold.until_height - hold.from_height);
@@ -154,8 +126,9 @@ void weigh_holds(const History& history, const Payments& payments, std::vector<F
   }
 }
 
-void weigh_watch(const History& history, const Payments& payments, std::vector<Finding>& doubts) {
-  const auto& within_s = history.experiment.system->payment.paid_within_s;
+void weigh_watch(const SystemHistory& history, const Payments& payments,
+                 std::vector<Finding>& doubts) {
+  const auto& within_s = history.plan().payment.paid_within_s;
   std::optional<std::int64_t> recovered_us;
   for (const FaultRecord& fault : history.faults) {
     if (fault.fired && fault.ready_us)
@@ -172,9 +145,10 @@ void weigh_watch(const History& history, const Payments& payments, std::vector<F
 }
 
 // A port may be held open by a proxy. Then only an accepted order shows that the objective was met.
-void weigh_returns(const History& history, const Payments& payments, std::vector<Finding>& doubts) {
+void weigh_returns(const SystemHistory& history, const Payments& payments,
+                   std::vector<Finding>& doubts) {
   for (const FaultRecord& fault : history.faults) {
-    const chaos::PartPlan* part = part_named(history, fault.victim);
+    const chaos::PartPlan* part = history.part(fault.victim);
     if (!fault.fired || part == nullptr || !part->returns_within_ms ||
         return_is_proven(history, fault))
       continue;
@@ -187,7 +161,7 @@ void weigh_returns(const History& history, const Payments& payments, std::vector
   }
 }
 
-void weigh_points(const History& history, std::vector<Finding>& doubts) {
+void weigh_points(const SystemHistory& history, std::vector<Finding>& doubts) {
   const auto observed = observed_points(history);
   std::vector<std::string> names;
   for (const auto& [name, count] : observed) {
@@ -212,31 +186,26 @@ void weigh_points(const History& history, std::vector<Finding>& doubts) {
 
 }  // namespace
 
-void describe_coverage(const History& history, const Payments& payments, Verdict& verdict) {
-  const chaos::SystemPlan& plan = *history.experiment.system;
+void describe_coverage(const SystemHistory& history, Verdict& verdict) {
+  const Payments& payments = history.payments;
+  const chaos::SystemPlan& plan = history.plan();
   Coverage& coverage = verdict.coverage;
   coverage.points_observed = observed_points(history);
-  coverage.points_tested = verdict.faults_by_point;
   const std::vector<Hold>& holds = payments.chain.holds;
   coverage.chain = {plan.chain.mine_every_ms, plan.chain.confirmations, holds.size(),
                     system::held_between(holds, 0, payments.end_us) / 1000, hold_blocks_s(history)};
-  std::optional<std::int64_t> last_us;
-  bool at_message = false;
-  for (const FaultRecord& fault : history.faults) {
-    if (!fault.fired) continue;
-    last_us = std::max(last_us.value_or(0), fault.sent_us);
-    at_message = at_message || (fault.has_hit && !loses_message(fault));
-  }
-  if (last_us) coverage.watched_ms = std::max<std::int64_t>(0, payments.end_us - *last_us) / 1000;
-  if (verdict.faults_proven == 0) coverage.limits.emplace_back("no-fault-tested");
+  const bool at_message = std::ranges::any_of(history.faults, [](const FaultRecord& fault) {
+    return fault.fired && fault.has_hit && !hits_message(fault);
+  });
   if (!plan.payment.status) coverage.limits.emplace_back("retries-not-observed");
-  if (last_us && holds.empty()) coverage.limits.emplace_back("blocks-not-held");
+  if (verdict.faults_fired > 0 && holds.empty()) coverage.limits.emplace_back("blocks-not-held");
   if (at_message && history.recorded_under == kFirstRules)
     coverage.limits.emplace_back("sender-not-recorded");
   describe_outages(history, payments, verdict);
 }
 
-std::vector<Finding> coverage_doubts(const History& history, const Payments& payments) {
+std::vector<Finding> coverage_doubts(const SystemHistory& history) {
+  const Payments& payments = history.payments;
   std::vector<Finding> doubts;
   if (history.rules == kFirstRules || !payments.defects.empty()) return doubts;
   weigh_points(history, doubts);

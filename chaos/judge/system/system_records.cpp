@@ -2,15 +2,13 @@
 #include "chaos/judge/system/system_records.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <map>
 #include <utility>
 
-#include "chaos/fault/fault_kind.h"
-#include "chaos/judge/coverage.h"
+#include "chaos/judge/fault_proof.h"
 #include "chaos/judge/record_reader.h"
 #include "chaos/judge/system/records.h"
-#include "chaos/judge/wording.h"
+#include "common/bitcoin/transaction.h"
 
 namespace roulette::check {
 namespace {
@@ -18,77 +16,6 @@ namespace {
 using system::Outcome;
 using system::Payments;
 using system::Told;
-
-bool known_tap(const chaos::SystemPlan& plan, const std::string& name) {
-  return std::any_of(plan.taps.begin(), plan.taps.end(),
-                     [&](const chaos::TapPlan& tap) { return tap.name == name; });
-}
-
-// A batch is one message with the names of all its methods.
-bool names_method(const std::string& methods, const std::string& wanted) {
-  return ("," + methods + ",").find("," + wanted + ",") != std::string::npos;
-}
-
-// Its tap writes down when it cut the connection.
-bool lost_by_tap(const History& history, const FaultRecord& fault) {
-  return std::any_of(history.taps.begin(), history.taps.end(), [&](const TapSeen& seen) {
-    return seen.fate == "lost" && seen.tap == fault.victim && seen.t_us == fault.reaped_us;
-  });
-}
-
-// A message is held for one fault: as many of them as faults that were struck at this point so far.
-bool held_for(const History& history, const FaultRecord& fault) {
-  const auto point = chaos::parse_tap_point(fault.point);
-  if (!point) return false;
-  const auto held =
-      std::count_if(history.taps.begin(), history.taps.end(), [&](const TapSeen& seen) {
-        return seen.fate == "held" && seen.tap == point->tap && seen.answer == point->answer &&
-               names_method(seen.method, point->method) && seen.t_us <= fault.sent_us;
-      });
-  const auto struck =
-      std::count_if(history.faults.begin(), history.faults.end(), [&](const FaultRecord& other) {
-        return other.fired && other.point == fault.point && other.sent_us <= fault.sent_us;
-      });
-  return held >= struck;
-}
-
-// What the tool's own log does not tell of it at that time.
-std::optional<Finding> untold_moment_of(const History& history, const FaultRecord& fault) {
-  constexpr std::int64_t kSlackUs = 250'000;  // between what happened and its line
-  const std::pair<const char*, std::optional<std::int64_t>> due[] = {
-      {"sent", fault.sent_us},
-      {"reaped", fault.reaped_us},
-      {"restarted", fault.restarted_us},
-      {pauses_victim(fault) ? "continued" : "ready", fault.ready_us}};
-  const auto& moments = history.events.moments;
-  for (const auto& moment : due) {
-    const char* const name = moment.first;
-    const std::optional<std::int64_t> t_us = moment.second;
-    if (loses_message(fault) && name == std::string("ready")) continue;  // it never was away
-    if (!t_us || std::any_of(moments.begin(), moments.end(), [&](const FaultMoment& told) {
-          return told.fault_id == fault.fault_id && told.name == fault.victim &&
-                 told.moment == name && std::abs(told.t_us - *t_us) <= kSlackUs;
-        }))
-      continue;
-    return Finding("moment-not-logged", {{"moment", std::string(name)}});
-  }
-  return std::nullopt;
-}
-
-// A kill of an idle replica says nothing about the one whose message was held.
-std::optional<Finding> sender_defect(const History& history, const FaultRecord& fault) {
-  if (history.recorded_under == kFirstRules || loses_message(fault)) return std::nullopt;
-  const std::string& relation = fault.sender_relation;
-  if (relation == "other-program" || (relation == "victim" && fault.sender == fault.victim))
-    return std::nullopt;
-  if (relation == "other-instance-intended") {
-    const auto& rules = history.experiment.faults;
-    if (fault.rule < rules.size() && rules[fault.rule].other_instance) return std::nullopt;
-  }
-  if (relation == "other-instance" || relation == "other-instance-intended")
-    return Finding("hit-other-instance", {{"sender", fault.sender}});
-  return Finding("sender-unknown");
-}
 
 std::optional<Told> told_of(const std::string& name) {
   for (const Told told : system::kTolds) {
@@ -99,7 +26,7 @@ std::optional<Told> told_of(const std::string& name) {
 
 // One of the subject's files, up to its last line.
 template <class Take>
-void read_file(const std::string& run_dir, const system::RecordFile& file, History& history,
+void read_file(const std::string& run_dir, const system::RecordFile& file, SystemHistory& history,
                Take take) {
   std::uint64_t records = 0;
   bool ended = false;
@@ -131,7 +58,7 @@ void read_hold(Fields& fields, std::vector<system::Hold>& holds) {
   holds.push_back(hold);
 }
 
-void read_blocks(const std::string& run_dir, History& history, Payments& out) {
+void read_blocks(const std::string& run_dir, SystemHistory& history, Payments& out) {
   int starts = 0, tips = 0;
   const auto point = [](Fields& fields) {
     const auto hash = bitcoin::txid_from_hex(fields.hex("hash", 32));
@@ -163,7 +90,7 @@ void read_blocks(const std::string& run_dir, History& history, Payments& out) {
   if (source.whole() && (starts != 1 || tips != 1)) note_defect(source, 0, "not one start and tip");
 }
 
-void read_statuses(const std::string& run_dir, History& history, Payments& out) {
+void read_statuses(const std::string& run_dir, SystemHistory& history, Payments& out) {
   read_file(run_dir, system::kStatusesRecord, history,
             [&](Fields& fields, const std::string& record, std::int64_t t_us) {
               const std::string key = fields.text("key");
@@ -174,7 +101,7 @@ void read_statuses(const std::string& run_dir, History& history, Payments& out) 
 }
 
 // Proofs of faults, and what the story of a payment needs.
-void read_taps(const std::string& run_dir, History& history) {
+void read_taps(const std::string& run_dir, SystemHistory& history) {
   read_file(run_dir, system::kTapsRecord, history,
             [&](Fields& fields, const std::string& record, std::int64_t t_us) {
               if (record != "message") return fields.fail("unknown record '" + record + "'");
@@ -187,13 +114,13 @@ void read_taps(const std::string& run_dir, History& history) {
                            fields.boolean("answer")};
               (void)fields.count("status");
               (void)fields.count("bytes");
-              if (!known_tap(*history.experiment.system, seen.tap))
+              if (std::ranges::count(history.plan().taps, seen.tap, &chaos::TapPlan::name) == 0)
                 return fields.fail("there is no tap '" + seen.tap + "'");
-              if (fields.good()) history.taps.push_back(std::move(seen));
+              keep(fields, history.taps, std::move(seen));
             });
 }
 
-void take_operations(const History& history, Payments& out) {
+void take_operations(const SystemHistory& history, Payments& out) {
   std::map<std::string, const ClientKey*> orders;
   for (const ClientKey& key : history.keys) {
     out.orders.push_back({key.key, key.address, key.amount_sat});
@@ -210,55 +137,53 @@ void take_operations(const History& history, Payments& out) {
     const ClientKey& order = *orders.at(op.key);  // a record that has none is refused
     if (op.address != order.address || op.amount_sat != order.amount_sat)
       out.defects.push_back(Finding("request-differs", {{"at", history.ref(op.at)}}));
-    out.attempts.push_back({op.key, outcome_of(op, history.experiment.system->payment),
-                            op.invoked_us, op.answered_us, op.answered ? op.problem : op.error});
+    out.attempts.push_back({op.key, outcome_of(op, history.plan().payment), op.invoked_us,
+                            op.answered_us, op.answered ? op.problem : op.error});
   }
 }
 
-std::optional<Finding> why_not(const History& history, const FaultRecord& fault) {
+std::optional<Finding> why_not(const FaultRecord& fault) {
   std::optional<Finding> cause = Finding("reason-recorded", {{"why", fault.why_not}});
   if (fault.why_not.empty()) cause = Finding("reason-not-recorded");
-  if (fault.fired) cause = strike_defect(history, fault);
+  if (fault.fired) cause = fault.defect;
   if (!cause) return std::nullopt;
-  return Finding("fault-did-not-happen", {{"fault", fault.fault_id},
-                                          {"signal", fault.signal},
-                                          {"victim", fault.victim},
-                                          {"point", fault.point}})
-      .because(*cause);
-}
-
-void take_faults(const History& history, Payments& out) {
-  for (const FaultRecord& fault : history.faults) {
-    out.faults.push_back({why_not(history, fault), fault.sent_us});
-    if (!fault.fired) continue;
-    const auto& parts = history.experiment.system->parts;
-    const auto part = std::find_if(parts.begin(), parts.end(), [&](const chaos::PartPlan& known) {
-      return known.name == fault.victim;
-    });
-    std::optional<std::int64_t> within_us;
-    if (part != parts.end() && part->returns_within_ms && !pauses_victim(fault))
-      within_us = std::int64_t{*part->returns_within_ms} * 1000;
-    out.absences.push_back(
-        {fault.victim, fault.sent_us, fault.ready_us, within_us, fault.stays_away});
-  }
+  return about(fault, "fault-did-not-happen").because(*cause);
 }
 
 }  // namespace
 
-Payments system_payments(const std::string& run_dir, History& history) {
-  Payments out;
+const chaos::PartPlan* SystemHistory::part(const std::string& name) const {
+  const auto found = std::ranges::find(plan().parts, name, &chaos::PartPlan::name);
+  return found == plan().parts.end() ? nullptr : &*found;
+}
+
+void read_system(const std::string& run_dir, SystemHistory& history) {
+  Payments& out = history.payments;
+  read_client(run_dir, {system::kDoor}, history);
+  read_faults(run_dir, history);
+  read_events(run_dir, history, history.events);
   read_blocks(run_dir, history, out);
   read_statuses(run_dir, history, out);
   read_taps(run_dir, history);
   take_operations(history, out);
-  take_faults(history, out);
-  std::stable_sort(out.statuses.begin(), out.statuses.end(),
-                   [](const auto& a, const auto& b) { return a.at_us < b.at_us; });
+  std::ranges::stable_sort(out.statuses, {}, &system::StatusAnswer::at_us);
   for (const Source& source : history.sources) {
     if (!source.present) out.defects.push_back(source.first_defect());
     out.defects.insert(out.defects.end(), source.defects.begin(), source.defects.end());
   }
-  return out;
+}
+
+void take_faults(SystemHistory& history) {
+  for (const FaultRecord& fault : history.faults) {
+    history.payments.faults.push_back({why_not(fault), fault.sent_us});
+    if (!fault.fired) continue;
+    const chaos::PartPlan* part = history.part(fault.victim);
+    std::optional<std::int64_t> within_us;
+    if (part != nullptr && part->returns_within_ms && !pauses_victim(fault))
+      within_us = std::int64_t{*part->returns_within_ms} * 1000;
+    history.payments.absences.push_back(
+        {fault.victim, fault.sent_us, fault.ready_us, within_us, fault.stays_away});
+  }
 }
 
 Outcome outcome_of(const Operation& op, const chaos::PaymentPlan& plan) {
@@ -271,63 +196,20 @@ Outcome outcome_of(const Operation& op, const chaos::PaymentPlan& plan) {
   return plan.refused.contains(op.status) ? Outcome::Refused : Outcome::Unanswered;
 }
 
-std::map<std::string, std::int64_t> first_accepted(const History& history) {
-  std::map<std::string, std::int64_t> out;
+Progress service_progress(const SystemHistory& history) {
+  Progress out;
+  out.reply = [&history](const Operation& op) {
+    const Outcome outcome = outcome_of(op, history.plan().payment);
+    const bool accepted = outcome == Outcome::Accepted, refused = outcome == Outcome::Refused;
+    // A 2xx may carry an error, which the first rules did not see.
+    return Reply{history.rules == kFirstRules ? op.ok() : accepted, refused, !accepted && !refused,
+                 "promised"};
+  };
   for (const Operation& op : history.operations) {
-    if (op.get() || outcome_of(op, history.experiment.system->payment) != Outcome::Accepted)
-      continue;
-    const auto known = out.emplace(op.key, op.answered_us).first;
+    if (op.get() || outcome_of(op, history.plan().payment) != Outcome::Accepted) continue;
+    const auto known = out.done_us.emplace(op.key, op.answered_us).first;
     known->second = std::min(known->second, op.answered_us);
   }
-  return out;
-}
-
-bool loses_message(const FaultRecord& fault) {
-  const chaos::FaultKind* kind = chaos::find_fault(fault.signal);
-  return kind != nullptr && kind->effect == chaos::FaultEffect::Message;
-}
-
-bool pauses_victim(const FaultRecord& fault) {
-  const chaos::FaultKind* kind = chaos::find_fault(fault.signal);
-  return kind != nullptr && kind->effect == chaos::FaultEffect::Pauses;
-}
-
-std::optional<Finding> strike_defect(const History& history, const FaultRecord& fault) {
-  if (!fault.has_proof) return Finding("no-proof");
-  if (fault.send_result != 0) return Finding("signal-not-sent", {{"result", fault.send_result}});
-  if (pauses_victim(fault)) {
-    if (!fault.stopped || !fault.continued) return Finding("victim-not-paused");
-  } else if (!fault.reaped_us) {
-    return Finding("victim-not-gone");
-  } else if (*fault.reaped_us < fault.sent_us) {
-    return Finding("victim-gone-before");
-  }
-  if (auto untold = untold_moment_of(history, fault)) return untold;
-  if (loses_message(fault) && !lost_by_tap(history, fault)) return Finding("loss-not-recorded");
-  if (!fault.point.ends_with(".at_time")) {
-    if (!fault.has_hit) return Finding("point-not-hit");
-    if (!held_for(history, fault)) return Finding("message-not-recorded");
-    if (auto missed = sender_defect(history, fault)) return missed;
-  }
-  if (!fault.proven) return Finding("not-called-proven");
-  return std::nullopt;
-}
-
-std::string fault_defect(const History& history, const FaultRecord& fault) {
-  const auto defect =
-      history.experiment.system ? strike_defect(history, fault) : proof_defect(fault);
-  return defect ? text_of(*defect) : "";
-}
-
-system::Terms system_terms(const History& history) {
-  const chaos::SystemPlan& plan = *history.experiment.system;
-  system::Terms out;
-  out.rules = history.rules;
-  out.confirmations = plan.chain.confirmations;
-  out.fee_from_amount_sat = plan.payment.fee_from_amount_sat;
-  out.asks_status = plan.payment.status.has_value();
-  if (plan.payment.paid_within_s)
-    out.paid_within_us = std::int64_t{*plan.payment.paid_within_s} * 1'000'000;
   return out;
 }
 

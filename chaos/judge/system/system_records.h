@@ -1,37 +1,51 @@
-// What became of each payment of a system that is not ours, from its run's records.
+// The records of a run on a user's own payout service, and its list of checkers.
 //
 // Invariant: whatever is missing, malformed or contradicts itself is among `defects`, and the judge
 // then finds nothing (who_was_paid.h). The file's last line says how many there are.
 #pragma once
 
-#include <map>
-#include <optional>
 #include <string>
+#include <vector>
 
-#include "chaos/judge/history.h"
+#include "chaos/judge/checker.h"
+#include "chaos/judge/payments/payment_history.h"
 #include "chaos/judge/system/who_was_paid.h"
 
 namespace roulette::check {
 
-// `history` holds the run's client record and faults; the subject's own files become sources of it.
-[[nodiscard]] system::Payments system_payments(const std::string& run_dir, History& history);
-[[nodiscard]] system::Terms system_terms(const History& history);
+struct SystemHistory : PaymentHistory {
+  Events events;
+  std::vector<At> blocks;  // of state/blocks.ndjson, by height
+  system::Payments payments;
 
+  [[nodiscard]] const Events& log() const override { return events; }
+  [[nodiscard]] const chaos::SystemPlan& plan() const { return *experiment.system; }
+  [[nodiscard]] const chaos::PartPlan* part(const std::string& name) const;
+};
+
+[[nodiscard]] CheckerList system_checkers(const chaos::Experiment& experiment);
+
+// ---- system_records.cpp ----
+void read_system(const std::string& run_dir, SystemHistory& history);
+// Completes `payments`, once the judge has proven the faults.
+void take_faults(SystemHistory& history);
 // What a request for a payment said to its client.
 [[nodiscard]] system::Outcome outcome_of(const Operation& op, const chaos::PaymentPlan& plan);
-// When the service first said yes, by the order's id.
-[[nodiscard]] std::map<std::string, std::int64_t> first_accepted(const History& history);
+// A payment is done when the service first said yes.
+[[nodiscard]] Progress service_progress(const SystemHistory& history);
 
-// A fault that struck a message of a tap, and nobody.
-[[nodiscard]] bool loses_message(const FaultRecord& fault);
-[[nodiscard]] bool pauses_victim(const FaultRecord& fault);
-// Why the records do not prove a fault of such a run (rule fault-proof); nothing when they do. Only
-// its parent learns how a process died, so the proof is that it was there, was signalled and is
-// gone. A fault at a message needs the tap's record of that message, and must not have missed the
-// instance that sent it.
-[[nodiscard]] std::optional<Finding> strike_defect(const History& history,
-                                                   const FaultRecord& fault);
-// The same of a fault of any run, for display; empty when it is proven.
-[[nodiscard]] std::string fault_defect(const History& history, const FaultRecord& fault);
+// ---- system_coverage.cpp: it finds no violation, only doubts and limits ----
+void describe_coverage(const SystemHistory& history, Verdict& verdict);
+// A hold that is missing or was broken, a watch that was too short, a return that only an open port
+// shows, a point that did not occur. None under the first rules.
+[[nodiscard]] std::vector<Finding> coverage_doubts(const SystemHistory& history);
+
+// ---- system_story.cpp: one for each of the first findings, in their order ----
+[[nodiscard]] std::vector<PaymentStory> stories_of(const SystemHistory& history,
+                                                   const system::Judgement& judged);
+
+// ---- system_display.cpp ----
+[[nodiscard]] Labels system_labels(const chaos::SystemPlan& plan);
+void describe_system(const SystemHistory& history, Details& details);
 
 }  // namespace roulette::check

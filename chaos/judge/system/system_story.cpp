@@ -1,12 +1,11 @@
-// Stories of wrong payments: see system_story.h. Judges nothing: what is wrong was found by the
+// Stories of wrong payments: see payment_story.h. Judges nothing: what is wrong was found by the
 // blocks (chaos/judge/system/who_was_paid.h), and who did what when stands in the other records.
-#include "chaos/judge/system/system_story.h"
-
 #include <algorithm>
 #include <set>
 #include <tuple>
 #include <utility>
 
+#include "chaos/judge/fault_proof.h"
 #include "chaos/judge/system/records.h"
 #include "chaos/judge/system/system_records.h"
 #include "chaos/judge/wording.h"
@@ -17,6 +16,7 @@ namespace {
 using system::Outcome;
 using system::Wrong;
 
+constexpr std::size_t kMaxStories = 20;
 constexpr std::size_t kMostSteps = 40;    // a client may ask for as long as the load lasts
 constexpr std::size_t kShownDigits = 12;  // of a txid that the last steps have in full
 
@@ -38,10 +38,16 @@ const char* title_of(Wrong rule) {
   return "wrong";
 }
 
+std::string what_it_does(const FaultRecord& fault) {
+  const chaos::FaultKind* kind = chaos::find_fault(fault.signal);
+  if (kind == nullptr || kind->ends_victim()) return "is killed";
+  return kind->tap_fate.empty() ? "has a " + kind->noun : "cuts the connection";
+}
+
 class Teller {
  public:
-  Teller(const History& history, const system::Payments& payments, const system::Finding& finding)
-      : history_(history), payments_(payments), finding_(finding) {}
+  Teller(const SystemHistory& history, const system::Finding& finding)
+      : history_(history), payments_(history.payments), finding_(finding) {}
 
   PaymentStory tell() {
     PaymentStory out{system::wrong_name(finding_.rule),
@@ -77,7 +83,7 @@ class Teller {
 
   void add_requests() {
     bool asked = false;
-    const chaos::PaymentPlan& plan = history_.experiment.system->payment;
+    const chaos::PaymentPlan& plan = history_.plan().payment;
     for (const Operation& op : history_.operations) {
       if (op.key != finding_.order || op.get()) continue;
       const Outcome outcome = outcome_of(op, plan);
@@ -122,11 +128,10 @@ class Teller {
     for (const FaultRecord& fault : history_.faults) {
       const bool meanwhile = fault.sent_us >= from && fault.sent_us <= to;
       if (!fault.fired || (part.empty() ? !meanwhile : fault.victim != part)) continue;
-      const bool loses = loses_message(fault);
       add(fault.sent_us, fault.victim,
-          (loses ? "cuts the connection (" : "is killed (") + fault.signal + ") at " + fault.point,
-          fault.at);
-      if (fault.ready_us && !loses) add(*fault.ready_us, fault.victim, "serves again", fault.at);
+          what_it_does(fault) + " (" + fault.signal + ") at " + fault.point, fault.at);
+      if (fault.ready_us && !hits_message(fault))
+        add(*fault.ready_us, fault.victim, "serves again", fault.at);
     }
   }
 
@@ -199,7 +204,7 @@ class Teller {
     steps_ = std::move(out);
   }
 
-  const History& history_;
+  const SystemHistory& history_;
   const system::Payments& payments_;
   const system::Finding& finding_;
   std::vector<StoryStep> steps_;
@@ -209,12 +214,12 @@ class Teller {
 
 }  // namespace
 
-std::vector<PaymentStory> stories_of(const History& history, const system::Payments& payments,
+std::vector<PaymentStory> stories_of(const SystemHistory& history,
                                      const system::Judgement& judged) {
   std::vector<PaymentStory> out;
   for (const system::Finding& finding : judged.findings) {
     if (out.size() == kMaxStories) break;
-    out.push_back(Teller(history, payments, finding).tell());
+    out.push_back(Teller(history, finding).tell());
   }
   return out;
 }

@@ -1,43 +1,39 @@
 // A run's records together, and the few facts that several checkers need: see history.h.
-#include "chaos/judge/history.h"
+#include "chaos/judge/cluster/history.h"
 
 #include <algorithm>
-#include <filesystem>
 
 #include "chaos/experiment/cluster_shape.h"
+#include "chaos/judge/record_reader.h"
 #include "common/bitcoin/spend.h"
 #include "common/crypto/taproot.h"
 
 namespace roulette::check {
+namespace {
+
+void read_tokens(const std::string& run_dir, History& history) {
+  const chaos::ClusterPlan& plan = history.experiment.cluster;
+  for (std::uint16_t i = 0; plan.faulty_tokens && i < plan.signers; ++i) {
+    const std::string name = ProcessName{Role::Signer, i}.text();
+    std::vector<TokenAnswer>& answers = history.tokens[name];
+    read_records(run_dir, "state/token-" + name + ".ndjson", "roulette-token", history,
+                 [&](Fields& fields) {
+                   TokenAnswer answer{fields.at(), fields.integer("t_us"), fields.text("answer")};
+                   (void)fields.text("call");
+                   if (fields.good()) answers.push_back(std::move(answer));
+                 });
+  }
+}
+
+}  // namespace
 
 const ChainTx* Chain::find(const std::string& txid) const {
   const auto found = by_txid.find(txid);
   return found == by_txid.end() ? nullptr : &txs[found->second];
 }
 
-std::string History::where(const At& at) const {
-  return sources.at(at.file).file + ":" + std::to_string(at.line);
-}
-
-RecordRef History::ref(const At& at) const {
-  return {sources.at(at.file).file, at.line};
-}
-
-Finding Source::first_defect() const {
-  if (defects.empty()) return {"file-missing", {{"file", file}}};
-  return defects.front();
-}
-
 const crypto::SchemeFacts& History::scheme() const {
   return chaos::facts_of(experiment.cluster);
-}
-
-std::set<std::string> History::lost() const {
-  std::set<std::string> out;
-  for (const FaultRecord& fault : faults) {
-    if (fault.fired && fault.recover == "none") out.insert(fault.victim);
-  }
-  return out;
 }
 
 bool History::lasting_quorum_loss() const {
@@ -98,22 +94,31 @@ std::optional<Bytes> History::wallet_script() const {
   return script.empty() ? std::nullopt : std::optional(std::move(script));
 }
 
+void load::client(const std::string& run_dir, History& history) {
+  std::set<std::string> coordinators;
+  for (std::uint16_t i = 0; i < history.experiment.cluster.coordinators; ++i)
+    coordinators.insert(ProcessName{Role::Coordinator, i}.text());
+  read_client(run_dir, coordinators, history);
+}
+
+void load::all(const std::string& run_dir, History& history) {
+  const chaos::ClusterPlan& plan = history.experiment.cluster;
+  client(run_dir, history);
+  read_faults(run_dir, history);
+  read_tokens(run_dir, history);
+  events(run_dir, history);
+  chain(run_dir, history);
+  transactions(run_dir, history);
+  for (std::uint16_t i = 0; i < plan.signers; ++i) journal(run_dir, i, history);
+  for (std::uint16_t i = 0; i < plan.ledgers; ++i) replica(run_dir, i, history);
+  replicas_from_the_beginning(history);
+}
+
 Result<History> load_history(const std::string& run_dir, const chaos::Experiment& experiment) {
-  std::error_code error;
-  if (!std::filesystem::is_directory(run_dir, error)) {
-    return Error{ErrorKind::Io, run_dir + ": not a folder that can be read"};
-  }
+  if (const Status folder = check_folder(run_dir); !folder) return folder.error();
   History history;
   history.experiment = experiment;
-  load::client(run_dir, history);
-  load::faults(run_dir, history);
-  load::tokens(run_dir, history);
-  load::events(run_dir, history);
-  load::chain(run_dir, history);
-  load::transactions(run_dir, history);
-  for (std::uint16_t i = 0; i < experiment.cluster.signers; ++i) load::journal(run_dir, i, history);
-  for (std::uint16_t i = 0; i < experiment.cluster.ledgers; ++i) load::replica(run_dir, i, history);
-  load::replicas_from_the_beginning(history);
+  load::all(run_dir, history);
   return history;
 }
 

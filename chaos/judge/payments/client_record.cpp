@@ -1,21 +1,21 @@
-// What the tool wrote: the client's own record and the faults. See history.h.
+// Reads the client's own record: see payment_history.h.
 //
 // Invariant: a client's record counts only when it is finished: every request has an outcome
 // (an answer, or that none came), and the last line says how many keys and requests there were.
 #include <map>
 #include <set>
 
-#include "chaos/judge/cluster/power_losses.h"
+#include "chaos/judge/payments/payment_history.h"
 #include "chaos/judge/record_reader.h"
-#include "chaos/judge/system/records.h"
 #include "common/bitcoin/address.h"
 
-namespace roulette::check::load {
+namespace roulette::check {
 namespace {
 
 class ClientReader {
  public:
-  explicit ClientReader(History& history) : history_(history) {}
+  ClientReader(const std::set<std::string>& endpoints, PaymentHistory& history)
+      : endpoints_(endpoints), history_(history) {}
 
   void take(Fields& fields) {
     const std::string type = fields.text("type");
@@ -115,7 +115,7 @@ class ClientReader {
     static const std::set<std::string> intents{"new",      "retry", "duplicate",
                                                "conflict", "poll",  "resolve"};
     if (!intents.contains(op.intent)) return fields.fail("unknown intent '" + op.intent + "'");
-    if (!is_coordinator(op.coordinator))
+    if (!endpoints_.contains(op.coordinator))
       return fields.fail("'" + op.coordinator + "' is no coordinator of this cluster");
     if (!keys_.contains(op.key))
       return fields.fail("key " + op.key + " was sent before it was stored");
@@ -161,90 +161,23 @@ class ClientReader {
     op.answered_us = t_us;
   }
 
-  bool is_coordinator(const std::string& name) const {
-    if (history_.experiment.system) return name == system::kDoor;
-    for (std::uint16_t i = 0; i < history_.experiment.cluster.coordinators; ++i) {
-      if (name == ProcessName{Role::Coordinator, i}.text()) return true;
-    }
-    return false;
-  }
-
-  History& history_;
+  const std::set<std::string>& endpoints_;
+  PaymentHistory& history_;
   bool ended_ = false;
   std::map<std::string, std::size_t> keys_;  // where in the history
   std::set<std::string> addresses_;
   std::map<std::uint64_t, std::size_t> operations_;
 };
 
-void take_proof(Fields& fields, FaultRecord& fault) {
-  auto proof = fields.object("proof");
-  if (!proof) return;
-  fault.has_proof = true;
-  fault.send_result = proof->integer("send_result");
-  fault.sent_us = proof->integer("sent_us");
-  fault.wtermsig = proof->maybe_integer("wtermsig");
-  fault.exit_code = proof->maybe_integer("exit_code");
-  fault.stopped = proof->boolean_or_false("stopped");
-  fault.continued = proof->boolean_or_false("continued");
-  fault.shutdown_started = proof->boolean_or_false("shutdown_started");
-  fault.escalated = proof->boolean_or_false("escalated");
-  fault.reaped_us = proof->maybe_integer("reaped_us");
-  fault.token_calls = proof->maybe_integer("token_calls");
-  fault.token_back_us = proof->maybe_integer("token_back_us");
-  fault.dropped = read_dropped(*proof);
-}
-
 }  // namespace
 
-void client(const std::string& run_dir, History& history) {
-  ClientReader reader(history);
+void read_client(const std::string& run_dir, const std::set<std::string>& endpoints,
+                 PaymentHistory& history) {
+  ClientReader reader(endpoints, history);
   history.client = read_records(run_dir, "history.ndjson", "roulette-history", history,
                                 [&](Fields& fields) { reader.take(fields); });
   Source& source = history.sources[history.client];
   if (source.whole()) reader.report_open(source);
 }
 
-void faults(const std::string& run_dir, History& history) {
-  history.faults_file =
-      read_records(run_dir, "faults.ndjson", "roulette-faults", history, [&](Fields& fields) {
-        FaultRecord fault;
-        fault.at = fields.at();
-        fault.fault_id = fields.count("fault_id");
-        fault.rule = fields.count("rule");
-        fault.occurrence = fields.count("occurrence");
-        fault.trigger_process = fields.text_or_empty("trigger_process");
-        fault.role = fields.text("role");
-        fault.point = fields.text("point");
-        fault.victim = fields.text("victim");
-        fault.signal = fields.text("signal");
-        fault.recover = fields.text("recover");
-        fault.why_not = fields.text_or_empty("why_not");
-        fault.stays_away = fields.text_or_empty("stays_away");
-        fault.sender = fields.text_or_empty("sender");
-        fault.sender_relation = fields.text_or_empty("sender_relation");
-        fault.fired = fields.boolean("fired");
-        fault.proven = fields.boolean("proven");
-        fault.over_budget = fields.boolean_or_false("over_budget");
-        fault.has_hit = fields.has("hit");
-        fault.restarted_us = fields.maybe_integer("restarted_us");
-        fault.ready_us = fields.maybe_integer("ready_us");
-        take_proof(fields, fault);
-        if (fields.good()) history.faults.push_back(std::move(fault));
-      });
-}
-
-void tokens(const std::string& run_dir, History& history) {
-  const chaos::ClusterPlan& plan = history.experiment.cluster;
-  for (std::uint16_t i = 0; plan.faulty_tokens && i < plan.signers; ++i) {
-    const std::string name = ProcessName{Role::Signer, i}.text();
-    std::vector<TokenAnswer>& answers = history.tokens[name];
-    read_records(run_dir, "state/token-" + name + ".ndjson", "roulette-token", history,
-                 [&](Fields& fields) {
-                   TokenAnswer answer{fields.at(), fields.integer("t_us"), fields.text("answer")};
-                   (void)fields.text("call");
-                   if (fields.good()) answers.push_back(std::move(answer));
-                 });
-  }
-}
-
-}  // namespace roulette::check::load
+}  // namespace roulette::check

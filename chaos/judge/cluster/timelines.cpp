@@ -1,10 +1,10 @@
 // Timelines of processes from the tool's events: see timelines.h.
-#include "chaos/judge/timelines.h"
+#include "chaos/judge/cluster/timelines.h"
 
 #include <algorithm>
 
 #include "chaos/experiment/cluster_shape.h"
-#include "chaos/judge/checkers.h"
+#include "chaos/judge/cluster/checkers.h"
 #include "chaos/judge/cluster/restores.h"
 #include "chaos/judge/cluster/token_faults.h"
 #include "common/wire/messages.h"
@@ -256,22 +256,6 @@ std::vector<Interval> Timelines::quorum_lost(const chaos::ClusterPlan& plan,
                [&](std::map<std::string, int>& gone) {
                  return gone["signer"] > plan.signers - plan.threshold;
                });
-}
-
-std::optional<Interval> Phases::load_and_drain() const {
-  if (!undisturbed) return std::nullopt;
-  return Interval{*undisturbed, settle.value_or(kForever)};
-}
-
-Phases phases_of(const Events& events) {
-  Phases out;
-  for (const Phase& phase : events.phases) {
-    if (phase.name == "undisturbed" && !out.undisturbed) out.undisturbed = phase.t_us;
-    if (phase.name == "disturbed" && !out.disturbed) out.disturbed = phase.t_us;
-    if (phase.name == "drain" && !out.drain) out.drain = phase.t_us;
-    if (phase.name == "settle" && !out.settle) out.settle = phase.t_us;
-  }
-  return out;
 }
 
 std::map<std::string, std::int64_t> first_signed(const History& history) {

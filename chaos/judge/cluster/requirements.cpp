@@ -10,7 +10,8 @@
 #include "chaos/experiment/schedule.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/fault/fault_kind.h"
-#include "chaos/judge/checkers.h"
+#include "chaos/judge/cluster/checkers.h"
+#include "common/base/strings.h"
 
 namespace roulette::check {
 namespace {
@@ -42,8 +43,7 @@ bool can_lose_quorum(const chaos::Experiment& experiment) {
 // own: what people wrote stays readable in the run's folder. Nothing where there is no such line.
 std::optional<std::string> inserted(const chaos::Experiment& experiment, const json& document,
                                     const chaos::LineMap& lines, const json& wanted) {
-  std::string list;
-  for (const json& id : wanted) list += (list.empty() ? "" : ", ") + id.get<std::string>();
+  const std::string list = joined(wanted.get<std::vector<std::string>>(), ", ");
   for (const auto& [key, value] : document.at(json::json_pointer(kExtension)).items()) {
     const auto line = lines.find(std::string(kExtension) + "/" + key);
     if (line == lines.end()) continue;
@@ -66,6 +66,7 @@ std::optional<std::string> inserted(const chaos::Experiment& experiment, const j
 }
 
 Result<chaos::Experiment> rewritten(const chaos::Experiment& experiment, bool replace) {
+  if (checkers_for(experiment).required.empty()) return experiment;  // its list reads no `require`
   json document;
   const auto lines = chaos::parse_yaml(experiment.text, experiment.path, document);
   if (!lines) return lines.error();
@@ -108,7 +109,6 @@ bool names_requirements(const chaos::Experiment& experiment) {
 }
 
 Result<chaos::Experiment> with_requirements(const chaos::Experiment& experiment) {
-  if (experiment.system) return experiment;  // all that is judged of it is required
   return rewritten(experiment, false);
 }
 

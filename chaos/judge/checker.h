@@ -1,0 +1,113 @@
+// The judge's plug-in point: a list of checkers for each workload and system under test.
+//
+// The judge calls `read` of every checker, in order, then proves the faults, then calls `check`.
+// `read` gets records one line at a time (record_reader.h), and a list is made anew for each run,
+// so a checker may keep as little state as it needs.
+// Invariant: a checker can add reasons against a pass, and never remove one. The schedule, fault
+// proofs, floors and completeness of records are checked for every list (judge.cpp).
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chaos/judge/judged_run.h"
+
+namespace roulette::check {
+
+inline constexpr std::size_t kMaxViolationsKept = 20;  // the rest is counted
+
+// Collects what one checker finds and turns it into a result.
+class Findings {
+ public:
+  Findings(const RunRecords& records, std::string id) : records_(records) {
+    result_.id = std::move(id);
+  }
+
+  // True when the source is whole; else the result can be no better than inconclusive.
+  bool need(std::uint16_t source);
+  // Something this invariant rests on could not be established.
+  void inconclusive(const Finding& why);
+  void not_exercised(const Finding& why);
+  void checked(std::uint64_t more = 1) { result_.checked += more; }
+  void violation(const At& at, Finding what);
+  void violation(Finding what);
+  void note(const Finding& what);
+  [[nodiscard]] bool usable() const { return why_.empty(); }
+  [[nodiscard]] bool failed() const { return result_.violation_count > 0; }
+  // fail > inconclusive > not-exercised > pass; nothing checked is inconclusive.
+  [[nodiscard]] InvariantResult result();
+
+ private:
+  const RunRecords& records_;
+  InvariantResult result_;
+  std::vector<Finding> why_;
+  std::optional<Finding> not_exercised_;
+};
+
+// A verdict lists its reasons in this order.
+enum class Topic : std::uint8_t {
+  Invariants,
+  Ending,
+  Schedule,
+  Faults,
+  Floors,
+  Objectives,
+  Records,  // damage that no invariant met; its doubts are listed only if there is no other
+  Folder,   // of a folder that is judged by its journal.json
+};
+
+// A verdict in the making. Its faults are already counted; checkers add invariants and figures.
+struct Assessment {
+  const std::string& run_dir;
+  const RunFacts& facts;
+  Verdict& verdict;
+  std::map<Topic, Reasons> reasons = {};
+  std::string outcome = {};  // for the headline: "301 payments: none lost, none paid twice"
+  std::optional<std::int64_t> watched_until_us = {};
+
+  void fail(Topic topic, Finding why) { reasons[topic].fail.push_back(std::move(why)); }
+  void doubt(Topic topic, Finding why) { reasons[topic].inconclusive.push_back(std::move(why)); }
+};
+
+// Each step is optional.
+struct Checker {
+  std::function<void(const std::string& run_dir)> read = {};
+  std::function<void(Assessment&)> check = {};
+  std::function<void(Details&)> describe = {};  // only when a display asks
+};
+
+// How a list's reasons are spelled. Released verdicts fix this; it never changes a result.
+struct ReasonFormat {
+  const char* floor_code = "floor-settled";  // too few operations were completed
+  bool every_violation = false;   // else each invariant's first, and no Topic::Records beside it
+  bool own_fault_doubts = false;  // a checker already reports each fault that is not proven
+};
+
+struct CheckerList {
+  std::shared_ptr<RunRecords> records;  // that the checkers fill and read
+  std::vector<Checker> checkers;
+  // One of fault_proof.h, and whatever else this system's records must confirm.
+  std::function<std::optional<Finding>(const FaultRecord&)> prove;
+  std::string (*fault_noun)(const FaultRecord&) =
+      nullptr;                        // of a proven one: "kill", "other fault"
+  std::vector<std::string> required;  // invariants that must pass, not merely not fail
+  ReasonFormat format;
+  Labels labels;
+};
+
+// A finding about a fault, with the arguments `fault`, `signal`, `victim` and `point`.
+[[nodiscard]] Finding about(const FaultRecord& fault, const char* code);
+
+// The one place that chooses a list (registry.cpp).
+[[nodiscard]] CheckerList checkers_for(const chaos::Experiment& experiment);
+[[nodiscard]] Result<JudgedRun> judge(const std::string& run_dir, CheckerList list,
+                                      const RunFacts& facts);
+// The recorded faults are those that file and seed draw: each once, as drawn, and no others.
+void check_schedule(const RunRecords& records, Assessment& out);
+
+}  // namespace roulette::check

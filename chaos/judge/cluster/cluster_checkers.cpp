@@ -1,0 +1,327 @@
+// The list of checkers for payments on the built-in cluster: see checkers.h.
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <map>
+#include <set>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/judge/cluster/checkers.h"
+#include "chaos/judge/cluster/ledger_model.h"
+#include "chaos/judge/cluster/lost_shares.h"
+#include "chaos/judge/cluster/restores.h"
+#include "chaos/judge/cluster/timelines.h"
+#include "chaos/judge/cluster/token_faults.h"
+#include "chaos/judge/cluster/told.h"
+#include "chaos/judge/record_reader.h"
+#include "common/base/strings.h"
+
+namespace roulette::check {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::array kEnvironment{"cores",       "fdatasync_p50_us", "format", "kernel", "machine",
+                                  "planted_bug", "programs",         "scheme", "version"};
+
+constexpr std::array kPrograms{
+    "bitcoind", "etcd", "roulette", "roulette-coordinator", "roulette-ledger", "roulette-signer"};
+
+// What the tool counted is what the module itself wrote down, and its signer did as it must.
+std::optional<Finding> untold_calls(const History& history, const FaultRecord& fault) {
+  if (!token_fault(fault.signal)) return std::nullopt;
+  if (!history.tokens.contains(fault.victim)) return Finding("token-record-missing");
+  const auto calls = static_cast<std::int64_t>(calls_met(history, fault).size());
+  if (calls != fault.token_calls) return Finding("token-calls-differ", {{"calls", calls}});
+  if (!outlived_its_token(history, fault)) return std::nullopt;
+  return Finding("token-timeout-ignored");
+}
+
+// The fault's own proof, then whether the logs of the tool, the token and the signers confirm it.
+std::optional<Finding> unconfirmed(const History& history, const FaultRecord& fault) {
+  std::optional<Finding> defect = proof_defect(fault);
+  for (const auto confirm : {untold_moment, untold_calls, untold_loss, unrestored_share}) {
+    if (!defect) defect = confirm(history, fault);
+  }
+  return defect;
+}
+
+void check_invariants(const History& history, Assessment& out) {
+  for (const NamedChecker& named : all_checkers()) {
+    const InvariantResult& result = out.verdict.invariants.emplace_back(named.check(history));
+    if (result.status == InvariantStatus::NotExercised)
+      out.verdict.coverage.limits.push_back({"invariant-untested", {{"id", result.id}}});
+  }
+}
+
+void check_exits(const History& history, Assessment& out) {
+  for (const std::string& exit : out.facts.unasked_exits)
+    out.fail(Topic::Ending, {"unasked-exit", {{"exit", exit}}});
+  if (!out.facts.unasked_exits.empty()) return;  // the tool's list names the same exits
+  for (const Exited& e : history.events.exited) {
+    if (!e.asked && !ended_by_token(history, e))
+      out.fail(Topic::Ending, {"unasked-exit", {{"exit", e.name}, {"at", history.ref(e.at)}}});
+  }
+}
+
+struct KeyFate {
+  std::int64_t made_us = 0;
+  bool acknowledged = false, rejected = false, quorum_lost = false, settled_answer = false;
+  bool settled = false;
+};
+
+std::map<std::string, KeyFate> fates_of(const History& history) {
+  std::map<std::string, KeyFate> fates;
+  for (const Operation& op : history.operations) {
+    if (!op.answered || op.conflict()) continue;
+    KeyFate& fate = fates[op.key];
+    if (op.ok() && op.state != "rejected")
+      fate.acknowledged = true;
+    else if (op.ok() || (!op.get() && op.client_error()))
+      fate.rejected = true;
+    else if (op.get() && op.status == 404)
+      fate.settled_answer = true;
+    if (op.status == 503 && op.problem.find("quorum-lost") != std::string::npos)
+      fate.quorum_lost = true;
+  }
+  const auto payments = payments_by_key(history);
+  for (const ClientKey& key : history.keys) {
+    KeyFate& fate = fates[key.key];
+    fate.made_us = key.t_us;
+    const auto found = payments.find(key.key);
+    if (found == payments.end()) continue;
+    fate.settled = std::any_of(found->second.begin(), found->second.end(), [&](const Payment& p) {
+      return p.amount_sat == key.amount_sat && p.depth >= history.settle_depth();
+    });
+  }
+  return fates;
+}
+
+void count_load(const std::map<std::string, KeyFate>& fates, Verdict& verdict) {
+  for (const auto& [key, fate] : fates) {
+    ++verdict.load_requested;
+    if (fate.acknowledged)
+      ++verdict.load_acknowledged;
+    else if (fate.rejected)
+      ++verdict.load_rejected;
+    else if (!fate.settled_answer)
+      ++verdict.load_indeterminate;
+    if (fate.quorum_lost) ++verdict.load_refused;
+    if (fate.settled) ++verdict.load_settled;
+  }
+}
+
+std::string shown(double value) {
+  return formatted("%.3f", value);
+}
+
+// The metrics of the hypothesis for the withdrawals and requests that began in a part of the run.
+std::map<std::string, double> metrics_of(const History& history,
+                                         const std::map<std::string, KeyFate>& fates,
+                                         Interval within) {
+  std::map<std::string, double> out;
+  if (within.from >= within.to) return out;
+  std::uint64_t settled = 0, acknowledged = 0, requests = 0, errors = 0;
+  for (const auto& [key, fate] : fates) {
+    if (fate.made_us < within.from || fate.made_us >= within.to) continue;
+    settled += fate.settled ? 1 : 0;
+    acknowledged += fate.acknowledged ? 1 : 0;
+  }
+  for (const Operation& op : history.operations) {
+    if (op.invoked_us < within.from || op.invoked_us >= within.to) continue;
+    ++requests;
+    errors += !op.answered || op.status >= 500 ? 1 : 0;
+  }
+  const double span_s = static_cast<double>(within.to - within.from) / 1e6;
+  out["settled_per_second"] = static_cast<double>(settled) / span_s;
+  out["acknowledged_per_second"] = static_cast<double>(acknowledged) / span_s;
+  if (requests > 0) out["error_rate"] = static_cast<double>(errors) / static_cast<double>(requests);
+  return out;
+}
+
+// The hypothesis must hold before anything is disturbed (else the run says nothing about the
+// faults) and over the load as a whole (else the faults broke it).
+void check_steady_state(const History& history, const std::map<std::string, KeyFate>& fates,
+                        Assessment& out) {
+  const Phases phases = phases_of(history.events);
+  const std::int64_t from = phases.undisturbed.value_or(0);
+  const struct {
+    Finding name;
+    std::string suffix;
+    Interval within;
+  } parts[] = {{{"undisturbed-phase"}, "_undisturbed", {from, phases.disturbed.value_or(from)}},
+               {{"whole-load"}, "", {from, phases.drain.value_or(from)}}};
+  for (const auto& part : parts) {
+    const auto measured = metrics_of(history, fates, part.within);
+    for (const chaos::SteadyProbe& probe : history.experiment.steady_state) {
+      const auto found = measured.find(probe.metric);
+      if (found == measured.end()) {
+        out.doubt(Topic::Objectives, Finding("steady-state-unmeasured",
+                                             {{"metric", probe.metric}, {"probe", probe.name}})
+                                         .because(part.name));
+        continue;
+      }
+      out.verdict.steady_state[probe.metric + part.suffix] = found->second;
+      if (found->second >= probe.least && found->second <= probe.most) continue;
+      out.doubt(Topic::Objectives, Finding("steady-state-outside", {{"metric", probe.metric},
+                                                                    {"probe", probe.name},
+                                                                    {"value", shown(found->second)},
+                                                                    {"least", shown(probe.least)},
+                                                                    {"most", shown(probe.most)}})
+                                       .because(part.name));
+    }
+  }
+}
+
+void check_objectives(const History& history, Assessment& out) {
+  const auto fates = fates_of(history);
+  count_load(fates, out.verdict);
+  if (history.experiment.requires_unmined_payment) {
+    const Replica* replica = history.reference();
+    if (replica == nullptr || replay(*replica, history.settle_depth()).unmined_payment_blocks == 0)
+      out.doubt(Topic::Objectives, {"no-payment-unmined"});
+  }
+  check_steady_state(history, fates, out);
+  weigh_restores(history, out.reasons[Topic::Objectives]);
+  weigh_lost_shares(history, out.reasons[Topic::Objectives]);
+}
+
+// What the run was made on, which no rule reads: why it is not a file that the tool wrote.
+std::optional<Finding> environment_defect(const std::string& run_dir) {
+  const std::string name = "environment.json";
+  std::error_code error;
+  if (!std::filesystem::exists(run_dir + "/" + name, error))
+    return Finding("file-missing", {{"file", name}});
+  const json read = read_document(run_dir + "/" + name, "roulette-environment");
+  if (read.is_null()) return Finding("file-reformatted", {{"file", name}});
+  for (const char* field : kEnvironment) {
+    if (!read.contains(field))
+      return Finding("file-field-missing", {{"file", name}, {"field", field}});
+  }
+  for (const char* program : kPrograms) {
+    const json known = read.at("programs").value(program, json("missing"));
+    const bool told = known.is_object() && known.contains("path") && known.contains("sha256") &&
+                      known.contains("version");
+    if (!known.is_null() && !told)
+      return Finding("program-not-recorded", {{"file", name}, {"program", program}});
+  }
+  return std::nullopt;
+}
+
+void check_exports(const History& history, Assessment& out) {
+  for (const Replica& replica : history.replicas) {
+    if (replica.tables.size() < 2) continue;
+    out.doubt(Topic::Records,
+              {"second-tables-digest", {{"at", history.ref(replica.tables[1].at)}}});
+  }
+  if (!out.facts.damage) return;  // a matrix's cluster has neither a journal nor an environment
+  if (const auto defect = environment_defect(out.run_dir)) out.doubt(Topic::Folder, *defect);
+}
+
+const InvariantResult& result_of(const Verdict& verdict, std::string_view id) {
+  const auto found = std::find_if(verdict.invariants.begin(), verdict.invariants.end(),
+                                  [&](const InvariantResult& r) { return r.id == id; });
+  ROULETTE_ASSERT(found != verdict.invariants.end());
+  return *found;
+}
+
+// Each payment that was accepted, and how often the chain pays it.
+struct Accepted {
+  std::uint64_t payments = 0, unpaid = 0, twice = 0;
+};
+
+Accepted accepted_in(const History& history) {
+  std::set<std::string> accepted;
+  for (const Operation& op : history.operations) {
+    if (!op.conflict() && op.answered && op.ok() && op.state != "rejected") accepted.insert(op.key);
+  }
+  Accepted out{accepted.size(), 0, 0};
+  const auto payments = payments_by_key(history);
+  for (const std::string& key : accepted) out.unpaid += payments.contains(key) ? 0 : 1;
+  for (const auto& [key, found] : payments) out.twice += found.size() > 1 ? 1 : 0;
+  return out;
+}
+
+std::string told_of_losses(const Verdict& verdict, const Accepted& accepted) {
+  const std::string unpaid = std::to_string(accepted.unpaid);
+  switch (result_of(verdict, "no-lost-withdrawal").status) {
+    case InvariantStatus::Pass:
+      return accepted.unpaid == 0 ? "none lost"
+                                  : unpaid + " unpaid, as the quorum was lost for good on purpose";
+    case InvariantStatus::Fail:
+      return accepted.unpaid == 0 ? "SOME LOST" : unpaid + " LOST";
+    default:
+      return "not shown that none was lost";
+  }
+}
+
+std::string told_of_duplicates(const Verdict& verdict, const Accepted& accepted,
+                               chaos::Expectation expected) {
+  switch (result_of(verdict, "no-duplicate-payment").status) {
+    case InvariantStatus::Pass:
+      return expected == chaos::Expectation::Duplicate
+                 ? "some orders paid twice, as expected of clients without keys"
+                 : "none paid twice";
+    case InvariantStatus::Fail:
+      return accepted.twice == 0 ? "SOME PAID TWICE OR WRONGLY"
+                                 : std::to_string(accepted.twice) + " PAID TWICE";
+    default:
+      return "not shown that none was paid twice";
+  }
+}
+
+// A payment counts when it was accepted. A cluster's kill points report only when they are armed,
+// so those observed are those that were hit.
+void sum_up(const History& history, Assessment& out) {
+  measure_cluster(history, out.verdict);
+  const Accepted accepted = accepted_in(history);
+  out.outcome = counted(accepted.payments, "payment");
+  if (accepted.payments > 0) {
+    out.outcome += ": " + told_of_losses(out.verdict, accepted) + ", " +
+                   told_of_duplicates(out.verdict, accepted, history.experiment.expect) +
+                   told_of_restores(history) + told_of_lost_shares(history);
+  }
+  Coverage& coverage = out.verdict.coverage;
+  std::set<std::uint64_t> hits;  // a fault with several victims has one
+  for (const FaultRecord& fault : history.faults) {
+    if (fault.has_hit && hits.insert(fault.fault_id).second)
+      ++coverage.points_observed[fault.point];
+  }
+  coverage.chain.block_interval_ms = history.experiment.cluster.block_interval_ms;
+  coverage.chain.confirmations = history.settle_depth();
+  out.watched_until_us = phases_of(history.events).settle;
+}
+
+std::vector<std::string> required_by(const chaos::Experiment& experiment) {
+  std::vector<std::string> out = experiment.require;
+  if (out.empty()) {
+    for (const NamedChecker& named : all_checkers()) out.emplace_back(named.id);
+  }
+  if (experiment.expect == chaos::Expectation::Refusal) out.emplace_back("safe-refusal");
+  if (experiment.expect == chaos::Expectation::Duplicate) out.emplace_back("no-duplicate-payment");
+  return out;
+}
+
+}  // namespace
+
+CheckerList cluster_checkers(const chaos::Experiment& experiment) {
+  const auto history = std::make_shared<History>();
+  history->experiment = experiment;
+  CheckerList list;
+  list.records = history;
+  list.checkers.push_back(
+      {.read = [history](const std::string& run_dir) { load::all(run_dir, *history); },
+       .describe = [history](Details& details) { describe_cluster(*history, details); }});
+  for (const auto step : {check_invariants, check_exits, check_objectives, check_exports, sum_up})
+    list.checkers.push_back({.check = [history, step](Assessment& out) { step(*history, out); }});
+  list.prove = [history](const FaultRecord& fault) { return unconfirmed(*history, fault); };
+  list.fault_noun = [](const FaultRecord& fault) -> std::string {
+    return has_effect(fault, chaos::FaultEffect::Kills) ? "kill" : "other fault";
+  };
+  list.required = required_by(experiment);
+  list.labels = cluster_labels(experiment.cluster);
+  return list;
+}
+
+}  // namespace roulette::check

@@ -1,0 +1,317 @@
+// A finished run of the built-in cluster: what every run records, and the events, journals, ledger
+// exports and chain of docs/RECORDS.md.
+//
+// Invariant: as in run_records.h.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chaos/judge/payments/payment_history.h"
+#include "common/base/result.h"
+#include "common/bitcoin/transaction.h"
+#include "common/crypto/scheme.h"
+
+namespace roulette::check {
+
+// ---- state/token-signer-*.ndjson ----
+struct TokenAnswer {
+  At at;
+  std::int64_t t_us = 0;
+  std::string answer;
+};
+
+// ---- events.ndjson ----
+struct ShareEvent : EventHead {  // share_released (process is the signer) and share_received
+  std::string signer, coordinator, session_digest, withdrawal_id, txid;
+  std::vector<std::string> nonces, shares;
+  std::uint64_t journal_length = 0;  // share_released
+  bool retry = false;
+};
+struct SessionOpened : EventHead {
+  std::string withdrawal_id, txid, session_digest;
+  std::vector<std::string> signers;
+};
+struct Aggregated : EventHead {
+  std::string withdrawal_id, txid, session_digest;
+  std::vector<std::string> signatures;
+};
+struct BroadcastEvent : EventHead {
+  std::string withdrawal_id, txid, hex;
+};
+struct BroadcastResult : EventHead {
+  std::string withdrawal_id, txid, outcome;
+};
+struct SignedApplied : EventHead {
+  std::string withdrawal_id, txid;
+};
+struct SignerQuarantined : EventHead {  // told by a coordinator
+  std::string signer, reason;
+};
+struct RequestReceived : EventHead {
+  std::uint64_t request = 0;
+  std::string kind;
+};
+struct Answered : EventHead {
+  std::uint64_t request = 0;
+  int status = 0;
+  std::string id, state, txid, problem;
+};
+struct Limit {
+  std::string name;
+  double value = 0;
+  std::optional<double> bound;
+};
+struct LimitsEvent : EventHead {
+  std::vector<Limit> limits;
+};
+struct DigestEvent : EventHead {
+  std::string event;
+  std::uint64_t index = 0;
+  std::string digest;
+};  // checkpoint, end_of_run_applied, snapshot_ordered, snapshot_stored, snapshot_loaded
+struct Trimmed : EventHead {
+  std::uint64_t up_to = 0, newest = 0;
+};
+struct Diverged : EventHead {
+  std::uint64_t index = 0;
+};
+struct GoesOver : EventHead {  // its next life has a share, or a group, of this epoch
+  std::string name;
+  std::uint64_t share_epoch = 0;
+};
+
+struct ClusterEvents : Events {
+  std::vector<ShareEvent> released, received;
+  std::vector<SessionOpened> opened;
+  std::vector<Aggregated> aggregated;
+  std::vector<BroadcastEvent> broadcasts;
+  std::vector<BroadcastResult> broadcast_results;
+  std::vector<SignedApplied> signed_applied;
+  std::vector<SignerQuarantined> quarantined;
+  std::vector<RequestReceived> requests;
+  std::vector<Answered> answers;
+  std::vector<LimitsEvent> limits;
+  std::vector<Trimmed> trim_orders, trims;  // what the store was asked; what it said it had done
+  std::vector<DigestEvent> digests;
+  std::vector<Diverged> diverged;
+  std::string chain_end;  // hash of the last block when the chain was exported
+};
+
+// ---- state/chain.ndjson ----
+struct ChainTx {
+  std::string txid;
+  std::uint32_t height = 0;
+  bool coinbase = false;
+  bitcoin::Transaction tx;
+  At at;
+};
+struct Chain {
+  std::vector<std::string> hashes;  // by height, from genesis
+  std::vector<ChainTx> txs;         // in chain order
+  std::map<std::string, std::size_t> by_txid;
+  [[nodiscard]] std::uint32_t tip() const { return static_cast<std::uint32_t>(hashes.size()) - 1; }
+  [[nodiscard]] const ChainTx* find(const std::string& txid) const;
+};
+
+// ---- state/transactions.ndjson ----
+struct Prevout {
+  std::string txid;
+  std::uint32_t vout = 0;
+  std::int64_t amount_sat = 0;
+  std::string script;
+};
+struct TransactionRecord {
+  At at;
+  std::string withdrawal_id, key, address, txid, hex;
+  std::int64_t amount_sat = 0;
+  std::vector<Prevout> prevouts;
+};
+
+// ---- state/signer-<i>.ndjson ----
+struct BoundInput {
+  std::string outpoint;
+  std::int64_t amount_sat = 0;
+  std::string script;
+};
+struct SigningRecord {
+  At at;
+  std::uint64_t sequence = 0;
+  std::string session_digest, withdrawal_id, payload_digest, txid;
+  std::vector<std::string> nonces;
+  std::vector<BoundInput> inputs;
+};
+struct Journal {
+  std::string signer;  // "signer-0"
+  std::uint16_t source = 0;
+  std::string threshold_key;  // of the provisioned record, 33 bytes hex
+  std::vector<SigningRecord> records;
+  std::vector<std::string>
+      heads;                 // by sequence, from 1: recomputed, and equal to what the file says
+  std::uint64_t length = 0;  // highest sequence
+  // What the tool took from it, as it stood before; `records` and `length` are the union.
+  struct Taken {
+    std::uint16_t source = 0;
+    std::vector<std::string> heads;
+    std::int64_t restarted_us = 0;  // when its signer came back without them
+  };
+  std::vector<Taken> taken;
+};
+
+// Of which shares a signer's journal is.
+struct ShareEpochs {
+  struct Epoch {
+    std::uint64_t sequence = 0, share_epoch = 0;  // of the record that begins it
+  };
+  std::string signer;
+  std::vector<Epoch> epochs;
+  bool founded = false;     // on the journals of others, in place of one that was lost
+  std::uint64_t taken = 0;  // the last epoch of what a fault took from it
+};
+
+// ---- state/ledger-<i>.ndjson ----
+struct WalletOutput {
+  std::string outpoint;
+  std::int64_t amount_sat = 0;
+  bool coinbase = false;
+};
+struct JournalHead {
+  std::string signer, head;
+  std::uint64_t length = 0, share_epoch = 0;
+};
+struct KeptHeadRow {  // the longest of the newest share epoch, as the ledger's state keeps it
+  At at;
+  JournalHead head;
+};
+struct LedgerCommand {
+  std::string command, outcome, detail, withdrawal_id;
+  std::string key, account, script, payload_digest;  // withdraw
+  std::string client, client_signature;              // likewise; empty where clients need not sign
+  std::int64_t amount_sat = 0, requested_at_us = 0;
+  std::string txid;  // signed, broadcast
+  std::vector<std::string> signatures;
+  std::vector<JournalHead> journals;
+  std::string hash, prev;  // block_connected, block_disconnected
+  std::uint32_t height = 0;
+  std::vector<std::string> txids;
+  std::vector<WalletOutput> wallet_outputs;
+  std::uint64_t index = 0;  // checkpoint
+  std::string digest, replica;
+  std::string signature_form, wallet_output_key;  // genesis
+  std::optional<std::int64_t> withdrawal_fee_sat, min_amount_sat,
+      max_amount_sat;  // genesis, where it says so
+  std::optional<std::uint32_t> settle_depth;
+};
+struct LedgerEntry {
+  At at;
+  std::uint64_t index = 0;
+  std::string canonical;
+  std::vector<LedgerCommand> commands;
+};
+struct WithdrawalRow {
+  At at;
+  std::string withdrawal_id, key, account, script, payload_digest, state, txid, unsigned_tx,
+      signed_tx;
+  std::string client, client_signature;  // empty where clients need not sign
+  std::int64_t amount_sat = 0, fee_sat = 0;
+  std::uint32_t height = 0;
+};
+struct ReservationRow {
+  At at;
+  std::string outpoint, withdrawal_id;
+};
+struct PostingRow {
+  At at;
+  std::uint64_t index = 0;
+  std::string debit, credit, reason, reference;
+  std::int64_t amount_sat = 0;
+};
+struct BalanceRow {
+  At at;
+  std::string account;
+  std::int64_t amount_sat = 0;
+};
+struct LedgerState {
+  At at;
+  std::uint64_t index = 0;
+  std::string digest, tip;
+  bool closed = false;
+  std::uint32_t height = 0;
+};
+struct TablesDigest {
+  At at;
+  std::uint64_t index = 0;
+  std::string digest;
+};
+// The snapshot that a replica's tables were restored from, when they were.
+struct ReplicaBase {
+  At at;
+  std::uint64_t index = 0;
+  std::string digest;
+};
+struct Replica {
+  std::string name;  // "ledger-0"
+  std::uint16_t source = 0;
+  std::optional<ReplicaBase> base;
+  // From 1 on. A replica with a base exported those behind it only: the ones before, and their
+  // postings, are another replica's record (history_base.cpp).
+  std::vector<LedgerEntry> entries;
+  std::size_t borrowed = 0;  // so many of the entries
+  std::vector<WithdrawalRow> withdrawals;
+  std::vector<ReservationRow> reservations;
+  std::vector<PostingRow> postings;
+  std::vector<BalanceRow> balances;
+  std::vector<KeptHeadRow> kept_heads;
+  std::optional<LedgerState> state;
+  std::vector<TablesDigest> tables;
+  [[nodiscard]] bool closed() const { return state && state->closed; }
+};
+
+struct History : PaymentHistory {
+  std::uint16_t chain_file = 0, transactions_file = 0;
+  std::map<std::string, std::vector<TokenAnswer>> tokens;  // by signer, where tokens may fail
+  ClusterEvents events;
+  Chain chain;
+  std::vector<TransactionRecord> transactions;
+  std::vector<Journal> journals;    // one per signer of the plan
+  std::vector<Replica> replicas;    // one per ledger of the plan
+  std::vector<ShareEpochs> shares;  // one per signer of the plan
+  std::vector<GoesOver> gone_over;  // by time
+
+  [[nodiscard]] const Events& log() const override { return events; }
+  // What the cluster signed with. Sizes, and which rules there are to check (SignerForm).
+  [[nodiscard]] const crypto::SchemeFacts& scheme() const;
+  // The plan declares that fewer than t signers stay until the end, and it came true.
+  [[nodiscard]] bool lasting_quorum_loss() const;
+  // The replica other records are compared with: the first whole one that applied EndOfRun, one
+  // that has seen the whole log itself if there is any; nothing when there is none.
+  [[nodiscard]] const Replica* reference() const;
+  [[nodiscard]] std::uint32_t settle_depth() const;
+  // What signatures verify under: of the threshold key that the signers' journals name, tweaked
+  // (BIP 86) where the scheme's form is BIP 340. Nothing without a journal, or when they differ.
+  [[nodiscard]] std::optional<crypto::WalletKey> wallet_key() const;
+  // What every coin of the wallet pays to.
+  [[nodiscard]] std::optional<Bytes> wallet_script() const;
+};
+
+// Reads whatever is in the folder; only a folder that cannot be read at all is an error.
+[[nodiscard]] Result<History> load_history(const std::string& run_dir,
+                                           const chaos::Experiment& experiment);
+
+// ---- parts of load_history, one a file (history_*.cpp) ----
+namespace load {
+void all(const std::string& run_dir, History& history);
+// Gives replicas with a base what came before it; one for which no record holds it is not whole.
+void replicas_from_the_beginning(History& history);
+void client(const std::string& run_dir, History& history);
+void events(const std::string& run_dir, History& history);
+void chain(const std::string& run_dir, History& history);
+void transactions(const std::string& run_dir, History& history);
+void journal(const std::string& run_dir, std::uint16_t signer, History& history);
+void replica(const std::string& run_dir, std::uint16_t ledger, History& history);
+}  // namespace load
+
+}  // namespace roulette::check

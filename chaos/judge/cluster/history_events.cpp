@@ -1,0 +1,150 @@
+// The events that only the built-in cluster writes. See history.h.
+#include <functional>
+#include <set>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/experiment/cluster_shape.h"
+#include "chaos/judge/cluster/history.h"
+#include "chaos/judge/record_reader.h"
+#include "common/crypto/limits.h"
+
+namespace roulette::check::load {
+namespace {
+
+constexpr std::size_t kTxid = 32, kDigest = 32, kId = 16;
+
+class ClusterEventReader {
+ public:
+  explicit ClusterEventReader(History& history)
+      : out_(history.events), gone_over_(history.gone_over), scheme_(history.scheme()) {}
+
+  bool take(Fields& f, const EventHead& head, const std::string& event) {
+    return take_life(f, head, event) || take_signing(f, head, event) ||
+           take_requests(f, head, event) || take_tool(f, head, event);
+  }
+
+ private:
+  bool take_life(Fields& f, const EventHead& head, const std::string& event) {
+    if (event == "limits") {
+      keep(f, out_.limits, read_limits(f, head));
+    } else if (event == "checkpoint" || event == "end_of_run_applied" ||
+               event == "snapshot_ordered" || event == "snapshot_stored" ||
+               event == "snapshot_loaded") {
+      keep(f, out_.digests, DigestEvent{head, event, f.count("index"), f.hex("digest", kDigest)});
+    } else if (event == "trim_ordered" || event == "log_trimmed") {
+      keep(f, event == "log_trimmed" ? out_.trims : out_.trim_orders,
+           Trimmed{head, f.count("up_to"), f.count("newest")});
+    } else if (event == "diverged") {
+      keep(f, out_.diverged, Diverged{head, f.count("index")});
+    } else {
+      return false;
+    }
+    return true;
+  }
+
+  static LimitsEvent read_limits(Fields& f, const EventHead& head) {
+    LimitsEvent out{head, {}};
+    static const std::set<std::string> common{"t_us", "wall_us", "process", "boot", "seq", "event"};
+    const std::string suffix = "_bound";
+    for (const auto& [name, value] : f.raw().items()) {
+      if (common.contains(name) || (name.size() > suffix.size() && name.ends_with(suffix)))
+        continue;
+      if (!value.is_number()) {
+        f.fail("limit '" + name + "' is not a number");
+        return out;
+      }
+      Limit limit{name, value.get<double>(), std::nullopt};
+      const auto bound = f.raw().find(name + suffix);
+      if (bound != f.raw().end() && bound->is_number()) limit.bound = bound->get<double>();
+      out.limits.push_back(std::move(limit));
+    }
+    return out;
+  }
+
+  bool take_signing(Fields& f, const EventHead& head, const std::string& event) {
+    if (event == "share_released" || event == "share_received") {
+      const bool released = event == "share_released";
+      ShareEvent share{head, {}, {}, {}, {}, {}, {}, {}, 0, false};
+      share.signer = released ? head.process : f.text("signer");
+      share.coordinator = released ? f.text("coordinator") : head.process;
+      share.session_digest = f.hex("session_digest", kDigest);
+      share.withdrawal_id = f.hex("withdrawal_id", kId);
+      share.txid = f.hex("txid", kTxid);
+      share.nonces = f.hex_list("nonces", scheme_.nonce_size);
+      share.shares = f.hex_list("shares", scheme_.share_size);
+      if (released) {
+        share.journal_length = f.count("journal_length");
+        share.retry = f.boolean("retry");
+      }
+      keep(f, released ? out_.released : out_.received, std::move(share));
+    } else if (event == "session_opened") {
+      keep(f, out_.opened,
+           SessionOpened{head, f.hex("withdrawal_id", kId), f.hex("txid", kTxid),
+                         f.hex("session_digest", kDigest), f.text_list("signers")});
+    } else if (event == "aggregated") {
+      keep(f, out_.aggregated,
+           Aggregated{head, f.hex("withdrawal_id", kId), f.hex("txid", kTxid),
+                      f.hex("session_digest", kDigest),
+                      f.any_hex_list("signatures", limits::kMaxSignatureBytes)});
+    } else if (event == "broadcast") {
+      keep(f, out_.broadcasts,
+           BroadcastEvent{head, f.hex("withdrawal_id", kId), f.hex("txid", kTxid),
+                          f.any_hex("hex")});
+    } else if (event == "broadcast_result") {
+      keep(f, out_.broadcast_results,
+           BroadcastResult{head, f.hex("withdrawal_id", kId), f.hex("txid", kTxid),
+                           f.text("outcome")});
+    } else if (event == "signed_applied") {
+      keep(f, out_.signed_applied,
+           SignedApplied{head, f.hex("withdrawal_id", kId), f.hex("txid", kTxid)});
+    } else if (event == "signer_quarantined") {
+      keep(f, out_.quarantined, SignerQuarantined{head, f.text("signer"), f.text("reason")});
+    } else {
+      return false;
+    }
+    return true;
+  }
+
+  bool take_requests(Fields& f, const EventHead& head, const std::string& event) {
+    if (event == "request_received") {
+      keep(f, out_.requests, RequestReceived{head, f.count("request"), f.text("kind")});
+    } else if (event == "answered") {
+      Answered answer{head, f.count("request"), static_cast<int>(f.integer("status")), {}, {}, {},
+                      {}};
+      answer.id = f.text_or_empty("id");
+      answer.state = f.text_or_empty("state");
+      answer.txid = f.text_or_empty("txid");
+      answer.problem = f.text_or_empty("problem");
+      keep(f, out_.answers, std::move(answer));
+    } else {
+      return false;
+    }
+    return true;
+  }
+
+  bool take_tool(Fields& f, const EventHead& head, const std::string& event) {
+    if (event == "renewal" && f.text("moment") == "goes_over")
+      keep(f, gone_over_, GoesOver{head, f.text("name"), f.count("share_epoch")});
+    if (event == "node_height" && f.text("why") == "export") out_.chain_end = f.hex("hash", kTxid);
+    return event == "renewal" || event == "node_height";
+  }
+
+  ClusterEvents& out_;
+  std::vector<GoesOver>& gone_over_;
+  const crypto::SchemeFacts& scheme_;
+};
+
+}  // namespace
+
+void events(const std::string& run_dir, History& history) {
+  std::vector<std::string> daemons;
+  for (const Role role : {Role::Signer, Role::Coordinator, Role::Ledger}) {
+    for (std::uint16_t i = 0; i < chaos::instances_of(history.experiment.cluster, role); ++i)
+      daemons.push_back(ProcessName{role, i}.text());
+  }
+  read_events(run_dir, history, history.events, daemons,
+              std::bind_front(&ClusterEventReader::take, ClusterEventReader(history)));
+}
+
+}  // namespace roulette::check::load

@@ -1,0 +1,134 @@
+// See fault_proof.h.
+#include "chaos/judge/fault_proof.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+namespace roulette::check {
+namespace {
+
+using chaos::FaultKind;
+using chaos::FaultTarget;
+
+// Whether it was sent at all.
+std::optional<Finding> send_defect(const FaultRecord& fault) {
+  if (!fault.has_proof) return Finding("no-proof");
+  if (fault.send_result != 0) return Finding("signal-not-sent", {{"result", fault.send_result}});
+  return std::nullopt;
+}
+
+// `child`: its victim is a child of the tool.
+std::optional<Finding> kind_defect(const FaultRecord& fault, bool child) {
+  const FaultKind* kind = chaos::find_fault(fault.signal);
+  const auto targets = child ? std::pair{FaultTarget::Process, FaultTarget::Token}
+                             : std::pair{FaultTarget::Part, FaultTarget::Tap};
+  if (kind == nullptr || !(kind->applies_to(targets.first) || kind->applies_to(targets.second)))
+    return Finding("signal-unknown", {{"signal", fault.signal}});
+  const auto defect = kind->defect(fault, {child, fault.role, fault.recover != "none"});
+  if (!defect) return std::nullopt;
+  Finding out(defect->code);
+  if (!defect->doubt.empty()) out.arguments["doubt"] = defect->doubt;
+  return out;
+}
+
+// A batch is one message with the names of all its methods.
+bool names_method(const std::string& methods, const std::string& wanted) {
+  return ("," + methods + ",").find("," + wanted + ",") != std::string::npos;
+}
+
+// A tap records when it dropped a message.
+bool confirmed_by_tap(const RunRecords& records, const FaultRecord& fault, const FaultKind& kind) {
+  return kind.tap_fate.empty() || std::ranges::any_of(records.taps, [&](const TapSeen& seen) {
+           return seen.fate == kind.tap_fate && seen.tap == fault.victim &&
+                  seen.t_us == fault.reaped_us;
+         });
+}
+
+// A message is held for one fault: as many of them as faults that were struck at this point so far.
+bool held_for(const RunRecords& records, const FaultRecord& fault) {
+  const auto point = chaos::parse_tap_point(fault.point);
+  if (!point) return false;
+  const auto held =
+      std::count_if(records.taps.begin(), records.taps.end(), [&](const TapSeen& seen) {
+        return seen.fate == "held" && seen.tap == point->tap && seen.answer == point->answer &&
+               names_method(seen.method, point->method) && seen.t_us <= fault.sent_us;
+      });
+  const auto struck =
+      std::count_if(records.faults.begin(), records.faults.end(), [&](const FaultRecord& other) {
+        return other.fired && other.point == fault.point && other.sent_us <= fault.sent_us;
+      });
+  return held >= struck;
+}
+
+// What the tool's own log does not tell of it at that time.
+std::optional<Finding> unlogged_moment(const RunRecords& records, const FaultRecord& fault,
+                                       const FaultKind& kind) {
+  constexpr std::int64_t kSlackUs = 250'000;  // between what happened and its line
+  const std::pair<std::string, std::optional<std::int64_t>> due[] = {
+      {"sent", fault.sent_us},
+      {"reaped", fault.reaped_us},
+      {"restarted", fault.restarted_us},
+      {kind.last_moment, fault.ready_us}};
+  for (const auto& moment : due) {
+    if (moment.first.empty() || !moment.second) continue;
+    const bool logged = std::ranges::any_of(records.log().moments, [&](const FaultMoment& e) {
+      return e.fault_id == fault.fault_id && e.name == fault.victim && e.moment == moment.first &&
+             std::abs(e.t_us - *moment.second) <= kSlackUs;
+    });
+    if (!logged) return Finding("moment-not-logged", {{"moment", moment.first}});
+  }
+  return std::nullopt;
+}
+
+// A kill of an idle replica says nothing about the one whose message was held.
+std::optional<Finding> sender_defect(const RunRecords& records, const FaultRecord& fault) {
+  if (records.recorded_under == kFirstRules || hits_message(fault)) return std::nullopt;
+  const std::string& relation = fault.sender_relation;
+  if (relation == "other-program" || (relation == "victim" && fault.sender == fault.victim))
+    return std::nullopt;
+  if (relation == "other-instance-intended") {
+    const auto& rules = records.experiment.faults;
+    if (fault.rule < rules.size() && rules[fault.rule].other_instance) return std::nullopt;
+  }
+  if (relation == "other-instance" || relation == "other-instance-intended")
+    return Finding("hit-other-instance", {{"sender", fault.sender}});
+  return Finding("sender-unknown");
+}
+
+}  // namespace
+
+bool has_effect(const FaultRecord& fault, chaos::FaultEffect effect) {
+  const FaultKind* kind = chaos::find_fault(fault.signal);
+  return kind != nullptr && kind->effect == effect;
+}
+
+const FaultKind* token_fault(const std::string& name) {
+  const FaultKind* kind = chaos::find_fault(name);
+  return kind != nullptr && kind->applies_to(FaultTarget::Token) ? kind : nullptr;
+}
+
+std::optional<Finding> proof_defect(const FaultRecord& fault) {
+  if (auto defect = send_defect(fault)) return defect;
+  if (!fault.point.ends_with(".process.at_time") && !fault.has_hit) return Finding("point-not-hit");
+  if (auto defect = kind_defect(fault, true)) return defect;
+  if (!fault.proven) return Finding("not-called-proven");
+  return std::nullopt;
+}
+
+std::optional<Finding> observed_defect(const RunRecords& records, const FaultRecord& fault) {
+  if (auto defect = send_defect(fault)) return defect;
+  if (auto defect = kind_defect(fault, false)) return defect;
+  const FaultKind& kind = *chaos::find_fault(fault.signal);
+  if (auto defect = unlogged_moment(records, fault, kind)) return defect;
+  if (!confirmed_by_tap(records, fault, kind)) return Finding("loss-not-recorded");
+  if (!fault.point.ends_with(".at_time")) {
+    if (!fault.has_hit) return Finding("point-not-hit");
+    if (!held_for(records, fault)) return Finding("message-not-recorded");
+    if (auto missed = sender_defect(records, fault)) return missed;
+  }
+  if (!fault.proven) return Finding("not-called-proven");
+  return std::nullopt;
+}
+
+}  // namespace roulette::check

@@ -1,0 +1,221 @@
+// The one judge: what is checked of every run, around a list of checkers. See checker.h.
+//
+// Invariant: a missing source, a fault without proof, an unmet floor or an unchecked required
+// invariant never becomes `pass` (rule no-false-pass), whatever the list.
+#include <algorithm>
+#include <filesystem>
+#include <set>
+#include <utility>
+
+#include "chaos/experiment/desktop_files.h"
+#include "chaos/judge/checker.h"
+#include "chaos/judge/record_reader.h"
+#include "common/base/strings.h"
+
+namespace roulette::check {
+namespace {
+
+namespace fs = std::filesystem;
+
+bool was_read(const RunRecords& records, const std::string& file) {
+  return std::ranges::count(records.sources, file, &Source::file) > 0;
+}
+
+void prove_faults(const CheckerList& list, Assessment& out) {
+  Verdict& verdict = out.verdict;
+  const Source& source = list.records->source(list.records->faults_file);
+  if (!source.whole())
+    out.doubt(Topic::Faults, Finding("faults-unreadable").because(source.first_defect()));
+  for (FaultRecord& fault : list.records->faults) {
+    ++verdict.faults_requested;
+    verdict.faults_fired += fault.fired ? 1 : 0;
+    if (fault.fired) fault.defect = list.prove(fault);
+    if (fault.counts()) {
+      ++verdict.faults_proven;
+      ++verdict.faults_by_point[fault.point];
+    } else if (fault.defect) {
+      out.doubt(Topic::Faults, about(fault, "fault-not-proven").because(*fault.defect));
+    } else {
+      Finding unfired = about(fault, "fault-not-fired");
+      unfired.arguments["why"] = fault.why_not;
+      out.doubt(Topic::Faults, unfired);
+    }
+  }
+  verdict.coverage.points_tested = verdict.faults_by_point;
+  if (verdict.faults_proven == 0) verdict.coverage.limits.emplace_back("no-fault-tested");
+}
+
+// An interruption, the steps of the run's end that failed, and what became of the folder since.
+void check_ending(Assessment& out) {
+  const RunFacts& facts = out.facts;
+  if (facts.interrupted) out.doubt(Topic::Ending, {"interrupted", {{"why", facts.interruption}}});
+  for (const std::string& problem : facts.problems)
+    out.doubt(Topic::Ending, {"run-problem", {{"problem", problem}}});
+  if (facts.damage) out.reasons[Topic::Folder].inconclusive = *facts.damage;
+}
+
+// A damaged record is part of no clean run, whether or not an invariant needs it.
+void check_sources(const RunRecords& records, Assessment& out) {
+  std::set<std::string> excused;  // a process that was lost for good may have exported nothing
+  for (const std::string& name : records.lost()) excused.insert("state/" + name + ".ndjson");
+  for (const Source& source : records.sources) {
+    if (!source.whole() && (source.present || !excused.contains(source.file)))
+      out.doubt(Topic::Records, source.first_defect());
+  }
+}
+
+void check_nothing_unread(const RunRecords& records, Assessment& out) {
+  const auto& memory_mb = out.facts.memory_mb;  // a matrix's cluster measures none
+  for (const Spawned& e : records.log().spawned) {
+    const std::string role = e.name.substr(0, e.name.rfind('-'));
+    if (!memory_mb.empty() && !memory_mb.contains(role))
+      return out.doubt(Topic::Records, {"memory-not-recorded", {{"role", role}}});
+  }
+  std::error_code error;
+  for (fs::directory_iterator i(fs::path(out.run_dir) / "state", error), end; !error && i != end;
+       i.increment(error)) {
+    const std::string name = i->path().filename().string();
+    // What a fault took from a signer that never came back is read by nobody.
+    if (chaos::is_desktop_file(name) || name.find(".before-") != std::string::npos) continue;
+    if (!was_read(records, "state/" + name))
+      out.doubt(Topic::Records, {"record-of-no-process", {{"file", "state/" + name}}});
+  }
+}
+
+// Any violation fails the run, required or not; what is required must pass besides.
+void weigh_invariants(const CheckerList& list, Assessment& out) {
+  for (InvariantResult& result : out.verdict.invariants) {
+    // Not even a checker's own slip may claim a pass over nothing.
+    if (result.status == InvariantStatus::Pass && result.checked == 0)
+      result.status = InvariantStatus::Inconclusive;
+    if (result.status == InvariantStatus::Fail) {
+      const std::size_t listed = list.format.every_violation ? result.findings.size() : 1;
+      for (std::size_t i = 0; i < listed; ++i) out.fail(Topic::Invariants, result.findings.at(i));
+    } else if (result.status != InvariantStatus::Pass &&
+               std::ranges::count(list.required, result.id) > 0) {
+      Finding open = result.status == InvariantStatus::NotExercised
+                         ? Finding("required-not-exercised")
+                         : Finding("required-inconclusive");
+      open.invariant = result.id;
+      open.causes = result.notes;
+      out.doubt(Topic::Invariants, std::move(open));
+    }
+  }
+  for (const std::string& id : list.required) {
+    if (std::ranges::count(out.verdict.invariants, id, &InvariantResult::id) == 0)
+      out.doubt(Topic::Invariants, {"required-unknown", {{"id", id}}});
+  }
+}
+
+void check_floors(const CheckerList& list, Assessment& out) {
+  const auto at_least = [&](const char* code, std::uint64_t count, std::uint64_t wanted) {
+    if (count < wanted) out.doubt(Topic::Floors, {code, {{"count", count}, {"wanted", wanted}}});
+  };
+  const chaos::Floor& floor = list.records->experiment.floor;
+  at_least(list.format.floor_code, out.verdict.load_settled, floor.settled);
+  at_least("floor-faults", out.verdict.faults_proven, floor.kills);
+  at_least("floor-points", out.verdict.faults_by_point.size(), floor.points);
+}
+
+// A doubt is left out only where another reason already rules out a pass.
+Reasons listed_reasons(const ReasonFormat& format, const Assessment& assessed) {
+  Reasons out;
+  for (const auto& [topic, reasons] : assessed.reasons) {
+    out.fail.insert(out.fail.end(), reasons.fail.begin(), reasons.fail.end());
+    const bool doubted = !out.inconclusive.empty();
+    const bool failed = !out.fail.empty() && !format.every_violation;
+    if (topic == Topic::Faults && format.own_fault_doubts && doubted) continue;
+    if (topic == Topic::Records && (doubted || failed)) continue;
+    out.inconclusive.insert(out.inconclusive.end(), reasons.inconclusive.begin(),
+                            reasons.inconclusive.end());
+  }
+  const bool none_held = std::ranges::count(assessed.verdict.invariants, InvariantStatus::Pass,
+                                            &InvariantResult::status) == 0;
+  if (none_held && out.fail.empty() && out.inconclusive.empty())
+    out.inconclusive.emplace_back("nothing-checked");
+  return out;
+}
+
+// "2 kills, 1 lost message", "12 kills and 3 other faults". A fault counts with its proof only.
+std::string proven_faults(const CheckerList& list) {
+  std::map<std::string, std::uint64_t> counts;
+  for (const FaultRecord& fault : list.records->faults) {
+    if (fault.counts()) ++counts[list.fault_noun(fault)];
+  }
+  const auto others = counts.extract("other fault");
+  std::string out = counts.empty() ? "0 kills" : "";
+  for (const auto& [noun, count] : counts) out += (out.empty() ? "" : ", ") + counted(count, noun);
+  return others ? out + " and " + counted(others.mapped(), others.key()) : out;
+}
+
+void measure_faults(const RunRecords& records, Assessment& out) {
+  for (const auto& [role, back] : recoveries(records)) {
+    if (!back.ms.empty()) out.verdict.recovery_ms[role] = quantiles(back.ms);
+  }
+  for (const FaultRecord& fault : records.faults) {
+    if (!fault.fired || !out.watched_until_us) continue;
+    const std::int64_t ms = std::max<std::int64_t>(0, *out.watched_until_us - fault.sent_us) / 1000;
+    out.verdict.coverage.watched_ms = std::min(out.verdict.coverage.watched_ms.value_or(ms), ms);
+  }
+}
+
+Verdict assess(const std::string& run_dir, const CheckerList& list, const RunFacts& facts) {
+  const RunRecords& records = *list.records;
+  Verdict verdict;
+  verdict.labels = list.labels;
+  verdict.of_own_system = records.experiment.system.has_value();
+  verdict.rules = facts.rules;
+  verdict.seed = records.experiment.seed;
+  verdict.memory_mb = facts.memory_mb;
+  Assessment out{run_dir, facts, verdict};
+  check_sources(records, out);
+  check_ending(out);
+  check_schedule(records, out);
+  prove_faults(list, out);
+  for (const Checker& checker : list.checkers) {
+    if (checker.check) checker.check(out);
+  }
+  weigh_invariants(list, out);
+  check_floors(list, out);
+  check_nothing_unread(records, out);
+  measure_faults(records, out);
+  verdict.headline = proven_faults(list) + ", " + out.outcome;
+  conclude(verdict, listed_reasons(list.format, out));
+  return verdict;
+}
+
+}  // namespace
+
+Result<JudgedRun> judge(const std::string& run_dir, CheckerList list, const RunFacts& facts) {
+  if (const Status folder = check_folder(run_dir); !folder) return folder.error();
+  RunRecords& records = *list.records;
+  records.interrupted = facts.interrupted;
+  records.rules = facts.rules;
+  records.recorded_under = facts.recorded_under;
+  for (const Checker& checker : list.checkers) {
+    if (checker.read) checker.read(run_dir);
+  }
+  ROULETTE_ASSERT(was_read(records, "faults.ndjson") && was_read(records, "events.ndjson"));
+  JudgedRun out{assess(run_dir, list, facts), list.records, {}};
+  out.details = [kept = std::move(list)] {
+    Details details;
+    for (const Checker& checker : kept.checkers) {
+      if (checker.describe) checker.describe(details);
+    }
+    return details;
+  };
+  return out;
+}
+
+Result<Verdict> judge(const std::string& run_dir, const chaos::Experiment& experiment,
+                      const RunFacts& facts) {
+  Result<JudgedRun> judged = judge(run_dir, checkers_for(experiment), facts);
+  if (!judged) return judged.error();
+  return std::move(judged->verdict);
+}
+
+Labels labels_of(const chaos::Experiment& experiment) {
+  return checkers_for(experiment).labels;
+}
+
+}  // namespace roulette::check

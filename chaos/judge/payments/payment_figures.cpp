@@ -1,0 +1,119 @@
+// What the client's record gives a verdict and its displays: see payment_history.h.
+#include <algorithm>
+#include <utility>
+
+#include "chaos/judge/payments/payment_history.h"
+
+namespace roulette::check {
+namespace {
+
+constexpr std::int64_t kPromptAnswerUs = 1'000'000;  // availability: a promise within this time
+
+// From the moment the client first meant to send the key, whichever of its requests was answered.
+std::vector<Sample> prompt_promises(const PaymentHistory& history, const Progress& progress) {
+  std::map<std::string, Sample> prompt;
+  for (const auto& [key, op] : first_invokes(history)) prompt.emplace(key, Sample{op->intended_us});
+  for (const Operation& op : history.operations) {
+    const auto found = prompt.find(op.key);
+    if (found == prompt.end() || op.get() || op.conflict()) continue;
+    if (progress.reply(op).promised && op.answered_us - found->second.at_us <= kPromptAnswerUs)
+      found->second.value = 1;
+  }
+  std::vector<Sample> out;
+  for (const auto& [key, sample] : prompt) out.push_back(sample);
+  return out;
+}
+
+std::vector<UnknownOutcome> unknown_outcomes(const PaymentHistory& history,
+                                             const Progress& progress) {
+  std::vector<UnknownOutcome> out;
+  std::set<std::string> asked;
+  std::map<std::string, std::size_t> open;  // by key: where in `out`
+  for (const Operation& op : history.operations) {
+    if (op.conflict()) continue;
+    if (!op.get() && asked.insert(op.key).second) {
+      if (!progress.reply(op).unknown) continue;
+      open.emplace(op.key, out.size());
+      out.push_back({op.key, op.coordinator, op.invoked_us, op.at,
+                     op.answered ? std::optional(op.status) : std::nullopt});
+    } else if (op.ok() && open.contains(op.key)) {
+      UnknownOutcome& unknown = out[open.extract(op.key).mapped()];
+      unknown.resolved_us = op.answered_us;
+      unknown.resolved_at = op.answer_at;
+      unknown.resolved_by = op.intent;
+      unknown.state = progress.reply(op).state;
+      unknown.result = op.txid;
+    }
+  }
+  return out;
+}
+
+std::vector<std::vector<std::string>> request_table(const PaymentHistory& history) {
+  std::vector<std::vector<std::string>> out{{"op", "intent", "key", "coordinator", "intended_us",
+                                             "invoked_us", "ended_us", "outcome", "status",
+                                             "withdrawal_id", "state", "txid", "problem"}};
+  for (const Operation& op : history.operations) {
+    const bool ended = op.answered || op.unanswered;
+    const char* ending = op.answered ? "answer" : "no_answer";
+    out.push_back({std::to_string(op.op), op.intent, op.key, op.coordinator,
+                   std::to_string(op.intended_us), std::to_string(op.invoked_us),
+                   ended ? std::to_string(op.answered_us) : "", ended ? ending : "open",
+                   op.answered ? std::to_string(op.status) : "", op.id, op.state, op.txid,
+                   op.problem});
+  }
+  return out;
+}
+
+}  // namespace
+
+std::map<std::string, const Operation*> first_invokes(const PaymentHistory& history) {
+  std::map<std::string, const Operation*> out;
+  for (const Operation& op : history.operations) {
+    if (op.intent == "new") out.emplace(op.key, &op);
+  }
+  return out;
+}
+
+std::optional<std::int64_t> unanswered_until(const PaymentHistory& history) {
+  if (history.rules == kFirstRules) return std::nullopt;
+  std::int64_t end_us = phases_of(history.log()).settle.value_or(0);
+  for (const Operation& op : history.operations) end_us = std::max(end_us, op.answered_us);
+  return end_us;
+}
+
+std::vector<Wait> payment_waits(const PaymentHistory& history, const Progress& progress) {
+  std::set<std::string> refused;  // they were answered, and have no time until a payment
+  for (const Operation& op : history.operations) {
+    if (!op.get() && !op.conflict() && op.answered && progress.reply(op).refused)
+      refused.insert(op.key);
+  }
+  const auto end_us = unanswered_until(history);
+  std::vector<Wait> out;
+  for (const auto& [key, op] : first_invokes(history)) {
+    if (const auto done = progress.done_us.find(key); done != progress.done_us.end())
+      out.push_back({op->intended_us, done->second, false});
+    else if (end_us && !refused.contains(key) && !progress.paid.contains(key))
+      out.push_back({op->intended_us, std::max(op->intended_us, *end_us), true});
+  }
+  return out;
+}
+
+void measure_payments(const PaymentHistory& history, const Progress& progress, Verdict& verdict) {
+  const PhaseSamples samples = samples_by_phase(history.log(), payment_waits(history, progress));
+  verdict.withdrawal_undisturbed = quantiles_of(samples.undisturbed);
+  verdict.withdrawal_disturbed = quantiles_of(samples.disturbed);
+  const std::vector<Sample> prompt = prompt_promises(history, progress);
+  const auto good = std::ranges::count(prompt, 1.0, &Sample::value);
+  verdict.availability =
+      prompt.empty() ? 0 : static_cast<double>(good) / static_cast<double>(prompt.size());
+}
+
+void describe_payments(const PaymentHistory& history, const Progress& progress, Details& details) {
+  details.waits = payment_waits(history, progress);
+  details.latencies = samples_by_phase(history.log(), details.waits);
+  details.prompt = prompt_promises(history, progress);
+  details.unknown = unknown_outcomes(history, progress);
+  details.requests = request_table(history);
+}
+
+}  // namespace roulette::check

@@ -1,0 +1,88 @@
+// The payment workload's record (history.ndjson), and what it gives a verdict: latencies,
+// availability, and the details that displays show of each payment.
+//
+// Invariant: nothing here knows which system was asked to pay. The system's list of checkers says
+// what its replies mean (`Progress`).
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "chaos/judge/judged_run.h"
+#include "common/base/bytes.h"
+#include "common/crypto/ed25519.h"
+
+namespace roulette::check {
+
+struct ClientKey {
+  At at;
+  std::int64_t t_us = 0;
+  std::string key, account, address;
+  Bytes script;  // of the address
+  std::int64_t amount_sat = 0;
+  std::string replaces;  // the key that its client gave up for this one: one order; else empty
+};
+// Who asked, where clients sign: what every request is checked against.
+struct RequestingClient {
+  At at;
+  std::string name, cluster_id;
+  crypto::Ed25519PublicKey public_key{};
+};
+struct Operation {  // one request: invoke, then answer or no_answer
+  At at;
+  std::uint64_t op = 0;
+  std::int64_t invoked_us = 0, intended_us = 0;
+  std::string key, coordinator, intent;
+  std::optional<std::int64_t> amount_sat;  // as sent
+  std::string address, account;            // as sent
+  bool answered = false, unanswered = false;
+  bool not_sent = false;  // no byte of it left: it says nothing of the other side
+  At answer_at;
+  std::int64_t answered_us = 0;  // of the answer or the no_answer
+  int status = 0;
+  std::string id, state, txid, problem;
+  std::string error;  // why no answer came
+  std::string told;   // how the client understood the answer; empty where the record does not say
+  [[nodiscard]] bool get() const { return intent == "poll" || intent == "resolve"; }
+  [[nodiscard]] bool conflict() const { return intent == "conflict"; }
+  [[nodiscard]] bool ok() const { return answered && status >= 200 && status < 300; }
+  [[nodiscard]] bool client_error() const { return status >= 400 && status < 500 && status != 429; }
+};
+
+struct PaymentHistory : RunRecords {
+  std::uint16_t client = 0;  // the source
+  std::optional<RequestingClient> client_key;
+  std::vector<ClientKey> keys;
+  std::vector<Operation> operations;  // in the order of their invokes
+};
+// `endpoints`: the names that a request may have been sent to.
+void read_client(const std::string& run_dir, const std::set<std::string>& endpoints,
+                 PaymentHistory& history);
+// The first request of each payment, by key.
+[[nodiscard]] std::map<std::string, const Operation*> first_invokes(const PaymentHistory& history);
+
+// What one request told its client.
+struct Reply {
+  bool promised = false, refused = false;
+  bool unknown = false;  // no answer, or one that says neither yes nor no
+  std::string state;     // of the payment, for display
+};
+struct Progress {
+  std::function<Reply(const Operation&)> reply;
+  std::map<std::string, std::int64_t> done_us;  // by key: where its latency ends
+  std::set<std::string> paid;                   // keys known to be done, with or without a time
+};
+// When the clients stopped watching; nothing under rules that leave unanswered requests out.
+[[nodiscard]] std::optional<std::int64_t> unanswered_until(const PaymentHistory& history);
+// Each payment from its intended start. One that is neither done nor refused is unanswered.
+[[nodiscard]] std::vector<Wait> payment_waits(const PaymentHistory& history,
+                                              const Progress& progress);
+void measure_payments(const PaymentHistory& history, const Progress& progress, Verdict& verdict);
+void describe_payments(const PaymentHistory& history, const Progress& progress, Details& details);
+
+}  // namespace roulette::check

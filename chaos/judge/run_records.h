@@ -1,0 +1,148 @@
+// What every run records, whatever its workload and system: faults, taps and the tool's own events,
+// each value with the line that it was read from (docs/RECORDS.md).
+//
+// Invariant: every value was read from a record and is well formed. A file that is missing, has
+// another format or version, or holds one malformed line is not `whole()`, and no invariant that
+// needs it can pass. Nothing is judged here.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "chaos/experiment/experiment.h"
+#include "chaos/fault/fault_facts.h"
+#include "chaos/judge/finding.h"
+#include "chaos/judge/rules.h"
+
+namespace roulette::check {
+
+// The line a value was read from.
+struct At {
+  std::uint16_t file = 0;  // index into RunRecords::sources
+  std::uint32_t line = 0;
+};
+
+struct Source {
+  std::string file;  // relative to the run folder
+  bool present = false;
+  std::vector<Finding> defects;  // each with its line; capped
+  std::uint64_t more_defects = 0;
+  [[nodiscard]] bool whole() const { return present && defects.empty(); }
+  // Of one that is not whole: that it is missing, or the first of `defects`.
+  [[nodiscard]] Finding first_defect() const;
+};
+
+// ---- faults.ndjson ----
+struct FaultRecord : chaos::FaultFacts {
+  At at;
+  std::uint64_t fault_id = 0, rule = 0, occurrence = 0;
+  std::string role, point, victim, trigger_process, signal, recover, why_not, stays_away;
+  // The part that sent the message it was injected at, and what that part is to the victim.
+  std::string sender, sender_relation;
+  bool fired = false, proven = false, has_hit = false, has_proof = false, over_budget = false;
+  std::optional<Finding> defect;  // set by the judge: why a fault that fired is not proven
+  // `proven` is only what the record claims.
+  [[nodiscard]] bool counts() const { return fired && !defect; }
+};
+
+// ---- state/taps.ndjson, of a system that is not ours ----
+struct TapSeen {  // a message that its parts sent each other
+  At at;
+  std::int64_t t_us = 0;
+  std::string tap, method;  // of a batch all methods, with commas
+  std::string fate, txid;   // "passed", "held", "lost"; where an answer names a transaction
+  bool answer = false;
+  std::string sender = {};  // the part that sent the request; empty where that is not known
+};
+
+// ---- events.ndjson ----
+struct EventHead {
+  At at;
+  std::int64_t t_us = 0;
+  std::int64_t wall_us = 0;  // 0 where the record has none
+  std::string process, boot;
+};
+struct Lifecycle : EventHead {
+  std::string event;
+  bool drained = false;
+};  // started, shutdown_started, stopped
+struct UpDown : EventHead {
+  std::string name, why;
+  bool up = false;
+};
+struct Spawned : EventHead {
+  std::string name;
+};
+struct Exited : EventHead {
+  std::string name;
+  std::int64_t code = 0, signal = 0;
+  bool asked = false;
+  std::optional<std::uint64_t> cpu_us;      // of the whole life
+  std::optional<chaos::PowerLoss> dropped;  // with its power
+};
+struct Traffic : EventHead {  // frames that `name` received from `peer`'s role, over all its lives
+  std::string name, peer;
+  std::uint64_t messages = 0, bytes = 0;
+};
+struct Phase : EventHead {
+  std::string name;
+};
+struct MachinePause {  // nobody was run from then until then
+  std::int64_t from_us = 0, to_us = 0;
+};
+struct FaultMoment : EventHead {
+  std::string name, moment;
+  std::uint64_t fault_id = 0;
+};
+
+struct Events {
+  std::vector<Lifecycle> lifecycle;
+  std::vector<UpDown> up_down;
+  std::vector<Spawned> spawned;
+  std::vector<Exited> exited;
+  std::vector<Traffic> traffic;
+  std::vector<Phase> phases;
+  std::vector<MachinePause> machine_pauses;
+  std::vector<FaultMoment> moments;
+  std::set<std::string> processes;  // who wrote any event
+};
+
+inline constexpr std::int64_t kForever = INT64_MAX;
+struct Interval {
+  std::int64_t from = 0, to = 0;  // us, half open
+  [[nodiscard]] bool contains(std::int64_t a, std::int64_t b) const { return from <= a && b <= to; }
+};
+
+// The load's phases: [start of `undisturbed`, start of `settle`) and the boundary between
+// undisturbed and disturbed.
+struct Phases {
+  std::optional<std::int64_t> undisturbed, disturbed, drain, settle;
+  [[nodiscard]] std::optional<Interval> load_and_drain()
+      const;  // nothing when the tool never said so
+};
+[[nodiscard]] Phases phases_of(const Events& events);
+
+// A workload and a system extend it with their own records.
+struct RunRecords {
+  chaos::Experiment experiment;
+  RulesVersion rules = kCurrentRules;           // to judge by
+  RulesVersion recorded_under = kCurrentRules;  // older records lack what later rules read
+  bool interrupted = false;  // the end-of-run order was not kept: liveness cannot be judged
+  std::vector<Source> sources;
+  std::uint16_t faults_file = 0, events_file = 0;
+  std::vector<FaultRecord> faults;
+  std::vector<TapSeen> taps;
+
+  virtual ~RunRecords() = default;
+  [[nodiscard]] virtual const Events& log() const = 0;
+  [[nodiscard]] std::string where(const At& at) const;
+  [[nodiscard]] RecordRef ref(const At& at) const { return {source(at.file).file, at.line}; }
+  [[nodiscard]] const Source& source(std::uint16_t index) const { return sources.at(index); }
+  // Victims of a fault that fired with `recover: none`.
+  [[nodiscard]] std::set<std::string> lost() const;
+};
+
+}  // namespace roulette::check

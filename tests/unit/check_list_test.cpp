@@ -1,0 +1,104 @@
+// The judge around a list of checkers that knows nothing of payments.
+#include <catch2/catch_test_macros.hpp>
+#include <filesystem>
+
+#include "chaos/judge/checker.h"
+#include "chaos/judge/fault_proof.h"
+#include "chaos/judge/record_reader.h"
+#include "tests/unit/check_run.h"
+
+namespace roulette::check::test {
+namespace {
+
+struct BareRecords : RunRecords {
+  Events events;
+  [[nodiscard]] const Events& log() const override { return events; }
+};
+
+// It passes over the lines of every other record, and says that all of its operations were fine.
+CheckerList bare_list(const Run& run) {
+  const auto records = std::make_shared<BareRecords>();
+  records->experiment = run.experiment;
+  const auto read = [records, &run](const std::string& run_dir) {
+    read_faults(run_dir, *records);
+    read_events(run_dir, *records, records->events, {}, [](auto&&...) { return true; });
+    for (const auto& file : run.files) {
+      if (file.first.starts_with("state/")) records->sources.push_back({file.first, true, {}, 0});
+    }
+  };
+  const auto check = [records](Assessment& out) {
+    Findings found(*records, "signatures-valid");
+    found.checked(7);
+    out.verdict.invariants.push_back(found.result());
+    out.verdict.load_settled = 7;
+    out.outcome = "7 signatures";
+  };
+  CheckerList list;
+  list.records = records;
+  list.checkers = {{read, check}};
+  list.prove = proof_defect;
+  list.fault_noun = [](const FaultRecord&) -> std::string { return "fault"; };
+  return list;
+}
+
+Verdict judged_by(CheckerList list, Run& run) {
+  const std::string folder = run.write();
+  const Result<JudgedRun> judged = judge(folder, std::move(list), run.facts);
+  std::filesystem::remove_all(folder);
+  REQUIRE(judged.ok());
+  return judged->verdict;
+}
+
+}  // namespace
+
+TEST_CASE("a new list of checkers gets counts, coverage and a headline from the judge") {
+  Run run;
+  const Verdict verdict = judged_by(bare_list(run), run);
+  CHECK(verdict.reasons.empty());
+  CHECK(verdict.verdict == VerdictKind::Pass);
+  CHECK(verdict.headline == "3 faults, 7 signatures");
+  CHECK(verdict.coverage.points_tested.size() == 2);
+}
+
+TEST_CASE("no list of checkers passes a run that the judge's own checks doubt") {
+  Run run;
+  CheckerList list = bare_list(run);
+  std::string code;
+  SECTION("a fault without proof, though the list claims to report those itself") {
+    list.format.own_fault_doubts = true;
+    list.prove = [](const FaultRecord&) { return Finding("no-proof"); };
+    code = "fault-not-proven";
+  }
+  SECTION("a floor that is not met") {
+    list.records->experiment.floor.settled = 8;
+    code = "floor-settled";
+  }
+  SECTION("another schedule") {
+    run.facts.schedule_hash = "00";
+    code = "schedule-differs";
+  }
+  SECTION("an interruption") {
+    run.facts.interrupted = true;
+    code = "interrupted";
+  }
+  SECTION("a damaged record that no checker needs") {
+    list.checkers.push_back({[records = list.records](const std::string& run_dir) {
+      read_records(run_dir, "absent.ndjson", "any", *records, [](Fields&) {});
+    }});
+    code = "file-missing";
+  }
+  SECTION("a required invariant that no checker gives") {
+    list.required = {"nonces-unique"};
+    code = "required-unknown";
+  }
+  SECTION("a pass over nothing") {
+    list.checkers.push_back(
+        {.check = [](Assessment& out) { out.verdict.invariants.front().checked = 0; }});
+    code = "nothing-checked";
+  }
+  const Verdict verdict = judged_by(std::move(list), run);
+  REQUIRE(verdict.verdict == VerdictKind::Inconclusive);
+  CHECK(verdict.findings.inconclusive.front().code == code);
+}
+
+}  // namespace roulette::check::test
