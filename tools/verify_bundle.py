@@ -584,6 +584,7 @@ class Report:
         self.counts = collections.OrderedDict()
         self.other_views = None  # their number, where it is later than ours
         self.rules = CURRENT_RULES  # that verdict.json names
+        self.older_wording = False
         self.today = None  # (result, why) under today's rules, where that is another
         self.own_system = False  # its user's, which has other invariants
         self.allowed = ""  # by whose rules
@@ -754,7 +755,7 @@ MANIFEST, ENVELOPE, PUBLIC_KEY = "manifest.json", "statement.dsse.json", "operat
 VIEWS = {"junit.xml", "operations.csv", "report.json", "report.html", "chaos-toolkit/journal.json",
          "oscal/assessment-plan.json", "oscal/assessment-results.json", "attached/matrix.json",
          "attached/mutants.json", "attached/compare.json"}
-VIEWS_NUMBER = 2  # those are the names of this number and of all before it
+VIEWS_NUMBER = 3  # those are the names of this number and of all before it
 TIME_STAMP = "statement.tsr"  # beside the manifest, as the envelope that it is of
 IDENTITY = "identity.dsse.json"
 TOP_RECORDS = ["environment.json", "events.ndjson", "experiment.yaml", "faults.ndjson",
@@ -2823,6 +2824,7 @@ def check_rules(archive, report, verdict, least):
     wording = verdict.get("wording", 1)
     if type(wording) is not int or wording < min(rules, 2):
         return report.find("verdict.json: %s is no wording of its rules" % json.dumps(wording))
+    report.older_wording = wording < VIEWS_NUMBER
     if archive.views is not None and archive.views < wording:
         report.find("%s: it claims views of number %d, which are older than its verdict.json" %
                     (MANIFEST, archive.views))
@@ -3850,7 +3852,7 @@ def say(report, verdict, signer, trusted):
               len(report.findings))
         return
     print("rules: %d" % report.rules)
-    if report.rules < CURRENT_RULES:
+    if report.rules < CURRENT_RULES or report.older_wording:
         print("written by an earlier release: its wording and its views are covered by the "
               "signature only")
     print("allowed by: " + report.allowed)

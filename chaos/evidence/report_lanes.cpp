@@ -23,7 +23,7 @@ struct Slice {
 
 Json lane_json(const Facts& facts, const check::Lane& lane, const EventLines& lines,
                const RunSpan& span) {
-  std::string file = lane.file;
+  std::string file;
   std::map<std::int64_t, Slice> sliced;
   for (const check::Lane::Step& step : lane.steps) {
     if (step.t_us < span.begin || step.t_us >= span.end) continue;
@@ -42,11 +42,11 @@ Json lane_json(const Facts& facts, const check::Lane& lane, const EventLines& li
                     why, at.line});
     file = facts.records.source(at.file).file;
   }
-  Json out{{"process", lane.process}, {"role", lane.role}};
-  if (file != kEventsFile) out["file"] = file;
-  out["slices"] = std::move(slices);
-  out["away"] = std::move(away);
-  return out;
+  return {{"process", lane.process},
+          {"role", lane.role},
+          {"file", file},
+          {"slices", std::move(slices)},
+          {"away", std::move(away)}};
 }
 
 }  // namespace

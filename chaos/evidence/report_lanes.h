@@ -33,7 +33,7 @@ struct RunSpan {
 inline constexpr int kSlices = 480;
 
 // `[{process, role, file, slices: [[slice, step, records, line, hash16]], away: [[from_ms, to_ms,
-// why, line]]}]`. Without `file`, the lines are of events.ndjson.
+// why, line]]}]`. The lines are of `file`.
 [[nodiscard]] nlohmann::ordered_json lanes_json(const Facts& facts, const EventLines& lines,
                                                 const RunSpan& span);
 // `[[ms, members that serve]]`, each change.

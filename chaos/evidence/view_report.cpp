@@ -7,6 +7,7 @@
 #include "chaos/evidence/controls.h"
 #include "chaos/evidence/report_lanes.h"
 #include "chaos/evidence/views.h"
+#include "chaos/judge/fault_proof.h"
 #include "chaos/judge/verdict_summary.h"
 #include "common/base/json_text.h"
 
@@ -76,6 +77,7 @@ Json faults_json(const check::RunRecords& run, const EventLines& lines, const Ru
                    {"victim", fault.victim},
                    {"role", fault.role},
                    {"signal", fault.signal},
+                   {"kills", check::has_effect(fault, chaos::FaultEffect::Kills)},
                    {"recover", fault.recover},
                    {"point", fault.point},
                    {"occurrence", fault.occurrence},
@@ -234,11 +236,13 @@ std::string report_json(const Facts& facts) {
               {"latency", latency_json(facts, span)},
               {"indeterminate", indeterminate_json(facts, span)},
               {"attached", attached_json(facts.attached)},
-              {"controls", controls_json(facts.verdict)}};
-  if (!shows_keys(facts.verdict)) {
-    out["headline"] = facts.verdict.headline;
-    out["stories"] = stories_json(facts.verdict, span);
-  }
+              {"controls", controls_json(facts.verdict)},
+              {"summary", facts.verdict.summary},
+              {"headline", facts.verdict.headline},
+              {"objectives", check::objective_lines(facts.verdict)},
+              {"stories", stories_json(facts.verdict, span)},
+              {"steps", facts.details.steps},
+              {"labels", parsed(facts.verdict.labels.report_json)}};
   return json_line(out) + "\n";
 }
 

@@ -108,13 +108,19 @@ void weigh_invariants(const CheckerList& list, Assessment& out) {
 }
 
 void check_floors(const CheckerList& list, Assessment& out) {
-  const auto at_least = [&](const char* code, std::uint64_t count, std::uint64_t wanted) {
+  Verdict& verdict = out.verdict;
+  const auto at_least = [&](const char* code, const std::string& what, std::uint64_t count,
+                            std::uint64_t wanted) {
     if (count < wanted) out.doubt(Topic::Floors, {code, {{"count", count}, {"wanted", wanted}}});
+    if (wanted == 0) return;
+    verdict.objectives.push_back(
+        {what, "at least " + std::to_string(wanted), std::to_string(count), count >= wanted});
   };
   const chaos::Floor& floor = list.records->experiment.floor;
-  at_least(list.format.floor_code, out.verdict.load_settled, floor.settled);
-  at_least("floor-faults", out.verdict.faults_proven, floor.kills);
-  at_least("floor-points", out.verdict.faults_by_point.size(), floor.points);
+  at_least(list.format.floor_code, "completed " + list.labels.operation + "s", verdict.load_settled,
+           floor.settled);
+  at_least("floor-faults", "proven faults", verdict.faults_proven, floor.kills);
+  at_least("floor-points", "points with a fault", verdict.faults_by_point.size(), floor.points);
 }
 
 // A doubt is left out only where another reason already rules out a pass.

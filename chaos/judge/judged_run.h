@@ -30,7 +30,6 @@ struct Lane {
     At at;
   };
   std::string process, role;
-  std::string file = {};  // of its records, where that is known without one
   std::vector<Step> steps = {};
   std::vector<Away> away = {};
 };

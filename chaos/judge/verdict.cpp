@@ -5,8 +5,27 @@
 #include <array>
 
 #include "chaos/judge/wording.h"
+#include "common/base/strings.h"
 
 namespace roulette::check {
+namespace {
+
+std::string summary_of(const Verdict& verdict) {
+  if (verdict.verdict == VerdictKind::Pass)
+    return "Every required invariant held, with " + counted(verdict.faults_proven, "proven fault");
+  if (verdict.verdict == VerdictKind::Inconclusive)
+    return "The run shows neither a pass nor a failure: " + verdict.reasons.front();
+  if (!verdict.harm.empty()) return verdict.harm;
+  std::string violated;
+  for (const InvariantResult& result : verdict.invariants) {
+    if (result.status == InvariantStatus::Fail)
+      violated += (violated.empty() ? "" : ", ") + result.id;
+  }
+  if (violated.empty()) return "The run failed: " + verdict.reasons.front();
+  return "The run violated " + violated;
+}
+
+}  // namespace
 
 const char* status_name(InvariantStatus status) {
   constexpr std::array kNames{"pass", "fail", "inconclusive", "not-exercised"};
@@ -36,6 +55,7 @@ void conclude(Verdict& verdict, Reasons reasons) {
                               text_of(found));
   for (const Finding& doubt : reasons.inconclusive) verdict.reasons.push_back(text_of(doubt));
   verdict.findings = std::move(reasons);
+  verdict.summary = summary_of(verdict);
 }
 
 std::vector<std::string> not_applicable(const Verdict& verdict) {

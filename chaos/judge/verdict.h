@@ -80,9 +80,16 @@ struct Labels {
   std::vector<Component> components;
   std::string process_suffix;  // after a component's name in the records: "-N"
   std::string plan_json;       // an object: what a report's plan says about the system
+  std::string report_json;     // an object: the sentences and tables of a report (web/page.js)
   std::string identity_json;   // runs are comparable only where this is equal
 };
 [[nodiscard]] Labels labels_of(const chaos::Experiment& experiment);
+
+// A bound that the experiment file sets, beside what the run measured. Not in verdict.json.
+struct Objective {
+  std::string what, wanted, measured;
+  bool met = false;
+};
 
 struct Verdict {
   VerdictKind verdict = VerdictKind::Inconclusive;
@@ -113,9 +120,13 @@ struct Verdict {
   std::string headline;
   bool of_own_system = false;         // its user's, not a cluster of ours; not there either
   std::vector<PaymentStory> stories;  // where a checker has them: what went wrong; likewise
+  // The result in one plain sentence, without a period; of a failure, `harm` where there is one.
+  std::string summary;
+  std::string harm;  // "1 of 57 payments was made twice"
+  std::vector<Objective> objectives;
   Labels labels;
 };
-// Sets `verdict`, `findings` and `reasons`.
+// Sets `verdict`, `findings`, `reasons` and `summary`.
 void conclude(Verdict& verdict, Reasons reasons);
 // Invariants that neither hold nor fail here, since nothing in the run could try them, and were not
 // required: one that was stands among the reasons instead.

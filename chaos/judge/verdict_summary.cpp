@@ -52,6 +52,14 @@ std::vector<std::string> coverage_lines(const Verdict& verdict) {
   return out;
 }
 
+std::vector<std::string> objective_lines(const Verdict& verdict) {
+  std::vector<std::string> out;
+  for (const Objective& one : verdict.objectives)
+    out.push_back(one.what + ": " + one.measured + " (" + one.wanted +
+                  "): " + (one.met ? "met" : "NOT MET"));
+  return out;
+}
+
 std::vector<std::string> outage_lines(const Verdict& verdict) {
   std::vector<std::string> out;
   for (const Outage& outage : verdict.outages) {

@@ -12,6 +12,8 @@
 namespace roulette::check {
 
 [[nodiscard]] std::vector<std::string> coverage_lines(const Verdict& verdict);
+// One for each of `Verdict::objectives`: "proven faults: 3 (at least 2): met".
+[[nodiscard]] std::vector<std::string> objective_lines(const Verdict& verdict);
 // One for each of `Verdict::outages`.
 [[nodiscard]] std::vector<std::string> outage_lines(const Verdict& verdict);
 // Empty where every request in the two figures was answered.

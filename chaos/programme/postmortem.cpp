@@ -32,11 +32,13 @@ std::string impact(const check::Verdict& v) {
   const std::string available = formatted("%.1f %%", 100 * v.availability);
   std::string out = "| | |\n|---|---|\n| payments asked for | " + std::to_string(v.load_requested) +
                     " |\n| in blocks | " + std::to_string(v.load_settled) +
-                    " |\n| promised within a second | " + available + " |\n";
+                    " |\n| accepted within a second | " + available + " |\n";
   for (const auto& [role, q] : v.recovery_ms)
     out +=
         "| longest return of " + markdown_text(role) + " | " + check::seconds_text(q.max) + " |\n";
   out += "\n";
+  for (const std::string& line : check::objective_lines(v))
+    out += "- " + markdown_text(line) + "\n";
   for (const std::string& line : check::outage_lines(v)) out += "- " + markdown_text(line) + "\n";
   for (const std::string& line : check::coverage_lines(v))
     out += "- coverage: " + markdown_text(line) + "\n";
@@ -54,7 +56,7 @@ std::string timeline(const Incident& incident) {
   }
   if (incident.story.size() > kMostMoments)
     out += "\n" + std::to_string(incident.story.size() - kMostMoments) +
-           " more are told by `roulette explain --json`.\n";
+           " more steps are in `roulette explain --json`.\n";
   return out;
 }
 
@@ -118,10 +120,10 @@ std::string postmortem_markdown(const Incident& incident) {
          (incident.start_s == 0 ? "" : " of " + day_text(day_of(incident.start_s))) +
          ". It asks what made the failure possible, not who: everybody acted on what they knew "
          "then.\n\n";
-  out += "## Summary\n" + markdown_text(v.headline) +
+  out += "## Summary\n" + markdown_text(v.summary) + ".\n\n" + markdown_text(v.headline) +
          "\n\nFill in: in two sentences, for people who "
          "were not there.\n\n";
-  out += "## Impact\n" + impact(v) + "\n## Timeline\n" + timeline(incident);
+  out += "## Timeline\n" + timeline(incident) + "\n## Impact\n" + impact(v);
   out += "\n## What failed\n" + reasons(v);
   out += "\n## What made it possible\n";
   if (!v.stories.empty())
@@ -130,12 +132,12 @@ std::string postmortem_markdown(const Incident& incident) {
   out += "\n## What went well\n" + held(v);
   out +=
       "\n## Actions\n| action | owner | deadline | shown by |\n|---|---|---|---|\n"
-      "| Fill in: mend it | | | the same experiment passes |\n"
+      "| Fill in: fix the cause | | | the same experiment passes |\n"
       "| Fill in: notice it sooner | | | |\n\n"
       "As a finding of the programme, whose owner and deadline are to be written:\n\n" +
       finding(incident);
   out += "\n## Again\n```\nroulette run experiment.yaml --seed " + std::to_string(v.seed) +
-         "\n```\n`experiment.yaml` lies in the run's folder.\n";
+         "\n```\n`experiment.yaml` is in the run's folder.\n";
   return out;
 }
 

@@ -20,27 +20,27 @@ struct Steps {
 };
 constexpr std::array<Steps, 8> kSteps{{
     {"paid-twice", "Somebody was paid twice",
-     "1. Take no new payments, and let nobody ask again: each retry may pay once more.\n"
+     "1. Stop accepting payments and retries: each retry may pay once more.\n"
      "2. List every payment of the time around the failure with its transactions.\n"
-     "3. Hold each against the chain, not against the service's books.\n"
-     "4. Ask back what was paid too much, and write down who was asked.\n"},
+     "3. Check each one against the chain, not against the service's database.\n"
+     "4. Ask for the excess to be returned, and record who was asked.\n"},
     {"lost", "Somebody was promised a payment and not paid",
      "1. Do not pay by hand yet: the service may still do so.\n"
      "2. Look for the address on the chain and in the node's memory pool.\n"
-     "3. Only when neither has it, and the service's books are closed for it, pay once.\n"},
-    {"refused-and-paid", "Somebody was refused and paid all the same",
+     "3. Only when neither has it, and the service has closed the order, pay once.\n"},
+    {"refused-and-paid", "Somebody was refused but paid",
      "1. Tell the customer that the payment was made, before it is asked for elsewhere.\n"
-     "2. Hold all refusals of that time against the chain.\n"},
-    {"paid-but-told-failed", "A payment was told as failed, and was made",
-     "1. Stop whoever pays again what failed.\n"
-     "2. Hold all payments told as failed against the chain.\n"},
+     "2. Check all refusals of that time against the chain.\n"},
+    {"paid-but-told-failed", "A payment was reported as failed, but was made",
+     "1. Stop every job that pays failed orders again.\n"
+     "2. Check all payments reported as failed against the chain.\n"},
     {"other-amount", "Somebody was paid another amount",
      "1. Take no new payments.\n2. List the payments of that time with asked and paid amounts.\n"},
     {"not-back-in-time", "A part did not come back in time",
      "1. Start it by hand (below).\n2. Read its log for what its start waits for.\n"},
     {"no-duplicate-payment", "Somebody was paid twice",
      "1. Stop the coordinators: nothing new is signed.\n"
-     "2. Export the ledger and hold its withdrawals against the chain.\n"},
+     "2. Export the ledger and check its withdrawals against the chain.\n"},
     {"no-lost-withdrawal", "An accepted withdrawal was not paid",
      "1. Do not pay by hand: the ledger may still send its one transaction.\n"
      "2. Ask for the withdrawal by its idempotency key at another coordinator.\n"},
@@ -103,14 +103,15 @@ std::string runbook_markdown(const Incident& incident) {
   std::string out = "# Runbook: " + markdown_text(incident.experiment.title) + "\n\n";
   out += "Draft, from the records of `" + incident.run +
          "`: what to do when the same happens for real.\n\n";
-  out += "## How it shows\n" + markdown_text(incident.verdict.headline) +
-         "\n\nFill in: which alarm or which customer tells you, and where to look.\n\n";
+  out += "## How it shows\n" + markdown_text(incident.verdict.summary) +
+         ".\n\nFill in: which alarm or which customer tells you, and where to look.\n\n";
   out += "## First\n" + what_to_do(incident.verdict) + payments(incident.verdict);
   out += "## Bring it back\n" + bring_back(incident.verdict);
   out +=
       "\n## Before you take payments again\n"
-      "1. Every payment of that time is held against the chain.\n"
-      "2. What was mended passes the experiment that showed it: `roulette run experiment.yaml "
+      "1. Every payment of that time has been checked against the chain.\n"
+      "2. The fixed system passes the experiment that showed the failure: `roulette run "
+      "experiment.yaml "
       "--seed " +
       std::to_string(incident.verdict.seed) +
       "`\n"

@@ -10,11 +10,12 @@ import unittest
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TABLES = sorted((ROOT / "chaos/judge").rglob("wording_*.cpp"))
 SOURCES = [path for path in sorted((ROOT / "chaos").rglob("*.cpp")) if path not in TABLES]
+SOURCES.append(ROOT / "chaos/judge/checker.h")
 STRING = r'"(?:[^"\\]|\\.)*"'
 # A literal code, where a Finding is constructed or where braces stand for one.
 MADE = re.compile(r'(?:\bFinding(?: \w+)?\(|\{(?="[a-z]+-[^"]*",\s*\{\{")|'
-                  r'(?:violation|inconclusive|not_exercised|note|doubt|fail|(?:inconclusive|fail|limits)'
-                  r'\.push_back)\((?:[^;"{}]*,)?\s*\{)\s*"([^"]*)"')
+                  r'(?:violation|inconclusive|not_exercised|note|doubt|fail|'
+                  r'(?:inconclusive|fail|limits)\.push_back)\((?:[^;"{}]*,)?\s*\{)\s*"([^"]*)"')
 FOR_ANY_FAULT = {"fault-too-short"}  # a new kind of fault must not change the judge
 MEMBERS = {"causes", "detail", "invariant", "at"}
 

@@ -63,7 +63,7 @@ class ReleasedBundles(unittest.TestCase):
             done = sample.call(*verifier, bundle)
             self.assertEqual(done.returncode, 0, done.said)
             self.assertRegex(done.said, f"verdict(, derived.*| stated): {sample.verdict}")
-            if bundle == sample.bundle and "rules" not in sample.stated:
+            if bundle == sample.bundle:
                 self.assertIn("covered by the signature only", done.said)
             self.names_both_results(sample, done.said)
 

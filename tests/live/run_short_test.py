@@ -258,7 +258,7 @@ class ShortRun(unittest.TestCase):
             self.page_stands_alone(page)
             verdict = self.verdict()
             self.assertIn(f"<b>{verdict['load']['settled']:,}</b>withdrawals settled", page)
-            self.assertIn(f"<b>{self.headline()}.</b>", page)
+            self.assertIn(f"proven faults.</b><br>{self.headline()}. ", page)
             first = page.index('data-chart="overview"')
             self.assertLess(first, page.index("withdrawals settled"), "payments and kills first")
             for invariant in verdict["invariants"]:

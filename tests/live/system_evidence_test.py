@@ -106,10 +106,11 @@ class Evidence(unittest.TestCase):
         page = (self.copy / "report.html").read_text()
         static = page[:page.index('<script type="application/json"')]
         order, txids = self.wrong()
-        self.assertIn(f"payment {order}: paid more than once: ", static)
+        self.assertIn(f">{order}: paid more than once: ", static)
         for txid in txids:
-            self.assertRegex(static, f"pays [0-9]+ sat in <code>{txid}:[0-9]+</code>, block")
-        self.assertIn("To mend it:", static)
+            self.assertRegex(static, f'sat in <code title="{txid}:[0-9]+">{txid[:12]}…:[0-9]+<')
+        self.assertIn("To fix it:", static)
+        self.assertRegex(static, "<b>1 of [0-9]+ payments was made twice.</b>")
         self.assertEqual(static.count("<svg"), 4)
         model = json.loads(re.search('id="report-data">(.*?)</script>', page).group(1))
         self.assertEqual([lane["process"] for lane in model["lanes"]],

@@ -24,6 +24,9 @@ TEST_CASE("a service that paid twice is told as a post-mortem and a runbook") {
   const auto incident = read_incident(run.path());
   if (!incident) FAIL(incident.error().message);
   const std::string postmortem = postmortem_markdown(*incident);
+  CHECK(holds(postmortem, "## Summary\n1 of "));
+  CHECK(holds(postmortem, " payments was made twice.\n"));
+  CHECK(postmortem.find("## Timeline") < postmortem.find("## Impact"));
   CHECK(holds(postmortem, "1 PAID TWICE"));
   CHECK(holds(postmortem, "| asks again, under the same id | history.ndjson"));
   CHECK(holds(postmortem, "Likely remedy: Store the signed transaction"));

@@ -28,7 +28,6 @@ install(PROGRAMS tools/fetch-deps tools/deps_manifest.py tools/verify_bundle.py
 install(DIRECTORY chaos/experiments docs/schemas DESTINATION ${shipped})
 install(FILES chaos/evidence/web/charts.js chaos/evidence/web/live.js
   chaos/evidence/web/package.json chaos/evidence/web/page.js chaos/evidence/web/render.mjs
-  chaos/evidence/web/system.js
   DESTINATION ${shipped}/report)
 install(DIRECTORY chaos/serve/web/ DESTINATION ${shipped}/live-page PATTERN package.json EXCLUDE)
 # Of ECharts what the page is made with, from where tools/package had npm put it.

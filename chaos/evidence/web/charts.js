@@ -8,14 +8,12 @@
 const STEP_COLOURS = {
   answer: "#8c8c8c", session: "#56b4e9", share: "#0072b2", aggregate: "#009e73",
   broadcast: "#e69f00", checkpoint: "#cc79a7",
-  // Of a system that is its user's own.
   promise: "#009e73", message: "#56b4e9", held: "#e69f00",
 };
-const OWN_STEPS = ["promise", "message", "held"];
 const STEP_WORDS = {
   answer: "client answered", session: "session opened", share: "share released",
   aggregate: "signature aggregated", broadcast: "transaction sent", checkpoint: "digest reported",
-  promise: "payment promised", message: "messages", held: "message held back",
+  promise: "payment accepted", message: "messages", held: "message held back",
 };
 const SIGNAL_SHAPES = {
   SIGKILL: "path://M0,2 L2,0 L5,3 L8,0 L10,2 L7,5 L10,8 L8,10 L5,7 L2,10 L0,8 L3,5 Z",
@@ -103,27 +101,17 @@ function laneRect(share, style, hatch) {
   };
 }
 
-const ofOwn = (data) => data.plan.system !== undefined;
-
-// Whose number stands below the timeline, and how few of them are too few.
-function crew(data) {
-  if (!ofOwn(data)) return {what: "signers ready", all: data.plan.cluster.signers, needed: data.plan.cluster.threshold};
-  const {length} = data.plan.system.parts;
-  return {what: "parts that serve", all: length, needed: length};
-}
-
 function laneNames(data) {
   return [...new Set([CLIENTS, ...data.lanes.map((lane) => lane.process)])];
 }
 
 function recordOf(lane, line) {
-  return `${lane.file ?? "events.ndjson"}:${line}`;
+  return `${lane.file}:${line}`;
 }
 
 function stepSeries(data, names) {
   const width = data.duration_ms / data.slices;
-  const steps = Object.keys(STEP_COLOURS).filter((step) => OWN_STEPS.includes(step) === ofOwn(data));
-  return steps.map((step) => ({
+  return data.steps.map((step) => ({
     type: "custom", name: STEP_WORDS[step], itemStyle: {color: STEP_COLOURS[step]},
     renderItem: laneRect(0.62, {fill: STEP_COLOURS[step]}), encode: {x: [1, 2], y: 0},
     data: data.lanes.flatMap((lane) => lane.slices
@@ -163,9 +151,9 @@ function unknownSeries(data) {
   };
 }
 
-// Payments of somebody's own system that went wrong: from the first request to the last word.
+// Operations that went wrong: from the first request to the last word.
 function wrongSpans(data) {
-  return (data.stories ?? []).map((story) => {
+  return data.stories.map((story) => {
     const times = story.steps.map((step) => step.ms).filter((ms) => ms !== null && ms < data.duration_ms);
     return {rec: story.steps[0]?.record, from: Math.min(...times), to: Math.max(...times),
             text: `${story.subject}: ${story.title}`};
@@ -202,7 +190,7 @@ function quorumSteps(data) {
 }
 
 function quorumSeries(data) {
-  const {what, all, needed} = crew(data);
+  const {what, all, threshold} = data.labels.members, needed = threshold ?? all;
   const steps = quorumSteps(data), lost = [];
   for (let i = 0; i + 1 < steps.length; ++i) {
     if (steps[i][1] < needed)
@@ -216,7 +204,7 @@ function quorumSeries(data) {
     markLine: {symbol: "none", silent: true, lineStyle: {color: BAD, type: "dashed"},
                label: {formatter: `threshold ${needed} of ${all}`, color: BAD,
                        position: "insideEndTop"},
-               data: ofOwn(data) ? [] : [{yAxis: needed}]},
+               data: threshold === undefined ? [] : [{yAxis: needed}]},
   };
 }
 
@@ -224,13 +212,12 @@ function quorumSeries(data) {
 function overview(data, size) {
   const struck = data.faults.filter((fault) => fault.fired && fault.sent_ms !== null);
   const series = [
-    {type: "bar", name: ofOwn(data) ? "payments promised a second" : "payments signed a second", itemStyle: {color: "#56b4e9"}, barMaxWidth: 40,
+    {type: "bar", name: `${data.labels.operations} ${data.labels.done} a second`, itemStyle: {color: "#56b4e9"}, barMaxWidth: 40,
      data: data.latency.seconds.map((row) => [row[0] * 1000 + 500, row[1]])},
-    ...[["SIGKILL", "kills"], [undefined, "other faults"]].map(([signal, name]) => ({
+    ...[[true, "kills"], [false, "other faults"]].map(([kills, name]) => ({
       type: "scatter", name, yAxisIndex: 1, symbolSize: 10, itemStyle: {color: BAD}, z: 5,
-      symbol: signal === undefined ? OTHER_SHAPE : SIGNAL_SHAPES[signal],
-      data: struck.filter((fault) => ["SIGKILL", "power-loss"].includes(fault.signal) ===
-                                     (signal === "SIGKILL"))
+      symbol: kills ? SIGNAL_SHAPES.SIGKILL : OTHER_SHAPE,
+      data: struck.filter((fault) => fault.kills === kills)
           .map((fault) => ({
             value: [fault.sent_ms, 0.5], fault: fault.id, rec: fault.record,
             text: `fault ${fault.id}: ${fault.signal} ${fault.victim}, ${seconds(fault.sent_ms)}${
@@ -278,8 +265,8 @@ function timeline(data, size) {
     xAxis: [timeAxis(data, 0, {position: "bottom"}), timeAxis(data, 1, {})],
     yAxis: [{type: "category", data: names, inverse: true, axisTick: {show: false},
              axisLabel: {color: INK}, splitLine: {show: true, lineStyle: {color: GRID}}},
-            {type: "value", gridIndex: 1, min: 0, max: crew(data).all, interval: 1,
-             name: crew(data).what, nameLocation: "middle", nameGap: 30,
+            {type: "value", gridIndex: 1, min: 0, max: data.labels.members.all, interval: 1,
+             name: data.labels.members.what, nameLocation: "middle", nameGap: 30,
              nameTextStyle: {color: INK}, axisLabel: {color: FAINT, hideOverlap: true},
              splitLine: {show: false}}],
     dataZoom: [{type: "inside", xAxisIndex: [0, 1], filterMode: "none"}],
@@ -308,7 +295,7 @@ function distribution(data, size) {
     tooltip: {trigger: "item", formatter: (mark) =>
         `${(mark.value[1] * 100).toFixed(1)} % within ${mark.value[0].toFixed(1)} ms`},
     grid: {left: 62, right: 28, top: 20, bottom: 74 + room},
-    xAxis: {type: "log", name: `request to ${ofOwn(data) ? "promise" : "signature"}, ms (log)`, nameLocation: "middle",
+    xAxis: {type: "log", name: `request to ${data.labels.done_noun}, ms (log)`, nameLocation: "middle",
             nameGap: 28, nameTextStyle: {color: INK}, axisLabel: {color: FAINT},
             splitLine: {lineStyle: {color: GRID}}},
     yAxis: {type: "value", min: 0, max: 1,

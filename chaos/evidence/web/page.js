@@ -1,48 +1,14 @@
 // The page of a report, from report.json: sections in the order in which an auditor asks.
 //
 // Invariant: every text that comes from the run is escaped; a section without facts says so and
-// names the command that makes them. Nothing is rounded into looking better than it is.
+// names the command that makes them. Nothing is rounded into looking better than it is. All that is
+// particular to the system under test comes from `data.labels`.
 
-import {own} from "./system.js";
-
-const NOT_CLAIMED = [
-  "All processes, all key shares and all records were on one machine. Nothing here shows that keys " +
-      "are kept apart from each other.",
-  "A process's death is shown, not a power loss: a killed process leaves its writes in the page " +
-      "cache. Power loss is tried in the simulator.",
-  "The chain is a regtest chain; no money of anybody moved.",
-  "Latencies are of this machine, which ran the load generator too.",
-  "Nobody attacked the system from outside; no procedure carried out by people was tried.",
-  "A kill stands before, within or after an effect of a process (a record, a message), not at every " +
-      "instruction.",
-];
 const MEANING = {
-  pass: "Every invariant that was required held, every fault that was planned was struck and proven, " +
-      "and the load reached its floor.",
-  fail: "At least one thing is wrong that must never be. The findings name the records.",
-  inconclusive: "Something is missing that a verdict would rest on. This is not a pass.",
+  pass: "Every planned fault was injected and proven, and the load reached its minimum.",
+  fail: "The findings name the records that show it.",
+  inconclusive: "Evidence is missing. This is not a pass.",
 };
-const INVARIANTS = {
-  "no-duplicate-payment": "No request was paid twice on the active chain.",
-  "no-lost-withdrawal": "Every acknowledged withdrawal was paid by the end.",
-  "no-partial-transaction": "No payment is stuck halfway; bytes sent, kept and mined are equal.",
-  "idempotency-key-respected": "The same key and payload gave the same payment everywhere.",
-  "no-conflicting-signature": "Nobody signed two transactions for one coin or one withdrawal.",
-  "share-has-its-record": "No share left a signer without its record in the journal.",
-  "nonce-never-reused": "No nonce was used for two sessions.",
-  "signing-policy-respected": "Nothing was signed with a wrong change, fee or amount.",
-  "quorum-continuity": "While a quorum was up, payments were signed in time.",
-  "safe-refusal": "Without a quorum new requests were refused, and nothing was signed.",
-  "orderly-stop-finishes": "Who was told to stop finished its work and ended.",
-  "ledger-replicas-agree": "All replicas of the books hold the same.",
-  "books-balance": "Postings sum to zero, and the wallet is what the chain says.",
-  "chain-matches-ledger": "Every payment on the chain is in the books, and the reverse.",
-  "limits-respected": "Every queue and counter stayed within its bound.",
-};
-// Of a payout service that is its user's own: other invariants, other limits.
-const ofOwn = (data) => data.plan.system !== undefined;
-const rules = (data) => ofOwn(data) ? own.INVARIANTS : INVARIANTS;
-const notClaimed = (data) => ofOwn(data) ? own.NOT_CLAIMED : NOT_CLAIMED;
 const STATUS_SIGNS = {"pass": "✔", "fail": "✖", "inconclusive": "?", "not-exercised": "–"};
 
 const CSS = `
@@ -119,8 +85,6 @@ function table(caption, heads, rows, ids = []) {
       "</tbody></table></div>";
 }
 
-const TOOLS = {escape, code, list, table, whole};
-
 function chart(name, tools, label, caption) {
   return `<figure data-chart="${name}"><div class="chart" role="img" aria-label="${escape(label)}">` +
       `${tools.svg(name)}</div><figcaption>${escape(caption)}</figcaption></figure>`;
@@ -132,32 +96,21 @@ function utc(seconds) {
   return new Date(seconds * 1000).toISOString().replace(".000Z", " UTC").replace("T", " ");
 }
 
-function shape(cluster) {
-  return `${cluster.threshold} of ${cluster.signers} signers (${cluster.scheme}), ${
-      cluster.coordinators} coordinators, ${cluster.ledgers} ledger replicas on ${
-      cluster.log === "etcd" ? `${cluster.etcd} etcd members` : "one file"}, one Bitcoin node`;
-}
-
 function byStatus(data, status) {
   return data.verdict.invariants.filter((one) => one.status === status);
 }
 
 // For somebody who knows neither the tool nor its words.
 function summary(data) {
-  if (ofOwn(data)) return own.summary(data, TOOLS);
-  const {load, faults} = data.verdict, {cluster} = data.plan;
-  const signing = cluster.threshold > 1 ?
-      `a payment needs ${cluster.threshold} of ${cluster.signers} signers, and none of them holds the key` :
-      `a payment needs one of ${cluster.signers} signers`;
-  return `A system that pays out bitcoin (${signing}; ${shape(cluster)}) was asked for ${
-      whole(load.requested)} withdrawals while its processes were killed, stopped or paused on purpose: ${
-      whole(faults.proven)} of ${whole(faults.requested)} planned faults were struck and proven. ${
-      whole(load.settled)} withdrawals were settled on the (test) chain.`;
+  const {load, faults} = data.verdict, {subject, operations, completed} = data.labels;
+  return `${subject} was asked for ${whole(load.requested)} ${operations} while faults were injected on purpose. ${
+      whole(faults.proven)} of ${whole(faults.requested)} planned faults were injected and proven. The run ended with ${
+      whole(load.settled)} ${completed}.`;
 }
 
 // The rule in words, before its name.
 function ruled(data, one, text) {
-  return `${rules(data)[one.id] ?? ""} (${one.id}) ${text}`.trim();
+  return `${data.labels.invariants[one.id] ?? ""} (${one.id}) ${text}`.trim();
 }
 
 // Of each victim the last fault counts: who was never ready again after it stayed away to the end.
@@ -169,29 +122,24 @@ function stayedAway(data) {
       .map((fault) => `${fault.victim} (${fault.signal}, recovery: ${fault.recover})`);
 }
 
-// "12 kills, 301 payments: none lost, none paid twice", as the tool says it at a run's end.
-function headline(data) {
-  if (ofOwn(data)) return data.headline;
-  const {load} = data.verdict, {expect} = data.plan;
-  const proven = data.faults.filter((fault) => fault.proven);
-  const kills = proven.filter((fault) => ["SIGKILL", "power-loss"].includes(fault.signal)).length;
-  const rule = (id) => data.verdict.invariants.find((one) => one.id === id);
-  const counted = (count, what) => `${whole(count)} ${what}${count === 1 ? "" : "s"}`;
-  const others = proven.length - kills;
-  const begin = `${counted(kills, "kill")}${others > 0 ? ` and ${counted(others, "other fault")}` : ""}, ${
-      counted(load.acknowledged, "payment")}`;
-  if (load.acknowledged === 0) return begin;
-  const lost = rule("no-lost-withdrawal"), twice = rule("no-duplicate-payment");
-  const unpaid = data.verdict.findings.find((one) => one.code === "unpaid-without-quorum");
-  const words = {
-    lost: {pass: unpaid ? `${unpaid.arguments.count} unpaid, as the quorum was lost for good on purpose` : "none lost",
-           fail: "SOME LOST"},
-    twice: {pass: expect === "duplicate" ? "some orders paid twice, as expected of clients without keys" :
-                                           "none paid twice",
-            fail: "SOME PAID TWICE OR WRONGLY"},
-  };
-  return `${begin}: ${words.lost[lost.status] ?? "not shown that none was lost"}, ${
-      words.twice[twice.status] ?? "not shown that none was paid twice"}`;
+// Addresses and outputs in a type that tells their letters apart. A transaction id is shortened;
+// the findings have all of it.
+function withCode(text) {
+  return text.split(/(\bbcrt1[0-9a-z]+|\b[0-9a-f]{64}:\d+)/).map((part, i) => i % 2 === 0 ? escape(part) :
+      `<code title="${part}">${part.replace(/^([0-9a-f]{12})[0-9a-f]{52}/, "$1…")}</code>`).join("");
+}
+
+// The timeline of each operation that went wrong, and what to change.
+function stories(data) {
+  if (data.stories.length === 0) return "";
+  const shown = data.stories.map((story, i) => {
+    const rows = story.steps.map((step) => [step.ms === null ? "" : `${inSeconds(step.ms)} s`, escape(step.who),
+                                            withCode(step.what), code(step.record)]);
+    return `<section class="story" aria-labelledby="story-${i}"><h3 id="story-${i}">${escape(story.subject)}: ${
+        escape(story.title)}</h3>${table("What happened, in order", ["#at", "who", "what", "record"], rows)}` +
+        `<p class="remedy"><b>To fix it:</b> ${escape(story.remedy)}</p></section>`;
+  });
+  return `<h2 id="stories">What went wrong, step by step</h2>${shown.join("")}`;
 }
 
 // Of a run that an earlier release judged, where today's rules give another result.
@@ -210,76 +158,77 @@ function verdictPage(data, tools) {
   const unexercised = byStatus(data, "not-exercised");
   const word = verdict.verdict;
   return `<div class="verdict ${tone(word)}"><strong>${STATUS_SIGNS[word]} ${escape(word)}</strong>` +
-      `<p><b>${escape(headline(data))}.</b> ${escape(MEANING[word])}</p></div>` +
+      `<p><b>${escape(data.summary)}.</b><br>${escape(data.headline)}. ${escape(MEANING[word])}</p></div>` +
       otherRules(data) +
       chart("overview", tools, `Payments in each second of the run, and ${data.faults.length} faults; the ` +
                 "fault log below lists each",
-            "Payments by the second in which their clients wanted them; above them, when which fault struck.") +
-      (ofOwn(data) ? own.stories(data, TOOLS) : "") +
+            "Payments by the second in which their clients wanted them; above them, when each fault was injected.") +
+      stories(data) +
       `<p>${escape(summary(data))}</p>` +
       (verdict.reasons.length === 0 ? "" : `<h3>Why ${escape(word)}</h3>${list(verdict.reasons)}`) +
-      `<ul class="facts"><li><b>${whole(verdict.load.settled)}</b>${
-          ofOwn(data) ? "payments in blocks" : "withdrawals settled"}</li>` +
+      `<ul class="facts"><li><b>${whole(verdict.load.settled)}</b>${escape(data.labels.completed)}</li>` +
       `<li><b>${verdict.faults.proven} / ${verdict.faults.requested}</b>faults proven / planned</li>` +
       `<li><b>${held.length} / ${verdict.invariants.length - unexercised.length}</b>rules (invariants) held / exercised</li>` +
       `<li><b>${figures(verdict.availability * 100, 2)} %</b>of new requests answered within 1 s, repeats under their key counted</li>` +
       `<li><b>${whole(data.indeterminate.total)}</b>requests whose outcome a client did not see at first</li></ul>` +
       (stayedAway(data).length === 0 ? "" : `<p><b>Never ready again after its last fault: ${
           escape(stayedAway(data).join(", "))}.</b> What was done without it is what was judged.</p>`) +
+      (data.objectives.length === 0 ? "" : `<h3>Objectives</h3>${list(data.objectives)}`) +
       `<h3>Coverage (rules ${escape(verdict.rules)})</h3>${list(data.coverage)}` +
       '<div class="columns"><section><h3>What held</h3>' +
-      `${list(held.map((one) => rules(data)[one.id] ?? one.id))}</section><section>` +
+      `${list(held.map((one) => data.labels.invariants[one.id] ?? one.id))}</section><section>` +
       `<h3>What did not hold</h3>${failed.length === 0 ? "<p>Nothing that was judged failed.</p>" :
-          `<ul>${failed.map((one) => `<li>Broken: ${escape(rules(data)[one.id] ?? "")} <a href="#invariant-${
-              escape(one.id)}">${escape(one.id)}</a>, ${ofOwn(data) ?
+          `<ul>${failed.map((one) => `<li>Broken: ${escape(data.labels.invariants[one.id] ?? "")} <a href="#invariant-${
+              escape(one.id)}">${escape(one.id)}</a>, ${data.stories.length > 0 ?
               `see <a href="#stories">what went wrong</a>` :
               `first finding: ${escape(one.violations[0])}`}</li>`).join("")}</ul>`}` +
       (open.length === 0 ? "" : "<h3>What was not shown</h3>" +
           list(open.map((one) => ruled(data, one, `${one.status}: ${one.note}`)))) +
-      `</section><section><h3>What is not claimed</h3>${list(notClaimed(data))}</section></div>`;
+      `</section><section><h3>What is not claimed</h3>${list(data.labels.not_claimed)}</section></div>`;
 }
 
 function hypothesis(data) {
-  if (ofOwn(data)) return own.hypothesis(data, TOOLS);
   const rows = data.plan.hypothesis.map((probe) => [
     escape(probe.name), code(probe.metric), figures(probe.least), figures(probe.most),
     figures(data.steady_state[probe.metric] ?? data.steady_state[probe.name], 2)]);
   const {workload, floor} = data.plan;
   return `<p>${escape(data.plan.description)}</p>` +
-      table("Steady state: what had to hold, and what was measured",
-            ["probe", "metric", "#least", "#most", "#measured"], rows) +
+      (rows.length === 0 ? "" : table("Steady state: what had to hold, and what was measured",
+                                      ["probe", "metric", "#least", "#most", "#measured"], rows)) +
       `<p>Load: ${workload.clients} clients in a closed loop and ${workload.rate_per_s} requests a ` +
       `second at a fixed rate, for ${workload.duration_s} s, the first ${workload.undisturbed_s} s ` +
-      `undisturbed; ${figures(workload.duplicate_share * 100, 0)} % of the requests were sent twice ` +
+      `without faults; ${figures(workload.duplicate_share * 100, 0)} % of the requests were sent twice ` +
       `at once, ${figures(workload.conflict_share * 100, 0)} % were followed by another payload ` +
-      "under the same key. " +
-      `Floor below which the run would be inconclusive: ${floor.settled} settled, ${floor.kills} ` +
-      `kills, ${floor.points} different places.</p>`;
+      `under the same key. The run is inconclusive below ${floor.settled} ${escape(data.labels.completed)}, ${
+          floor.kills} proven faults or ${floor.points} different points.</p>`;
 }
 
 function system(data) {
-  if (ofOwn(data)) return own.described(data, TOOLS) + `<h3>What this does not prove</h3>${list(notClaimed(data))}`;
-  const {environment} = data;
+  const {environment, labels} = data;
   const programs = Object.entries(environment?.programs ?? {}).map(([name, program]) =>
-      [escape(name), escape(program.version), code(program.sha256)]);
-  return `<p>${escape(shape(data.plan.cluster))}. ${escape(environment?.kernel)}, ${
-      escape(environment?.cores)} cores; a synchronous write of the disk took ${
-      escape(environment?.fdatasync_p50_us)} µs (median).</p>` +
-      table("Programs, as they ran", ["program", "version", "SHA-256"], programs) +
-      `<h3>What this does not prove</h3>${list(NOT_CLAIMED)}`;
+      [escape(name), escape(program?.version), code(program?.sha256)]);
+  const processes = Object.entries(environment?.parts ?? {}).map(([name, part]) =>
+      [escape(name), code(part.executable), escape(part.pid)]);
+  return `<p>${escape(labels.subject)}. ${escape(labels.description)}</p>` +
+      (environment?.fdatasync_p50_us === undefined ? "" : `<p>${escape(environment.kernel)}, ${
+          escape(environment.cores)} cores; a synchronous write to the disk took ${
+          escape(environment.fdatasync_p50_us)} µs (median).</p>`) +
+      (labels.tables ?? []).map(([caption, heads, rows]) =>
+          table(caption, heads, rows.map((row) => row.map(escape)))).join("") +
+      (programs.length === 0 ? "" : table("Programs, as they ran", ["program", "version", "SHA-256"], programs)) +
+      (processes.length === 0 ? "" : table("Processes at the start", ["part", "program", "#pid"], processes)) +
+      `<h3>What this does not prove</h3>${list(labels.not_claimed)}`;
 }
 
 function preflight(data) {
-  const {journal} = data;
-  return `<p>${ofOwn(data) ? own.PREFLIGHT : "A run starts only when binaries, ports, folder, etcd and node are there; " +
-      "otherwise it ends without a verdict."} This one ` +
+  const {journal, labels} = data, exits = journal?.unasked_exits ?? [];
+  return `<p>${escape(labels.preflight)} This run ` +
       (journal?.interrupted ? `was interrupted: ${escape(journal.interruption)}.` :
                               "started and ran to its end.") + "</p>" +
       `${(journal?.problems ?? []).length === 0 ? "<p>Every step of its end was done.</p>" :
           `<p>Steps of its end that failed:</p>${list(journal.problems)}`}` +
-      `${ofOwn(data) ? "" : (journal?.unasked_exits ?? []).length === 0 ?
-          "<p>No process ended that the tool had not asked to.</p>" :
-          `<p>Processes that ended unasked:</p>${list(journal.unasked_exits)}`}`;
+      (exits.length === 0 ? `<p>${escape(labels.no_exits)}</p>` :
+                            `<p>Processes that exited unexpectedly:</p>${list(exits)}`);
 }
 
 function scenario(data) {
@@ -326,7 +275,7 @@ function matrixTable(matrix) {
             html: found.map((word) => `${CELL_SIGNS[word]} ${of[word]}${
                 word === "exercised" ? "" : ` ${escape(word)}`}`).join("<br>")};
   };
-  return table("Cells of the matrix by place and fault (✔: struck and every invariant held)",
+  return table("Cells of the matrix by place and fault (✔: injected, and every invariant held)",
                ["place", ...matrix.blows],
                matrix.rows.map((row, r) => [code(row), ...counts[r].map(cell)]));
 }
@@ -347,19 +296,19 @@ function matrixReasons(matrix) {
 function matrixSection(data, tools) {
   const {matrix} = data.attached;
   if (matrix === null)
-    return elsewhere("Every place at which a process can be struck, in every way.",
+    return elsewhere("Every place at which a fault can be injected, with every kind of fault.",
                      ["roulette matrix --live --out M", "roulette report RUN --matrix M/matrix.json"]);
   const {counts} = matrix;
-  const where = matrix.kind === "simulated" ? "the simulator, in virtual time (whoever has the source can " +
-      "make it again with the same seed)" : "real processes";
+  const where = matrix.kind === "simulated" ? "the simulator, in virtual time (the same source and seed " +
+      "reproduce it)" : "real processes";
   return provenance(matrix, `A matrix of ${escape(where)}, seed ${escape(matrix.seed)}.`) +
       `<p>${matrix.cells.length} cells: ${counts.exercised} exercised, ${counts.failed} failed, ${
           counts.unproven} unproven, ${counts.unreachable} unreachable, ${counts["not-run"]} not run.</p>` +
       chart("matrix", tools, `Heat map of ${matrix.cells.length} cells: ${matrix.rows.length} places by ${
                 matrix.blows.length} faults; the table below has the same`,
             "A box is one cell: this fault at this place, of these victims, at this pass. Green: " +
-            "struck, and every invariant held. Red: one was violated. Hatched: unreachable (grey) or " +
-            "unproven (yellow); the reasons stand below.") +
+            "injected, and every invariant held. Red: one was violated. Hatched: unreachable (grey) or " +
+            "unproven (yellow); the reasons are below.") +
       matrixTable(matrix) + matrixReasons(matrix);
 }
 
@@ -415,10 +364,10 @@ function timeline(data, tools) {
   return chart("timeline", tools,
                `Timeline of ${data.lanes.length} processes over ${figures(data.duration_ms / 1000)} ` +
                `seconds with ${data.faults.length} faults; the fault log below lists each`,
-               ofOwn(data) ? own.TIMELINE : "One lane a process on the run's own time. Colour: the latest protocol step in each " +
+               "One lane for each process, in seconds since the load began. Colour: the latest step in each " +
                "slice. Cross, triangle, bars: SIGKILL, SIGTERM, pause, at the moment of the signal. " +
-               "Hatched red: the process was away; hatched orange: a client did not know the outcome. " +
-               "Below: signers ready against the threshold. Live: scroll to zoom, click a fault.") +
+               "Hatched red: the process was down; hatched orange: a client did not know the outcome. " +
+               `Below: ${data.labels.members.what}. Scroll to zoom, click a fault.`) +
       firstTrouble(data) +
       table("Phases", ["phase", "#begins at s"],
             data.phases.map((phase) => [escape(phase.name), inSeconds(phase.ms)]));
@@ -434,18 +383,16 @@ function faultLog(data) {
          escape(fault.why_not)}`},
     `${code(fault.record)}${fault.moments.map((moment) => `<br>${escape(moment.moment)} ${
         code(moment.record)} ${code(moment.hash.slice(0, 16))}`).join("")}`]);
-  return (ofOwn(data) ? own.FAULTS : "<p>A SIGKILL is proven by the kernel's word: the signal was sent through " +
-      "the process's own descriptor and its end names signal 9. A SIGTERM by the announced, clean end; a pause by " +
-      "the kernel's stop and continue.</p>") +
+  return `<p>${escape(data.labels.fault_proof)}</p>` +
       "<p>Hashes are leaves of the Merkle root in <code>chains.json</code>.</p>" +
-      table("Faults, each with its records", ["#fault", "victim, signal", "place", "#struck at s",
+      table("Faults, each with its records", ["#fault", "victim, signal", "place", "#injected at s",
                                                "#ready again s", "proof", "records"], rows,
             data.faults.map((fault) => `fault-${fault.id}`));
 }
 
 function invariants(data) {
   const rows = data.verdict.invariants.map((one) => [
-    `${code(one.id)}<br>${escape(rules(data)[one.id] ?? "")}`,
+    `${code(one.id)}<br>${escape(data.labels.invariants[one.id] ?? "")}`,
     {tone: tone(one.status), html: `${STATUS_SIGNS[one.status]} ${escape(one.status)}`},
     escape(one.checked), `${list(one.violations)}${escape(one.note)}`]);
   return table("Invariants: how many comparisons each rests on, and what was found",
@@ -458,7 +405,7 @@ function latency(data, tools) {
                                   escape(data.verdict.unanswered[what][when]), figures(q.p50),
                                   figures(q.p95), figures(q.p99), figures(q.max)];
   const rows = Object.entries(data.verdict.latency_ms).flatMap(([what, phases]) =>
-      Object.entries(phases).filter(([, q]) => q.n > 0 || !ofOwn(data)).map(([when, q]) => row(what, when, q)));
+      Object.entries(phases).filter(([, q]) => q.n > 0).map(([when, q]) => row(what, when, q)));
   const recovery = Object.entries(data.verdict.recovery_ms).map(([role, q]) =>
       [escape(role), escape(q.n), figures(q.p50), figures(q.p99), figures(q.max)]);
   const words = {before: "before the first fault", during: "under faults",
@@ -469,13 +416,13 @@ function latency(data, tools) {
                 figures(q.signed_within_1_s * 100, 1)] :
                [words[phase], "0", "–", "–", "–", "–"];
   });
-  const [done, until] = ofOwn(data) ? ["promised", "the service's yes"] : ["signed", "the ledger holding the signature"];
+  const {done, done_noun: until} = data.labels;
   return chart("distribution", tools, `Share of payments ${done} within so many milliseconds, by phase`,
-               `From a client's intended start to ${until}. Counted from the ` +
+               `From a client's intended start to the ${until}. Counted from the ` +
                "intention, so an outage counts for everybody who waited.") +
       chart("pace", tools, "Latency quantiles and payments for each second of the run",
             "By the second of the intended start; red lines are faults.") +
-      table(`Request to ${ofOwn(data) ? "promise" : "signature"}, ms, and who was ${done} within 1 s: before, during and after ` +
+      table(`Request to ${until}, ms, and who was ${done} within 1 s: before, during and after ` +
             "(who never came back is still away then). Of fewer than 100 payments the 99th percentile is the slowest one.",
             ["phase", "#payments", "#p50", "#p99", "#max", "#% within 1 s"], phases) +
       table("Latency, ms. From rules 2 on, a request that was never answered counts until the run ended.",
@@ -503,7 +450,7 @@ function indeterminate(data) {
       "not even be sent is among them). Each was asked again under its key; none may be paid twice, and that is judged from the chain." +
       `${total > rows.length ? ` The first ${rows.length} are listed; <code>operations.csv</code> has every request.` : ""}</p>` +
       table("Operations of unknown outcome, and how each was resolved",
-            ["key", "#asked at s", "told", "#resolved at s", "by", "as", "records"], shown);
+            ["key", "#asked at s", "answer", "#resolved at s", "by", "as", "records"], shown);
 }
 
 function findings(data) {
@@ -520,13 +467,10 @@ function findings(data) {
 }
 
 function remediation(data) {
-  if (ofOwn(data)) return own.remedies(data, TOOLS);
-  const failed = byStatus(data, "fail");
-  return failed.length === 0 ?
-      "<p>No violation to mend. What was not exercised needs a run that exercises it.</p>" :
-      `<p>For each violation: read the named records, replay what fired in the simulator ` +
-      `(${code("roulette sim --from-run RUN")}), mend, and run this experiment again with the same ` +
-      "seed.</p>";
+  if (byStatus(data, "fail").length === 0)
+    return "<p>There is no violation to fix. What was not exercised needs a run that exercises it.</p>";
+  const steps = new Set([...data.stories.map((story) => story.remedy), data.labels.remediation]);
+  return `${list([...steps].filter(Boolean))}<p>After the fix, run this experiment again with the same seed.</p>`;
 }
 
 function lessons(data) {
@@ -570,11 +514,13 @@ function verifying(data) {
       "hashes and signature only.</p>";
 }
 
-// Results of other runs, which show them of our own cluster.
-function ofCluster(data, tools) {
-  return [["matrix", "Every place, every fault: the matrix", matrixSection(data, tools)],
-          ["comparison", "Single signer against threshold", comparisonSection(data)],
-          ["mutants", "Would these checks notice?", mutantsSection(data)]];
+// Results of other runs: those that the labels name.
+function attachments(data, tools) {
+  return [["matrix", "Every place, every fault: the matrix", matrixSection],
+          ["comparison", "Single signer against threshold", comparisonSection],
+          ["mutants", "Would these checks notice?", mutantsSection]]
+      .filter(([id]) => data.labels.attachments?.includes(id))
+      .map(([id, title, section]) => [id, title, section(data, tools)]);
 }
 
 export function page(data, tools) {
@@ -588,7 +534,7 @@ export function page(data, tools) {
     ["invariants", "Invariants", invariants(data)],
     ["latency", "Latency and availability", latency(data, tools)],
     ["indeterminate", "Operations of unknown outcome", indeterminate(data)],
-    ...(ofOwn(data) ? [] : ofCluster(data, tools)),
+    ...attachments(data, tools),
     ["findings", "Findings", findings(data)],
     ["remediation", "Remediation", remediation(data)],
     ["lessons", "Lessons", lessons(data)],

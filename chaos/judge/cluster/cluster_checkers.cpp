@@ -15,6 +15,7 @@
 #include "chaos/judge/cluster/token_faults.h"
 #include "chaos/judge/cluster/told.h"
 #include "chaos/judge/record_reader.h"
+#include "chaos/judge/wording.h"
 #include "common/base/strings.h"
 
 namespace roulette::check {
@@ -163,7 +164,11 @@ void check_steady_state(const History& history, const std::map<std::string, KeyF
         continue;
       }
       out.verdict.steady_state[probe.metric + part.suffix] = found->second;
-      if (found->second >= probe.least && found->second <= probe.most) continue;
+      const bool met = found->second >= probe.least && found->second <= probe.most;
+      out.verdict.objectives.push_back({probe.metric + " " + text_of(part.name),
+                                        shown(probe.least) + " to " + shown(probe.most),
+                                        shown(found->second), met});
+      if (met) continue;
       out.doubt(Topic::Objectives, Finding("steady-state-outside", {{"metric", probe.metric},
                                                                     {"probe", probe.name},
                                                                     {"value", shown(found->second)},
@@ -282,6 +287,10 @@ void sum_up(const History& history, Assessment& out) {
                    told_of_duplicates(out.verdict, accepted, history.experiment.expect) +
                    told_of_restores(history) + told_of_lost_shares(history);
   }
+  if (result_of(out.verdict, "no-duplicate-payment").status == InvariantStatus::Fail)
+    note_harm(accepted.twice, accepted.payments, "made twice", out.verdict);
+  if (result_of(out.verdict, "no-lost-withdrawal").status == InvariantStatus::Fail)
+    note_harm(accepted.unpaid, accepted.payments, "accepted and never made", out.verdict);
   Coverage& coverage = out.verdict.coverage;
   std::set<std::uint64_t> hits;  // a fault with several victims has one
   for (const FaultRecord& fault : history.faults) {

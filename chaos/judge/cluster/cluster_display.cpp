@@ -9,6 +9,7 @@
 
 #include "chaos/judge/cluster/checkers.h"
 #include "chaos/judge/cluster/timelines.h"
+#include "common/base/strings.h"
 
 namespace roulette::check {
 namespace {
@@ -39,9 +40,9 @@ std::vector<Lane> lanes_of(const ClusterEvents& events, std::vector<std::string>
   }
   std::vector<Lane> out;
   for (auto& [name, lane] : lanes) {
-    if (role_in(name) == "tool") continue;
-    out.push_back(
-        {name, role_in(name), "events.ndjson", std::move(lane.steps), std::move(lane.away)});
+    lane.process = name;
+    lane.role = role_in(name);
+    if (lane.role != "tool") out.push_back(std::move(lane));
   }
   // The clients' side first, then along the way of a payment.
   static constexpr std::array kOrder{"coordinator", "signer", "ledger", "etcd", "bitcoind"};
@@ -63,6 +64,59 @@ void describe_outage(const History& history, Details& details) {
     const double ms = Wait{stall.from, stall.to}.ms();
     if (ms > outage.ms.front()) outage = {{ms}, stall.to == *phases.drain ? 1U : 0U};
   }
+}
+
+Json cluster_words(const chaos::ClusterPlan& plan) {
+  const std::string shape =
+      std::to_string(plan.threshold) + " of " + counted(plan.signers, "signer") + " (" +
+      plan.scheme + "), " + counted(plan.coordinators, "coordinator") + ", " +
+      counted(plan.ledgers, "ledger replica") + " on " +
+      (plan.log == "etcd" ? counted(plan.etcd, "etcd member") : "a " + plan.log + " log") +
+      " and " + counted(plan.nodes, "Bitcoin node");
+  Json out = payment_words();
+  out["subject"] = "A system that pays out bitcoin with " + shape;
+  out["completed"] = "withdrawals settled";
+  out["done"] = "signed";
+  out["done_noun"] = "signature";
+  out["members"] = {
+      {"what", "signers ready"}, {"all", plan.signers}, {"threshold", plan.threshold}};
+  out["attachments"] = {"matrix", "comparison", "mutants"};
+  out["preflight"] =
+      "A run starts only when the programs, ports, folder, etcd and node are available.";
+  out["no_exits"] = "No process exited unless the tool asked it to.";
+  out["fault_proof"] =
+      "A SIGKILL is proven by the kernel: the signal was sent through the descriptor of the "
+      "process, and its exit status names signal 9. A SIGTERM is proven by an announced, clean "
+      "exit. A pause is proven by the stop and the continue that the kernel reported.";
+  out["remediation"] =
+      "For each violation, read the records that it names and replay the faults in the simulator "
+      "(`roulette sim --from-run RUN`).";
+  out["not_claimed"].push_back(
+      "All processes, key shares and records were on one machine. Nothing here shows that keys are "
+      "kept apart from each other.");
+  out["not_claimed"].push_back(
+      "A kill happens before, within or after an effect of a process (a record, a message), not at "
+      "every instruction.");
+  out["invariants"] = {
+      {"no-duplicate-payment", "No request was paid twice on the active chain."},
+      {"no-lost-withdrawal", "Every acknowledged withdrawal was paid by the end."},
+      {"no-partial-transaction",
+       "No payment is stuck halfway; bytes sent, kept and mined are equal."},
+      {"idempotency-key-respected", "The same key and payload gave the same payment everywhere."},
+      {"no-conflicting-signature",
+       "Nobody signed two transactions for one coin or one withdrawal."},
+      {"share-has-its-record", "No share left a signer without its record in the journal."},
+      {"nonce-never-reused", "No nonce was used for two sessions."},
+      {"signing-policy-respected", "Nothing was signed with a wrong change, fee or amount."},
+      {"quorum-continuity", "While a quorum was up, payments were signed in time."},
+      {"safe-refusal", "Without a quorum new requests were refused, and nothing was signed."},
+      {"orderly-stop-finishes",
+       "Each process that was asked to stop finished its work and exited."},
+      {"ledger-replicas-agree", "All ledger replicas hold the same state."},
+      {"books-balance", "Postings sum to zero, and the wallet is what the chain says."},
+      {"chain-matches-ledger", "Every payment on the chain is in the ledger, and the reverse."},
+      {"limits-respected", "Every queue and counter stayed within its bound."}};
+  return out;
 }
 
 }  // namespace
@@ -88,6 +142,7 @@ Labels cluster_labels(const chaos::ClusterPlan& plan) {
              {"etcd", plan.etcd},
              {"log", plan.log},
              {"block_interval_ms", plan.block_interval_ms}};
+  out.report_json = cluster_words(plan).dump();
   out.plan_json = Json{{"cluster", shape}}.dump();
   shape.update({{"nodes", plan.nodes}, {"client_signatures", plan.client_signatures}});
   out.identity_json = shape.dump();

@@ -2,7 +2,10 @@
 #include <algorithm>
 #include <utility>
 
+#include <nlohmann/json.hpp>
+
 #include "chaos/judge/payments/payment_history.h"
+#include "common/base/strings.h"
 
 namespace roulette::check {
 namespace {
@@ -96,6 +99,22 @@ std::vector<Wait> payment_waits(const PaymentHistory& history, const Progress& p
       out.push_back({op->intended_us, std::max(op->intended_us, *end_us), true});
   }
   return out;
+}
+
+nlohmann::ordered_json payment_words() {
+  return {{"operations", "payments"},
+          {"not_claimed",
+           {"The chain is a regtest chain; no real money moved.",
+            "A kill is not a power loss: a killed process leaves its writes in the page cache.",
+            "Latencies are those of this machine, which also ran the load generator.",
+            "Nobody attacked the system from outside, and no manual procedure was tested."}}};
+}
+
+void note_harm(std::uint64_t count, std::uint64_t payments, const std::string& what,
+               Verdict& verdict) {
+  if (count == 0) return;
+  verdict.harm += (verdict.harm.empty() ? "" : "; ") + std::to_string(count) + " of " +
+                  counted(payments, "payment") + (count == 1 ? " was " : " were ") + what;
 }
 
 void measure_payments(const PaymentHistory& history, const Progress& progress, Verdict& verdict) {

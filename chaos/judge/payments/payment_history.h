@@ -13,6 +13,8 @@
 #include <string>
 #include <vector>
 
+#include <nlohmann/json_fwd.hpp>
+
 #include "chaos/judge/judged_run.h"
 #include "common/base/bytes.h"
 #include "common/crypto/ed25519.h"
@@ -82,6 +84,11 @@ struct Progress {
 // Each payment from its intended start. One that is neither done nor refused is unanswered.
 [[nodiscard]] std::vector<Wait> payment_waits(const PaymentHistory& history,
                                               const Progress& progress);
+// The part of `Labels::report_json` that is the same for every system that pays.
+[[nodiscard]] nlohmann::ordered_json payment_words();
+// Adds "2 of 57 payments were <what>" to `Verdict::harm`, unless the count is 0.
+void note_harm(std::uint64_t count, std::uint64_t payments, const std::string& what,
+               Verdict& verdict);
 void measure_payments(const PaymentHistory& history, const Progress& progress, Verdict& verdict);
 void describe_payments(const PaymentHistory& history, const Progress& progress, Details& details);
 

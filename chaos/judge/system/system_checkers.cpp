@@ -102,13 +102,14 @@ std::optional<Finding> never_accepted(const SystemHistory& history) {
   return out;
 }
 
+std::uint64_t count_of(const Judgement& judged, Wrong wrong) {
+  return static_cast<std::uint64_t>(
+      std::ranges::count(judged.findings, wrong, &system::Finding::rule));
+}
+
 std::string outcome_text(const SystemHistory& history, const Judgement& judged) {
-  const auto found = [&](Wrong wrong) {
-    return std::count_if(judged.findings.begin(), judged.findings.end(),
-                         [&](const system::Finding& finding) { return finding.rule == wrong; });
-  };
   const auto told = [&](Wrong wrong, const std::string& bad, const std::string& good) {
-    if (found(wrong) > 0) return std::to_string(found(wrong)) + " " + bad;
+    if (count_of(judged, wrong) > 0) return std::to_string(count_of(judged, wrong)) + " " + bad;
     return judged.findings.empty() && !judged.doubts.empty() ? "not shown that " + good : good;
   };
   std::string out = counted(judged.orders, "payment") + ": " +
@@ -121,11 +122,33 @@ std::string outcome_text(const SystemHistory& history, const Judgement& judged) 
       {Wrong::OtherAmount, "OF ANOTHER AMOUNT"},
       {Wrong::NotBackInTime, "NOT BACK IN TIME"}};
   for (const auto& [wrong, bad] : others) {
-    if (found(wrong) > 0) out += ", " + std::to_string(found(wrong)) + " " + bad;
+    if (count_of(judged, wrong) > 0)
+      out += ", " + std::to_string(count_of(judged, wrong)) + " " + bad;
   }
   if (judged.findings.empty() && !history.plan().payment.status)
     out += "; later retries were not observed (the file has no `status`)";
   return out;
+}
+
+void note_results(const SystemHistory& history, const Judgement& judged, Verdict& verdict) {
+  const std::pair<Wrong, const char*> harms[] = {
+      {Wrong::PaidTwice, "made twice"},
+      {Wrong::Lost, "accepted and never made"},
+      {Wrong::RefusedAndPaid, "refused but made"},
+      {Wrong::PaidButToldFailed, "made but reported as failed"},
+      {Wrong::OtherAmount, "made with another amount"}};
+  for (const auto& [wrong, what] : harms)
+    note_harm(count_of(judged, wrong), judged.orders, what, verdict);
+  for (const system::Absence& absence : history.payments.absences) {
+    if (!absence.returns_within_us) continue;
+    const std::int64_t away_us = absence.back_us.value_or(0) - absence.gone_us;
+    const bool probed = history.part(absence.part)->proves_readiness();
+    verdict.objectives.push_back(
+        {"return of " + absence.part + (probed ? "" : " (without a readiness probe)"),
+         "at most " + std::to_string(*absence.returns_within_us / 1000) + " ms",
+         absence.back_us ? std::to_string(away_us / 1000) + " ms" : "not back",
+         absence.back_us && away_us <= *absence.returns_within_us});
+  }
 }
 
 void check_payments(SystemHistory& history, Assessment& out) {
@@ -147,6 +170,7 @@ void check_payments(SystemHistory& history, Assessment& out) {
   measure_payments(history, progress, verdict);
   describe_coverage(history, verdict);
   verdict.stories = stories_of(history, judged);
+  note_results(history, judged, verdict);
   out.outcome = outcome_text(history, judged);
   out.watched_until_us = history.payments.end_us;
 }

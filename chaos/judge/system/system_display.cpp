@@ -3,6 +3,7 @@
 // Invariant: requests and headers are not among it. Of a payment request there is only where it
 // goes, and which answers mean what.
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include <nlohmann/json.hpp>
@@ -48,6 +49,61 @@ Json system_plan_json(const chaos::SystemPlan& plan) {
             {"tells_status", payment.status.has_value()},
             {"paid_within_s", payment.paid_within_s ? Json(*payment.paid_within_s) : Json(nullptr)},
             {"fee_from_amount_sat", payment.fee_from_amount_sat}}}};
+}
+
+std::string status_list(const std::set<int>& statuses) {
+  std::string out;
+  for (const int status : statuses) out += (out.empty() ? "HTTP " : ", ") + std::to_string(status);
+  return out.empty() ? "No status" : out;
+}
+
+Json system_words(const chaos::SystemPlan& plan) {
+  const chaos::PaymentPlan& payment = plan.payment;
+  Json parts = Json::array(), taps = Json::array(), out = payment_words();
+  for (const chaos::PartPlan& part : plan.parts) {
+    const auto& ms = part.returns_within_ms;
+    parts.push_back(Json::array({part.name, ms ? std::to_string(*ms) + " ms" : "no objective"}));
+  }
+  for (const chaos::TapPlan& tap : plan.taps) taps.push_back({tap.name, tap.listen, tap.to});
+  out["subject"] = "A payout service (" + payment.request.method + " " +
+                   without_query(payment.request.url) + ")";
+  out["description"] =
+      status_list(payment.accepted) + " means accepted. " + status_list(payment.refused) +
+      " means refused. The body can override both, if it reports an error or the experiment file "
+      "tests it. The chain is regtest at " +
+      plan.chain.rpc + "." +
+      (payment.paid_within_s
+           ? " A payment is lost when it is in no block " + std::to_string(*payment.paid_within_s) +
+                 " s after it was accepted."
+           : "");
+  out["tables"] = {
+      {"Parts that can be killed", Json::array({"part", "must serve again within"}), parts},
+      {"Taps: proxies that see and can hold the service's messages",
+       {"tap", "listens on", "forwards to"},
+       taps}};
+  out["completed"] = "payments in blocks";
+  out["done"] = "accepted";
+  out["done_noun"] = "acceptance";
+  out["members"] = {{"what", "parts that serve"}, {"all", plan.parts.size()}};
+  out["preflight"] =
+      "No fault is injected before a first payment has reached the chain through every tap.";
+  out["fault_proof"] =
+      "A kill is proven when the signal was sent through the descriptor of the process and the "
+      "process was seen to be gone. A fault at a message also needs the tap's record that it held "
+      "this message.";
+  out["not_claimed"].push_back(
+      "The verdict covers what reached this run's addresses on one chain, and what the service "
+      "reported to its clients. It says nothing about the service's keys, database or other "
+      "customers.");
+  out["not_claimed"].push_back(
+      "A kill happens at a message of the service, or at a given time, not at every instruction.");
+  out["invariants"] = {
+      {"no-duplicate-payment", "No payment was made more than once."},
+      {"no-lost-withdrawal", "Every payment that was accepted was made in time."},
+      {"answers-match-payments", "No payment that was refused, or reported as failed, was made."},
+      {"exact-amounts", "Every payment arrived with the amount that was requested."},
+      {"parts-return", "Every part that was killed served again in time."}};
+  return out;
 }
 
 std::string how_to_start(const chaos::PartPlan& part) {
@@ -96,6 +152,7 @@ Labels system_labels(const chaos::SystemPlan& plan) {
   }
   for (const chaos::TapPlan& tap : plan.taps) identity["taps"].push_back(tap.name);
   out.plan_json = json_line(Json{{"system", system_plan_json(plan)}});
+  out.report_json = json_line(system_words(plan));
   out.identity_json = identity.dump();
   return out;
 }

@@ -25,11 +25,11 @@ const char* title_of(Wrong rule) {
     case Wrong::PaidTwice:
       return "paid more than once";
     case Wrong::Lost:
-      return "promised and never paid";
+      return "accepted and never paid";
     case Wrong::RefusedAndPaid:
-      return "refused, and paid all the same";
+      return "refused but paid";
     case Wrong::PaidButToldFailed:
-      return "paid, and told as failed";
+      return "paid but reported as failed";
     case Wrong::OtherAmount:
       return "paid another amount";
     case Wrong::NotBackInTime:
@@ -41,6 +41,7 @@ const char* title_of(Wrong rule) {
 std::string what_it_does(const FaultRecord& fault) {
   const chaos::FaultKind* kind = chaos::find_fault(fault.signal);
   if (kind == nullptr || kind->ends_victim()) return "is killed";
+  if (pauses_victim(fault)) return "is paused";
   return kind->tap_fate.empty() ? "has a " + kind->noun : "cuts the connection";
 }
 
