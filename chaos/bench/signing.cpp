@@ -9,8 +9,8 @@
 #include <optional>
 
 #include "chaos/bench/cpu.h"
-#include "chaos/run/session.h"
 #include "chaos/stats/quantile.h"
+#include "chaos/target/cluster/session.h"
 #include "common/bitcoin/script.h"
 #include "common/bitcoin/spend.h"
 #include "common/bitcoin/transaction.h"

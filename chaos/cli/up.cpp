@@ -6,8 +6,8 @@
 #include "chaos/experiment/cluster_shape.h"
 #include "chaos/operate/running_cluster.h"
 #include "chaos/operate/up_status.h"
-#include "chaos/run/session.h"
 #include "chaos/target/cluster/remote_etcd.h"
+#include "chaos/target/cluster/session.h"
 #include "chaos/text/shell_word.h"
 #include "ledger/core/limits.h"
 

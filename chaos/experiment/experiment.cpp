@@ -301,12 +301,8 @@ Status check_trigger(const FaultRule& rule, const Experiment& e, const Source& s
       }
     }
   }
-  if (const auto* timed = std::get_if<AtTrigger>(&rule.trigger)) {
-    if (timed->at_ms >= e.workload.duration_s * 1000) {
-      return source.error(at + "/trigger/at_ms",
-                          "after the load's end (duration_s): it could not fire");
-    }
-  }
+  if (const auto defect = time_defect(rule, e.workload))
+    return source.error(at + defect->pointer, defect->what);
   return {};
 }
 
@@ -423,16 +419,8 @@ Status check_sense(const Experiment& e, const Source& source) {
     return source.error(cluster + "/token_patience_ms",
                         "no signer of this cluster has a token: scheme hsm, or vault token");
   const WorkloadPlan& w = e.workload;
-  const std::string workload = std::string(kExtension) + "/workload";
-  if (w.min_amount_sat > w.max_amount_sat) {
-    return source.error(workload + "/min_amount_sat", "min_amount_sat is more than max_amount_sat");
-  }
-  if (w.clients == 0 && w.rate_per_s == 0)
-    return source.error(workload, "no clients and no rate: nothing would be asked");
-  if (w.undisturbed_s >= w.duration_s) {
-    return source.error(workload, "undisturbed_s (" + std::to_string(w.undisturbed_s) +
-                                      ") leaves no time for faults in duration_s");
-  }
+  if (const auto defect = load_defect(w))
+    return source.error(kExtension + defect->pointer, defect->what);
   if (e.expect == Expectation::Duplicate && w.idempotency) {
     return source.error(std::string(kExtension) + "/expect",
                         "duplicate is what `workload: {idempotency: off}` brings out");

@@ -7,6 +7,22 @@
 
 namespace roulette::chaos {
 
+std::optional<PlanDefect> load_defect(const WorkloadPlan& load) {
+  if (load.min_amount_sat > load.max_amount_sat)
+    return PlanDefect{"/workload/min_amount_sat", "min_amount_sat is more than max_amount_sat"};
+  if (load.clients == 0 && load.rate_per_s == 0)
+    return PlanDefect{"/workload", "no clients and no rate: nothing would be asked"};
+  if (load.undisturbed_s < load.duration_s) return std::nullopt;
+  return PlanDefect{"/workload", "undisturbed_s (" + std::to_string(load.undisturbed_s) +
+                                     ") leaves no time for faults in duration_s"};
+}
+
+std::optional<PlanDefect> time_defect(const FaultRule& rule, const WorkloadPlan& load) {
+  const auto* timed = std::get_if<AtTrigger>(&rule.trigger);
+  if (timed == nullptr || timed->at_ms < load.duration_s * 1000) return std::nullopt;
+  return PlanDefect{"/trigger/at_ms", "after the load's end (duration_s): it could not fire"};
+}
+
 std::optional<PlanDefect> kind_defect(const FaultRule& rule) {
   const std::string& name = rule.fault->name;
   if (const auto& fitting = rule.fault->recoveries;

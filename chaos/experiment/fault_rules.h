@@ -1,4 +1,4 @@
-// What holds for a rule under `faults`, whatever the system under test.
+// What holds for the load and for a rule under `faults`, whatever the system under test.
 #pragma once
 
 #include <cstdint>
@@ -9,6 +9,10 @@
 
 namespace roulette::chaos {
 
+[[nodiscard]] std::optional<PlanDefect> load_defect(const WorkloadPlan& load);
+// Whether it is due before the load ends. The pointer is relative to the rule.
+[[nodiscard]] std::optional<PlanDefect> time_defect(const FaultRule& rule,
+                                                    const WorkloadPlan& load);
 // Whether its recovery and parameters fit its kind of fault. The pointer is relative to the rule.
 [[nodiscard]] std::optional<PlanDefect> kind_defect(const FaultRule& rule);
 

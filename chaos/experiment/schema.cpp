@@ -2,7 +2,6 @@
 #include "chaos/experiment/schema.h"
 
 #include <algorithm>
-#include <cctype>
 
 #include <nlohmann/json.hpp>
 #include <valijson/adapters/nlohmann_json_adapter.hpp>
@@ -14,7 +13,10 @@
 #include "chaos/experiment/schema_text.h"
 #include "chaos/experiment/variables.h"
 #include "chaos/experiment/yaml_tree.h"
+#include "chaos/text/nearest.h"
+#include "chaos/text/words.h"
 #include "common/base/assert.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos {
 namespace {
@@ -78,43 +80,16 @@ std::string what_is_wanted(const json& schema, const json::json_pointer& place) 
 
 // ---- what was likely meant ----
 
-// Letters to add, drop, change or swap with the next.
-std::size_t slips_between(const std::string& a, const std::string& b) {
-  std::vector<std::vector<std::size_t>> cost(a.size() + 1, std::vector<std::size_t>(b.size() + 1));
-  for (std::size_t i = 0; i <= a.size(); ++i) {
-    for (std::size_t j = 0; j <= b.size(); ++j) {
-      if (i == 0 || j == 0) {
-        cost[i][j] = i + j;
-        continue;
-      }
-      const std::size_t changed = a[i - 1] == b[j - 1] ? 0 : 1;
-      cost[i][j] = std::min({cost[i - 1][j] + 1, cost[i][j - 1] + 1, cost[i - 1][j - 1] + changed});
-      if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1])
-        cost[i][j] = std::min(cost[i][j], cost[i - 2][j - 2] + 1);
-    }
-  }
-  return cost[a.size()][b.size()];
-}
-
-std::string plain(const std::string& word) {
-  std::string out;
-  for (const char c : word) {
-    if (std::isalnum(static_cast<unsigned char>(c)) != 0)
-      out += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  }
-  return out;
-}
-
 // The one of `known` that a person who wrote `word` meant; empty when none is near.
 std::string nearest(const std::string& word, const std::vector<std::string>& known) {
-  const std::string written = plain(word);
+  const std::string written = folded_name(word);
   std::string best;
   std::size_t least = 1 + std::min<std::size_t>(2, written.size() / 3);
   for (const std::string& one : known) {
-    const std::string name = plain(one);
+    const std::string name = folded_name(one);
     // Without its unit or beginning: duration for duration_s, KILL for SIGKILL.
     const bool part = written.size() > 2 && (name.starts_with(written) || name.ends_with(written));
-    const std::size_t slips = part && least > 1 ? 1 : slips_between(written, name);
+    const std::size_t slips = part && least > 1 ? 1 : edits_between(written, name);
     if (slips >= least) continue;
     least = slips;
     best = one;
@@ -151,12 +126,6 @@ Path keys_of(const std::string& pointer) {
   return out;
 }
 
-std::string listed(const std::vector<std::string>& names) {
-  std::string out;
-  for (const std::string& name : names) out += (out.empty() ? "" : ", ") + name;
-  return out;
-}
-
 // The places nearest to `here` that have the key.
 std::string where_it_belongs(const json& schema, const Path& here, const std::string& key) {
   std::vector<Path> places;
@@ -174,9 +143,7 @@ std::string where_it_belongs(const json& schema, const Path& here, const std::st
     if (std::find(names.begin(), names.end(), name) == names.end()) names.push_back(name);
   }
   if (names.size() > 3) return "";
-  std::string out;
-  for (const std::string& name : names) out += (out.empty() ? "" : " or ") + name;
-  return out;
+  return joined(names, " or ");
 }
 
 std::string unknown_key(const json& schema, const std::string& pointer, const std::string& key) {
@@ -196,7 +163,7 @@ std::string unknown_key(const json& schema, const std::string& pointer, const st
     return what + " here: it belongs into " + belongs;
   if (const std::string meant = nearest(key, known); !meant.empty())
     return what + ": did you mean '" + meant + "'?";
-  return known.empty() ? what : what + "; known here: " + listed(known);
+  return known.empty() ? what : what + "; known here: " + joined(known, ", ");
 }
 
 // What to write for a value that is of no use as it stands; empty when nothing is known.

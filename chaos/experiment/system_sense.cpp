@@ -5,6 +5,7 @@
 
 #include "chaos/experiment/fault_rules.h"
 #include "chaos/fault/fault_kind.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos {
 namespace {
@@ -18,20 +19,12 @@ bool has(const std::vector<Named>& all, const std::string& name) {
 
 template <class Named>
 std::string listed(const std::vector<Named>& all) {
-  std::string out;
-  for (const Named& one : all) out += (out.empty() ? "" : ", ") + one.name;
-  return out.empty() ? "none" : out;
+  return all.empty() ? "none" : joined(all, ", ", &Named::name);
 }
 
 Found workload_defect(const Experiment& e) {
   const WorkloadPlan& w = e.workload;
-  if (w.min_amount_sat > w.max_amount_sat)
-    return PlanDefect{"/workload/min_amount_sat", "min_amount_sat is more than max_amount_sat"};
-  if (w.clients == 0 && w.rate_per_s == 0)
-    return PlanDefect{"/workload", "no clients and no rate: nothing would be asked"};
-  if (w.undisturbed_s >= w.duration_s)
-    return PlanDefect{"/workload", "undisturbed_s (" + std::to_string(w.undisturbed_s) +
-                                       ") leaves no time for faults in duration_s"};
+  if (Found defect = load_defect(w)) return defect;
   if (w.duplicate_share > 0 && !e.system->payment.request.names_payment())
     return PlanDefect{"/workload/duplicate_share",
                       "the payment's request names no {id}: asked "
@@ -129,10 +122,8 @@ Found fault_defect(const FaultRule& rule, const Experiment& e, const std::string
   if (rule.target.part != kSender && !has(e.system->parts, rule.target.part))
     return PlanDefect{at + "/target/part", "there is no part '" + rule.target.part +
                                                "'; there are: " + listed(e.system->parts)};
-  if (const auto* timed = std::get_if<AtTrigger>(&rule.trigger);
-      timed != nullptr && timed->at_ms >= e.workload.duration_s * 1000)
-    return PlanDefect{at + "/trigger/at_ms",
-                      "after the load's end (duration_s): it could not fire"};
+  if (Found defect = time_defect(rule, e.workload))
+    return PlanDefect{at + defect->pointer, defect->what};
   if (Found defect = objective_defect(rule, e, at)) return defect;
   const auto* trigger = std::get_if<PointTrigger>(&rule.trigger);
   if (trigger == nullptr) return std::nullopt;

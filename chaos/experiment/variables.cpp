@@ -10,6 +10,7 @@
 #include "chaos/experiment/experiment_input.h"
 #include "chaos/experiment/yaml_input.h"
 #include "chaos/experiment/yaml_tree.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos {
 namespace {
@@ -20,10 +21,6 @@ constexpr std::string_view kOpen = "\"${";
 constexpr std::string_view kNameLetters = "abcdefghijklmnopqrstuvwxyz0123456789_";
 constexpr std::string_view kValueLetters =
     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-+";
-
-bool made_of(std::string_view text, std::string_view letters) {
-  return !text.empty() && text.find_first_not_of(letters) == std::string_view::npos;
-}
 
 std::string names_of(const Variables& known) {
   std::string out;
@@ -77,7 +74,7 @@ std::string with_uses_replaced(const std::string& line, Filling& filling) {
     const bool alone = open > done && line[open - 1] == '"' && line[close + 1] == '"';
     const auto value = filling.values.find(used);
     if (value == filling.values.end()) {
-      if (alone && !comment && made_of(used, kNameLetters)) filling.unknown = used;
+      if (alone && !comment && consists_of(used, kNameLetters)) filling.unknown = used;
       continue;
     }
     if (!alone && !filling.inside_texts) continue;
@@ -118,7 +115,7 @@ std::string variable_defect(const std::string& key, const json& value) {
     return "configuration/" + key + ": {type: " + text_of(value.at("type")) +
            "} is not read here: write the value itself, and give another one by `--var " + key +
            "=VALUE`, as in --var " + key + "=\"$NAME\"";
-  if (made_of(key, kNameLetters) && made_of(text_of(value), kValueLetters)) return "";
+  if (consists_of(key, kNameLetters) && consists_of(text_of(value), kValueLetters)) return "";
   return "configuration/" + key +
          ": a variable is a name of a-z, 0-9 and _ with a number or a word";
 }
@@ -128,10 +125,10 @@ Result<Variables> parse_variables(const std::vector<std::string>& given) {
   for (const std::string& one : given) {
     const std::size_t equals = one.find('=');
     const std::string key = one.substr(0, equals);
-    if (equals == std::string::npos || !made_of(key, kNameLetters))
+    if (equals == std::string::npos || !consists_of(key, kNameLetters))
       return Error{ErrorKind::Usage, "--var: write NAME=VALUE, as duration_s=600"};
     const std::string value = one.substr(equals + 1);
-    if (!made_of(value, kValueLetters))
+    if (!consists_of(value, kValueLetters))
       return Error{ErrorKind::Usage, "--var " + key + ": a value is a number or a word"};
     if (!out.emplace(key, value).second)
       return Error{ErrorKind::Usage, "--var: '" + key + "' was given before"};

@@ -19,7 +19,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/experiment/yaml_input.h"
-#include "chaos/text/safe_message.h"
+#include "chaos/text/secret_text.h"
 #include "common/base/utf8.h"
 #include "common/base/whole_number.h"
 

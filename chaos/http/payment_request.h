@@ -2,7 +2,7 @@
 // value encoded for the place where it goes.
 //
 // Invariant: a secret is read when its request is made, and no error quotes it. Who asks again, and
-// when, is decided elsewhere (chaos/workload/payments/load.h).
+// when, is decided elsewhere (chaos/workload/load.h).
 #pragma once
 
 #include <string>

@@ -117,7 +117,7 @@ class RunPicture {
   [[nodiscard]] const Latencies& undisturbed() const { return undisturbed_; }
   [[nodiscard]] const Latencies& disturbed() const { return disturbed_; }
   [[nodiscard]] std::optional<double> usual_per_s(Step step) const;
-  // As the load's stop rules have them (chaos/workload/payments/load.h).
+  // As the load's stop rules have them (chaos/workload/load.h).
   [[nodiscard]] double error_rate() const;
   [[nodiscard]] double p99_ms() const;
 

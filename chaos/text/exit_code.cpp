@@ -4,7 +4,7 @@
 #include <cstdio>
 #include <iostream>
 
-#include "chaos/text/safe_message.h"
+#include "chaos/text/secret_text.h"
 
 namespace roulette::chaos {
 
