@@ -211,8 +211,9 @@ struct FaultEngine::State {
   void strike_at(Instance& instance, const Victim& by, const Hit& hit) {
     instance.hit = hit;
     note(instance, by, "hit");
-    strike_all(instance);
     const FaultEffect effect = instance.plan.fault->effect;
+    if (effect == FaultEffect::Message) points.take(by, hit);
+    strike_all(instance);
     if (effect == FaultEffect::Message) return;  // the fault decides what becomes of it
     if (instance.sender && misses_sender(*instance.sender) && instance.why_not.empty())
       instance.why_not = why_sender_is_missed(*instance.sender, instance.plan.victims.front().name);

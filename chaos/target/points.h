@@ -45,6 +45,8 @@ class Points {
   virtual void arm(const Victim& by, const Arm& arm) = 0;
   virtual void disarm(const Victim& by, std::uint32_t arm_id) = 0;
   virtual void release(const Victim& by, const Hit& hit) = 0;
+  // A fault acts on the held message. The fault lasts until release() or lose() ends it.
+  virtual void take(const Victim& /*by*/, const Hit& /*hit*/) {}
   // The message that was held never arrives. Refused where there is no message to lose.
   [[nodiscard]] virtual Status lose(const Victim& by, const Hit& hit) {
     return Error{ErrorKind::Refused, hit.point + " of " + by.name + " is a step, not a message"};

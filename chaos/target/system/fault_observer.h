@@ -28,7 +28,7 @@ class FaultObserver {
   virtual void before_witness_ends(const std::string& part) = 0;
   // After every attempt to end a part, successful or not.
   virtual void after_signal() = 0;
-  // A part serves again, or a message was lost.
+  // A part serves again, or a fault of a message is over.
   virtual void recovered() = 0;
 
   // Every message that a tap passed, held or lost.

@@ -25,6 +25,10 @@ class SystemSubject final : public chaos::Subject {
   [[nodiscard]] chaos::Victims& victims() override { return parts_; }
   [[nodiscard]] chaos::Points& points() override { return taps_; }
   [[nodiscard]] chaos::Standing standing() const override;
+  // A part is down, or a fault holds a message.
+  [[nodiscard]] bool is_disturbed() const {
+    return standing().up < standing().all || taps_.holds_for_fault();
+  }
   [[nodiscard]] Duration return_limit() const override { return parts_.return_limit(); }
   [[nodiscard]] Status finish(const chaos::LastSteps& steps, const chaos::Say& say) override;
   void abandon() override;

@@ -27,7 +27,8 @@ TapHolder::Hooks TapPoints::hooks() {
           [this](std::int64_t number, const TapMessage& message) {
             system_.observer->while_held(message, [&] { on_hit(number, message); });
           },
-          [this](std::int64_t, const TapMessage& message) {
+          [this](std::int64_t number, const TapMessage& message) {
+            taken_.erase(number);
             system_.observer->record(message);
             system_.observer->recovered();
             system_.ends->ended(victim_named(message.tap), {Instant{message.at_us}, {}, {}, {}});
@@ -138,7 +139,13 @@ bool TapPoints::kills_server_of(const std::string& tap) const {
   });
 }
 
+void TapPoints::take(const chaos::Victim& /*by*/, const chaos::Hit& hit) {
+  system_.observer->before_fault();
+  taken_.insert(static_cast<std::int64_t>(hit.sequence));
+}
+
 void TapPoints::release(const chaos::Victim& by, const chaos::Hit& hit) {
+  if (taken_.erase(static_cast<std::int64_t>(hit.sequence)) != 0) system_.observer->recovered();
   const auto point = chaos::parse_tap_point(hit.point);
   const bool lost = point && point->answer && kills_server_of(by.name);
   const bool killed = std::ranges::any_of(
@@ -159,7 +166,6 @@ void TapPoints::release_waiting() {
 }
 
 Status TapPoints::lose(const chaos::Victim& by, const chaos::Hit& hit) {
-  system_.observer->before_fault();
   taps_.at(by.name)->lose(static_cast<std::int64_t>(hit.sequence));
   return {};
 }

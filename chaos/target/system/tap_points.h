@@ -24,6 +24,7 @@ class TapPoints final : public chaos::Points, public chaos::Senders {
 
   void arm(const chaos::Victim& by, const chaos::Arm& arm) override;
   void disarm(const chaos::Victim& by, std::uint32_t arm_id) override;
+  void take(const chaos::Victim& by, const chaos::Hit& hit) override;
   void release(const chaos::Victim& by, const chaos::Hit& hit) override;
   [[nodiscard]] Status lose(const chaos::Victim& by, const chaos::Hit& hit) override;
 
@@ -40,6 +41,7 @@ class TapPoints final : public chaos::Points, public chaos::Senders {
   void renew();
   // Lets released messages go on, unless a part is still being killed or paused.
   void release_waiting();
+  [[nodiscard]] bool holds_for_fault() const { return !taken_.empty(); }
   // A tap resumes a guarded process when its lease ends.
   [[nodiscard]] bool can_guard() const { return !taps_.empty(); }
   void guard(const ProcessFacts& process) { taps_.begin()->second->guard(process); }
@@ -72,6 +74,7 @@ class TapPoints final : public chaos::Points, public chaos::Senders {
   PartVictims& parts_;
   std::map<std::string, std::unique_ptr<TapHolder>> taps_;
   std::unique_ptr<SenderTrace> trace_;  // of the message that was held last
+  std::set<std::int64_t> taken_;        // held messages that a fault acts on
   std::set<std::string> untraceable_;   // parts without a local process
   std::set<std::string> started_;       // addresses of taps that no earlier run left
   std::map<std::int64_t, Armed> armed_;

@@ -44,7 +44,7 @@ void BlockHold::allow_orders(std::uint32_t least) {
 
 void BlockHold::look() {
   const Instant now = loop_.now();
-  if (hooks_.part_is_down() && now - last_fault_ < longest_absence_) {
+  if (hooks_.is_disturbed() && now - last_fault_ < longest_absence_) {
     recovered_.reset();
   } else if (!recovered_) {
     recovered_ = now;

@@ -22,7 +22,7 @@ class BlockHold {
     std::function<void()> stop_mining;  // returns when no block is being mined
     std::function<void()> resume_mining;
     std::function<std::int64_t()> height;
-    std::function<bool()> part_is_down;
+    std::function<bool()> is_disturbed;
   };
   // `after_recovery` zero: blocks are never held. A part that is down for longer than
   // `longest_absence` after the last fault is no longer waited for.

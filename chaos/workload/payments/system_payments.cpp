@@ -127,12 +127,11 @@ void SystemPayments::watch_orders() {
   Duration recovery_delay{};  // the longest that the run itself waits before it restores a part
   for (const chaos::FaultRule& rule : experiment_.faults)
     recovery_delay = std::max(recovery_delay, milliseconds(rule.recover.after_ms));
-  const auto part_is_down = [this] { return system_.standing().up < system_.standing().all; };
   hold_.emplace(loop_, seconds(plan_.chain.hold_blocks_s),
                 recovery_delay + system_.return_limit() + kPartEndLimit,
                 BlockHold::Hooks{[this] { chain_->hold(kSeenLimit, renew_taps_); },
                                  [this] { chain_->resume(); }, [this] { return chain_->height(); },
-                                 part_is_down});
+                                 [this] { return system_.is_disturbed(); }});
   orders_.emplace(
       plan_, OpenOrders::View{[this] { return loop_.now(); },
                               [this](Instant since) { return hold_->held_since(since); },
