@@ -145,6 +145,8 @@ void set_headers(Options& options, Transfer& transfer) {
 void set_request(Options& options, Transfer& transfer) {
   const CurlRequest& request = transfer.request;
   options.set(CURLOPT_URL, request.url.c_str());
+  if (!request.unix_socket.empty())
+    options.set(CURLOPT_UNIX_SOCKET_PATH, request.unix_socket.c_str());
   if (request.method == "HEAD") {
     options.set(CURLOPT_NOBODY, 1L);
   } else if (request.method != "GET" || !request.body.empty()) {

@@ -34,7 +34,8 @@ struct CurlRequest {
   chaos::TlsFiles tls = {};
   Duration timeout = seconds(10);  // from the call to the last byte of the response
   std::size_t max_response_bytes = kMaxCurlResponseBytes;
-  bool own_connection = false;  // opened for this request and closed after it
+  bool own_connection = false;   // opened for this request and closed after it
+  std::string unix_socket = {};  // connect to this path, whatever host the URL names
 };
 
 class CurlClient {

@@ -22,6 +22,7 @@
 #include <unistd.h>
 
 #include "common/runtime/clock.h"
+#include "common/runtime/descriptor.h"
 
 namespace roulette::chaos {
 namespace {
@@ -99,7 +100,7 @@ void append(std::string& to, const Header& header) {
 
 struct Child {
   pid_t pid = -1;
-  int fd = -1;
+  runtime::Descriptor fd;
   std::string buffer;
   bool busy = false;
   std::uint64_t piece = 0;
@@ -140,23 +141,17 @@ class FanOut {
   Status start() {
     int ends[2];
     if (pipe2(ends, O_CLOEXEC) != 0) return system_error("pipe");
+    Child child;
+    child.fd = runtime::Descriptor(ends[0]);
+    const runtime::Descriptor childs_end(ends[1]);
     const pid_t parent = getpid();
-    const pid_t pid = fork();
-    if (pid < 0) {
-      const Error error = system_error("fork");
-      close(ends[0]);
-      close(ends[1]);
-      return error;
-    }
-    if (pid == 0) {
+    child.pid = fork();
+    if (child.pid < 0) return system_error("fork");
+    if (child.pid == 0) {
       become_child(parent);
       close(ends[0]);
       child_loop(*board_, plan_, hooks_, ends[1]);
     }
-    close(ends[1]);
-    Child child;
-    child.pid = pid;
-    child.fd = ends[0];
     children_.push_back(std::move(child));
     return {};
   }
@@ -168,14 +163,13 @@ class FanOut {
       }
     }
     child.pid = -1;
-    if (child.fd >= 0) close(child.fd);
-    child.fd = -1;
+    child.fd = runtime::Descriptor();
     return status;
   }
 
   Status turn() {
     std::vector<pollfd> fds;
-    for (const Child& child : children_) fds.push_back({child.fd, POLLIN, 0});
+    for (const Child& child : children_) fds.push_back({child.fd.get(), POLLIN, 0});
     const int ready = poll(fds.data(), fds.size(), kTickMs);
     if (ready < 0 && errno != EINTR) return system_error("poll");
     // Short pieces' results are read several at a time: each wake-up takes a worker's core.
@@ -206,7 +200,7 @@ class FanOut {
   // False at the end of the child's pipe.
   bool read_some(Child& child) {
     char bytes[65536];
-    const ssize_t n = ::read(child.fd, bytes, sizeof bytes);
+    const ssize_t n = ::read(child.fd.get(), bytes, sizeof bytes);
     if (n < 0) return errno == EINTR || errno == EAGAIN;
     if (n == 0) return false;
     child.buffer.append(bytes, static_cast<std::size_t>(n));

@@ -2,9 +2,13 @@
 #include "chaos/http/curl_client.h"
 
 #include <cstdlib>
+#include <thread>
 
+#include <poll.h>
 #include <catch2/catch.hpp>
 
+#include "chaos/tap/tap_address.h"
+#include "common/runtime/environment.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_server.h"
 #include "tests/unit/scripted_server.h"
@@ -41,6 +45,27 @@ TEST_CASE("libcurl: 1xx responses are skipped, and each call gets its own final 
     CHECK(response->status == 200);
     CHECK(response->headers == runtime::HttpFields{{"content-length", "1"}});
   }
+}
+
+TEST_CASE("libcurl: a request goes to a Unix socket where one is named") {
+  const std::string path = runtime::temporary_folder() / ("curl-" + std::to_string(::getpid()));
+  const CurlRequest request{.url = "http://localhost/list", .unix_socket = path};
+  CHECK(CurlClient::not_sent(curl_fetch(request).error()));
+  const runtime::Descriptor listener = bound_socket(unix_address(path).value());
+  REQUIRE(::listen(listener.get(), 1) == 0);
+  std::thread server([&listener] {
+    pollfd waiting{listener.get(), POLLIN, 0};
+    if (::poll(&waiting, 1, 20'000) != 1) return;
+    const runtime::Descriptor client(::accept(listener.get(), nullptr, nullptr));
+    std::string head;
+    for (char c = 0; !head.ends_with("\r\n\r\n") && ::recv(client.get(), &c, 1, 0) == 1;) head += c;
+    const std::string reply = ScriptedServer::response(200, head.substr(0, head.find(" HTTP")));
+    ::send(client.get(), reply.data(), reply.size(), MSG_NOSIGNAL);
+  });
+  const std::string body = body_or_error(curl_fetch(request));
+  server.join();
+  ::unlink(path.c_str());
+  CHECK(body == "GET /list");
 }
 
 TEST_CASE("libcurl: a request is not sent again when its reused connection closes") {

@@ -10,12 +10,19 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <utility>
 
-#include "chaos/fault/power/descriptor.h"
+#include <sys/types.h>
+
 #include "chaos/fault/power/unsynced_file.h"
 #include "common/base/result.h"
 
 namespace roulette::chaos::power {
+
+using runtime::Descriptor;
+
+// Unique only while the file has a name or is open: an inode's number is reused afterwards.
+using FileId = std::pair<dev_t, ino_t>;
 
 class DurableNames {
  public:

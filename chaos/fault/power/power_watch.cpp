@@ -6,7 +6,6 @@
 #include "chaos/fault/power/power_watch.h"
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
@@ -30,7 +29,6 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#include "chaos/fault/power/descriptor.h"
 #include "chaos/fault/power/durable_names.h"
 #include "chaos/fault/power/unsynced_file.h"
 #include "common/base/assert.h"
@@ -115,7 +113,7 @@ struct PowerWatch::State {
 
   std::mutex mutex;  // of everything below
   DiskTurn turn = 1;
-  std::map<FileId, std::unique_ptr<UnsyncedFile>> files;  // with unsynced changes
+  std::map<FileId, UnsyncedFile> files;  // with unsynced changes
   DurableNames names{[this](const std::string& path) { return in_scope(path); }};
   std::map<FileId, Other> others;
   std::map<ino_t, Descriptor> read_only_mappings;  // shared ones, of files opened for writing
@@ -188,9 +186,8 @@ struct PowerWatch::State {
   // ---- which files ----
 
   static std::string path_of(const Descriptor& fd) {
-    std::array<char, 4096> path{};
-    const ssize_t length = readlink(fd.link().c_str(), path.data(), path.size());
-    return length <= 0 ? "" : std::string(path.data(), static_cast<std::size_t>(length));
+    std::error_code unreadable;
+    return std::filesystem::read_symlink(fd.link(), unreadable);
   }
 
   // SQLite makes a database's shared memory anew when nobody has it open, whatever it holds.
@@ -225,8 +222,7 @@ struct PowerWatch::State {
 
   // Null for a file that no power loss touches.
   UnsyncedFile* followed(const Target& target) {
-    if (const auto found = files.find(target.id()); found != files.end())
-      return found->second.get();
+    if (const auto found = files.find(target.id()); found != files.end()) return &found->second;
     if (others.contains(target.id())) return nullptr;
     const std::string path = path_of(target.fd);
     if (!in_scope(path)) return nullptr;
@@ -236,8 +232,7 @@ struct PowerWatch::State {
       doubt(path + ": " + strerror(errno));
       return nullptr;
     }
-    auto file = std::make_unique<UnsyncedFile>(own.release());
-    return files.emplace(target.id(), std::move(file)).first->second.get();
+    return &files.try_emplace(target.id(), own.release()).first->second;
   }
 
   // ---- what a call changes ----
@@ -356,7 +351,7 @@ struct PowerWatch::State {
     file.count(change.length);
     if (!kept) return kept;
     std::uint64_t sum = 0;
-    for (const auto& [id, each] : files) sum += each->kept_bytes();
+    for (const auto& [id, each] : files) sum += each.kept_bytes();
     if (sum <= kMostKeptBytes) return {};
     return Error{ErrorKind::Refused, "more was overwritten without a sync than is kept"};
   }
@@ -466,7 +461,7 @@ struct PowerWatch::State {
       }
       began = ++turn;
       for (auto& [each, file] : files)
-        if (covers(each)) file->sync_begins();
+        if (covers(each)) file.sync_begins();
       if (call == SYS_sync || call == SYS_syncfs)
         listings = list_names(scope.folder, true);
       else if (S_ISDIR(facts.st_mode))
@@ -478,8 +473,8 @@ struct PowerWatch::State {
     ++seen.syncs_seen;
     if (result != 0) return result;
     for (auto& [each, file] : files)
-      if (covers(each)) file->synced(began);
-    std::erase_if(files, [](const auto& entry) { return entry.second->clean(); });
+      if (covers(each)) file.synced(began);
+    std::erase_if(files, [](const auto& entry) { return entry.second.clean(); });
     std::erase_if(others, [&](const auto& one) { return covers(one.first) && !one.second.mapped; });
     std::erase_if(listings, [&](const auto& listing) { return !covers(listing.first); });
     names.synced(std::move(listings));
@@ -569,7 +564,7 @@ struct PowerWatch::State {
     doubt_others();
     PowerLoss out = std::exchange(seen, {});
     for (auto& [id, file] : files) {
-      const auto lost = file->take_back();
+      const auto lost = file.take_back();
       if (!lost && out.doubt.empty()) out.doubt = lost.error().message;
       if (!lost || lost->writes == 0) continue;
       ++out.files;

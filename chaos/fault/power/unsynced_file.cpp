@@ -33,14 +33,10 @@ bool whole(Call call, int fd, std::uint8_t* bytes, std::size_t size, std::uint64
 
 }  // namespace
 
-UnsyncedFile::~UnsyncedFile() {
-  close(fd_);
-}
-
 // Also notices that the file was cut since the last look, whoever did it.
 Result<std::uint64_t> UnsyncedFile::length_now() {
   struct stat facts {};
-  if (fstat(fd_, &facts) != 0) return io("fstat");
+  if (fstat(fd_.get(), &facts) != 0) return io("fstat");
   const auto length = static_cast<std::uint64_t>(facts.st_size);
   for (Changes& changes : changes_) changes.length = std::min(changes.length, length);
   return length;
@@ -60,7 +56,8 @@ Result<UnsyncedFile::Changes*> UnsyncedFile::current(DiskTurn now) {
 
 Status UnsyncedFile::keep(Changes& changes, std::uint64_t from, std::uint64_t to) {
   Bytes old(to - from);
-  if (!whole(pread, fd_, old.data(), old.size(), from)) return io("reading what is overwritten");
+  if (!whole(pread, fd_.get(), old.data(), old.size(), from))
+    return io("reading what is overwritten");
   changes.kept += old.size();
   changes.before.emplace(from, std::move(old));
   return {};
@@ -119,14 +116,14 @@ Result<UnsyncedFile::Lost> UnsyncedFile::take_back() {
   if (const Result<std::uint64_t> length = length_now(); !length) return length.error();
   Lost lost;
   struct stat facts {};
-  if (fstat(fd_, &facts) != 0) return io("fstat");
+  if (fstat(fd_.get(), &facts) != 0) return io("fstat");
   for (auto changes = changes_.rbegin(); changes != changes_.rend(); ++changes) {
     for (auto& [offset, bytes] : changes->before) {
       const std::uint64_t end = std::min(changes->length, offset + bytes.size());
-      if (offset < end && !whole(pwrite, fd_, bytes.data(), end - offset, offset))
+      if (offset < end && !whole(pwrite, fd_.get(), bytes.data(), end - offset, offset))
         return io("putting old bytes back");
     }
-    if (ftruncate(fd_, static_cast<off_t>(changes->length)) != 0) return io("ftruncate");
+    if (ftruncate(fd_.get(), static_cast<off_t>(changes->length)) != 0) return io("ftruncate");
     lost.writes += changes->written.writes;
     lost.bytes += changes->written.bytes;
   }

@@ -12,6 +12,7 @@
 
 #include "common/base/bytes.h"
 #include "common/base/result.h"
+#include "common/runtime/descriptor.h"
 
 namespace roulette::chaos {
 
@@ -26,9 +27,6 @@ class UnsyncedFile {
 
   // A descriptor of its own, readable and writable.
   explicit UnsyncedFile(int fd) : fd_(fd) {}
-  ~UnsyncedFile();
-  UnsyncedFile(const UnsyncedFile&) = delete;
-  UnsyncedFile& operator=(const UnsyncedFile&) = delete;
 
   // To be called before the change. `length` may say too much, never too little.
   [[nodiscard]] Status before_write(DiskTurn now, std::uint64_t offset, std::uint64_t length);
@@ -60,7 +58,7 @@ class UnsyncedFile {
   [[nodiscard]] Result<Changes*> current(DiskTurn now);
   [[nodiscard]] Status keep(Changes& changes, std::uint64_t from, std::uint64_t to);
 
-  int fd_;
+  runtime::Descriptor fd_;
   bool changes_end_ = false;
   std::vector<Changes> changes_;  // oldest first
 };
