@@ -92,6 +92,7 @@ Result<int> explain_command(const ExplainOptions& options) {
   }
   json out{{"verdict", check::verdict_name(verdict->verdict)},
            {"rules", verdict->rules},
+           {"summary", verdict->summary},
            {"headline", verdict->headline},
            {"reasons", json::array()},
            {"violation", violation},

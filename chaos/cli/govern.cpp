@@ -249,9 +249,7 @@ Result<int> govern_plan_command(const GovernOptions& options) {
   json facts = std::move(drawn).value();
   facts["from"] = *from;
   facts["until"] = *until;
-  const auto entry =
-      govern::write_entry(*seat, govern::acts::kPlanned,
-                          [&](const govern::Standing&) -> Result<json> { return facts; });
+  const auto entry = govern::write_entry(*seat, govern::acts::kPlanned, govern::fixed_facts(facts));
   if (!entry) return entry.error();
   print_plan(entry->entry.number, facts);
   std::cout << "  approve it: roulette govern approve " << entry->entry.number << "\n";
@@ -312,12 +310,10 @@ Result<int> govern_note_command(const GovernOptions& options) {
   if (!seat) return seat.error();
   const auto file = runtime::read_whole_file(options.file, kMostNotedBytes);
   if (!file) return Error{ErrorKind::Usage, file.error().message};
-  const auto entry =
-      govern::write_entry(*seat, options.act, [&](const govern::Standing&) -> Result<json> {
-        return json{{"file", fs::path(options.file).filename().string()},
-                    {"sha256", to_hex(crypto::sha256(*file))},
-                    {"reason", options.reason}};
-      });
+  const json facts{{"file", fs::path(options.file).filename().string()},
+                   {"sha256", to_hex(crypto::sha256(*file))},
+                   {"reason", options.reason}};
+  const auto entry = govern::write_entry(*seat, options.act, govern::fixed_facts(facts));
   if (!entry) return entry.error();
   std::cout << words_of(entry->entry) << "\n";
   return kExitPass;

@@ -2,22 +2,16 @@
 #include "chaos/discover/discovered_draft.h"
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 #include <filesystem>
 #include <map>
 #include <sstream>
 
-#include <sys/socket.h>
-#include <sys/time.h>
-#include <sys/un.h>
-
 #include <nlohmann/json.hpp>
 
 #include "chaos/discover/running_here.h"
+#include "chaos/http/curl_client.h"
 #include "chaos/process/program_answer.h"
 #include "common/base/strings.h"
-#include "common/runtime/descriptor.h"
 #include "common/runtime/environment.h"
 
 namespace roulette::chaos {
@@ -28,46 +22,17 @@ using nlohmann::json;
 
 constexpr std::size_t kMostUnits = 200;
 constexpr std::size_t kMaxAnswer = 8 << 20;
-constexpr int kPatienceS = 10;
-// HTTP/1.0: the answer ends with the connection, in one piece.
-constexpr std::string_view kQuestion = "GET /containers/json HTTP/1.0\r\nHost: localhost\r\n\r\n";
-
-Result<std::string> ask(const std::string& socket) {
-  const auto failed = [&] {
-    return Error{ErrorKind::Preflight, socket + ": " + ::strerror(errno)};
-  };
-  sockaddr_un at{};
-  at.sun_family = AF_UNIX;
-  if (socket.size() >= sizeof at.sun_path)
-    return Error{ErrorKind::Usage, socket + ": longer than a socket's path may be"};
-  socket.copy(static_cast<char*>(at.sun_path), socket.size());
-  const runtime::Descriptor engine(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  if (!engine) return failed();
-  const timeval patience{kPatienceS, 0};
-  ::setsockopt(engine.get(), SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
-  std::string out, block(64 << 10, '\0');
-  ssize_t got = -1;
-  if (::connect(engine.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0 &&
-      ::send(engine.get(), kQuestion.data(), kQuestion.size(), MSG_NOSIGNAL) ==
-          static_cast<ssize_t>(kQuestion.size())) {
-    while (out.size() < kMaxAnswer &&
-           (got = ::recv(engine.get(), block.data(), block.size(), 0)) > 0)
-      out.append(block, 0, static_cast<std::size_t>(got));
-  }
-  if (got < 0) return failed();
-  return out;
-}
 
 // Container id -> name, by the Docker Engine API, which Podman serves too.
 Result<std::map<std::string, std::string>> container_names(const std::string& socket) {
-  const Result<std::string> answer = ask(socket);
-  if (!answer) return answer.error();
-  const std::size_t body = answer->find("\r\n\r\n");
-  const json found =
-      json::parse(body == std::string::npos ? "" : answer->substr(body + 4), nullptr, false);
+  const auto answer = system::curl_fetch({.url = "http://localhost/containers/json",
+                                          .max_response_bytes = kMaxAnswer,
+                                          .unix_socket = socket});
+  if (!answer) return answer.error().with_context(socket);
+  const json found = json::parse(answer->body, nullptr, false);
   if (!found.is_array())
     return Error{ErrorKind::Preflight,
-                 socket + " does not list containers: " + answer->substr(0, answer->find('\r'))};
+                 socket + " does not list containers: HTTP " + std::to_string(answer->status)};
   std::map<std::string, std::string> out;
   for (const json& one : found) {
     if (!one.is_object()) continue;
