@@ -6,10 +6,6 @@
 #pragma once
 
 #include <cstdint>
-#include <set>
-#include <string>
-
-#include <nlohmann/json_fwd.hpp>
 
 namespace roulette::govern {
 
@@ -17,9 +13,5 @@ namespace roulette::govern {
 inline constexpr char kSearch[] = "search";
 // Seeds above the plan's own; a search of twenty steps uses some ten.
 inline constexpr std::uint64_t kMostSearchRuns = 100;
-
-// Why this run is none of the search; empty when it is.
-[[nodiscard]] std::string search_defect(const nlohmann::json& plan, const nlohmann::json& deed,
-                                        const std::set<std::uint64_t>& used_seeds);
 
 }  // namespace roulette::govern

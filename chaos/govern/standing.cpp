@@ -1,9 +1,11 @@
 // See standing.h.
 #include "chaos/govern/standing.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "chaos/govern/acts.h"
+#include "chaos/govern/people_change.h"
 #include "chaos/govern/search_plan.h"
 #include "common/base/json_text.h"
 
@@ -29,6 +31,28 @@ constexpr std::pair<const char*, const char*> kDeed[] = {
 
 std::string number(std::uint64_t value) {
   return std::to_string(value);
+}
+
+// Why this run is not part of the search; empty when it is.
+std::string search_defect(const json& plan, const json& deed,
+                          const std::set<std::uint64_t>& used_seeds) {
+  for (const char* key : {"kind", "duration_s", "place"})
+    if (deed.at(key) != plan.at(key)) return std::string("is of another ") + key;
+  const json& steps = plan.at(kSearch);
+  if (std::none_of(steps.begin(), steps.end(), [&](const json& step) {
+        return step.at("experiment") == deed.at("experiment");
+      }))
+    return "has no such step: whatever was changed needs a new plan";
+  for (const auto& [group, most] : deed.at("blast_radius").items()) {
+    const auto allowed = plan.at("blast_radius").find(group);
+    if (allowed == plan.at("blast_radius").end() || most > *allowed)
+      return "lets fewer of " + group + " be down at once";
+  }
+  const std::uint64_t first = plan.at("seed"), seed = deed.at("seed");
+  if (seed <= first || seed - first > kMostSearchRuns)
+    return "allows the " + std::to_string(kMostSearchRuns) + " seeds above its own";
+  if (used_seeds.contains(seed)) return "was run with this seed before";
+  return "";
 }
 
 }  // namespace
@@ -211,6 +235,75 @@ Status Standing::release(const Entry& entry) {
     return refused("nobody knows who engaged the lever, so an approver releases it");
   lever_.reset();
   return {};
+}
+
+// ---- the people, and how they change ----
+
+Status Standing::found(const Entry& entry) {
+  if (entry.number != 1 || entry.act != acts::kFounded)
+    return refused("the first entry, and no other, names the people");
+  const json people_there = entry.facts.value("people", json());
+  const Result<People> people = read_people(people_there);
+  if (!people) return people.error();
+  if (people->by_name(entry.who) == nullptr) return refused(entry.who + " is none of the people");
+  people_ = *people;
+  last_at_ = entry.at;
+  return {};
+}
+
+std::optional<Signer> Standing::signer(const crypto::Ed25519PublicKey& key) const {
+  if (const Person* person = people_.by_key(key)) return Signer{person->name, 0};
+  for (const auto& [number, order] : orders_)
+    if (order.key == key) return Signer{order.by, number};
+  return std::nullopt;
+}
+
+const crypto::Ed25519PublicKey* Standing::key_for(const std::string& who, const json& facts) const {
+  if (facts.contains(kOrder)) {
+    const auto order = orders_.find(unsigned_member(facts, kOrder));
+    return order == orders_.end() ? nullptr : &order->second.key;
+  }
+  const Person* person = people_.by_name(who);
+  return person == nullptr ? nullptr : &person->key;
+}
+
+Status Standing::propose(const Entry& entry) {
+  const Result<People> next = read_people(entry.facts.at("people"));
+  if (!next) return next.error();
+  if (people_json(*next) == people_json(people_)) return refused("these are the people already");
+  for (const auto& [number, order] : orders_)
+    if (next->by_key(order.key) != nullptr)
+      return refused("a key of order " + std::to_string(number));
+  proposals_[entry.number] = {*next, entry.who, entry.hash, {entry.who}};
+  return {};
+}
+
+Status Standing::agree(const Entry& entry) {
+  const json& which = entry.facts.at("proposal");
+  const auto found =
+      which.is_number_unsigned() ? proposals_.find(which.get<std::uint64_t>()) : proposals_.end();
+  if (found == proposals_.end())
+    return refused("there is no open proposal " + which.dump() +
+                   ": a change that came into force ends the others");
+  Proposal& proposal = found->second;
+  if (entry.facts.at("proposal_hash") != to_hex(proposal.hash))
+    return refused("the hash is not that of proposal " + which.dump());
+  if (!proposal.signers.insert(entry.who).second)
+    return refused(entry.who + " has signed proposal " + which.dump() + " already");
+  if (change_lacks(people_, proposal.people, proposal.signers).empty())
+    put_in_force(People(proposal.people));
+  return {};
+}
+
+// What somebody allowed who may no longer, or not with this key, is allowed no more.
+void Standing::put_in_force(const People& next) {
+  const std::set<std::string> changed = changed_people(people_, next);
+  for (auto& [number, plan] : plans_)
+    if (plan.run == 0 || plan.facts.contains(kSearch))
+      std::erase_if(plan.approvers, [&](const std::string& who) { return changed.contains(who); });
+  for (auto& [number, order] : orders_) order.used = order.used || changed.contains(order.by);
+  people_ = next;
+  proposals_.clear();
 }
 
 }  // namespace roulette::govern
