@@ -75,6 +75,7 @@ Status Console::read_page() {
     const std::string name = at->path().filename().string();
     page_[name == "index.html" ? "/" : "/" + name] = {type, {content->begin(), content->end()}};
   }
+  page_["/openapi.json"] = {"application/json", openapi_document()};
   if (page_.contains("/")) return {};
   return Error{
       ErrorKind::Preflight,

@@ -17,8 +17,6 @@ using runtime::HttpRequest;
 using runtime::HttpResponder;
 using runtime::HttpResponse;
 
-constexpr std::uint32_t kMostSeconds = 7 * 86400;
-
 // RFC 8187: of any name.
 std::string percent_encoded(std::string_view text) {
   std::string out;
@@ -44,7 +42,7 @@ Result<RunOrder> order_of(const ExperimentFile& file, const Json& wanted) {
       if (!seed) return seed.error().with_context("seed");
       order.seed = *seed;
     } else if (name == "duration_s") {
-      const auto duration = read_whole_number<std::uint32_t>(text, 1, kMostSeconds);
+      const auto duration = read_whole_number<std::uint32_t>(text, 1, kMaxDurationS);
       if (!duration) return duration.error().with_context("duration_s");
       order.duration_s = *duration;
     } else {

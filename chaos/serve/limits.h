@@ -60,6 +60,7 @@ inline constexpr std::size_t kMaxSessions = 64;
 inline constexpr Duration kLinkLives = seconds(600);
 
 // Work.
+inline constexpr std::uint32_t kMaxDurationS = 7 * 86400;
 inline constexpr std::size_t kMaxExperimentsListed = 500;
 inline constexpr std::size_t kMaxJobsWaiting = 50;
 inline constexpr std::size_t kMaxJobsRemembered = 200;

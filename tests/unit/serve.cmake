@@ -2,8 +2,6 @@
 roulette_test(NAME test_serve TIER unit
   SOURCES serve_records_test.cpp serve_picture_test.cpp serve_door_test.cpp serve_health_test.cpp
   LINK roulette_chaos_serve roulette_chaos_cluster)
-target_compile_definitions(test_serve PRIVATE
-  ROULETTE_LIVE_PAGE="${CMAKE_SOURCE_DIR}/chaos/serve/web")
 
 find_program(ROULETTE_NODE node)
 function(page_test name file)

@@ -103,7 +103,7 @@ TEST_CASE("a token's file is made for its owner alone, and one that others can r
 }
 
 TEST_CASE("openapi.json of the live page and its server name the same operations") {
-  const auto described = nlohmann::json::parse(std::ifstream(ROULETTE_LIVE_PAGE "/openapi.json"));
+  const auto described = nlohmann::json::parse(openapi_document());
   std::set<std::string> there, served;
   for (const auto& [path, operations] : described.at("paths").items())
     for (const auto& [method, operation] : operations.items()) {

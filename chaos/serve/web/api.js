@@ -11,8 +11,7 @@ main.append(element("p", {}, document_.info.description));
 for (const [path, operations] of Object.entries(document_.paths)) {
   for (const [method, operation] of Object.entries(operations)) {
     if (method === "parameters") continue;
-    const parameters =
-        [...(operations.parameters ?? []), ...(operation.parameters ?? [])].map(named);
+    const parameters = [...(operations.parameters ?? []), ...(operation.parameters ?? [])];
     const name = `${method.toUpperCase()} ${path}`;
     main.append(element(
         "section", {class: "card"}, element("h2", {}, element("code", {}, name)),
@@ -25,6 +24,6 @@ for (const [path, operations] of Object.entries(document_.paths)) {
         table(
             `Responses to ${name}`, ["Status", "Meaning"],
             Object.entries(operation.responses)
-                .map(([status, one]) => [status, one.description ?? named(one).description]))));
+                .map(([status, one]) => [status, named(one).description]))));
   }
 }
