@@ -19,8 +19,7 @@ struct RecordedRun {
   std::string experiment, history;  // SHA-256 of these files, hex
   std::string schedule;             // its hash
   std::uint64_t seed = 0, duration_s = 0;
-  bool system = false;
-  std::string approval_scope = system ? "system" : "cluster";  // of its experiment (outline.h)
+  std::string approval_scope;  // of its experiment (outline.h)
 };
 
 struct AuditedRun {

@@ -122,8 +122,10 @@ class Serve(unittest.TestCase):
         with Server(runs) as server:
             run = start(server)
             server.json("POST", "/v1/jobs", {"experiment": "own/mine.yaml"}, 202)
-            away, late, last = set(), [], None
+            away, due, late, last = set(), set(), [], None
             for last in server.watch(run):
+                if last["schedule"] and last["schedule"]["next"]:
+                    due.add(last["schedule"]["next"]["due_ms"])
                 for one in last["processes"]:
                     known = (one["name"], one["since_ms"])
                     if last["state"] == "live" and one["standing"] == "away" and known not in away:
@@ -132,6 +134,7 @@ class Serve(unittest.TestCase):
             self.assertEqual(last["state"], "finished")
             self.assertGreater(len(away), 5, "deaths were seen while they lasted")
             print(f"a death was told after {sorted(late)} ms")
+            self.assertGreater(len(due), 1, "the next fault moves on")
             self.assertGreater(len(last["planned_absences"]), 5)
             verdict = server.json("GET", f"/v1/runs/{run}/verdict")
             explained = server.json("GET", f"/v1/runs/{run}/explanation")
