@@ -13,6 +13,17 @@ namespace {
 constexpr std::size_t kSeenRequests = 64;
 constexpr std::size_t kSeenNonces = 64;
 
+// The target, if it is to be among them, and the lowest others, up to the threshold; ascending.
+std::vector<std::uint16_t> members_for(const Shape& shape, std::uint16_t target, bool with_target) {
+  std::vector<std::uint16_t> members;
+  if (with_target) members.push_back(target);
+  for (std::uint16_t i = 0; i < shape.signers; ++i) {
+    if (i != target && members.size() < shape.threshold) members.push_back(i);
+  }
+  std::sort(members.begin(), members.end());
+  return members;
+}
+
 }  // namespace
 
 void Eavesdropper::hear(ProcessName coordinator, ProcessName from, const wire::Message& message) {
@@ -49,15 +60,10 @@ BootId Eavesdropper::life_heard(std::uint16_t coordinator, std::uint16_t signer)
 
 bool Eavesdropper::renew_nonces(wire::SignRequest& request, std::uint16_t target,
                                 std::uint16_t whose) {
-  std::vector<std::uint16_t> members{target};
-  for (std::uint16_t i = 0; i < options_.shape.signers; ++i) {
-    if (i != target && members.size() < options_.shape.threshold) members.push_back(i);
-  }
-  std::sort(members.begin(), members.end());
   request.signers.clear();
   request.group = wallets_.of(seats_.signers[target].share_epoch).group->id();
   const std::size_t nonces = scheme_.facts().nonces_for(request.prevouts.size());
-  for (const std::uint16_t member : members) {
+  for (const std::uint16_t member : members_for(options_.shape, target, true)) {
     Nonces& heard = nonces_[{whose, member}];
     if (heard.fresh.size() < nonces) return false;
     const auto end = heard.fresh.end();
@@ -70,14 +76,9 @@ bool Eavesdropper::renew_nonces(wire::SignRequest& request, std::uint16_t target
 
 bool Eavesdropper::give_session(std::uint16_t whose, CoordinatorLie as, SignerId target,
                                 wire::SignRequest& request) const {
-  std::vector<std::uint16_t> members;
-  const bool with_target = as != CoordinatorLie::NotAmongSigners;
-  if (with_target) members.push_back(target.value());
-  for (std::uint16_t i = 0; i < options_.shape.signers; ++i) {
-    if (i != target.value() && members.size() < options_.shape.threshold) members.push_back(i);
-  }
+  const auto members =
+      members_for(options_.shape, target.value(), as != CoordinatorLie::NotAmongSigners);
   if (members.size() < options_.shape.threshold) return false;
-  std::sort(members.begin(), members.end());
   request.signers.clear();
   request.group = wallets_.of(seats_.signers[target.value()].share_epoch).group->id();
   const std::size_t nonces = scheme_.facts().nonces_for(request.prevouts.size());

@@ -3,7 +3,6 @@
 // Invariant: nothing here repairs or skips: a record that is missing is a violation.
 #include "chaos/sim/judge.h"
 
-#include "common/bitcoin/sighash.h"
 #include "signer/core/founding.h"
 
 namespace roulette::sim {
@@ -392,66 +391,49 @@ void reservations(const Records& records, Violations& out) {
 // 4), so no message has more open sessions than signers; and who was blamed in one is asked no more
 // in that life of its.
 void sessions(const Records& records, Violations& out) {
-  using Asked = std::map<std::pair<WithdrawalId, SignerId>, Hash32>;
   struct Opened {
     WithdrawalId of;
     std::set<SignerId> members;  // still in the life in which they were asked
   };
-  struct Blames {
-    std::map<Hash32, Opened> of;  // by session
-    std::set<std::pair<WithdrawalId, SignerId>> who;
-    void blame(const coordinator::Blamed& told) {
-      const Opened& session = of[told.session_digest];
-      if (session.members.contains(told.signer)) who.insert({session.of, told.signer});
-    }
+  struct Life {
+    std::map<std::pair<WithdrawalId, SignerId>, Hash32> asked;
+    std::map<Hash32, Opened> sessions;
+    std::set<std::pair<WithdrawalId, SignerId>> blamed;
   };
-  std::map<std::pair<CoordinatorId, std::uint64_t>, std::pair<Asked, Blames>> lives;
-  struct Visit {
-    Asked& asked;
-    Blames& blames;
-    CoordinatorId who;
-    Violations& out;
-    void wrong(SignerId signer, const char* why) const {
-      out.push_back({"limits-respected", "coordinator-" + std::to_string(who.value()) +
+  std::map<std::pair<CoordinatorId, std::uint64_t>, Life> lives;
+  for (const CoordinatorNote& note : records.notes) {
+    Life& life = lives[{note.coordinator, note.life}];
+    const auto wrong = [&](SignerId signer, const char* why) {
+      out.push_back({"limits-respected", "coordinator-" + std::to_string(note.coordinator.value()) +
                                              " asks signer-" + std::to_string(signer.value()) +
                                              " again " + why});
-    }
-    void answered(const Hash32& digest, SignerId from) const {
-      std::erase_if(asked, [&](const auto& entry) {
-        return entry.first.second == from && entry.second == digest;
-      });
-    }
-    void operator()(const SignerGone& gone) const {
-      std::erase_if(asked, [&](const auto& e) { return e.first.second == gone.signer; });
-    }
-    void operator()(const SignerReborn& reborn) const {
-      std::erase_if(blames.who, [&](const auto& e) { return e.second == reborn.signer; });
-      for (auto& [digest, session] : blames.of) session.members.erase(reborn.signer);
-    }
-    void operator()(const SignaturesHeard&) const {}
-    void operator()(const coordinator::Fact& fact) const {
-      if (const auto* share = std::get_if<coordinator::ShareReceived>(&fact))
-        answered(share->session_digest, share->signer);
-      if (const auto* refusal = std::get_if<coordinator::SignerRefused>(&fact))
-        answered(refusal->session_digest, refusal->signer);
-      const auto* blamed = std::get_if<coordinator::Blamed>(&fact);
-      if (blamed != nullptr)
-        blames.blame(*blamed);
-      const auto* opened = std::get_if<coordinator::SessionOpened>(&fact);
-      if (opened == nullptr) return;
-      blames.of[opened->session_digest] = {opened->withdrawal_id,
-                                           {opened->signers.begin(), opened->signers.end()}};
+    };
+    const auto answered = [&life](const Hash32& digest, SignerId from) {
+      std::erase_if(life.asked,
+                    [&](const auto& e) { return e.first.second == from && e.second == digest; });
+    };
+    if (const auto* gone = std::get_if<SignerGone>(&note.what)) {
+      std::erase_if(life.asked, [&](const auto& e) { return e.first.second == gone->signer; });
+    } else if (const auto* reborn = std::get_if<SignerReborn>(&note.what)) {
+      std::erase_if(life.blamed, [&](const auto& e) { return e.second == reborn->signer; });
+      for (auto& [digest, session] : life.sessions) session.members.erase(reborn->signer);
+    } else if (const auto* share = note.fact<coordinator::ShareReceived>()) {
+      answered(share->session_digest, share->signer);
+    } else if (const auto* refusal = note.fact<coordinator::SignerRefused>()) {
+      answered(refusal->session_digest, refusal->signer);
+    } else if (const auto* blame = note.fact<coordinator::Blamed>()) {
+      const Opened& session = life.sessions[blame->session_digest];
+      if (session.members.contains(blame->signer)) life.blamed.insert({session.of, blame->signer});
+    } else if (const auto* opened = note.fact<coordinator::SessionOpened>()) {
+      life.sessions[opened->session_digest] = {opened->withdrawal_id,
+                                               {opened->signers.begin(), opened->signers.end()}};
       for (const SignerId signer : opened->signers) {
         const std::pair of(opened->withdrawal_id, signer);
-        if (!asked.emplace(of, opened->session_digest).second)
+        if (!life.asked.emplace(of, opened->session_digest).second)
           wrong(signer, "before it answered");
-        if (blames.who.contains(of)) wrong(signer, "whom it blamed");
+        if (life.blamed.contains(of)) wrong(signer, "whom it blamed");
       }
     }
-  };
-  for (const CoordinatorNote& note : records.notes) {
-    auto& [asked, blames] = lives[{note.coordinator, note.life}];
-    std::visit(Visit{asked, blames, note.coordinator, out}, note.what);
   }
 }
 
@@ -464,11 +446,9 @@ void takeovers(const Records& records, Violations& out) {
     owners.emplace(view.id, view.owner);
   std::set<std::tuple<CoordinatorId, std::uint64_t, WithdrawalId>> read;
   for (const CoordinatorNote& note : records.notes) {
-    const auto* fact = std::get_if<coordinator::Fact>(&note.what);
-    if (fact == nullptr) continue;
-    if (const auto* took = std::get_if<coordinator::TookOver>(fact))
+    if (const auto* took = note.fact<coordinator::TookOver>())
       read.insert({note.coordinator, note.life, took->withdrawal_id});
-    const auto* opened = std::get_if<coordinator::SessionOpened>(fact);
+    const auto* opened = note.fact<coordinator::SessionOpened>();
     if (opened == nullptr) continue;
     const auto owner = owners.find(opened->withdrawal_id);
     if (owner == owners.end() || owner->second == note.coordinator) continue;
@@ -485,8 +465,7 @@ void takeovers(const Records& records, Violations& out) {
 void share_epochs(const Records& records, Violations& out) {
   std::map<Hash32, std::uint32_t> opened;
   for (const CoordinatorNote& note : records.notes) {
-    const auto* fact = std::get_if<coordinator::Fact>(&note.what);
-    const auto* session = fact == nullptr ? nullptr : std::get_if<coordinator::SessionOpened>(fact);
+    const auto* session = note.fact<coordinator::SessionOpened>();
     if (session != nullptr) opened.emplace(session->session_digest, note.share_epoch);
   }
   for (const SessionSigned& session : records.sessions_signed) {
@@ -553,8 +532,7 @@ void blames(const Records& records, Violations& out) {
   for (const CoordinatorNote& note : records.notes) {
     const Life life{note.coordinator, note.life};
     auto& sessions = lives[life];
-    const auto* fact = std::get_if<coordinator::Fact>(&note.what);
-    const auto* blamed = fact == nullptr ? nullptr : std::get_if<coordinator::Blamed>(fact);
+    const auto* blamed = note.fact<coordinator::Blamed>();
     // What it did in an earlier life is never blamed (rule blame-by-proof).
     if (const auto* reborn = std::get_if<SignerReborn>(&note.what))
       for (auto& [digest, session] : sessions) session.bad.erase(reborn->signer);
@@ -568,7 +546,7 @@ void blames(const Records& records, Violations& out) {
     }
     // Two liars' errors may cancel out (seed 601322): the sum is a signature, verified once, and
     // nobody need be asked whose it was.
-    const auto* added = fact == nullptr ? nullptr : std::get_if<coordinator::Aggregated>(fact);
+    const auto* added = note.fact<coordinator::Aggregated>();
     if (added != nullptr) {
       Session& session = sessions[added->session_digest];
       if (session.bad.size() == 1) wrong(note, "added up a bad share");
@@ -576,21 +554,20 @@ void blames(const Records& records, Violations& out) {
       has_signatures[life].insert(added->withdrawal_id);
     }
     // Between two blames of one session, where the first leaves too few signers.
-    if (fact != nullptr && std::holds_alternative<coordinator::SigningGivenUp>(*fact)) continue;
+    if (note.fact<coordinator::SigningGivenUp>() != nullptr) continue;
     for (auto& [digest, session] : sessions) {
       const bool others = blamed != nullptr && blamed->session_digest == digest;
       if (session.due && !session.bad.empty() && !others) wrong(note, "did not blame a bad share");
       session.due = session.due && others && !session.bad.empty();
     }
-    if (fact == nullptr) continue;
-    if (const auto* opened = std::get_if<coordinator::SessionOpened>(fact)) {
+    if (const auto* opened = note.fact<coordinator::SessionOpened>()) {
       Session& session = sessions[opened->session_digest];
       session.missing = {opened->signers.begin(), opened->signers.end()};
       session.of = opened->withdrawal_id;
     }
-    if (const auto* refused = std::get_if<coordinator::SignerRefused>(fact))
+    if (const auto* refused = note.fact<coordinator::SignerRefused>())
       sessions[refused->session_digest].spoiled = true;
-    const auto* share = std::get_if<coordinator::ShareReceived>(fact);
+    const auto* share = note.fact<coordinator::ShareReceived>();
     if (share == nullptr) continue;
     Session& session = sessions[share->session_digest];
     session.missing.erase(share->signer);

@@ -56,6 +56,11 @@ struct CoordinatorNote {
   std::uint64_t life = 0;
   std::variant<coordinator::Fact, SignerGone, SignerReborn, SignaturesHeard> what;
   std::uint32_t share_epoch = 1;  // of its configuration
+  // Null unless the coordinator recorded a fact of this kind.
+  template <class Kind>
+  [[nodiscard]] const Kind* fact() const {
+    return std::get_if<Kind>(std::get_if<coordinator::Fact>(&what));
+  }
 };
 // A signing record that became durable, under the share epoch that the signer was configured with.
 struct SessionSigned {
@@ -109,7 +114,6 @@ struct Limit {
 // No signing needs more sessions of one coordinator's life, whatever happens around it.
 inline constexpr std::size_t kMaxSessions = 64;
 struct Records {
-  Bytes wallet_script;
   std::uint32_t settle_depth = 3;
   std::vector<ClientKey> keys;
   std::vector<Answer> answers;

@@ -1,4 +1,4 @@
-// Clients that ask for what must be refused, one after the other. What they say: lying_client.h.
+// Clients that ask for what must be refused, one after the other.
 //
 // Invariant: each lie names the answer that it must get; another one is an incident. Coordinators
 // that are busy or gone may say so, or nothing.

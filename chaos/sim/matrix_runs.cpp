@@ -73,19 +73,19 @@ constexpr Duration kUntilNudge = milliseconds(150);  // the first victim is back
 constexpr const char* kMoved = "reprovisioned";      // a prelude: provisioned again
 constexpr Duration kUntilMove = milliseconds(100);   // from the loss on
 
+Fault blink(FaultKind kind, Duration at, ProcessName victim) {
+  Fault fault;
+  fault.kind = kind;
+  fault.at = at;
+  fault.a = victim;
+  fault.down = kBlink;
+  return fault;
+}
+
 // `lost` loses its journal at `at`, and the operator moves everybody to a new share epoch.
 void add_move(Schedule& schedule, std::uint16_t lost, Duration at) {
-  Fault wipe;
-  wipe.kind = FaultKind::Wipe;
-  wipe.a = {Role::Signer, lost};
-  wipe.at = at;
-  wipe.down = kBlink;
-  Fault move;
-  move.kind = FaultKind::Reprovision;
-  move.at = at + kUntilMove;
-  move.down = kBlink;
-  schedule.faults.push_back(wipe);
-  schedule.faults.push_back(move);
+  schedule.faults.push_back(blink(FaultKind::Wipe, at, {Role::Signer, lost}));
+  schedule.faults.push_back(blink(FaultKind::Reprovision, at + kUntilMove, {}));
 }
 
 // With what makes processes pass what they pass after it only: a kill, or a move.
@@ -120,22 +120,14 @@ struct Passes {
 
 Passes passes_of(const Schedule& schedule) {
   Passes out;
-  struct Line {
-    ProcessName who;
-    const char* what;
-    const char* subject;
-    Instant at;
-  };
-  std::vector<Line> lines;
-  out.outcome = run_schedule(schedule, [&](const TraceLine& line) {
-    lines.push_back({line.who, line.what, line.subject, line.at});
-  });
+  std::vector<TraceLine> lines;
+  out.outcome = run_schedule(schedule, [&](const TraceLine& line) { lines.push_back(line); });
   std::set<std::pair<Role, std::string>> places;
   for (const auto& [name, list] : out.outcome.places) {
     for (const Place& place : list)
       places.emplace(name.role, std::string(place.effect) + "." + place.subject);
   }
-  for (const Line& line : lines) {
+  for (const TraceLine& line : lines) {
     if (std::string_view(line.what) == "down") {
       out.downs.push_back({out.all.size(), line.at});
       continue;
@@ -267,12 +259,8 @@ FirstStrike strike_first(const MatrixPoint& first, const Telling& telling,
     return out;
   }
   if (telling.nudge) {
-    Fault nudge;
-    nudge.kind = FaultKind::Strike;
-    nudge.a = *telling.nudge;
-    nudge.at = out.passes.downs.back().at - Instant{} + kUntilNudge;
-    nudge.down = kBlink;
-    out.schedule.faults.push_back(nudge);
+    const Duration at = out.passes.downs.back().at - Instant{} + kUntilNudge;
+    out.schedule.faults.push_back(blink(FaultKind::Strike, at, *telling.nudge));
     out.passes = passes_of(out.schedule);
   }
   if (telling.moved) {  // whoever was struck goes on in its own journal

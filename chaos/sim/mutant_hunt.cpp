@@ -10,13 +10,9 @@
 
 namespace roulette::sim {
 
-std::vector<Violation> violations_of(const StoryOptions& options) {
-  return run_story(options).violations;
-}
-
 std::vector<Violation> violations_of(const mutants::Mutant& mutant, std::uint64_t seed,
                                      SimScheme scheme) {
-  if (!mutant.of_ceremony()) return violations_of(draw_story(seed, scheme));
+  if (!mutant.of_ceremony()) return run_story(draw_story(seed, scheme)).violations;
   CeremonyWorld world(draw_ceremony(seed));
   world.run();
   return world.violations();

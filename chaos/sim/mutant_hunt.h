@@ -13,7 +13,6 @@
 namespace roulette::sim {
 
 // The judge's verdict on one story, or on one making of a key.
-[[nodiscard]] std::vector<Violation> violations_of(const StoryOptions& options);
 [[nodiscard]] std::vector<Violation> violations_of(const mutants::Mutant& mutant,
                                                    std::uint64_t seed, SimScheme scheme);
 

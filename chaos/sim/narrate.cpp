@@ -6,7 +6,8 @@
 #include <algorithm>
 #include <string_view>
 
-#include "chaos/sim/world.h"
+#include "chaos/sim/world_seats.h"
+#include "common/base/strings.h"
 
 namespace roulette::sim {
 namespace {
@@ -38,13 +39,9 @@ bool worth_telling(const TraceLine& line) {
 }
 
 std::string narrate(const TraceLine& line) {
-  std::string text = std::to_string(line.at.us / 1000) + "." +
-                     std::to_string(1000 + line.at.us % 1000).substr(1);
-  text.insert(0, text.size() < 10 ? 10 - text.size() : 0, ' ');
-  std::string who = line.who.text();
-  who.resize(std::max<std::size_t>(who.size(), 14), ' ');
-  const std::string mark = fault_mark(line);
-  text += " ms  " + who + " " + (mark.empty() ? " " : mark) + " " + line.what;
+  const char* mark = fault_mark(line);
+  std::string text = formatted("%10.3f ms  %-14s %s %s", static_cast<double>(line.at.us) / 1000,
+                               line.who.text().c_str(), *mark == '\0' ? " " : mark, line.what);
   if (*line.subject != '\0') text += std::string(" ") + line.subject;
   return text + " #" + std::to_string(line.number);
 }

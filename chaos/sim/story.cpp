@@ -203,11 +203,6 @@ class Clients {
   std::vector<Answer> answers_;
 };
 
-void schedule(World& world, const Fault& fault) {
-  if (fault.kind == FaultKind::StrikePlace) return;  // armed from the start
-  world.agenda.after(fault.at, [&world, fault] { (void)world.inject(fault); });
-}
-
 }  // namespace
 
 Outcome run_story(const StoryOptions& options, Trace::Listener listener) {
@@ -216,7 +211,8 @@ Outcome run_story(const StoryOptions& options, Trace::Listener listener) {
   const Instant start = world.agenda.now();
   Instant healed = start + options.safety;
   for (const Fault& fault : options.faults) {
-    schedule(world, fault);
+    if (fault.kind == FaultKind::StrikePlace) continue;  // armed from the start
+    world.agenda.after(fault.at, [&world, fault] { (void)world.inject(fault); });
     healed = std::max(healed, start + over_at(fault));
   }
   if (options.safety > Duration{}) world.agenda.at(healed, [&world] { world.disarm(); });
@@ -233,26 +229,11 @@ Outcome run_story(const StoryOptions& options, Trace::Listener listener) {
     const Instant patience = world.agenda.now() + kTrailing;
     while (world.agenda.now() < patience && !world.at_rest()) (void)world.agenda.run_one();
   }
-  Outcome outcome;
+  Outcome outcome = world.finish();
   outcome.took = world.agenda.now() - start;
-  outcome.places = world.take_places();
-  outcome.records = world.records();
   clients.hand_over(outcome.records);
   outcome.records.settled = clients.settled() && world.at_rest();
   outcome.violations = judge(outcome.records);
-  outcome.slowest_signing = world.slowest_signing();
-  outcome.counts = world.counts();
-  outcome.struck_at = world.struck_at();
-  outcome.events = world.agenda.done();
-  for (const JournalRecord& journal : outcome.records.journals) {
-    world.trace.fold(journal.live_digest);
-  }
-  for (const LedgerRecord& ledger : outcome.records.ledgers) world.trace.fold(ledger.digest);
-  outcome.trace_hash = world.trace.hash();
-  outcome.unseed = world.unseed();
-  outcome.probes = world.probes;
-  outcome.refusals = world.refusals();
-  outcome.trace = world.trace.tail();
   return outcome;
 }
 

@@ -16,22 +16,6 @@ struct StoryOptions : Schedule {
   Plants plants;
 };
 
-struct Outcome {
-  std::vector<Violation> violations;
-  Records records;
-  World::Counts counts;
-  std::map<ProcessName, std::vector<Place>> places;
-  std::vector<std::string> struck_at;
-  std::uint64_t trace_hash = 0;
-  std::uint64_t unseed = 0;
-  std::uint64_t events = 0;
-  Duration took;
-  Duration slowest_signing;
-  Probes probes;
-  Refusals refusals;
-  std::string trace;  // the last lines
-};
-
 // `listener` is told every line of the trace.
 [[nodiscard]] Outcome run_story(const StoryOptions& options, Trace::Listener listener = {});
 

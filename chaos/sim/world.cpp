@@ -1,7 +1,7 @@
 // Who talks to whom, how a run begins, and what is asked of the world when a story ends.
 //
-// Invariant: each part has what it needs in its constructor and no more; asking at the end reads
-// only, and a process that was taken for good is marked as gone, not left out.
+// Invariant: each part has what it needs in its constructor and no more; asking at the end changes
+// no process, and one that was taken for good is marked as gone, not left out.
 #include "chaos/sim/world.h"
 
 #include <algorithm>
@@ -27,7 +27,6 @@
 #include "chaos/sim/world_store.h"
 #include "chaos/sim/world_windows.h"
 #include "chaos/sim/world_witness.h"
-#include "coordinator/core/limits.h"
 #include "signer/core/founding.h"
 
 namespace roulette::sim {
@@ -45,6 +44,24 @@ Insider insider_of(const Ground& ground) {
 
 bool at_work(const Seat& seat) {
   return seat.retired || seat.at_work();
+}
+
+// Every signer holds what the books keep of its journal, or is quarantined.
+// A head that became known after a signer was told is compared again within a second
+// (limits::kJournalRecheck): seed 521130 ended in between.
+bool stand_as_kept(const Seats& seats) {
+  const auto books = std::find_if(seats.ledgers.begin(), seats.ledgers.end(),
+                                  [](const LedgerSeat& seat) { return seat.machine.has_value(); });
+  if (books == seats.ledgers.end()) return false;
+  const auto kept = books->machine->state().journal_heads();
+  return std::all_of(kept.begin(), kept.end(), [&seats](const wire::JournalHead& head) {
+    const SignerSeat& seat = seats.signers.at(head.signer.value());
+    const auto* founded = signer::founding_of(seat.durable);
+    if (founded != nullptr && head.share_epoch <= founded->previous_epoch)
+      return seat.retired || !seat.quarantined;
+    return seat.retired || seat.quarantined ||
+           (head.length <= seat.durable.size() && seat.durable[head.length - 1].head == head.head);
+  });
 }
 
 }  // namespace
@@ -171,25 +188,7 @@ bool World::at_rest() const {
                      [&](const LedgerSeat& seat) {
                        return seat.retired || seat.machine->state().tip().hash == tip;
                      }) &&
-         stand_as_kept() && parts_->log.snapshots_follow();
-}
-
-// A head that became known after a signer was told is compared again within a second
-// (limits::kJournalRecheck): seed 521130 ended in between.
-bool World::stand_as_kept() const {
-  const Seats& seats = parts_->seats;
-  const auto books = std::find_if(seats.ledgers.begin(), seats.ledgers.end(),
-                                  [](const LedgerSeat& seat) { return seat.machine.has_value(); });
-  if (books == seats.ledgers.end()) return false;
-  const auto kept = books->machine->state().journal_heads();
-  return std::all_of(kept.begin(), kept.end(), [&seats](const wire::JournalHead& head) {
-    const SignerSeat& seat = seats.signers.at(head.signer.value());
-    const auto* founded = signer::founding_of(seat.durable);
-    if (founded != nullptr && head.share_epoch <= founded->previous_epoch)
-      return seat.retired || !seat.quarantined;
-    return seat.retired || seat.quarantined ||
-           (head.length <= seat.durable.size() && seat.durable[head.length - 1].head == head.head);
-  });
+         stand_as_kept(seats) && parts_->log.snapshots_follow();
 }
 
 // ---- what happened ----
@@ -197,41 +196,38 @@ bool World::stand_as_kept() const {
 const Counts& World::counts() const {
   return parts_->ground.counts;
 }
-const std::vector<std::string>& World::struck_at() const {
-  return parts_->processes.struck_at();
-}
-Refusals World::refusals() const {
-  return parts_->witness.refusals();
-}
-Duration World::slowest_signing() const {
-  return parts_->witness.slowest_signing();
-}
 
-std::uint64_t World::unseed() {
-  std::uint64_t sum = parts_->ground.prng.next();
-  parts_->seats.each([&sum](Seat& seat) {
+Outcome World::finish() {
+  Outcome outcome;
+  outcome.records = records();
+  outcome.counts = counts();
+  outcome.struck_at = parts_->processes.struck_at();
+  outcome.events = agenda.done();
+  outcome.slowest_signing = parts_->witness.slowest_signing();
+  outcome.probes = probes;
+  outcome.refusals = parts_->witness.refusals();
+  for (const JournalRecord& journal : outcome.records.journals) trace.fold(journal.live_digest);
+  for (const LedgerRecord& ledger : outcome.records.ledgers) trace.fold(ledger.digest);
+  outcome.trace_hash = trace.hash();
+  outcome.trace = trace.tail();
+  outcome.unseed = parts_->ground.prng.next();
+  parts_->seats.each([&outcome](Seat& seat) {
+    outcome.places[seat.name] = std::exchange(seat.places, {});
     ByteArray<8> drawn{};
     seat.entropy->fill(drawn);
-    for (const std::uint8_t byte : drawn) sum = (sum ^ byte) * 0x100000001b3;  // FNV-1a
+    for (const std::uint8_t byte : drawn)
+      outcome.unseed = (outcome.unseed ^ byte) * 0x100000001b3;  // FNV-1a
   });
-  return sum;
-}
-
-std::map<ProcessName, std::vector<Place>> World::take_places() {
-  std::map<ProcessName, std::vector<Place>> places;
-  parts_->seats.each([&places](Seat& seat) { places[seat.name] = std::exchange(seat.places, {}); });
-  return places;
+  return outcome;
 }
 
 Records World::records() const {
   const Parts& parts = *parts_;
-  Records records;
+  Records records = parts.witness.records();
   records.scheme = parts.ground.scheme.facts();
   records.threshold = parts.ground.options.shape.threshold;
-  records.wallet_script = parts.ground.genesis.wallet_script;
   records.settle_depth = parts.ground.genesis.settle_depth;
   records.incidents = parts.ground.incidents;
-  parts.witness.tell(records);
   parts.lying_signers.tell(records);
   parts.node.tell(records);
   parts.log.tell(records);

@@ -22,6 +22,22 @@ namespace roulette::sim {
 
 inline constexpr Duration kUnixEpoch = seconds(1'700'000'000);  // the clients' wall clock at zero
 
+struct Outcome {
+  std::vector<Violation> violations;
+  Records records;
+  Counts counts;
+  std::map<ProcessName, std::vector<Place>> places;
+  std::vector<std::string> struck_at;
+  std::uint64_t trace_hash = 0;
+  std::uint64_t unseed = 0;  // the next draw of every source: equal runs have drawn equally often
+  std::uint64_t events = 0;
+  Duration took;
+  Duration slowest_signing;  // template applied to bytes applied
+  Probes probes;
+  Refusals refusals;
+  std::string trace;  // the last lines
+};
+
 class World {
  public:
   World(WorldOptions options, const std::vector<Fault>& faults, Plants plants = {});
@@ -51,17 +67,11 @@ class World {
   [[nodiscard]] bool finished() const;
   // Also at the node's tip.
   [[nodiscard]] bool at_rest() const;
-  // Every signer holds what the books keep of its journal, or is quarantined.
-  [[nodiscard]] bool stand_as_kept() const;
-  [[nodiscard]] Records records() const;                  // all but the clients' part
-  [[nodiscard]] std::map<ProcessName, std::vector<Place>> take_places();
-  [[nodiscard]] Duration slowest_signing() const;         // template applied to bytes applied
+  [[nodiscard]] Records records() const;  // all but the clients' part
   using Counts = sim::Counts;
   [[nodiscard]] const Counts& counts() const;
-  [[nodiscard]] const std::vector<std::string>& struck_at() const;
-  [[nodiscard]] Refusals refusals() const;
-  // The next draw of every source: two runs that end alike have drawn equally often.
-  [[nodiscard]] std::uint64_t unseed();
+  // Ends the run. The clients' records, `violations` and `took` are the caller's to add.
+  [[nodiscard]] Outcome finish();
 
  private:
   struct Parts;

@@ -13,14 +13,14 @@ namespace roulette::sim {
 
 void Witness::reconnected(const Seat& seat, const Seat& peer) {
   if (seat.name.role != Role::Coordinator || peer.name.role != Role::Signer) return;
-  notes_.push_back(
+  noted_.notes.push_back(
       {CoordinatorId(seat.name.index), seat.life, SignerGone{SignerId(peer.name.index)}});
 }
 
 void Witness::heard(const CoordinatorSeat& seat, ProcessName from, const wire::Message& message) {
   const CoordinatorLife life{seat.name.index, seat.life};
   const auto note = [&](auto what) {
-    notes_.push_back({CoordinatorId(seat.name.index), seat.life, what});
+    noted_.notes.push_back({CoordinatorId(seat.name.index), seat.life, what});
   };
   const auto signatures = [&](const wire::WithdrawalView& view) {
     if (!view.signed_tx.empty() && signatures_heard_.insert({life, view.id}).second)
@@ -42,7 +42,7 @@ void Witness::heard(const CoordinatorSeat& seat, ProcessName from, const wire::M
 
 void Witness::recorded(const CoordinatorSeat& seat, const coordinator::Fact& fact) {
   const CoordinatorLife life{seat.name.index, seat.life};
-  notes_.push_back({CoordinatorId(seat.name.index), seat.life, fact, seat.share_epoch});
+  noted_.notes.push_back({CoordinatorId(seat.name.index), seat.life, fact, seat.share_epoch});
   if (const auto* given_up = std::get_if<coordinator::SigningGivenUp>(&fact))
     refused(Role::Coordinator, "given-up", given_up->why);
   if (const auto* blamed = std::get_if<coordinator::Blamed>(&fact)) {
@@ -78,14 +78,15 @@ void Witness::share_received(const coordinator::ShareReceived& share) {
       }
     }
   }
-  shares_seen_.push_back(std::move(seen));
+  noted_.shares.push_back(std::move(seen));
 }
 
 // ---- signers and replicas ----
 
 void Witness::became_durable(const SignerSeat& seat, const signer::Record& record) {
   if (const auto* signing = std::get_if<signer::SigningRecord>(&record.body))
-    signed_.push_back({SignerId(seat.name.index), signing->session_digest, seat.share_epoch});
+    noted_.sessions_signed.push_back(
+        {SignerId(seat.name.index), signing->session_digest, seat.share_epoch});
 }
 
 void Witness::wrote(const ledger::WriteTables& order) {
@@ -98,7 +99,7 @@ void Witness::wrote(const ledger::WriteTables& order) {
   for (const wire::WithdrawalView& view : order.changed) {
     Progress& progress = progress_[view.id];
     if (view.planned && !progress.planned) progress.planned = agenda_.now();
-    if (view.planned) templates_[view.id].insert(view.planned->txid);
+    if (view.planned) noted_.templates[view.id].insert(view.planned->txid);
     if (!view.signed_tx.empty() && !progress.signed_at) progress.signed_at = agenda_.now();
   }
 }
@@ -116,19 +117,19 @@ void Witness::refused(Role by, std::string reason, std::string detail) {
 }
 
 void Witness::stopped_unfinished(const Seat& seat, const char* how) {
-  unfinished_stops_.push_back(seat.name.text() + " drained " + how);
+  noted_.unfinished_stops.push_back(seat.name.text() + " drained " + how);
 }
 
 // Per bounded thing the first excess, or else the largest value.
 void Witness::watch_limit(const char* name, std::size_t value, std::size_t bound) {
-  for (Limit& limit : limits_) {
+  for (Limit& limit : noted_.limits) {
     if (limit.name != name) continue;
     if (limit.value > limit.bound || (value <= bound && value <= limit.value)) return;
     limit.value = value;
     limit.bound = bound;
     return;
   }
-  limits_.push_back({name, value, bound});
+  noted_.limits.push_back({name, value, bound});
 }
 
 void Witness::watch_limits(std::size_t withdrawals) {
@@ -182,25 +183,17 @@ Refusals Witness::refusals() const {
   return all;
 }
 
-void Witness::tell(Records& records) const {
-  records.notes = notes_;
-  records.shares = shares_seen_;
-  records.broadcasts = broadcasts_;
-  records.templates = templates_;
-  records.store_orders = store_orders_;
-  records.unfinished_stops = unfinished_stops_;
-  records.limits = limits_;
-  records.sessions_signed = signed_;
-  records.forbidden_sessions = forbidden_;
+Records Witness::records() const {
+  Records records = noted_;
   // A liar's mixture may be a session that a machine opened under the right group, which no digest
   // holds (seed 400690). That one may be signed, by signers of that group (share-epochs-apart).
-  for (const CoordinatorNote& note : notes_) {
-    const auto* fact = std::get_if<coordinator::Fact>(&note.what);
-    const auto* opened = fact == nullptr ? nullptr : std::get_if<coordinator::SessionOpened>(fact);
+  for (const CoordinatorNote& note : noted_.notes) {
+    const auto* opened = note.fact<coordinator::SessionOpened>();
     if (opened == nullptr) continue;
     std::erase_if(records.forbidden_sessions,
                   [&](const auto& asked) { return asked.first == opened->session_digest; });
   }
+  return records;
 }
 
 }  // namespace roulette::sim

@@ -7,7 +7,6 @@
 #include <map>
 #include <set>
 #include <string>
-#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -30,16 +29,18 @@ class Witness : Part {
   void heard(const CoordinatorSeat& seat, ProcessName from, const wire::Message& message);
   // A connection of the two began or ended, as `seat` sees it.
   void reconnected(const Seat& seat, const Seat& peer);
-  void broadcast(const coordinator::SendTransaction& sent) { broadcasts_.push_back(sent); }
+  void broadcast(const coordinator::SendTransaction& sent) { noted_.broadcasts.push_back(sent); }
 
   // ---- of signers ----
   void became_durable(const SignerSeat& seat, const signer::Record& record);
-  void forbid(const Hash32& session, std::uint16_t signer) { forbidden_.insert({session, signer}); }
+  void forbid(const Hash32& session, std::uint16_t signer) {
+    noted_.forbidden_sessions.insert({session, signer});
+  }
 
   // ---- of replicas ----
   void wrote(const ledger::WriteTables& order);
   void note_outcome(const wire::Outcome& outcome);
-  void ordered(const StoreOrder& order) { store_orders_.push_back(order); }
+  void ordered(const StoreOrder& order) { noted_.store_orders.push_back(order); }
 
   // ---- of anybody ----
   void refused(Role by, std::string reason, std::string detail);
@@ -48,7 +49,7 @@ class Witness : Part {
 
   [[nodiscard]] Duration slowest_signing() const;
   [[nodiscard]] Refusals refusals() const;
-  void tell(Records& records) const;
+  [[nodiscard]] Records records() const;  // the other parts add theirs
 
  private:
   using CoordinatorLife = std::pair<std::uint16_t, std::uint64_t>;
@@ -61,23 +62,15 @@ class Witness : Part {
 
   const Seats& seats_;
   const LyingSigners& liars_;
-  std::vector<CoordinatorNote> notes_;
   std::map<std::pair<CoordinatorLife, std::uint16_t>, BootId> boots_heard_;  // of that signer
   std::set<std::pair<CoordinatorLife, WithdrawalId>> signatures_heard_;
   std::map<CoordinatorLife, bool> quorate_;      // as it last said
   std::map<Hash32, ProcessName> aggregated_by_;  // who was first
   std::map<std::pair<CoordinatorLife, WithdrawalId>, std::size_t> sessions_;
   std::size_t most_sessions_ = 0;  // of one life for one withdrawal
-  std::vector<ShareSeen> shares_seen_;
-  std::vector<coordinator::SendTransaction> broadcasts_;
-  std::vector<SessionSigned> signed_;
-  std::set<std::pair<Hash32, std::size_t>> forbidden_;  // what that signer may not sign
-  std::map<WithdrawalId, std::set<Hash32>> templates_;  // that any replica ever applied
   std::map<WithdrawalId, Progress> progress_;
-  std::vector<StoreOrder> store_orders_;
   Refusals refusals_;
-  std::vector<std::string> unfinished_stops_;
-  std::vector<Limit> limits_;
+  Records noted_;
 };
 
 }  // namespace roulette::sim
