@@ -3,4 +3,4 @@ add_library(roulette_chaos_provision STATIC deployed_key.cpp deployment.cpp new_
   process_of_folder.cpp renewal.cpp reprovision.cpp share_seal.cpp)
 target_link_libraries(roulette_chaos_provision PUBLIC roulette_chaos_experiment
   roulette_chaos_cluster roulette_passphrase PRIVATE roulette_crypto roulette_bitcoin roulette_wire
-  nlohmann_json::nlohmann_json OpenSSL::Crypto)
+  roulette_chaos_process nlohmann_json::nlohmann_json OpenSSL::Crypto)

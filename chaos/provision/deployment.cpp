@@ -10,6 +10,7 @@
 
 #include "chaos/provision/deployed_key.h"
 #include "chaos/provision/share_seal.h"
+#include "chaos/target/cluster/cluster_folder.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/group_file.h"
 #include "common/runtime/http_url.h"
@@ -94,19 +95,16 @@ class Carrier {
   }
 
   Status carry_daemon(const ProcessName& name, const fs::path& folder) {
-    const auto bytes =
-        runtime::read_whole_file(files_.work / name.text() / "config.json", kMaxFileBytes);
-    if (!bytes) return bytes.error();
-    json config = json::parse(bytes->begin(), bytes->end(), nullptr, false);
-    if (!config.is_object()) return Error{ErrorKind::Internal, name.text() + ": no configuration"};
+    auto read = read_json(files_.work / name.text() / "config.json");
+    if (!read) return read.error();
+    json& config = *read;
     if (name.role == Role::Signer && passphrases_.contains(name.index))
       if (const Status sealed = seal_with_passphrase(name.index, config); !sealed) return sealed;
     for (const auto& [key, file] : kFiles) {
       if (!config.contains(key)) continue;
-      const bool there = dealt_ || !kMadeThere.contains(key);
-      const Status carried =
-          there ? carry(config[key].get<std::string>(), folder / file) : Status();
-      if (!carried) return carried;
+      if (dealt_ || !kMadeThere.contains(key))
+        if (const Status put = carry(config[key].get<std::string>(), folder / file); !put)
+          return put;
       config[key] = file;
     }
     for (const char* node : {"node", "fallback_node"}) {
@@ -117,8 +115,7 @@ class Carrier {
       if (!written) return written;
     }
     config["folder"] = (fs::path(hosts_.state_dir) / name.text()).string();
-    return runtime::write_file_durably(folder / "config.json",
-                                       as_bytes(config.dump(2) + "\n"), 0600);
+    return write_json(folder / "config.json", config);
   }
 
   Status seal_with_passphrase(std::uint16_t signer, json& config) {
@@ -190,7 +187,7 @@ class Carrier {
     for (const Endpoint& e : files_.coordinator_http) client["coordinators"].push_back(url(e));
     for (const auto& [rpc, cookie] : files_.nodes)
       client["nodes"].push_back({{"rpc", url(rpc)}, {"cookie", (to / "node-login").string()}});
-    return runtime::write_file_durably(to / "client.json", as_bytes(client.dump(2) + "\n"), 0600);
+    return write_json(to / "client.json", client);
   }
 
   bool dealt_;

@@ -13,6 +13,7 @@
 #include <map>
 #include <set>
 
+#include "chaos/process/program_answer.h"
 #include "chaos/provision/new_member.h"
 #include "chaos/provision/process_of_folder.h"
 #include "chaos/provision/share_seal.h"
@@ -447,8 +448,8 @@ class Renewer {
   Result<fs::path> exported(const std::string& program, const std::string& name) {
     const fs::path out = folder() / (name + ".ndjson");
     plan_.on_step("export of " + name);
-    const Status made =
-        run_into({program, "export", "--config", (work_ / name / "config.json").string()}, out);
+    const Status made = system::run_into(
+        {program, "export", "--config", (work_ / name / "config.json").string()}, out);
     if (!made) return made.error().with_context(name);
     return out;
   }

@@ -7,7 +7,6 @@
 #include "chaos/provision/reprovision.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <filesystem>
 #include <fstream>
 #include <map>
@@ -15,6 +14,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/process/program_answer.h"
 #include "chaos/provision/share_seal.h"
 #include "chaos/target/cluster/cluster_folder.h"
 #include "common/base/whole_number.h"
@@ -37,10 +37,16 @@ Result<std::string> digest_of(const fs::path& file) {
   return to_hex(crypto::sha256(*bytes));
 }
 
-struct Process {
-  fs::path folder;
-  json config;  // as it is in force
-};
+Status export_records(const std::string& program, const fs::path& folder, const fs::path& out) {
+  const std::string config = (folder / "config.json").string();
+  return system::run_into({program, "export", "--config", config}, out);
+}
+
+std::uint32_t epoch_of(const json& config) { return config.value("share_epoch", std::uint32_t{1}); }
+
+bool begun_and_unfinished(const fs::path& epoch) {
+  return fs::exists(epoch / "plan.json") && !fs::exists(epoch / "done.json");
+}
 
 class Mover {
  public:
@@ -71,7 +77,7 @@ class Mover {
       if (signer) {
         if (const Status held = hold(name); !held) return held;
       }
-      processes_[name] = Process{entry.path(), std::move(config).value()};
+      processes_[name] = std::move(config).value();
     }
     if (failed || processes_.empty())
       return Error{ErrorKind::Preflight, work_.string() + ": no cluster was left here"};
@@ -80,9 +86,6 @@ class Mover {
 
   [[nodiscard]] static std::string signer_name(std::uint16_t i) {
     return "signer-" + std::to_string(i);
-  }
-  [[nodiscard]] static std::uint32_t epoch_of(const Process& process) {
-    return process.config.value("share_epoch", std::uint32_t{1});
   }
 
   // An epoch whose plan is there and which is not done is gone on with; else a new one begins.
@@ -97,7 +100,7 @@ class Mover {
       return Error{ErrorKind::Usage, "there is no " + signer_name(*lost_.rbegin())};
     epoch_ = newest_;
     if (const Status settled = no_half_renewal(); !settled) return settled;
-    if (!fs::exists(epoch_folder() / "plan.json") || fs::exists(epoch_folder() / "done.json"))
+    if (!begun_and_unfinished(epoch_folder()))
       do ++epoch_;
       while (fs::exists(work_ / "renewal" / epoch_name(epoch_)));
     if (const fs::path done = epoch_folder() / "plan.json"; fs::exists(done)) return resume();
@@ -107,7 +110,7 @@ class Mover {
   Status read_passphrases() {
     std::set<std::uint16_t> wanted;
     for (std::uint16_t i = 0; i < n_; ++i)
-      if (seal_of(processes_.at(signer_name(i)).config) == crypto::ShareProtection::Passphrase)
+      if (seal_of(processes_.at(signer_name(i))) == crypto::ShareProtection::Passphrase)
         wanted.insert(i);
     auto read = runtime::read_signer_passphrases(plan_.passphrase_fd, n_, wanted,
                                                  runtime::PassphraseUse::Opens);
@@ -123,7 +126,7 @@ class Mover {
   // Its shares are of two sharings, of which nothing can be dealt.
   [[nodiscard]] Status no_half_renewal() const {
     const fs::path renewal = work_ / "renewal" / epoch_name(newest_);
-    if (!fs::exists(renewal / "plan.json") || fs::exists(renewal / "done.json")) return {};
+    if (!begun_and_unfinished(renewal)) return {};
     return Error{ErrorKind::Usage, renewal.string() +
                                        ": `roulette renew` was begun and is not finished: run it "
                                        "again with the same flags first"};
@@ -137,7 +140,7 @@ class Mover {
       return Error{ErrorKind::Usage,
                    epoch_name(epoch_) + " was begun for other signers (" + json(lost).dump() +
                        ") and is not finished: give the same ones"};
-    prepared_ = true;
+    prepared_ = *planned;
     return {};
   }
 
@@ -159,10 +162,10 @@ class Mover {
     plan_.on_step("folder");
     if (const Status made = runtime::create_folder_durably(epoch_folder()); !made) return made;
     if (const Status dealt = deal_again(); !dealt) return dealt;
-    for (const auto& [name, process] : processes_) {
+    for (const auto& [name, config] : processes_) {
       if (!moves(name)) continue;
       plan_.on_step("next config of " + name);
-      if (const Status written = write_json(next_config(name), moved(name, process)); !written)
+      if (const Status written = write_json(next_config(name), moved(name, config)); !written)
         return written;
     }
     json plan{{"share_epoch", epoch_}, {"lost", lost_}, {"files", json::object()}};
@@ -177,7 +180,7 @@ class Mover {
 
   [[nodiscard]] std::vector<fs::path> files_of_epoch() const {
     std::vector<fs::path> files{epoch_folder() / "group.json"};
-    for (const auto& [name, process] : processes_) {
+    for (const auto& [name, config] : processes_) {
       if (moves(name)) files.push_back(next_config(name));
       if (name.starts_with("signer-")) files.push_back(share_file(name));
     }
@@ -186,20 +189,17 @@ class Mover {
 
   // A dealing belongs together: a file that is not the plan's would make shares that never sign.
   Status check_prepared() {
-    const auto plan = read_json(epoch_folder() / "plan.json");
-    if (!plan) return plan.error();
     for (const auto& file : files_of_epoch()) {
       const auto digest = digest_of(file);
       if (!digest) return digest.error();
-      if (plan->at("files").value(file.string(), "") != *digest)
+      if (prepared_->at("files").value(file.string(), "") != *digest)
         return Error{ErrorKind::Corrupt, file.string() + ": is not what was planned"};
     }
     return {};
   }
 
   Status deal_again() {
-    const Process& first = processes_.at(signer_name(0));
-    const auto group = runtime::read_group_file(first.config.value("group", ""));
+    const auto group = runtime::read_group_file(processes_.at(signer_name(0)).value("group", ""));
     if (!group) return group.error();
     const crypto::SigningGroup& old = **group;
     if (old.n() != n_)
@@ -210,15 +210,15 @@ class Mover {
       return Error{ErrorKind::Usage, "the key of " + std::string(kind->facts().name) +
                                          " lies in one token: there is no other share of it"};
     for (std::uint16_t i = 0; i < n_; ++i)  // a coordinator's `token` is its API's
-      if (processes_.at(signer_name(i)).config.contains("token"))
+      if (processes_.at(signer_name(i)).contains("token"))
         return Error{ErrorKind::Usage, signer_name(i) +
                                            " keeps its share in a token, out of a dealer's reach: "
                                            "provision by hand (docs/PROVISIONING.md)"};
     std::vector<Secret<32>> secrets;
     for (std::uint16_t i = 0; i < n_; ++i) {
-      const Process& process = processes_.at(signer_name(i));
-      auto secret = open_dealt_share(process.config, {SignerId(i), old.id(), epoch_of(process)},
-                                     passphrase_of(i));
+      const json& config = processes_.at(signer_name(i));
+      auto secret =
+          open_dealt_share(config, {SignerId(i), old.id(), epoch_of(config)}, passphrase_of(i));
       if (!secret) return secret.error().with_context(signer_name(i));
       secrets.push_back(std::move(secret).value());
     }
@@ -231,7 +231,7 @@ class Mover {
       return written;
     for (std::uint16_t i = 0; i < n_; ++i) {
       const crypto::ShareLabel label{SignerId(i), dealt->group->id(), epoch_};
-      const auto sealed = seal_dealt_share(processes_.at(signer_name(i)).config, dealt->secrets[i],
+      const auto sealed = seal_dealt_share(processes_.at(signer_name(i)), dealt->secrets[i],
                                            label, passphrase_of(i), entropy_);
       if (!sealed) return sealed.error();
       plan_.on_step("share of " + signer_name(i));
@@ -243,8 +243,7 @@ class Mover {
     return {};
   }
 
-  [[nodiscard]] json moved(const std::string& name, const Process& process) const {
-    json config = process.config;
+  [[nodiscard]] json moved(const std::string& name, json config) const {
     config["group"] = (epoch_folder() / "group.json").string();
     if (!name.starts_with("signer-")) return config;
     config.erase("host_key");  // of shares that the signers made: these are dealt
@@ -268,9 +267,8 @@ class Mover {
     for (std::uint16_t i = 0; i < n_; ++i) {
       if (lost_.contains(i)) continue;
       const fs::path out = epoch_folder() / (signer_name(i) + ".ndjson");
-      const std::string config = (work_ / signer_name(i) / "config.json").string();
       plan_.on_step("export of " + signer_name(i));
-      const Status exported = run_into({plan_.signer, "export", "--config", config}, out);
+      const Status exported = export_records(plan_.signer, work_ / signer_name(i), out);
       if (exported)
         sources.push_back(out.string());
       else
@@ -288,11 +286,10 @@ class Mover {
   // Any replica's: it shows which journals went back, of signers that nobody named as well.
   Result<fs::path> export_ledger() {
     std::string refused;
-    for (const auto& [name, process] : processes_) {
+    for (const auto& [name, config] : processes_) {
       if (!name.starts_with("ledger-")) continue;
       const fs::path out = epoch_folder() / (name + ".ndjson");
-      const std::string config = (process.folder / "config.json").string();
-      const Status exported = run_into({plan_.ledger, "export", "--config", config}, out);
+      const Status exported = export_records(plan_.ledger, work_ / name, out);
       if (exported) return out;
       refused += "; " + name + ": " + exported.error().message;
     }
@@ -315,7 +312,7 @@ class Mover {
       argv.insert(argv.end(), {"--ledger", ledger.string()});
     const fs::path out = epoch_folder() / (name + ".founded.json");
     // Of an earlier try: until a signer goes over to it the old shares may have signed again.
-    if (processes_.at(name).config.value("journal", "") != new_journal())
+    if (processes_.at(name).value("journal", "") != new_journal())
       if (const Status gone = remove_journal(name); !gone) return gone;
     plan_.on_step("journal of " + name);
     locks_.erase(name);  // roulette-signer takes the folder itself
@@ -349,22 +346,22 @@ class Mover {
   // ---- one rename a process ----
 
   Status switch_over() {
-    for (const auto& [name, process] : processes_) {
+    for (const auto& [name, config] : processes_) {
       if (!moves(name)) continue;
       const auto next = read_json(next_config(name));
       if (!next) return next.error();
-      if (process.config == *next) {
+      if (config == *next) {
         // An earlier try renamed it into its place, and may not have got it to the disk.
-        const Status settled = runtime::settle_file(process.folder / "config.json");
+        const Status settled = runtime::settle_file(work_ / name / "config.json");
         if (!settled) return settled;
         continue;
       }
-      const fs::path kept = process.folder / ("config." + epoch_name(epoch_ - 1) + ".json");
+      const fs::path kept = work_ / name / ("config." + epoch_name(epoch_ - 1) + ".json");
       plan_.on_step("old config of " + name);
       if (!fs::exists(kept))
-        if (const Status written = write_json(kept, process.config); !written) return written;
+        if (const Status written = write_json(kept, config); !written) return written;
       plan_.on_step("config of " + name);
-      if (const Status written = write_json(process.folder / "config.json", *next); !written)
+      if (const Status written = write_json(work_ / name / "config.json", *next); !written)
         return written;
       report_.switched.push_back(name);
     }
@@ -375,20 +372,16 @@ class Mover {
   const ReprovisionPlan& plan_;
   EntropySource& entropy_;
   fs::path work_;
-  std::map<std::string, Process> processes_;
+  std::map<std::string, json> processes_;  // their configurations in force
   std::map<std::string, runtime::FolderLock> locks_;
   std::set<std::uint16_t> lost_;
   runtime::SignerPassphrases passphrases_;
   std::uint16_t n_ = 0;
   std::uint32_t newest_ = 0;
   std::uint32_t epoch_ = 0;
-  bool prepared_ = false;
+  std::optional<json> prepared_;  // the plan of an epoch that is resumed
   ReprovisionReport report_;
 };
-
-}  // namespace
-
-namespace {
 
 bool all_of_epoch(const json& signed_command, std::uint32_t epoch) {
   const json journals = signed_command.value("journals", json::array());
@@ -465,7 +458,7 @@ Status no_move_under_way(const fs::path& work, std::uint32_t in_force) {
     for (const auto& entry : fs::directory_iterator(work / kind, none)) {
       const fs::path& epoch = entry.path();
       if (!epoch.filename().string().starts_with(kEpoch)) continue;
-      if (!fs::exists(epoch / "plan.json") || fs::exists(epoch / "done.json")) continue;
+      if (!begun_and_unfinished(epoch)) continue;
       const auto number =
           read_whole_number<std::uint32_t>(epoch.filename().string().substr(kEpoch.size()));
       if (number && *number < in_force) continue;
@@ -508,7 +501,7 @@ Result<Shares> shares_of(const fs::path& work) {
     if (!name.starts_with("signer-") || !has_joined(entry.path())) continue;
     const auto config = read_json(entry.path() / "config.json");
     if (!config) return config.error();
-    const auto epoch = config->value("share_epoch", std::uint32_t{1});
+    const auto epoch = epoch_of(*config);
     if (!out.signers.empty() && epoch != out.epoch)
       return Error{ErrorKind::Usage, "the signers are of two share epochs: finish the move first"};
     out.epoch = epoch;
@@ -535,10 +528,8 @@ Result<std::vector<std::string>> retire_old_shares(const ReprovisionPlan& plan) 
     const fs::path out = work / "reprovision" / (ledger.filename().string() + ".proof.ndjson");
     if (const Status made = runtime::create_folder_durably(out.parent_path()); !made)
       return made.error();
-    const std::string config = (ledger / "config.json").string();
-    proven = proven ||
-             (run_into({plan.ledger, "export", "--config", config}, out).ok() &&
-              proves(out, shares->epoch, shares->threshold));
+    proven = proven || (export_records(plan.ledger, ledger, out).ok() &&
+                        proves(out, shares->epoch, shares->threshold));
   }
   if (!proven)
     return Error{ErrorKind::Refused, "no replica shows an applied signature of share epoch " +

@@ -1,7 +1,7 @@
 // See share_seal.h.
 #include "chaos/provision/share_seal.h"
 
-#include "chaos/target/cluster/cluster_folder.h"
+#include "chaos/process/program_answer.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos {
@@ -63,11 +63,11 @@ Result<Bytes> seal_dealt_share(const nlohmann::json& config, const Secret<32>& s
 
 Status run_with_passphrase(std::vector<std::string> argv, const runtime::Passphrase* passphrase,
                            const std::filesystem::path& out) {
-  if (passphrase == nullptr) return run_into(argv, out);
+  if (passphrase == nullptr) return system::run_into(argv, out);
   const auto pipe = runtime::PassphrasePipe::open(*passphrase);
   if (!pipe) return pipe.error();
   argv.insert(argv.end(), {"--passphrase-fd", std::to_string(pipe->fd())});
-  return run_into(argv, out);
+  return system::run_into(argv, out);
 }
 
 }  // namespace roulette::chaos
