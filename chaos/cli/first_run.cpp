@@ -5,26 +5,23 @@
 #include <cstdlib>
 #include <exception>
 #include <iostream>
-#include <utility>
 
 #include <sys/prctl.h>
 
 #include "chaos/strategy/one_run.h"
-#include "chaos/target/system/system_check.h"
-#include "chaos/target/system/system_subject.h"
 #include "chaos/text/terminal_text.h"
+#include "chaos/workload/payments/system_payments.h"
 #include "common/runtime/environment.h"
 
 namespace roulette::system {
 
-Status describe_system(const chaos::SystemPlan&, const chaos::Subject::Say&) {
+Status describe_payment_system(const chaos::SystemPlan&, const chaos::Say&) {
   return Error{ErrorKind::Usage, "a system of your own (`system:`) is run by `roulette run`"};
 }
 
-Result<std::unique_ptr<chaos::Subject>> make_subject(runtime::EventLoop&,
-                                                     const chaos::SystemPlan& plan,
-                                                     const SystemPlace&) {
-  return describe_system(plan, {}).error();
+Result<chaos::UnderTest> make_payment_system(runtime::EventLoop&, const chaos::Experiment&,
+                                             const std::string&) {
+  return describe_payment_system({}, {}).error();
 }
 
 }  // namespace roulette::system
@@ -43,9 +40,9 @@ int main(int argc, char** argv) {
     options.program = argv[2];
     options.runs_dir =
         roulette::runtime::environment_value("ROULETTE_RUNS").value_or(options.runs_dir);
-    auto experiment = experiment_of(argv[1], options);
-    return told(experiment ? run_to_verdict(std::move(experiment).value(), options).code
-                           : report_error(experiment.error()));
+    const auto experiment = experiment_of(argv[1], options);
+    const auto end = experiment ? run_experiment(*experiment, options) : experiment.error();
+    return told(end ? report_run(*end, options) : report_error(end.error()));
   } catch (const std::exception& error) {
     std::cerr << "internal error: " << error.what() << std::endl;
     return kExitInternal;

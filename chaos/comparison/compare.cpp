@@ -10,6 +10,7 @@
 #include "chaos/experiment/cluster_shape.h"
 #include "chaos/experiment/schedule.h"
 #include "chaos/experiment/yaml_tree.h"
+#include "common/base/strings.h"
 #include "common/crypto/schemes.h"
 
 namespace roulette::chaos {
@@ -35,9 +36,8 @@ struct Wanted {
 
 std::string shape_of(const ClusterPlan& c) {
   return std::to_string(c.threshold) + " of " + std::to_string(c.signers) + " signers, " +
-         std::to_string(c.coordinators) +
-         (c.coordinators == 1 ? " coordinator, " : " coordinators, ") +
-         std::to_string(c.ledgers) + (c.ledgers == 1 ? " ledger on " : " ledgers on ") + c.log;
+         counted(c.coordinators, "coordinator") + ", " + counted(c.ledgers, "ledger") + " on " +
+         c.log;
 }
 
 class Deriver {
@@ -267,12 +267,6 @@ Result<std::vector<Wanted>> wanted_variants(const json& compare, const Experimen
   return out;
 }
 
-std::string names(const std::vector<Wanted>& all) {
-  std::string out;
-  for (const Wanted& one : all) out += (out.empty() ? "" : ", ") + one.name;
-  return out;
-}
-
 // The named ones of `all`, in the order named.
 Result<std::vector<Wanted>> chosen(const std::vector<Wanted>& all,
                                    const std::vector<std::string>& named) {
@@ -283,9 +277,9 @@ Result<std::vector<Wanted>> chosen(const std::vector<Wanted>& all,
     if (std::any_of(out.begin(), out.end(), is))
       return Error{ErrorKind::Usage, "--schemes names '" + name + "' twice"};
     const auto found = std::find_if(all.begin(), all.end(), is);
-    if (found == all.end()) {
-      return Error{ErrorKind::Usage, "--schemes: '" + name + "' is none of " + names(all)};
-    }
+    if (found == all.end())
+      return Error{ErrorKind::Usage,
+                   "--schemes: '" + name + "' is not one of " + joined(all, ", ", &Wanted::name)};
     out.push_back(*found);
   }
   return out;
@@ -307,8 +301,8 @@ Result<ComparePlan> plan_compare(const std::string& text, const std::string& nam
   if (!experiment) return experiment.error();
   if (experiment->system)
     return Error{ErrorKind::Usage,
-                 name + ": a system of your own has one shape, and `compare` runs several of a "
-                        "cluster: `roulette run` runs this file"};
+                 name + ": `compare` runs variants of the built-in cluster, and this file tests "
+                        "your own system: use `roulette run`"};
   if (const Status status = apply(choice, *experiment); !status) return status.error();
   json document;
   const Result<LineMap> lines = parse_yaml(text, name, document);
@@ -326,18 +320,18 @@ Result<ComparePlan> plan_compare(const std::string& text, const std::string& nam
   Deriver deriver(document, plan.experiment);
   plan.schedule_hash = deriver.schedule().hash;
   // One that cannot be is never left out silently: the reader would not miss it.
-  std::string refused, able;
+  std::string refused;
   for (const Wanted& one : *wanted) {
     Result<Variant> variant = deriver.derive(one);
     if (!variant) {
       refused += (refused.empty() ? "" : "\n") + variant.error().message;
       continue;
     }
-    able += (able.empty() ? "" : ",") + one.name;
     plan.variants.push_back(std::move(variant).value());
   }
-  if (!refused.empty() && !able.empty())
-    refused += "\nnothing is run; without what cannot be: --schemes " + able;
+  if (!refused.empty() && !plan.variants.empty())
+    refused += "\nnothing was run; to skip these variants, add --schemes " +
+               joined(plan.variants, ",", &Variant::name);
   if (!refused.empty()) return Error{ErrorKind::Usage, refused};
   plan.reference = plan.variants.front().name;
   return plan;

@@ -66,7 +66,6 @@ struct Interval95 {
 [[nodiscard]] std::optional<Interval95> interval95(const std::vector<double>& values);
 // The value that t does not exceed in 97.5 % of all cases.
 [[nodiscard]] double student_t975(std::size_t degrees);
-[[nodiscard]] std::optional<double> median(std::vector<double> values);
 
 struct VariantFigures {
   std::string name, scheme, shape;

@@ -2,12 +2,14 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
-#include <cstdio>
 #include <functional>
 
 #include <nlohmann/json.hpp>
 
 #include "chaos/comparison/comparison.h"
+#include "chaos/stats/quantile.h"
+#include "common/base/json_text.h"
+#include "common/base/strings.h"
 
 namespace roulette::check {
 namespace {
@@ -72,7 +74,7 @@ Value over_repeats(const VariantFigures& variant, const Column& column) {
   switch (column.over) {
     case Over::Sum: return sum;
     case Over::Mean: return sum / static_cast<double>(all->size());
-    case Over::Median: return median(*all);
+    case Over::Median: return stats::median(*all);
     case Over::Most: return *std::max_element(all->begin(), all->end());
   }
   return std::nullopt;
@@ -88,9 +90,7 @@ std::optional<Interval95> interval_of(const VariantFigures& variant, const char*
 }
 
 std::string text(double value, int digits) {
-  std::array<char, 64> out{};
-  std::snprintf(out.data(), out.size(), "%.*f", digits, value);
-  return out.data();
+  return formatted("%.*f", digits, value);
 }
 std::string text(const Value& value, int digits) {
   return value ? text(*value, digits) : "-";
@@ -286,7 +286,7 @@ std::string against(const VariantFigures& variant, const VariantFigures& referen
   const auto own = interval_of(variant, "longest_stall_ms");
   const auto other = interval_of(reference, "longest_stall_ms");
   if (!own || !other || other->mean <= 0)
-    return "its outage cannot be held against " + reference.name + "'s";
+    return "its outage cannot be compared with that of " + reference.name;
   const double ratio = own->mean / other->mean;
   const std::string times = text(ratio, 1) + " times that of " + reference.name;
   if (own->half_width && other->half_width) {
@@ -327,14 +327,12 @@ std::string aligned(const Rows& rows) {
   return out;
 }
 
-const char* worst_verdict(const VariantFigures& variant) {
-  if (variant.repeats.empty()) return "-";
-  VerdictKind worst = VerdictKind::Pass;
-  for (const RunFigures& run : variant.repeats) {
-    if (run.verdict == VerdictKind::Fail || worst == VerdictKind::Pass)
-      worst = worst == VerdictKind::Fail ? worst : run.verdict;
-  }
-  return verdict_name(worst);
+// Inconclusive for a variant without runs.
+VerdictKind worst_verdict(const VariantFigures& variant) {
+  VerdictKind worst = variant.repeats.empty() ? VerdictKind::Inconclusive : VerdictKind::Pass;
+  for (const RunFigures& run : variant.repeats)
+    if (is_worse(run.verdict, worst)) worst = run.verdict;
+  return worst;
 }
 
 // "12.3/145": undisturbed, under faults.
@@ -350,7 +348,7 @@ std::string both(const VariantFigures& variant, const char* undisturbed, const c
 std::vector<std::string> row_of(const VariantFigures& v) {
   const auto value = [&](const char* name) { return over_repeats(v, name); };
   return {v.name.size() > kMostNameColumns ? v.name.substr(0, kMostNameColumns - 2) + ".." : v.name,
-          worst_verdict(v),
+          v.repeats.empty() ? "-" : verdict_name(worst_verdict(v)),
           text(value("settled"), 0),
           text(value("failed"), 0),
           text(value("late"), 0),
@@ -433,14 +431,6 @@ std::optional<Interval95> interval95(const std::vector<double>& values) {
   return out;
 }
 
-std::optional<double> median(std::vector<double> values) {
-  if (values.empty()) return std::nullopt;
-  std::sort(values.begin(), values.end());
-  const std::size_t half = values.size() / 2;
-  if (values.size() % 2 == 1) return values[half];
-  return (values[half - 1] + values[half]) / 2;
-}
-
 std::string sentence_of(const Comparison& comparison, const VariantFigures& variant) {
   const VariantFigures* reference = reference_of(comparison);
   std::string out = variant.name + ": ";
@@ -452,17 +442,10 @@ std::string sentence_of(const Comparison& comparison, const VariantFigures& vari
 }
 
 VerdictKind comparison_verdict(const Comparison& comparison) {
-  VerdictKind out = VerdictKind::Pass;
-  std::size_t runs = 0;
-  for (const VariantFigures& variant : comparison.variants) {
-    if (variant.repeats.empty()) out = VerdictKind::Inconclusive;
-    for (const RunFigures& run : variant.repeats) {
-      ++runs;
-      if (run.verdict == VerdictKind::Fail) return VerdictKind::Fail;
-      if (run.verdict == VerdictKind::Inconclusive) out = VerdictKind::Inconclusive;
-    }
-  }
-  return runs == 0 ? VerdictKind::Inconclusive : out;
+  VerdictKind out = comparison.variants.empty() ? VerdictKind::Inconclusive : VerdictKind::Pass;
+  for (const VariantFigures& variant : comparison.variants)
+    if (is_worse(worst_verdict(variant), out)) out = worst_verdict(variant);
+  return out;
 }
 
 std::string comparison_json(const Comparison& comparison) {
@@ -483,7 +466,7 @@ std::string comparison_json(const Comparison& comparison) {
   out["not_run"] = Json::array();
   for (const UnrunVariant& one : comparison.not_run)
     out["not_run"].push_back({{"name", one.name}, {"why", one.why}});
-  return out.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
+  return json_document(out);
 }
 
 std::string comparison_csv(const Comparison& comparison) {
@@ -531,15 +514,15 @@ std::string comparison_table(const Comparison& comparison) {
   const VariantFigures* reference = reference_of(comparison);
   if (reference != nullptr)
     out += wrapped("baseline: " + reference->name + " (" + reference->shape +
-                   "); the others are held against it, by " +
+                   "); the others are compared with it, in " +
                    (reference->repeats.size() == 1
                         ? "one run each"
                         : std::to_string(reference->repeats.size()) + " runs each"));
   for (const VariantFigures& variant : comparison.variants) {
     if (variant.scheme != "hsm" || comparison.token.empty()) continue;
-    out += wrapped(variant.name + ": its key lies in " + comparison.token +
-                   ", a program of this machine that is asked over loopback; a device would answer "
-                   "at its own pace");
+    out += wrapped(variant.name + ": its key is in " + comparison.token +
+                   ", a program on this machine that is reached over loopback; a hardware device "
+                   "would have a different latency");
   }
   Rows rows{{"scheme", "verdict", "settled", "failed", "late", "outage ms", "median ms", "p99 ms"}};
   for (const VariantFigures& variant : comparison.variants) rows.push_back(row_of(variant));
@@ -548,7 +531,7 @@ std::string comparison_table(const Comparison& comparison) {
     out += wrapped("not run: " + one.name + ": " + one.why);
   const Rows blows = blow_rows(comparison);
   if (blows.size() > 2)
-    out += "\nlongest outage behind each fault, ms (>: not over when the load ended)\n" +
+    out += "\nlongest outage after each fault, ms (>: not over when the load ended)\n" +
            blow_tables(blows);
   out += "\n";
   for (const VariantFigures& variant : comparison.variants)

@@ -8,6 +8,7 @@
 
 #include "chaos/experiment/schedule.h"
 #include "chaos/experiment/yaml_tree.h"
+#include "common/base/strings.h"
 
 namespace roulette::escalation {
 namespace {
@@ -39,20 +40,19 @@ Result<Budget> budget_of(const Experiment& experiment) {
   const chaos::Schedule schedule = chaos::draw_schedule(experiment);
   if (schedule.instances.empty())
     return refused(experiment, 1,
-                   "no fault strikes here: the file's own faults are the most that a "
-                   "search may do");
+                   "no fault is injected during the load: add one, because a search never goes "
+                   "beyond the file's own faults");
   for (const chaos::FaultInstance& instance : schedule.instances) {
     const int line = experiment.faults.at(instance.rule).line;
-    const auto level =
-        level_of(instance.fault.text(), chaos::recover_name(instance.recover.how));
+    const auto level = level_of(instance.fault.text(), chaos::recover_name(instance.recover.how));
     if (!level || chaos::takes_records(instance.recover.how))
       return refused(experiment, line,
-                     "a search raises SIGTERM to SIGKILL and to a loss for good "
+                     "a search uses only SIGTERM, SIGKILL and a permanent loss "
                      "(`recover: {how: none}`): leave other faults out");
     if (instance.trigger_process)
       return refused(experiment, line,
-                     "a search raises how often is struck: give this fault a time "
-                     "(at_ms or every_ms), no point");
+                     "a search varies how often a fault occurs: give this fault a time "
+                     "(at_ms or every_ms) and no point");
     if (instance.over_budget)
       return refused(experiment, line,
                      "a search stays within the blast radius: leave out "
@@ -60,7 +60,7 @@ Result<Budget> budget_of(const Experiment& experiment) {
     const std::string& group = instance.victims.front().group;
     if (!out.group.empty() && out.group != group)
       return refused(experiment, line,
-                     "a search strikes one role or part, here " + out.group + ": put " + group +
+                     "a search targets one role or part, here " + out.group + ": put " + group +
                          " into a file of its own");
     out.group = group;
     out.level = std::max(out.level, *level);
@@ -116,8 +116,8 @@ const char* level_name(Level level) {
 }
 
 std::string describe(const Disturbance& d) {
-  return std::string(level_name(d.level)) + ", " + std::to_string(d.strikes) +
-         (d.strikes == 1 ? " time, " : " times, ") + std::to_string(d.victims) + " at once";
+  return std::string(level_name(d.level)) + ", " + counted(d.strikes, "time") + ", " +
+         std::to_string(d.victims) + " at once";
 }
 
 Result<Staircase> staircase_of(const Experiment& experiment) {

@@ -2,7 +2,8 @@
 #include "chaos/escalation/objectives.h"
 
 #include <algorithm>
-#include <cstdio>
+
+#include "common/base/strings.h"
 
 namespace roulette::escalation {
 namespace {
@@ -18,10 +19,7 @@ struct Used {
 };
 
 std::string told(const char* what, double value, double bound, const char* unit) {
-  char text[160];
-  std::snprintf(text, sizeof text, "%s %.1f %s (objective %.1f %s)", what, value, unit, bound,
-                unit);
-  return text;
+  return formatted("%s %.1f %s (objective %.1f %s)", what, value, unit, bound, unit);
 }
 
 double share_of(double value, double allowance) {

@@ -6,6 +6,7 @@
 
 #include "chaos/experiment/cluster_shape.h"
 #include "chaos/experiment/prng.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos {
 namespace {
@@ -185,8 +186,6 @@ std::string_view expectation_name(CellExpectation expectation) {
   switch (expectation) {
     case CellExpectation::Progress: return "progress";
     case CellExpectation::Refusal: return "refusal";
-    case CellExpectation::Quarantine: return "quarantine";
-    case CellExpectation::Down: return "down";
   }
   ROULETTE_ASSERT(false);
 }
@@ -285,12 +284,10 @@ Result<std::vector<CellBlow>> blows_of(const MatrixSelection& selection) {
   std::vector<CellBlow> all(std::begin(kCellBlows), std::end(kCellBlows));
   if (selection.blow.empty()) return all;
   all.push_back(CellBlow::PowerLoss);
-  std::string names;
-  for (const CellBlow blow : all) {
+  for (const CellBlow blow : all)
     if (selection.blow == blow_name(blow)) return std::vector{blow};
-    names.append(names.empty() ? "" : ", ").append(blow_name(blow));
-  }
-  return Error{ErrorKind::Usage, "fault " + selection.blow + " is unknown: one of " + names};
+  return Error{ErrorKind::Usage, "--fault " + selection.blow + " is unknown: use one of " +
+                                     joined(all, ", ", blow_name)};
 }
 
 }  // namespace

@@ -3,7 +3,7 @@
 //
 // Invariant: every row of kill_point_table.h has exactly one provocation and every cell exactly one
 // expectation (a unit test names what is missing); the same seed selects the same cells in the same
-// order. Pure: carrying cells out is chaos/cli's business, judging records chaos/judge's.
+// order. Pure: chaos/matrix/live carries cells out, and chaos/judge judges the records.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "chaos/experiment/experiment.h"
-#include "common/base/assert.h"
 #include "common/base/result.h"
 #include "common/runtime/kill_point_table.h"
 
@@ -72,8 +71,6 @@ enum class Provocation : std::uint8_t {
 enum class CellExpectation : std::uint8_t {
   Progress,    // what was outstanding and what is new gets signed, the victims still away or not
   Refusal,     // new keys get 503 quorum-lost until the victims are back; then progress
-  Quarantine,  // the victim stays out until it is provisioned again; the others make progress
-  Down,        // nothing is promised until the victims are back; then progress
 };
 
 [[nodiscard]] std::string_view blow_name(CellBlow blow);           // "SIGTERM", "pause", ...

@@ -2,13 +2,13 @@
 #include "chaos/matrix/matrix_report.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <map>
 #include <set>
 
 #include <nlohmann/json.hpp>
 
 #include "chaos/text/xml_text.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos {
 namespace {
@@ -16,12 +16,6 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 constexpr std::size_t kUnreachablePerMille = 50;  // at most: under 5 %
-
-std::string seconds_text(double s) {
-  char text[32];
-  std::snprintf(text, sizeof text, "%.3f", s);
-  return text;
-}
 
 Json reasons_of(const MatrixReport& report, CellStatus status) {
   Json out = Json::array();
@@ -227,7 +221,7 @@ std::string matrix_junit(const MatrixReport& report) {
     for (const CellResult* cell : cells) {
       out += "  <testcase classname=\"" + xml_text(point) + "\" name=\"" +
              xml_text(cell->blow + "/" + cell->victims + "/" + cell->occurrence) + "\" time=\"" +
-             seconds_text(cell->took_ms / 1000) + "\"";
+             formatted("%.3f", cell->took_ms / 1000) + "\"";
       const std::string reason = xml_text(cell->reason);
       if (cell->status == CellStatus::Exercised)
         out += "/>\n";

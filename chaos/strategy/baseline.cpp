@@ -6,7 +6,6 @@
 #include <iostream>
 #include <optional>
 
-#include "chaos/evidence/signing/operator_key.h"
 #include "chaos/experiment/desktop_files.h"
 #include "chaos/judge/verdict_summary.h"
 #include "chaos/programme/regression.h"
@@ -76,11 +75,11 @@ Result<Baselines> Baselines::read(const std::vector<std::string>& paths,
       }
       // Named by itself it was meant; in a folder it is one of many.
       if (!found) return refused(run.error());
-      std::cerr << "left out: " << run.error().message << std::endl;
+      std::cerr << "baseline skipped: " << run.error().message << std::endl;
     }
     if (out.runs_.size() == before)
       return Error{ErrorKind::Preflight,
-                   "--baseline " + path + ": no authentic bundle and no run that passed in it"};
+                   "--baseline " + path + ": contains no authentic bundle or run that passed"};
   }
   return out;
 }
@@ -95,8 +94,8 @@ Status Baselines::cover(const Experiment& experiment) const {
   }
   return Error{ErrorKind::Preflight,
                experiment.path +
-                   ": no baseline is of this test: bundle a run of it, or leave it "
-                   "out of this call" +
+                   ": no baseline is a run of the same test: name one with --baseline, or run this "
+                   "file separately" +
                    differs};
 }
 

@@ -1,8 +1,7 @@
 // `roulette compare`: the variants of an experiment in turns, each an ordinary run, and what their
-// records say side by side. See commands.h.
+// records say side by side.
 #include "chaos/strategy/compare_strategy.h"
 
-#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
@@ -12,22 +11,20 @@
 #include "chaos/comparison/compare.h"
 #include "chaos/comparison/comparison.h"
 #include "chaos/experiment/experiment_input.h"
-#include "chaos/experiment/schedule.h"
 #include "chaos/judge/requirements.h"
-#include "chaos/run/session.h"
 #include "chaos/strategy/dry_run.h"
-#include "chaos/strategy/one_run.h"
 #include "chaos/strategy/progress.h"
+#include "chaos/strategy/strategy.h"
 #include "chaos/target/cluster/environment.h"
+#include "chaos/target/cluster/session.h"
 #include "common/base/bytes.h"
-#include "common/runtime/durable_file.h"
 
 namespace roulette::chaos {
 namespace {
 
 namespace fs = std::filesystem;
 
-class Compare {
+class Compare final : public Strategy {
  public:
   Compare(ComparePlan plan, const CompareOptions& options)
       : plan_(std::move(plan)), options_(options) {
@@ -38,20 +35,55 @@ class Compare {
     out_.late_ms = plan_.late_ms;
   }
 
-  int execute() {
-    if (const Status found = leave_out_what_cannot_run(); !found)
-      return report_error(found.error());
-    if (const Status made = make_folder(); !made) return report_error(made.error());
-    // In turns, each round beginning with another variant: what the machine does meanwhile and what
-    // it has cached falls on all alike.
+  Status prepare() {
+    if (Status found = leave_out_what_cannot_run(); !found) return found;
+    const Result<std::string> runs = runs_folder(options_.runs_dir);
+    if (!runs) return runs.error();
+    const auto folder = make_series_folder(*runs, options_.out_dir, "compare-" + stem());
+    if (!folder) return folder.error();
+    folder_ = *folder;
+    return {};
+  }
+
+  // In turns, each round beginning with another variant: what the machine does meanwhile and what
+  // it has cached falls on all alike.
+  Result<std::optional<PlannedRun>> next() override {
     const std::size_t count = plan_.variants.size();
-    for (std::uint32_t round = 0; round < options_.repeat && !stopped_; ++round) {
-      for (std::size_t i = 0; i < count && !stopped_; ++i) run((round + i) % count, round);
-    }
-    return tell();
+    if (started_ == count * options_.repeat) return std::optional<PlannedRun>();
+    const std::size_t round = started_ / count;
+    index_ = (round + started_++) % count;
+    repeat_ = "repeat " + std::to_string(round + 1);
+    const Variant& variant = plan_.variants[index_];
+    PlannedRun run{variant.experiment, variant.name + " (" + variant.shape + "), " + repeat_ +
+                                           " of " + std::to_string(options_.repeat)};
+    for (const std::string& note : variant.notes) run.heading += "\n   " + note;
+    run.experiment.path = stem() + "-" + variant.name + ".json";
+    return std::optional(std::move(run));
+  }
+
+  Status record(const RunResult& run) override {
+    const Status added = run.end ? add_figures(*run.end) : run.end.error();
+    if (!added)
+      out_.not_run.push_back({out_.variants[index_].name, repeat_ + ": " + added.error().message});
+    return run.end ? added : Status{};  // the loop reports the run's own error
+  }
+
+  Result<int> conclude() override {
+    const std::string json = check::comparison_json(out_), csv = check::comparison_csv(out_),
+                      table = check::comparison_table(out_);
+    const Status written = write_files(
+        folder_, {{"compare.json", json}, {"compare.csv", csv}, {"compare.txt", table}});
+    if (!written) return written.error();
+    std::cout << (options_.json ? json : options_.csv ? csv : table) << std::flush;
+    const check::VerdictKind verdict = check::comparison_verdict(out_);
+    std::cerr << "comparison: " << check::verdict_name(verdict) << "  " << folder_.string()
+              << std::endl;
+    return check::verdict_exit_code(verdict);
   }
 
  private:
+  [[nodiscard]] std::string stem() const { return fs::path(options_.path).stem().string(); }
+
   // Named as not run; an error where nothing is left, or what was asked for by name is missing.
   Status leave_out_what_cannot_run() {
     const auto binaries = Session::preflight(plan_.experiment.cluster, options_.binaries);
@@ -78,55 +110,13 @@ class Compare {
     return {};
   }
 
-  Status make_folder() {
-    const Result<std::string> runs = runs_folder(options_.runs_dir);
-    if (!runs) return runs.error();
-    char now[32];
-    const std::time_t seconds = std::time(nullptr);
-    std::tm parts{};
-    gmtime_r(&seconds, &parts);
-    std::strftime(now, sizeof now, "%Y%m%dT%H%M%SZ", &parts);
-    const std::string name =
-        std::string(now) + "-compare-" + fs::path(options_.path).stem().string();
-    folder_ = fs::absolute(options_.out_dir.empty() ? fs::path(*runs) / name
-                                                    : fs::path(options_.out_dir));
-    if (const Status made = runtime::create_folder_durably(folder_); !made)
-      return Error{ErrorKind::Preflight, made.error().message};
+  Status add_figures(const RunEnd& end) {
+    print_verdict(end.verdict, end.run_dir, options_.program);
+    Result<check::RunFigures> figures = check::run_figures(end.run_dir, end.verdict, plan_.late_ms);
+    if (!figures) return figures.error();
+    note_machine(end.run_dir);
+    out_.variants[index_].repeats.push_back(std::move(figures).value());
     return {};
-  }
-
-  void run(std::size_t index, std::uint32_t round) {
-    const Variant& variant = plan_.variants[index];
-    std::cerr << "== " << variant.name << " (" << variant.shape << "), repeat " << round + 1
-              << " of " << options_.repeat << std::endl;
-    for (const std::string& note : variant.notes) std::cerr << "   " << note << std::endl;
-    Experiment experiment = variant.experiment;
-    experiment.path = fs::path(options_.path).stem().string() + "-" + variant.name + ".json";
-    RunOptions options;
-    options.runs_dir = options_.runs_dir;
-    options.keep = options_.keep;
-    options.binaries = options_.binaries;
-    const Result<RunEnd> end = run_experiment(std::move(experiment), options);
-    if (!end) return missed(variant, round, end.error());
-    print_verdict(end->verdict, end->run_dir, "roulette");
-    if (end->interrupted_by_signal) {
-      stopped_ = true;
-      incomplete_ = "interrupted by a signal";
-    }
-    Result<check::RunFigures> figures =
-        check::run_figures(end->run_dir, end->verdict, plan_.late_ms);
-    if (!figures) return missed(variant, round, figures.error());
-    note_machine(end->run_dir);
-    out_.variants[index].repeats.push_back(std::move(figures).value());
-  }
-
-  // It ran not at all, or left no records: that is said, and the comparison is not whole.
-  void missed(const Variant& variant, std::uint32_t round, const Error& error) {
-    std::cerr << "error: " << variant.name << ": " << error.message << std::endl;
-    out_.not_run.push_back(
-        {variant.name, "repeat " + std::to_string(round + 1) + ": " + error.message});
-    incomplete_ = variant.name + " has fewer runs than were asked for";
-    if (error.message.find("interrupted") != std::string::npos) stopped_ = true;
   }
 
   void note_machine(const std::string& run_dir) {
@@ -139,29 +129,13 @@ class Compare {
     out_.machine_json = machine.dump();
   }
 
-  int tell() {
-    const std::string json = check::comparison_json(out_), csv = check::comparison_csv(out_),
-                      table = check::comparison_table(out_);
-    for (const auto& [name, text] :
-         {std::pair{"compare.json", &json}, {"compare.csv", &csv}, {"compare.txt", &table}}) {
-      const Status written = runtime::write_file_durably(folder_ / name, as_bytes(*text), 0644);
-      if (!written) return report_error(written.error());
-    }
-    std::cout << (options_.json ? json : options_.csv ? csv : table) << std::flush;
-    const check::VerdictKind verdict = check::comparison_verdict(out_);
-    std::cerr << "comparison: " << check::verdict_name(verdict) << "  " << folder_.string()
-              << std::endl;
-    if (!incomplete_.empty()) std::cerr << "not whole: " << incomplete_ << std::endl;
-    const int code = check::verdict_exit_code(verdict);
-    return code == kExitPass && !incomplete_.empty() ? kExitInconclusive : code;
-  }
-
   ComparePlan plan_;
   const CompareOptions& options_;
   check::Comparison out_;
   fs::path folder_;
-  std::string incomplete_;
-  bool stopped_ = false;
+  std::size_t started_ = 0;
+  std::size_t index_ = 0;  // the variant of the current run
+  std::string repeat_;     // "repeat 2", of the current run
 };
 
 void print_plan(const ComparePlan& plan) {
@@ -169,35 +143,34 @@ void print_plan(const ComparePlan& plan) {
   for (const Variant& variant : plan.variants) {
     std::cout << "== " << variant.name << ": " << variant.scheme << ", " << variant.shape << "\n";
     for (const std::string& note : variant.notes) std::cout << "   " << note << "\n";
-    const Schedule schedule = draw_schedule(variant.experiment);
-    for (const FaultInstance& instance : schedule.instances)
-      std::cout << describe(instance) << "\n";
-    std::cout << "schedule_hash " << to_hex(schedule.hash) << "\n";
+    print_schedule(variant.experiment);
   }
 }
 
 }  // namespace
 
-int compare_command(const CompareOptions& options) {
+Result<int> compare_command(const CompareOptions& options) {
   const Result<std::string> text = read_experiment_input(options.path);
-  if (!text) return report_error(text.error());
+  if (!text) return text.error();
   Result<ComparePlan> plan =
       plan_compare(*text, options.path, {options.schemes, options.seed, options.duration_s});
-  if (!plan) return report_error(plan.error());
+  if (!plan) return plan.error();
   // A variant's file names what the comparison's does; where that is nothing, what its own shape
   // lets the blows trigger.
   for (Variant& variant : plan->variants) {
     if (check::names_requirements(plan->experiment)) break;
     Result<Experiment> complete = check::with_new_requirements(variant.experiment);
-    if (!complete) return report_error(complete.error());
+    if (!complete) return complete.error();
     variant.experiment = std::move(complete).value();
   }
   if (options.dry_run) {
     print_plan(*plan);
     const Status found = dry_run_subject(plan->experiment, options.binaries, options.runs_dir);
-    return found ? kExitPass : report_error(found.error());
+    return found ? Result<int>(kExitPass) : found.error();
   }
-  return Compare(std::move(plan).value(), options).execute();
+  Compare compare(std::move(plan).value(), options);
+  const Status ready = compare.prepare();
+  return ready ? Result<int>(run_series(compare, options)) : ready.error();
 }
 
 }  // namespace roulette::chaos

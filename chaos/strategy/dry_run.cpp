@@ -25,9 +25,7 @@
 #include "chaos/run/preflight.h"
 #include "chaos/run/subjects.h"
 #include "chaos/target/cluster/environment.h"
-#include "chaos/target/cluster/node_version.h"
 #include "chaos/target/system/readiness.h"
-#include "chaos/target/system/system_check.h"
 #include "chaos/text/quoted_output.h"
 #include "common/base/utf8.h"
 
@@ -69,24 +67,6 @@ Result<std::string> existing_runs_folder(const std::string& runs_dir) {
   const std::string why = std::strerror(is_folder ? errno : ENOTDIR);
   return Error{ErrorKind::Preflight, "the run folder cannot be made: " + folder.string() + ": " +
                                          why + "; name another folder with --runs"};
-}
-
-Status check_node_version(const Experiment& experiment, const BinaryOptions& options) {
-  if (experiment.cluster.chain != "bitcoind") return {};
-  const auto bitcoind = find_bitcoind(options.bitcoind);
-  if (!bitcoind) return bitcoind.error();
-  const auto version = read_node_version(version_line(*bitcoind));
-  if (version && *version >= kOldestNode) return {};
-  return Error{ErrorKind::Preflight, bitcoind->back() + " is not bitcoind " +
-                                         node_version_text(kOldestNode) +
-                                         " or later: `roulette setup` fetches one"};
-}
-
-Status check_subject(const Experiment& experiment, const BinaryOptions& binaries,
-                     const Subject::Say& say) {
-  if (const auto found = find_subject(experiment, binaries, false); !found) return found.error();
-  if (experiment.system) return system::describe_system(with_part_signals(experiment), say);
-  return check_node_version(experiment, binaries);
 }
 
 Status check_command(const std::string& name, const std::vector<std::string>& command) {
@@ -176,13 +156,19 @@ Status check_governance(const Experiment& experiment, const RunOptions& options)
 
 }  // namespace
 
+void print_schedule(const Experiment& experiment) {
+  const Schedule schedule = draw_schedule(experiment);
+  for (const FaultInstance& instance : schedule.instances) print_line(describe(instance));
+  print_line("schedule_hash " + to_hex(schedule.hash));
+}
+
 Status dry_run(const Experiment& experiment, const RunOptions& options) {
   const Result<Experiment> complete = check::with_requirements(experiment);
   if (!complete) return complete.error();
   const Result<RunRules> rules = run_rules(*complete);
   if (!rules) return rules.error();
   Problems problems;
-  problems.add(check_subject(*complete, options.binaries, print_line));
+  problems.add(dry_check_subject(*complete, options.binaries, print_line));
   const Result<std::string> runs = existing_runs_folder(options.runs_dir);
   if (!runs) problems.add(runs.error());
   problems.add(check_preflight(*complete, rules->preflight, runs));
@@ -194,7 +180,7 @@ Status dry_run(const Experiment& experiment, const RunOptions& options) {
 Status dry_run_subject(const Experiment& experiment, const BinaryOptions& binaries,
                        const std::string& runs_dir) {
   Problems problems;
-  problems.add(check_subject(experiment, binaries, [](const std::string&) {}));
+  problems.add(dry_check_subject(experiment, binaries, [](const std::string&) {}));
   if (const auto runs = existing_runs_folder(runs_dir); !runs) problems.add(runs.error());
   return problems.status();
 }

@@ -8,6 +8,9 @@
 
 namespace roulette::chaos {
 
+// The faults that the seed draws, a line each, and their hash.
+void print_schedule(const Experiment& experiment);
+
 // Prints what was found, a line each. The error lists all that is wrong.
 [[nodiscard]] Status dry_run(const Experiment& experiment, const RunOptions& options);
 

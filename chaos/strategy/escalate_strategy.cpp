@@ -1,5 +1,4 @@
-// `roulette escalate FILE`: the hardest disturbance at which the objectives still held. See
-// commands.h.
+// The search for the breaking point, one run per step: see escalate_strategy.h.
 //
 // Invariant: nothing is struck harder than FILE itself does, and no level of the ladder is entered
 // without an authentic bundle of a run that held one level below, on the same system.
@@ -20,8 +19,9 @@
 #include "chaos/experiment/request_checks.h"
 #include "chaos/programme/evidence_run.h"
 #include "chaos/strategy/dry_run.h"
-#include "chaos/strategy/one_run.h"
 #include "chaos/strategy/planned.h"
+#include "chaos/strategy/strategy.h"
+#include "common/base/json_text.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos {
@@ -46,9 +46,9 @@ Level below(Level level) {
 Status opens(const std::string& bundle, Level level, const Experiment& experiment) {
   const auto run = programme::read_bundle(bundle, "");
   const auto refuse = [&](const std::string& why) {
-    return Error{ErrorKind::Preflight,
-                 std::string(level_name(level)) + " asks for a verified run at " +
-                     level_name(below(level)) + " on the same system: " + why};
+    return Error{ErrorKind::Preflight, std::string(level_name(level)) +
+                                           " needs a verified run at " + level_name(below(level)) +
+                                           " on the same system: " + why};
   };
   if (!run) return refuse(run.error().message);
   if (run->verdict.verdict != check::VerdictKind::Pass)
@@ -61,7 +61,12 @@ Status opens(const std::string& bundle, Level level, const Experiment& experimen
   return {};
 }
 
-class Escalation {
+Result<evidence::OperatorKey> operator_key(const EscalateOptions& options) {
+  const auto path = options.key.empty() ? evidence::default_key_path() : fs::path(options.key);
+  return path ? evidence::read_operator_key(*path) : path.error();
+}
+
+class Escalation final : public Strategy {
  public:
   Escalation(Experiment experiment, Staircase staircase, const EscalateOptions& options)
       : e_(std::move(experiment)),
@@ -69,21 +74,50 @@ class Escalation {
         options_(options),
         search_(stairs_.steps) {}
 
-  int execute() {
-    while (const auto trial = search_.next()) {
-      const Disturbance& step = stairs_.steps[trial->step];
-      if (const Status may = enter(step.level); !may) return report_error(may.error());
-      const StepResult result = tried(*trial);
-      if (const auto* violated = std::get_if<Violated>(&result))
-        return end(kExitFail, "violated at " + describe(step) + ": " + violated->what);
-      if (const auto* unknown = std::get_if<Unknown>(&result))
-        return end(kExitInconclusive, "inconclusive at " + describe(step) + ": " + unknown->why);
-      search_.record(std::get<Judged>(result).outcome);
+  Result<std::optional<PlannedRun>> next() override {
+    const std::optional<Search::Trial> trial = search_.next();
+    if (!trial || violation_ || tries_ == kMostTries) return std::optional<PlannedRun>();
+    trial_ = *trial;
+    if (const Status may = enter(step().level); !may) return may.error();
+    Result<Experiment> experiment = search_step(e_, step());
+    if (!experiment) {
+      unknown_ = experiment.error().message;
+      return std::optional<PlannedRun>();
     }
+    experiment->seed = e_.seed + ++runs_;  // each run draws anew
+    const std::string heading = describe(step()) + (trial_.confirming ? ", another seed" : "");
+    return std::optional(PlannedRun{std::move(experiment).value(), heading, tries_++ > 0});
+  }
+
+  Status record(const RunResult& run) override {
+    if (!run.end) {
+      unknown_ = run.end.error().message;
+      return {};
+    }
+    Objectives objectives = options_.objectives;
+    if (options_.availability_percent)
+      objectives.availability = *options_.availability_percent / 100;
+    const StepResult result = judge_step(run.end->verdict, objectives);
+    if (const auto* violated = std::get_if<Violated>(&result)) {
+      violation_ = violated->what;
+      note(*run.end, "violated", violated->what);
+    } else if (const auto* unknown = std::get_if<Unknown>(&result)) {
+      unknown_ = unknown->why;
+      note(*run.end, "inconclusive", unknown->why);
+    } else {
+      advance(*run.end, std::get<Judged>(result));
+    }
+    return {};
+  }
+
+  Result<int> conclude() override {
+    if (violation_) return end(kExitFail, "violated at " + describe(step()) + ": " + *violation_);
+    if (search_.next())
+      return end(kExitInconclusive, "inconclusive at " + describe(step()) + ": " +
+                                        unknown_.value_or("the search was stopped"));
     if (!search_.confirmed())
       return end(kExitInconclusive,
-                 "another seed did not end within one step: longer runs "
-                 "(--duration) tell more");
+                 "a second seed gave a result more than one step away: increase duration_s");
     const auto point = search_.breaking_point();
     if (!point) return end(kExitFail, "not even the mildest step held");
     return end(kExitPass, (search_.reached_top() ? "not reached; held to the end of the budget: "
@@ -92,6 +126,8 @@ class Escalation {
   }
 
  private:
+  [[nodiscard]] const Disturbance& step() const { return stairs_.steps[trial_.step]; }
+
   // The ladder's rule.
   Status enter(Level level) {
     if (level == Level::Term || open_.contains(level)) return {};
@@ -103,7 +139,7 @@ class Escalation {
     }
     if (bundle.empty())
       return Error{ErrorKind::Preflight, std::string(level_name(level)) +
-                                             " asks for a verified run one level below: name its "
+                                             " needs a verified run one level below: name its "
                                              "bundle with --below, or begin without --from"};
     if (const Status may = opens(bundle, level, e_); !may) return may;
     open_.insert(level);
@@ -112,9 +148,7 @@ class Escalation {
   }
 
   Result<std::string> bundled(const std::string& run_dir) const {
-    const auto path = options_.key.empty() ? evidence::default_key_path() : fs::path(options_.key);
-    if (!path) return path.error();
-    const auto key = evidence::read_operator_key(*path);
+    const auto key = operator_key(options_);
     if (!key) return key.error();
     const auto bundle = evidence::make_bundle(run_dir, *key);
     if (!bundle) return bundle.error();
@@ -124,56 +158,24 @@ class Escalation {
     return out;
   }
 
-  StepResult tried(const Search::Trial& trial) {
-    StepResult result = Unknown{"it was not run"};
-    for (std::uint32_t i = 0; i < kMostTries; ++i) {
-      result = run(trial);
-      if (!std::holds_alternative<Unknown>(result) || stopped_) break;
-    }
-    return result;
+  void advance(const RunEnd& ended, const Judged& judged) {
+    note(ended,
+         judged.outcome == Outcome::Broken ? "did not hold"
+         : judged.outcome == Outcome::Held ? "held"
+                                           : "held with margin",
+         judged.why);
+    if (judged.outcome != Outcome::Broken) held_[step().level] = ended.run_dir;
+    search_.record(judged.outcome);
+    tries_ = 0;
+    unknown_.reset();
   }
 
-  StepResult run(const Search::Trial& trial) {
-    const Disturbance& step = stairs_.steps[trial.step];
-    std::cerr << "\n== " << describe(step) << (trial.confirming ? ", another seed" : "") << "\n";
-    Result<Experiment> experiment = search_step(e_, step);
-    if (!experiment) return Unknown{experiment.error().message};
-    experiment->seed = e_.seed + ++runs_;  // each run draws anew
-    RunOptions settings;
-    settings.runs_dir = options_.runs_dir;
-    settings.binaries = options_.binaries;
-    settings.key = options_.key;  // one operator, for the log and for the bundles
-    const Result<RunEnd> ended = run_experiment(std::move(experiment).value(), settings);
-    if (!ended) return Unknown{ended.error().message};
-    stopped_ = ended->interrupted_by_signal;
-    Objectives objectives = options_.objectives;
-    if (options_.availability_percent)
-      objectives.availability = *options_.availability_percent / 100;
-    const StepResult result = judge_step(ended->verdict, objectives);
-    note(trial, *ended, result);
-    return result;
-  }
-
-  void note(const Search::Trial& trial, const RunEnd& ended, const StepResult& result) {
-    const Disturbance& step = stairs_.steps[trial.step];
-    std::string said = "inconclusive", why;
-    if (const auto* judged = std::get_if<Judged>(&result)) {
-      why = judged->why;
-      said = judged->outcome == Outcome::Broken ? "did not hold"
-             : judged->outcome == Outcome::Held ? "held"
-                                                : "held with margin";
-      if (judged->outcome != Outcome::Broken) held_[step.level] = ended.run_dir;
-    } else if (const auto* violated = std::get_if<Violated>(&result)) {
-      said = "violated";
-      why = violated->what;
-    } else {
-      why = std::get<Unknown>(result).why;
-    }
-    std::cerr << "   " << said << (why.empty() ? "" : ": " + why) << std::endl;
-    trials_.push_back({{"disturbance", describe(step)},
-                       {"step", trial.step},
-                       {"confirming", trial.confirming},
-                       {"result", said},
+  void note(const RunEnd& ended, const std::string& result, const std::string& why) {
+    std::cerr << "   " << result << (why.empty() ? "" : ": " + why) << std::endl;
+    trials_.push_back({{"disturbance", describe(step())},
+                       {"step", trial_.step},
+                       {"confirming", trial_.confirming},
+                       {"result", result},
                        {"why", why},
                        {"run", ended.run_dir}});
   }
@@ -195,8 +197,7 @@ class Escalation {
         {"held_to_the_end_of_the_budget", search_.reached_top()},
         {"steps", std::move(steps)},
         {"trials", trials_}};
-    std::cout << out.dump(2, ' ', false, nlohmann::ordered_json::error_handler_t::replace)
-              << std::endl;
+    std::cout << json_document(out) << std::flush;
     return code;
   }
 
@@ -208,45 +209,46 @@ class Escalation {
   std::map<Level, std::string> held_;  // the last run of a level that held
   nlohmann::ordered_json trials_ = nlohmann::ordered_json::array();
   std::uint64_t runs_ = 0;
-  bool stopped_ = false;
+  Search::Trial trial_;                 // the current one
+  std::uint32_t tries_ = 0;             // runs of it so far
+  std::optional<std::string> unknown_;  // why its last run had no outcome
+  std::optional<std::string> violation_;
 };
 
 // What a search of several levels signs, asked for before the first run.
 Status can_sign(const Staircase& stairs, const EscalateOptions& options) {
   if (stairs.steps.front().level == stairs.steps.back().level) return {};
-  const auto path = options.key.empty() ? evidence::default_key_path() : fs::path(options.key);
-  if (!path) return path.error();
-  const auto key = evidence::read_operator_key(*path);
-  return key ? Status{} : key.error().with_context("each level asks for a signed run of the last");
+  const auto key = operator_key(options);
+  return key ? Status{}
+             : key.error().with_context("each level needs a signed run of the one below");
 }
 
 }  // namespace
 
-int escalate_command(const EscalateOptions& options) {
+Result<int> escalate_command(const EscalateOptions& options) {
   Result<Experiment> experiment = load_experiment_input(options.path);
-  if (!experiment) return report_error(experiment.error());
-  if (const Status sendable = check_requests(*experiment); !sendable)
-    return report_error(sendable.error());
+  if (!experiment) return experiment.error();
+  if (const Status sendable = check_requests(*experiment); !sendable) return sendable.error();
   if (options.seed) experiment->seed = *options.seed;
   Result<Staircase> stairs = staircase_of(*experiment);
-  if (!stairs) return report_error(stairs.error());
+  if (!stairs) return stairs.error();
   if (!options.from.empty()) {
     const auto from = level_named(options.from);
     if (!from)
-      return report_error(
-          {ErrorKind::Usage, "--from " + options.from + ": SIGTERM, SIGKILL or loss"});
+      return Error{ErrorKind::Usage, "--from " + options.from + ": use SIGTERM, SIGKILL or loss"};
     std::erase_if(stairs->steps, [&](const Disturbance& step) { return step.level < *from; });
     if (stairs->steps.empty())
-      return report_error({ErrorKind::Usage, "--from " + options.from + ": " + options.path +
-                                                 " does nothing so grave"});
+      return Error{ErrorKind::Usage,
+                   "--from " + options.from + ": " + options.path + " has no fault that severe"};
   }
   if (options.dry_run) {
     for (const Disturbance& step : stairs->steps) std::cout << describe(step) << "\n";
     const Status found = dry_run_subject(*experiment, options.binaries, options.runs_dir);
-    return found ? kExitPass : report_error(found.error());
+    return found ? Result<int>(kExitPass) : found.error();
   }
-  if (const Status able = can_sign(*stairs, options); !able) return report_error(able.error());
-  return Escalation(std::move(experiment).value(), std::move(stairs).value(), options).execute();
+  if (const Status able = can_sign(*stairs, options); !able) return able.error();
+  Escalation search(std::move(experiment).value(), std::move(stairs).value(), options);
+  return run_series(search, options);
 }
 
 }  // namespace roulette::chaos

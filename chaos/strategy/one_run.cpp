@@ -1,8 +1,6 @@
 // See one_run.h.
 #include "chaos/strategy/one_run.h"
 
-#include <chrono>
-#include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>
@@ -16,44 +14,22 @@
 #include "chaos/process/own_files.h"
 #include "chaos/strategy/progress.h"
 #include "chaos/target/cluster/remote_etcd.h"
+#include "common/runtime/clock.h"
 
 namespace roulette::chaos {
 namespace {
 
 namespace fs = std::filesystem;
 
-// What a run does, as lines on stderr.
-class Printed final : public RunWatcher {
- public:
-  explicit Printed(const RunOptions& options) : options_(options) {}
-  void began(const Experiment& experiment, const std::string& run_dir) override {
-    progress_.emplace(experiment.workload.duration_s, run_dir);
-  }
-  void phase(const std::string& name, const Victims& victims) override {
-    if (options_.on_phase) options_.on_phase(name, victims);
-  }
-  void say(const std::string& line) override {
-    if (progress_)
-      progress_->line(line);
-    else
-      std::fprintf(stderr, "%s\n", line.c_str());  // before its folder is there
-  }
-  void progress(const LoadProgress& facts) override { progress_->show(facts); }
-
- private:
-  const RunOptions& options_;
-  std::optional<Progress> progress_;
-};
-
-// Whose bundle of this run it would be.
-void print_operator() {
+void print_operator_key() {
   const Result<fs::path> path = evidence::default_key_path();
   const auto key = path ? evidence::read_operator_key(*path) : path.error();
   if (key) {
-    std::cerr << "operator key " << evidence::fingerprint(key->public_key())
-              << " signs what `roulette bundle` makes of this\n";
+    std::cerr << "`roulette bundle` will sign this run with operator key "
+              << evidence::fingerprint(key->public_key()) << "\n";
   } else {
-    std::cerr << "nobody's key would sign a bundle of this: " << key.error().message << "\n";
+    std::cerr << "`roulette bundle` has no operator key to sign with: " << key.error().message
+              << "\n";
   }
 }
 
@@ -64,6 +40,18 @@ void set_environment() {
   ::setenv("ROULETTE", fs::read_symlink("/proc/self/exe", error).c_str(), 1);
   if (const auto folder = shipped(Shipped::Experiments))
     ::setenv("ROULETTE_EXPERIMENTS", folder->c_str(), 1);
+}
+
+// Approvers sign an experiment's file, so one that was built in code runs only without governance.
+Result<std::optional<govern::Seat>> seat_of(const Experiment& experiment,
+                                            const RunOptions& options) {
+  if (!experiment.text.empty()) return seat_for_run(experiment, options.govern, options.key);
+  const auto obeyed = folder_to_obey(options.govern);
+  if (!obeyed) return obeyed.error();
+  const std::optional<std::string>& folder = *obeyed;
+  if (!folder) return std::optional<govern::Seat>();
+  return Error{ErrorKind::Preflight,
+               "a run without an experiment file cannot be approved under " + *folder};
 }
 
 }  // namespace
@@ -87,40 +75,32 @@ Result<Experiment> experiment_of(const std::string& path, const RunOptions& opti
   return experiment;
 }
 
-Ran run_to_verdict(Experiment experiment, const RunOptions& options) {
-  Ran ran;
-  ran.path = experiment.path;
-  const auto began = std::chrono::steady_clock::now();
-  Result<RunEnd> end = run_experiment(std::move(experiment), options);
-  ran.took_s = std::chrono::duration<double>(std::chrono::steady_clock::now() - began).count();
-  if (!end) {
-    ran.code = report_error(end.error());
-    return ran;
-  }
-  if (options.json) std::cout << check::verdict_json(end->verdict) << std::endl;
-  print_operator();
-  print_verdict(end->verdict, end->run_dir, options.program);
-  ran.code = check::verdict_exit_code(end->verdict.verdict);
-  ran.end = std::move(end).value();
-  return ran;
-}
-
-Result<RunEnd> run_experiment(const std::string& path, const RunOptions& options) {
-  Result<Experiment> experiment = experiment_of(path, options);
-  if (!experiment) return experiment.error();
-  return run_experiment(std::move(experiment).value(), options);
-}
-
-Result<RunEnd> run_experiment(Experiment experiment, const RunOptions& options) {
-  Result<Experiment> complete = check::with_requirements(experiment);
-  if (!complete) return complete.error();
-  auto seat = seat_for_run(*complete, options.govern, options.key);
-  if (!seat) return seat.error();
+RunResult run_once(const Experiment& experiment, const RunOptions& options) {
+  const double began_s = runtime::monotonic_s();
+  Result<Experiment> complete =
+      experiment.text.empty() ? experiment : check::with_requirements(experiment);
+  if (!complete) return {complete.error()};
+  auto seat = seat_of(*complete, options);
+  if (!seat) return {seat.error()};
   RunSettings settings = options;
   settings.seat = std::move(seat).value();
-  if (complete->system) set_environment();
-  Printed printed(options);
-  return Run(std::move(complete).value(), settings, printed).execute();
+  set_environment();
+  Progress progress(options.on_phase);
+  Run run(std::move(complete).value(), settings, progress);
+  Result<RunEnd> end = run.execute();
+  return {std::move(end), run.signalled() || run.emergency_stopped(),
+          runtime::monotonic_s() - began_s};
+}
+
+Result<RunEnd> run_experiment(const Experiment& experiment, const RunOptions& options) {
+  return run_once(experiment, options).end;
+}
+
+int report_run(const RunEnd& end, const RunOptions& options) {
+  if (options.json) std::cout << check::verdict_json(end.verdict) << std::endl;
+  print_operator_key();
+  print_verdict(end.verdict, end.run_dir, options.program);
+  return check::verdict_exit_code(end.verdict.verdict);
 }
 
 Result<Experiment> complete_experiment(const std::string& path, const RunOptions& options) {

@@ -86,15 +86,15 @@ Result<std::string> checked_plan(const fs::path& folder, const json& plan) {
       return Error{ErrorKind::Preflight,
                    path.string() + " gives another " + key + " than the plan says"};
   }
-  std::string out = "  its text: " + path.string() + "\n";
+  std::string out = "  Experiment file: " + path.string() + "\n";
   if (search) {
-    out += "  a search, each step with seeds of its own, up to\n";
+    out += "  A search that may run each of these steps, with different seeds:\n";
     for (const json& step : plan.at(govern::kSearch))
       out += "  " + step.at("disturbance").get<std::string>() + "\n";
     return out;
   }
   for (const FaultInstance& one : draw_schedule(*experiment).instances)
-    out += "  " + describe(one) + "\n";
+    out += "  " + fault_sentence(one) + "\n";
   return out;
 }
 

@@ -2,22 +2,26 @@
 #include "chaos/strategy/progress.h"
 
 #include <algorithm>
+#include <cinttypes>
+#include <cmath>
 #include <cstdio>
+#include <iostream>
 
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "chaos/strategy/payment_story.h"
 #include "chaos/judge/verdict_summary.h"
 #include "chaos/text/shell_word.h"
+#include "common/base/strings.h"
+#include "common/runtime/clock.h"
 
 namespace roulette::chaos {
 namespace {
 
+constexpr double kBetweenProgressLines_s = 10;
+
 std::string milliseconds_text(double ms) {
-  char text[32];
-  std::snprintf(text, sizeof text, ms < 10 ? "%.2f ms" : "%.0f ms", ms);
-  return text;
+  return formatted("%.*f ms", ms < 10 ? 2 : 0, ms);
 }
 
 // A pass can be judged again by anybody; what is no pass is looked at, and can be drawn again.
@@ -25,21 +29,44 @@ std::string next_command(const check::Verdict& v, const std::string& run_dir,
                          const std::string& program) {
   const std::string judge = shell_word(program) + " judge " + shell_word(run_dir);
   if (v.verdict == check::VerdictKind::Pass) return judge + " (judges these records again)";
-  return "each reason names its record, docs/INVARIANTS.md what was compared; the same schedule "
-         "again: " +
+  return "each reason names its record, and docs/INVARIANTS.md explains the checks. To repeat "
+         "this schedule: " +
          shell_word(program) + " run " + shell_word(run_dir + "/experiment.yaml") + " --seed " +
          std::to_string(v.seed) + " --keep";
 }
 
-void print_latency(const char* what, const check::Quantiles& quiet,
+void print_latency(const std::string& what, const check::Quantiles& quiet,
                    const check::Quantiles& killed) {
-  std::fprintf(stderr,
-               "  %-28s p50 %-9s p99 %-9s (n %llu)   under kills: p50 %-9s p99 %-9s (n %llu)\n",
-               what, milliseconds_text(quiet.p50).c_str(), milliseconds_text(quiet.p99).c_str(),
-               static_cast<unsigned long long>(quiet.n), milliseconds_text(killed.p50).c_str(),
-               milliseconds_text(killed.p99).c_str(), static_cast<unsigned long long>(killed.n));
+  const auto figures = [](const check::Quantiles& q) {
+    return formatted("p50 %-9s p99 %-9s (n %" PRIu64 ")", milliseconds_text(q.p50).c_str(),
+                     milliseconds_text(q.p99).c_str(), q.n);
+  };
+  std::fprintf(stderr, "  %-28s %s   under faults: %s\n", what.c_str(), figures(quiet).c_str(),
+               figures(killed).c_str());
   if (const std::string line = check::unanswered_line(quiet, killed); !line.empty())
     std::fprintf(stderr, "    %s\n", line.c_str());
+}
+
+void print_lines(const std::string& heading, const std::vector<std::string>& lines) {
+  if (!lines.empty()) std::cerr << heading;
+  for (const std::string& line : lines) std::cerr << "  " + line + "\n";
+}
+
+// The timeline of the first payment that went wrong, if there is one.
+void print_stories(const check::Verdict& verdict) {
+  if (verdict.stories.empty()) return;
+  const check::PaymentStory& story = verdict.stories.front();
+  std::fprintf(stderr, "\n\n%s\n  %s\n", story.subject.c_str(), story.title.c_str());
+  const std::int64_t began = story.steps.empty() ? 0 : story.steps.front().t_us.value_or(0);
+  for (const check::StoryStep& step : story.steps) {
+    const std::string when =
+        step.t_us ? formatted("%+.3f s", static_cast<double>(*step.t_us - began) / 1e6) : "";
+    std::fprintf(stderr, "  %10s  %-9s %s\n", when.c_str(), step.who.c_str(), step.what.c_str());
+  }
+  std::fprintf(stderr, "  To mend it: %s", story.remedy.c_str());
+  if (verdict.stories.size() > 1)
+    std::fprintf(stderr, "\n  and %zu more like it: `roulette report` shows each",
+                 verdict.stories.size() - 1);
 }
 
 }  // namespace
@@ -75,73 +102,77 @@ void StatusLine::say(const std::string& text) {
   if (terminal_ && !text_.empty()) write();
 }
 
-Progress::Progress(std::uint32_t duration_s, std::string run_dir) : duration_s_(duration_s) {
-  std::fprintf(stderr, "run folder: %s\n", run_dir.c_str());
+void StatusLine::progress(const std::string& text) {
+  if (terminal_) return show(text);
+  if (runtime::monotonic_s() < next_line_s_) return;
+  next_line_s_ = runtime::monotonic_s() + kBetweenProgressLines_s;
+  say(text);
+}
+
+std::string duration_text(double seconds) {
+  const long s = std::lround(std::max(0.0, seconds));
+  if (s < 60) return formatted("%ld s", s);
+  if (s < 3600) return formatted("%ld min %02ld s", s / 60, s % 60);
+  return formatted("%ld h %02ld min", s / 3600, s / 60 % 60);
+}
+
+void Progress::began(const Experiment& experiment, const std::string& run_dir) {
+  duration_s_ = experiment.workload.duration_s;
+  say("run folder: " + run_dir);
+}
+
+void Progress::phase(const std::string& name, const Victims& victims) {
+  if (on_phase_) on_phase_(name, victims);
 }
 
 // What the line said of the load is over, or said anew within a second.
-void Progress::line(const std::string& text) {
+void Progress::say(const std::string& line) {
   line_.clear();
-  line_.say(text);
+  line_.say(line);
 }
 
-void Progress::show(const LoadProgress& facts) {
+void Progress::progress(const LoadProgress& facts) {
   if (facts.elapsed_s - last_shown_s_ < 1.0 && last_shown_s_ >= 0) return;
   const double span = last_shown_s_ < 0 ? facts.elapsed_s : facts.elapsed_s - last_shown_s_;
   const double rate =
       span <= 0 ? 0 : static_cast<double>(facts.load.acknowledged - last_acknowledged_) / span;
   last_shown_s_ = facts.elapsed_s;
   last_acknowledged_ = facts.load.acknowledged;
-  char text[200];
-  std::snprintf(text, sizeof text,
-                "%5.1f s  %5.1f/s  acknowledged %llu (%llu open)  faults %zu/%zu  %s up %u/%u "
-                "(quorum %u)  p99 %s  %.0f s left",
-                facts.elapsed_s, rate, static_cast<unsigned long long>(facts.load.acknowledged),
-                static_cast<unsigned long long>(facts.load.open), facts.fired, facts.scheduled,
-                facts.standing.who.c_str(), facts.standing.up, facts.standing.all,
-                facts.standing.needed,
-                milliseconds_text(facts.load.p99_ms).c_str(),
-                std::max(0.0, duration_s_ - facts.elapsed_s));
-  line_.terminal() ? line_.show(text) : line_.say(text);
+  const Standing& standing = facts.standing;
+  line_.progress(formatted("%6s  %5.1f/s  acknowledged %" PRIu64 " (%" PRIu64 " open)  "
+                           "faults %zu/%zu  %s up %u/%u (quorum %u)  p99 %s  %s left",
+                           duration_text(facts.elapsed_s).c_str(), rate, facts.load.acknowledged,
+                           facts.load.open, facts.fired, facts.scheduled, standing.who.c_str(),
+                           standing.up, standing.all, standing.needed,
+                           milliseconds_text(facts.load.p99_ms).c_str(),
+                           duration_text(duration_s_ - facts.elapsed_s).c_str()));
 }
 
 void print_verdict(const check::Verdict& v, const std::string& run_dir,
                    const std::string& program) {
-  std::fprintf(stderr, "\ninvariants\n");
+  std::fprintf(stderr, "\n%s.\n\ninvariants\n", v.summary.c_str());
   for (const check::InvariantResult& invariant : v.invariants) {
-    std::fprintf(stderr, "  %-28s %-13s %8llu checked%s%s\n", invariant.id.c_str(),
-                 check::status_name(invariant.status),
-                 static_cast<unsigned long long>(invariant.checked),
+    std::fprintf(stderr, "  %-28s %-13s %8" PRIu64 " checked%s%s\n", invariant.id.c_str(),
+                 check::status_name(invariant.status), invariant.checked,
                  invariant.note.empty() ? "" : "   ", invariant.note.c_str());
     for (const std::string& violation : invariant.violations)
       std::fprintf(stderr, "      %s\n", violation.c_str());
   }
-  std::fprintf(stderr, "faults   %llu scheduled, %llu fired, %llu proven, at %zu points\n",
-               static_cast<unsigned long long>(v.faults_requested),
-               static_cast<unsigned long long>(v.faults_fired),
-               static_cast<unsigned long long>(v.faults_proven), v.faults_by_point.size());
-  std::fprintf(stderr,
-               "payments %llu requested, %llu acknowledged, %llu settled, %llu rejected, %llu "
-               "indeterminate\n",
-               static_cast<unsigned long long>(v.load_requested),
-               static_cast<unsigned long long>(v.load_acknowledged),
-               static_cast<unsigned long long>(v.load_settled),
-               static_cast<unsigned long long>(v.load_rejected),
-               static_cast<unsigned long long>(v.load_indeterminate));
-  if (!v.of_own_system)
-    print_latency("request to signature", v.signing_undisturbed, v.signing_disturbed);
-  print_latency(v.of_own_system ? "request to the service's yes" : "request to broadcast",
-                v.withdrawal_undisturbed, v.withdrawal_disturbed);
+  std::cerr << "faults   " << v.faults_requested << " scheduled, " << v.faults_fired << " fired, "
+            << v.faults_proven << " proven, at " << counted(v.faults_by_point.size(), "point")
+            << "\n" << v.labels.operation << "s " << v.load_requested << " requested, "
+            << v.load_acknowledged << " acknowledged, " << v.load_settled << " settled, "
+            << v.load_rejected << " rejected, " << v.load_indeterminate << " indeterminate\n";
+  if (!v.labels.signing_latency.empty())
+    print_latency(v.labels.signing_latency, v.signing_undisturbed, v.signing_disturbed);
+  print_latency(v.labels.operation_latency, v.withdrawal_undisturbed, v.withdrawal_disturbed);
   for (const auto& [role, q] : v.recovery_ms) {
-    std::fprintf(stderr, "  %-28s p50 %-9s max %s (n %llu)\n", ("recovery of a " + role).c_str(),
-                 milliseconds_text(q.p50).c_str(), milliseconds_text(q.max).c_str(),
-                 static_cast<unsigned long long>(q.n));
+    std::fprintf(stderr, "  recovery of %-16s p50 %-9s max %s (n %" PRIu64 ")\n", role.c_str(),
+                 milliseconds_text(q.p50).c_str(), milliseconds_text(q.max).c_str(), q.n);
   }
-  for (const std::string& line : check::outage_lines(v))
-    std::fprintf(stderr, "  %s\n", line.c_str());
-  std::fprintf(stderr, "coverage (rules %u)\n", v.rules);
-  for (const std::string& line : check::coverage_lines(v))
-    std::fprintf(stderr, "  %s\n", line.c_str());
+  print_lines("", check::outage_lines(v));
+  print_lines("objectives\n", check::objective_lines(v));
+  print_lines("coverage (rules " + std::to_string(v.rules) + ")\n", check::coverage_lines(v));
   std::fprintf(stderr, "\n%s\n%s", v.headline.c_str(), check::verdict_name(v.verdict));
   for (const std::string& reason : v.reasons) std::fprintf(stderr, "\n  %s", reason.c_str());
   for (const std::string& id : check::not_applicable(v))
@@ -150,8 +181,8 @@ void print_verdict(const check::Verdict& v, const std::string& run_dir,
     std::fprintf(stderr, "\n%s", line.c_str());
   print_stories(v);
   std::fprintf(stderr,
-               "\nrecords: %s (verdict.json, events.ndjson, faults.ndjson, state/%s)\n",
-               run_dir.c_str(), v.of_own_system ? "" : ", logs/");
+               "\nrecords: %s (verdict.json, events.ndjson, faults.ndjson, %s)\n",
+               run_dir.c_str(), v.labels.record_folders.c_str());
   std::fprintf(stderr, "next: %s\n", next_command(v, run_dir, program).c_str());
 }
 

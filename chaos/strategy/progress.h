@@ -1,12 +1,14 @@
-// What a run shows while it works: a rewritten line on a terminal, one plain line a second
+// What a run shows while it works: a rewritten line on a terminal, one plain line every ten seconds
 // elsewhere; all on stderr.
 //
-// Invariant: nothing here is read by anything; the last words of a run are verdict, why, folder,
-// next command.
+// Invariant: `roulette serve` reads the line "run folder: ", and no program reads any other. A run
+// ends with its verdict, the reasons, its folder and the next command.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
+#include <utility>
 
 #include "chaos/judge/verdict.h"
 #include "chaos/run/run.h"
@@ -23,6 +25,8 @@ class StatusLine {
   StatusLine& operator=(const StatusLine&) = delete;
   [[nodiscard]] bool terminal() const { return terminal_; }
   void show(const std::string& text);
+  // As show(), but without a terminal it prints the text, at most once in ten seconds.
+  void progress(const std::string& text);
   void clear();
   // A line that stays, above it; without a terminal too.
   void say(const std::string& text);
@@ -31,20 +35,29 @@ class StatusLine {
   void write() const;
   bool terminal_;
   std::string text_;
+  double next_line_s_ = 0;
 };
 
-class Progress {
+using PhaseHook = std::function<void(const std::string& phase, const Victims& processes)>;
+
+class Progress final : public RunWatcher {
  public:
-  Progress(std::uint32_t duration_s, std::string run_dir);
-  void line(const std::string& text);
-  void show(const LoadProgress& facts);
+  explicit Progress(PhaseHook on_phase) : on_phase_(std::move(on_phase)) {}
+  void began(const Experiment& experiment, const std::string& run_dir) override;
+  void phase(const std::string& name, const Victims& victims) override;
+  void say(const std::string& line) override;
+  void progress(const LoadProgress& facts) override;
 
  private:
-  std::uint32_t duration_s_;
+  PhaseHook on_phase_;
+  std::uint32_t duration_s_ = 0;
   StatusLine line_;
   double last_shown_s_ = -1;
   std::uint64_t last_acknowledged_ = 0;
 };
+
+// "42 s", "3 min 05 s", "2 h 10 min".
+[[nodiscard]] std::string duration_text(double seconds);
 
 // `program` is the tool as it was called.
 void print_verdict(const check::Verdict& verdict, const std::string& run_dir,

@@ -1,17 +1,18 @@
-// `roulette run`: one experiment after the other, each to a verdict. See commands.h.
+// Each experiment in turn, as often as --repeat says: see repeat_strategy.h.
+#include "chaos/strategy/repeat_strategy.h"
+
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
-#include <iostream>
+#include <utility>
 
 #include "chaos/evidence/signing/operator_key.h"
 #include "chaos/experiment/desktop_files.h"
-#include "chaos/experiment/schedule.h"
 #include "chaos/govern/governed.h"
 #include "chaos/strategy/baseline.h"
 #include "chaos/strategy/dry_run.h"
-#include "chaos/strategy/one_run.h"
-#include "chaos/strategy/repeat_strategy.h"
+#include "chaos/strategy/progress.h"
+#include "chaos/strategy/strategy.h"
 
 namespace roulette::chaos {
 namespace {
@@ -34,8 +35,10 @@ Result<std::vector<std::string>> experiment_files(const std::vector<std::string>
       if (is_desktop_file(entry.path().filename().string())) continue;
       const std::string extension = entry.path().extension().string();
       if (extension != ".yaml" && extension != ".yml" && extension != ".json") continue;
-      if (entry.path().filename().string().starts_with(kForCompare)) ++left_out;
-      else inside.push_back(entry.path().string());
+      if (entry.path().filename().string().starts_with(kForCompare))
+        ++left_out;
+      else
+        inside.push_back(entry.path().string());
     }
     if (inside.empty())
       return Error{ErrorKind::Usage, path + ": no experiment (*.yaml, *.json) in this folder"};
@@ -43,14 +46,9 @@ Result<std::vector<std::string>> experiment_files(const std::vector<std::string>
     files.insert(files.end(), inside.begin(), inside.end());
   }
   if (left_out > 0)
-    std::fprintf(stderr, "%zu files named compare-* are left to `roulette compare`\n", left_out);
+    std::fprintf(stderr, "files named compare-* are for `roulette compare`: skipped %zu\n",
+                 left_out);
   return files;
-}
-
-void print_schedule(const Experiment& experiment) {
-  const Schedule schedule = draw_schedule(experiment);
-  for (const FaultInstance& instance : schedule.instances) std::cout << describe(instance) << "\n";
-  std::cout << "schedule_hash " << to_hex(schedule.hash) << "\n";
 }
 
 // The gravest of several: fail, then the user's errors, then inconclusive.
@@ -61,33 +59,11 @@ int gravest(int a, int b) {
   return std::max(a, b);
 }
 
-void print_suite(const std::vector<Ran>& all, std::size_t wanted) {
-  std::fprintf(stderr, "\n%-32s %-13s %9s %12s %8s   %s\n", "experiment", "verdict", "settled",
-               "faults", "seconds", "why, or where the records are");
-  for (const Ran& ran : all) {
-    const std::string name = fs::path(ran.path).filename().string();
-    if (!ran.end) {
-      std::fprintf(stderr, "%-32s %-13s %9s %12s %8.0f   its error is above\n", name.c_str(),
-                   "none", "-", "-", ran.took_s);
-      continue;
-    }
-    const check::Verdict& v = ran.end->verdict;
-    const std::string faults =
-        std::to_string(v.faults_proven) + " of " + std::to_string(v.faults_requested);
-    std::fprintf(stderr, "%-32s %-13s %9llu %12s %8.0f   %s\n", name.c_str(),
-                 check::verdict_name(v.verdict), static_cast<unsigned long long>(v.load_settled),
-                 faults.c_str(), ran.took_s,
-                 v.reasons.empty() ? ran.end->run_dir.c_str() : v.reasons.front().c_str());
-  }
-  if (all.size() < wanted)
-    std::fprintf(stderr, "interrupted: %zu of %zu were not run\n", wanted - all.size(), wanted);
-}
-
 // None where none is asked for. What cannot be compared is told before the first run.
 Result<Baselines> baselines_for(const std::vector<Experiment>& experiments,
                                 const RunOptions& options) {
   if (options.trust && options.baselines.empty())
-    return Error{ErrorKind::Usage, "--trust says whose baseline counts: add --baseline"};
+    return Error{ErrorKind::Usage, "--trust applies only to baselines: add --baseline"};
   std::string trusted;
   if (options.trust) {
     const auto named = evidence::trusted_fingerprint(*options.trust);
@@ -101,49 +77,97 @@ Result<Baselines> baselines_for(const std::vector<Experiment>& experiments,
   return out;
 }
 
-int run_suite(const std::vector<Experiment>& experiments, const Baselines& baselines,
-              const RunOptions& options) {
-  const std::size_t wanted = experiments.size() * options.repeat;
-  std::vector<Ran> all;
-  int code = kExitPass;
-  bool stopped = false;
-  for (const Experiment& experiment : experiments) {
-    std::vector<std::string> finished;
-    for (std::uint32_t i = 0; i < options.repeat && !stopped; ++i) {
-      if (wanted > 1)
-        std::fprintf(stderr, "\n%zu of %zu: %s\n", all.size() + 1, wanted,
-                     experiment.path.c_str());
-      all.push_back(run_to_verdict(experiment, options));
-      code = gravest(code, all.back().code);
-      if (all.back().end) finished.push_back(all.back().end->run_dir);
-      stopped = all.back().end && all.back().end->interrupted_by_signal;
-    }
-    if (stopped) break;
-    if (!options.baselines.empty()) code = gravest(code, baselines.judge(finished));
+class Repeat final : public Strategy {
+ public:
+  Repeat(const std::vector<Experiment>& experiments, const Baselines& baselines,
+         const RunOptions& options)
+      : experiments_(experiments),
+        baselines_(baselines),
+        options_(options),
+        wanted_(experiments.size() * options.repeat) {}
+
+  Result<std::optional<PlannedRun>> next() override {
+    if (runs_.size() == wanted_) return std::optional<PlannedRun>();
+    const Experiment& experiment = experiment_of_run(runs_.size());
+    const std::string number = std::to_string(runs_.size() + 1) + " of " + std::to_string(wanted_);
+    return std::optional(
+        PlannedRun{experiment, wanted_ > 1 ? number + ": " + experiment.path : ""});
   }
-  if (wanted > 1) print_suite(all, wanted);
-  return code;
-}
+
+  Status record(const RunResult& run) override {
+    runs_.push_back(run);
+    code_ =
+        gravest(code_, run.end ? report_run(*run.end, options_) : exit_code(run.end.error().kind));
+    if (run.end) finished_.push_back(run.end->run_dir);
+    const bool last_repeat = runs_.size() % options_.repeat == 0;
+    if (last_repeat && !run.stopped && !options_.baselines.empty())
+      code_ = gravest(code_, baselines_.judge(std::exchange(finished_, {})));
+    return {};
+  }
+
+  Result<int> conclude() override {
+    if (wanted_ == 1) return code_;
+    std::fputs("\n", stderr);
+    std::fprintf(stderr, kRow, "experiment", "verdict", "settled", "faults", "time",
+                 "reason, or run folder");
+    for (std::size_t i = 0; i < runs_.size(); ++i) print_row(experiment_of_run(i), runs_[i]);
+    if (runs_.size() < wanted_)
+      std::fprintf(stderr, "stopped after %zu of %zu runs\n", runs_.size(), wanted_);
+    return code_;
+  }
+
+ private:
+  static constexpr char kRow[] = "%-32s %-13s %9s %12s %12s   %s\n";
+
+  [[nodiscard]] const Experiment& experiment_of_run(std::size_t number) const {
+    return experiments_[number / options_.repeat];
+  }
+
+  static void print_row(const Experiment& experiment, const RunResult& run) {
+    const std::string name = fs::path(experiment.path).filename().string();
+    const std::string took = duration_text(run.took_s);
+    if (!run.end) {
+      std::fprintf(stderr, kRow, name.c_str(), "none", "-", "-", took.c_str(), "error: see above");
+      return;
+    }
+    const check::Verdict& v = run.end->verdict;
+    const std::string faults =
+        std::to_string(v.faults_proven) + " of " + std::to_string(v.faults_requested);
+    std::fprintf(stderr, kRow, name.c_str(), check::verdict_name(v.verdict),
+                 std::to_string(v.load_settled).c_str(), faults.c_str(), took.c_str(),
+                 v.reasons.empty() ? run.end->run_dir.c_str() : v.reasons.front().c_str());
+  }
+
+  const std::vector<Experiment>& experiments_;
+  const Baselines& baselines_;
+  const RunOptions& options_;
+  std::size_t wanted_;
+  std::vector<RunResult> runs_;
+  std::vector<std::string> finished_;  // run folders not yet compared with the baselines
+  int code_ = kExitPass;
+};
 
 }  // namespace
 
-int run_command(const RunOptions& options) {
+Result<int> run_command(const RunOptions& options) {
   const auto files = experiment_files(options.paths);
-  if (!files) return report_error(files.error());
+  if (!files) return files.error();
   int code = kExitPass;
   // A wrong file is told of before the first one runs, not an hour later.
   std::vector<Experiment> experiments;
   for (const std::string& file : *files) {
     Result<Experiment> experiment = experiment_of(file, options);
-    if (experiment) experiments.push_back(std::move(experiment).value());
-    else code = gravest(code, report_error(experiment.error()));
+    if (experiment)
+      experiments.push_back(std::move(experiment).value());
+    else
+      code = gravest(code, report_error(experiment.error()));
   }
   if (code != kExitPass) return code;
   for (const Experiment& experiment : experiments)
     if (const auto folder = folder_to_obey(options.govern, &experiment); !folder)
-      return report_error(folder.error());
+      return folder.error();
   const Result<Baselines> baselines = baselines_for(experiments, options);
-  if (!baselines) return report_error(baselines.error());
+  if (!baselines) return baselines.error();
   if (options.dry_run) {
     for (const Experiment& experiment : experiments) {
       print_schedule(experiment);
@@ -152,7 +176,8 @@ int run_command(const RunOptions& options) {
     }
     return code;
   }
-  return run_suite(experiments, *baselines, options);
+  Repeat repeat(experiments, *baselines, options);
+  return run_series(repeat, options);
 }
 
 }  // namespace roulette::chaos

@@ -5,6 +5,6 @@
 
 namespace roulette::chaos {
 
-[[nodiscard]] int run_command(const RunOptions& options);
+[[nodiscard]] Result<int> run_command(const RunOptions& options);
 
 }  // namespace roulette::chaos

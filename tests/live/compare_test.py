@@ -89,7 +89,7 @@ class Compare(unittest.TestCase):
         wrong = roulette("compare", HERE / "run_compare.yaml", "--schemes", "frost,rsa",
                          "--runs", runs)
         self.assertEqual(wrong.returncode, 64)
-        self.assertIn("'rsa' is none of frost", wrong.stderr)
+        self.assertIn("'rsa' is not one of frost", wrong.stderr)
         self.assertEqual(roulette("compare", runs / "missing.yaml").returncode, 64)
         self.assertEqual(list(runs.iterdir()), [])
         dry = roulette("compare", HERE / "run_compare.yaml", "--dry-run", "--runs", runs)

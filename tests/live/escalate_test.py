@@ -50,8 +50,8 @@ class Ladder(unittest.TestCase):
         self.assertEqual(done.stdout.splitlines(),
                          ["SIGTERM, 1 time, 1 at once", "SIGKILL, 1 time, 1 at once"], done.stderr)
         self.refused("roulette key new")
-        self.refused("asks for a verified run one level below", "--from", "SIGKILL")
-        self.refused("does nothing so grave", "--from", "loss", code=64)
+        self.refused("needs a verified run one level below", "--from", "SIGKILL")
+        self.refused("has no fault that severe", "--from", "loss", code=64)
         subprocess.run([self.small_bundle, self.folder], check=True, capture_output=True,
                        timeout=60)
         below = ["--from", "SIGKILL", "--below"]

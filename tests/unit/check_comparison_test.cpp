@@ -206,9 +206,6 @@ TEST_CASE("an interval is Student's over the repeats, and there is none of one")
   CHECK_FALSE(interval95({}).has_value());
   CHECK(student_t975(30) == 2.042);
   CHECK(student_t975(400) == 2.042);
-  CHECK(median({3, 1, 2}) == 2.0);
-  CHECK(median({4, 1, 2, 3}) == 2.5);
-  CHECK_FALSE(median({}).has_value());
 }
 
 TEST_CASE("a sentence says how much longer, and calls one run one run") {
@@ -278,7 +275,7 @@ TEST_CASE("a comparison's table names its baseline and what the HSM is, and fits
   all.not_run[0].why.replace(50, 1, " ").replace(120, 1, " ").replace(210, 1, " ");
   const std::string table = comparison_table(all);
   CHECK(says(table, "baseline: frost (3 of 5)"));
-  CHECK(says(table, "hsm: its key lies in SoftHSM, a program of this machine that is asked over"));
+  CHECK(says(table, "hsm: its key is in SoftHSM, a program on this machine that is reached"));
   CHECK(says(table, "12.3/45679"));
   std::size_t begin = 0;
   for (std::size_t end = 0; (end = table.find('\n', begin)) != std::string::npos; begin = end + 1) {
@@ -286,7 +283,7 @@ TEST_CASE("a comparison's table names its baseline and what the HSM is, and fits
     CHECK(end - begin <= 100);
   }
   all.token = "";
-  CHECK_FALSE(says(comparison_table(all), "its key lies in"));
+  CHECK_FALSE(says(comparison_table(all), "its key is in"));
 }
 
 TEST_CASE("a comparison is as good as its worst run") {

@@ -180,7 +180,8 @@ TEST_CASE("variants that cannot be are all named, with what can be run without t
   };
   const std::string sealed = replaced(kFile, "cluster: {", "cluster: {vault: token, ");
   CHECK(refused(sealed).find("variant 'hsm'") != std::string::npos);
-  CHECK(refused(sealed).find("there is no share to seal\nnothing is run; without what cannot be: "
+  CHECK(refused(sealed).find("there is no share to seal\nnothing was run; to skip these "
+                             "variants, add "
                              "--schemes frost,frost-tr,musig2,single") != std::string::npos);
   CHECK(plan_of(sealed, {"frost", "musig2"}).variants.size() == 2);
   const std::string two = refused(with(R"(    compare:

@@ -1,8 +1,8 @@
 // The search for a breaking point, on services made of a number: the step from which they break.
 #include <catch2/catch.hpp>
 
-#include "chaos/experiment/prng.h"
 #include "chaos/escalation/objectives.h"
+#include "chaos/experiment/prng.h"
 
 namespace roulette::escalation {
 namespace {
@@ -173,7 +173,7 @@ TEST_CASE("a file that is no budget for a search is refused with its line") {
           "signal: SIGKILL}\n      - {target: {role: ledger}, trigger: {at_ms: 9000}, signal: "
           "SIGKILL}",
           "one role or part");
-  refused("every_ms: 2000", "every_ms: 60000", "no fault strikes here");
+  refused("every_ms: 2000", "every_ms: 60000", "no fault is injected");
 }
 
 TEST_CASE("the level of a run is the gravest thing that it did") {

@@ -39,8 +39,8 @@ void CellPayments::tick() {
   ++ticks_;
   for (One& one : numbers_) {
     if (one.done) continue;
-    const WithdrawalSeen seen = load_.seen(one.number);
-    if (!seen.is_signed()) continue;
+    const OperationSeen seen = load_.seen(one.number);
+    if (!seen.reached("signed")) continue;
     one.done = true;
     slowest_ = std::max(slowest_, loop_.now() - seen.sent);
   }
@@ -62,8 +62,8 @@ void CellPayments::refill() {
 // At each coordinator in turn, but not at one that the tool knows to be away.
 void CellPayments::ask() {
   for (One& one : numbers_) {
-    const WithdrawalSeen seen = load_.seen(one.number);
-    if (!seen.acknowledged || seen.is_broadcast()) continue;
+    const OperationSeen seen = load_.seen(one.number);
+    if (!seen.acknowledged || seen.reached("broadcast")) continue;
     for (std::size_t i = 0; i < coordinators_; ++i) {
       const auto coordinator = static_cast<std::uint16_t>(one.polls++ % coordinators_);
       if (!supervisor_.serving({Role::Coordinator, coordinator})) continue;
@@ -76,27 +76,19 @@ void CellPayments::ask() {
 std::vector<std::size_t> CellPayments::unsigned_ones() const {
   std::vector<std::size_t> out;
   for (const One& one : numbers_) {
-    if (!load_.seen(one.number).is_signed()) out.push_back(one.number);
+    if (!load_.seen(one.number).reached("signed")) out.push_back(one.number);
   }
   return out;
 }
 
 bool CellPayments::signed_all(const std::vector<std::size_t>& numbers) const {
   return std::all_of(numbers.begin(), numbers.end(),
-                     [&](std::size_t n) { return load_.seen(n).is_signed(); });
+                     [&](std::size_t n) { return load_.seen(n).reached("signed"); });
 }
 
 bool CellPayments::all_broadcast() const {
   return std::all_of(numbers_.begin(), numbers_.end(),
-                     [&](const One& one) { return load_.seen(one.number).is_broadcast(); });
-}
-
-std::vector<std::size_t> CellPayments::rejected() const {
-  std::vector<std::size_t> out;
-  for (const One& one : numbers_) {
-    if (load_.seen(one.number).rejected) out.push_back(one.number);
-  }
-  return out;
+                     [&](const One& one) { return load_.seen(one.number).reached("broadcast"); });
 }
 
 }  // namespace roulette::chaos

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "chaos/target/cluster/supervisor.h"
-#include "chaos/workload/payments/load.h"
+#include "chaos/workload/load.h"
 #include "common/runtime/event_loop.h"
 
 namespace roulette::chaos {
@@ -30,8 +30,7 @@ class CellPayments {
   [[nodiscard]] bool signed_all(const std::vector<std::size_t>& numbers) const;
   [[nodiscard]] bool all_signed() const { return unsigned_ones().empty(); }
   [[nodiscard]] bool all_broadcast() const;
-  [[nodiscard]] std::vector<std::size_t> rejected() const;
-  [[nodiscard]] WithdrawalSeen seen(std::size_t number) const { return load_.seen(number); }
+  [[nodiscard]] OperationSeen seen(std::size_t number) const { return load_.seen(number); }
   // From sending to the moment a client saw it signed; the slowest of this cell.
   [[nodiscard]] Duration slowest() const { return slowest_; }
 

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/target/cluster/node.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos {
 namespace {
@@ -30,12 +31,6 @@ constexpr Duration kEtcdLoss = milliseconds(1500);    // quorum-continuity: afte
 constexpr Duration kDetection = seconds(1);
 constexpr Duration kRefusing = milliseconds(600);
 constexpr Duration kAnswered = seconds(2);  // at most, besides
-
-std::string names_of(const std::vector<std::string>& names) {
-  std::string out;
-  for (const std::string& name : names) out += (out.empty() ? "" : ", ") + name;
-  return out;
-}
 
 Fault fault_of(CellBlow blow) {
   if (blow == CellBlow::Pause) return Fault("SIGSTOP");
@@ -393,13 +388,6 @@ CellRun::Trouble CellRun::outcome() {
       return progress(struck, "after the fault");
     case CellExpectation::Refusal:
       return refusal();
-    case CellExpectation::Down: {
-      c_.pause(kDetection);
-      if (!bring_back()) return "not every victim came back";
-      return progress(c_.session().loop.now(), "after the victims were back");
-    }
-    case CellExpectation::Quarantine:
-      return "nobody taught the matrix how to see a quarantine";
   }
   return {};
 }
@@ -413,8 +401,8 @@ CellRun::Trouble CellRun::progress(Instant since, const std::string& when) {
   if (c_.wait([&] { return payments_.signed_all(wanted); }, left)) return {};
   std::vector<std::string> late;
   for (const std::size_t number : wanted) {
-    const WithdrawalSeen seen = payments_.seen(number);
-    if (seen.is_signed()) continue;
+    const OperationSeen seen = payments_.seen(number);
+    if (seen.reached("signed")) continue;
     late.push_back(seen.key.substr(0, 8) + " (" +
                    (seen.state.empty() ? "status " + std::to_string(seen.status) + " " +
                                              seen.problem
@@ -423,7 +411,7 @@ CellRun::Trouble CellRun::progress(Instant since, const std::string& when) {
   }
   return std::to_string(late.size()) + " of " + std::to_string(wanted.size()) +
          " withdrawals were not signed within " + std::to_string(limit.us / 1000) + " ms " + when +
-         ": " + names_of(late);
+         ": " + joined(late, ", ");
 }
 
 // New keys are refused, nothing more gets signed; with the victims back, everything goes on.
@@ -442,14 +430,15 @@ CellRun::Trouble CellRun::refusal() {
       kAnswered);
   std::vector<std::string> wrong;
   for (const std::size_t number : fresh_) {
-    const WithdrawalSeen seen = payments_.seen(number);
+    const OperationSeen seen = payments_.seen(number);
     if (seen.acknowledged || seen.status != 503 ||
         seen.problem.find("quorum-lost") == std::string::npos)
       wrong.push_back(seen.key.substr(0, 8) + " (status " + std::to_string(seen.status) + " " +
                       seen.problem + ")");
   }
   const std::size_t after = payments_.unsigned_ones().size();
-  if (!wrong.empty()) return "a new key was not refused with 503 quorum-lost: " + names_of(wrong);
+  if (!wrong.empty())
+    return "a new key was not refused with 503 quorum-lost: " + joined(wrong, ", ");
   if (after < before + fresh_.size()) return "a withdrawal was signed without a quorum";
   if (!bring_back()) return "not every victim came back";
   return progress(c_.session().loop.now(), "after the victims were back");
@@ -457,16 +446,9 @@ CellRun::Trouble CellRun::refusal() {
 
 // ---- no trace ----
 
-bool CellRun::everyone_serves() const {
-  const auto all = supervisor_.all();
-  return std::all_of(all.begin(), all.end(), [&](const ProcessName& name) {
-    return c_.unstarted().contains(name) || supervisor_.serving(name);
-  });
-}
-
 bool CellRun::bring_back() {
   c_.faults().recover_now();
-  return c_.wait([&] { return c_.faults().settled() && everyone_serves(); }, kBackLimit);
+  return c_.wait([&] { return c_.faults().settled() && c_.everyone_serves(); }, kBackLimit);
 }
 
 void CellRun::leave_no_trace() {

@@ -47,7 +47,6 @@ class CellRun final : public PointWatcher {
   void hit(const Victim& by, const Hit& hit) override;
   void passed(const Victim& by, std::uint32_t arm_id) override;
   [[nodiscard]] bool gone(const ProcessName& name) const;
-  [[nodiscard]] bool everyone_serves() const;
   [[nodiscard]] bool held() const;
   void draw_others(std::vector<ProcessName> from, std::size_t count);
   void note(const char* moment);

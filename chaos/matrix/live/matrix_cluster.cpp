@@ -1,4 +1,4 @@
-// Starting, settling, closing and judging one life: see matrix_cluster.h.
+// What one life does between the start and the end of its run: see matrix_cluster.h.
 #include "chaos/matrix/live/matrix_cluster.h"
 
 #include <algorithm>
@@ -7,13 +7,14 @@
 
 #include "chaos/matrix/live/cell_payments.h"
 #include "chaos/matrix/matrix.h"
+#include "chaos/target/cluster/cluster_subject.h"
 #include "chaos/target/cluster/node.h"
+#include "chaos/workload/payments/cluster_payments.h"
 #include "ledger/core/limits.h"
 
 namespace roulette::chaos {
 namespace {
 
-constexpr Duration kStartLimit = seconds(60);
 constexpr Duration kDrainLimit = seconds(45);
 constexpr Duration kLeastBound = seconds(2);  // of quorum-continuity
 constexpr int kBoundFactor = 20;
@@ -38,7 +39,7 @@ Experiment experiment_of(const MatrixCluster::Options& options) {
   e.workload.max_amount_sat = 200'000;
   e.cluster.snapshot_interval = limits::kCheckpointInterval;  // the shortest: a life is short
   e.floor.settled = 1;
-  e.path = "matrix";
+  e.path = "life";  // names the run folder
   for (const char* id :
        {"no-duplicate-payment", "no-lost-withdrawal", "no-partial-transaction",
         "idempotency-key-respected", "no-conflicting-signature", "share-has-its-record",
@@ -53,54 +54,39 @@ Experiment experiment_of(const MatrixCluster::Options& options) {
 
 }  // namespace
 
-MatrixCluster::MatrixCluster(const Options& options)
+MatrixCluster::MatrixCluster(const Options& options, std::function<void()> cells)
     : options_(options),
+      cells_(std::move(cells)),
       experiment_(experiment_of(options)),
-      schedule_(draw_schedule(experiment_)),
       prng_(options.seed) {}
 
-MatrixCluster::~MatrixCluster() = default;
-
-Status MatrixCluster::start() {
-  auto session = Session::create(options_.lives_dir, "life");
-  if (!session) return session.error();
-  s_ = std::move(session).value();
-  signals_ = std::make_unique<runtime::TerminationSignals>(s_->loop, [this] {
-    interrupted_ = true;
-    if (s_->cluster) s_->cluster->cancel_start();
-  });
-  if (const Status made = s_->prepare(experiment_.cluster, kCoins, options_.binaries); !made)
-    return made;
-  s_->folder.phase("setup");
-  for (std::size_t i = 0; i < options_.first_starts; ++i) {
-    unstarted_.insert(
-        {Role::Signer, static_cast<std::uint16_t>(experiment_.cluster.signers - 1 - i)});
-  }
+Result<UnderTest> MatrixCluster::make(RunFolder& folder) {
+  auto subject = ClusterSubject::create(folder, experiment_, options_.binaries, kCoins, false);
+  if (!subject) return subject.error();
+  s_ = &(*subject)->session();
+  for (std::size_t i = 0; i < options_.first_starts; ++i)
+    unstarted_.insert({Role::Signer, static_cast<std::uint16_t>(plan().signers - 1 - i)});
   s_->cluster->start_later(unstarted_);
-  faults_ = std::make_unique<FaultEngine>(s_->loop, s_->log, *s_->victims, *s_->victims,
-                                          experiment_, schedule_);
+  return UnderTest{std::move(subject).value(),
+                   cluster_payments(*s_, experiment_, {kAnswerLimit, kLongestPause})};
+}
+
+Status MatrixCluster::drive(const StartedRun& run) {
+  run_ = &run;
   watch_points(nullptr);
-  const Status up = s_->cluster->start(kStartLimit, [](const std::string&) {});
-  if (!up) return up;
-  if (const Status written =
-          s_->folder.write("environment.json", s_->cluster->environment_json());
-      !written)
-    return written;
-  payer_ = std::make_unique<ApiPayer>(s_->loop, *s_->cluster, kAnswerLimit);
-  auto load = Load::create(s_->loop, experiment_.workload, options_.seed, *payer_,
-                           s_->run_dir + "/history.ndjson", kLongestPause);
-  if (!load) return load.error();
-  load_ = std::move(load).value();
-  watch_ = std::make_unique<SessionWatch>(s_->run_dir, experiment_.cluster.coordinators,
-                                          experiment_.cluster.ledgers);
-  faults_->begin(s_->loop.now());
-  return measure_undisturbed();
+  watch_ = std::make_unique<SessionWatch>(s_->run_dir, plan().coordinators, plan().ledgers);
+  faults().begin(s_->loop.now());
+  if (Status measured = measure_undisturbed(); !measured) return measured;
+  cells_();
+  if (!interrupted()) drain();
+  stranger_.reset();  // it works on the run's loop
+  return {};
 }
 
 Status MatrixCluster::measure_undisturbed() {
   s_->folder.phase("undisturbed");
-  load_->begin(s_->loop.now());
-  CellPayments payments(s_->loop, *load_, *s_->supervisor, plan().coordinators);
+  load().begin(s_->loop.now());
+  CellPayments payments(s_->loop, load(), *s_->supervisor, plan().coordinators);
   payments.feed(2, kUndisturbedPayments);
   const bool done = wait(
       [&] { return payments.made() == kUndisturbedPayments && payments.all_signed(); },
@@ -117,10 +103,10 @@ bool MatrixCluster::wait(const std::function<bool()>& done, Duration limit) {
   [[maybe_unused]] const bool early = s_->loop.run_until(
       [&] {
         met = done();
-        return met || interrupted_;
+        return met || interrupted();
       },
       limit);
-  return met && !interrupted_;
+  return met && !interrupted();
 }
 
 void MatrixCluster::pause(Duration time) {
@@ -164,7 +150,7 @@ bool MatrixCluster::settle(Duration limit) {
   };
   const auto asked = std::make_shared<Asked>();
   std::uint32_t blocks = kBlocksPerSettling;
-  while (s_->loop.now() < deadline && !interrupted_) {
+  while (s_->loop.now() < deadline && !interrupted()) {
     if (!mine(blocks)) pause(milliseconds(100));
     blocks = 1;
     const Instant next = s_->loop.now() + kNextBlock;
@@ -186,91 +172,37 @@ bool MatrixCluster::settle(Duration limit) {
   return false;
 }
 
-Status MatrixCluster::start_missing() {
-  const std::set<ProcessName> missing = unstarted_;
-  for (const ProcessName& name : missing) {
-    if (const Status started = start_process(name); !started) return started;
-  }
-  return {};
+bool MatrixCluster::everyone_serves() const {
+  const auto all = s_->supervisor->all();
+  return std::all_of(all.begin(), all.end(), [&](const ProcessName& name) {
+    return unstarted_.contains(name) || s_->supervisor->serving(name);
+  });
 }
 
 // Nothing is struck any more: the obligations of quorum-continuity that cells cut short get their
 // whole time once, in every life.
 void MatrixCluster::quiet_end() {
-  const auto& supervisor = *s_->supervisor;
-  CellPayments payments(s_->loop, *load_, *s_->supervisor, plan().coordinators);
+  CellPayments payments(s_->loop, load(), *s_->supervisor, plan().coordinators);
   payments.feed(2, kUndisturbedPayments);
   if (!wait([&] { return payments.made() == kUndisturbedPayments && payments.all_signed(); },
             bound_ * 2))
-    problems_.push_back("the last withdrawals of the life were not signed in time");
-  const auto stands = [&] {
-    const auto all = supervisor.all();
-    return std::all_of(all.begin(), all.end(), [&](const ProcessName& n) {
-      return supervisor.serving(n);
-    });
-  };
-  [[maybe_unused]] const bool fell = wait([&] { return !stands(); }, bound_ + milliseconds(200));
+    run_->problem("the last withdrawals of the life were not signed in time");
+  [[maybe_unused]] const bool fell =
+      wait([&] { return !everyone_serves(); }, bound_ + milliseconds(200));
 }
 
 void MatrixCluster::drain() {
   s_->folder.phase("drain");
-  faults_->recover_now();
-  if (const Status started = start_missing(); !started)
-    problems_.push_back(started.error().message);
-  const auto& supervisor = *s_->supervisor;
-  const auto back = [&] {
-    const auto all = supervisor.all();
-    return faults_->settled() && load_->drained() &&
-           std::all_of(all.begin(), all.end(),
-                       [&](const ProcessName& name) { return supervisor.serving(name); });
-  };
-  if (!wait(back, kDrainLimit)) problems_.push_back("not every process or client came back");
+  faults().recover_now();
+  for (const ProcessName& name : std::set(unstarted_))
+    if (const Status started = start_process(name); !started)
+      run_->problem(started.error().message);
+  if (!wait([&] { return faults().settled() && load().drained() && everyone_serves(); },
+            kDrainLimit))
+    run_->problem("not every process or client came back");
   quiet_end();
-  load_->stop();
-  if (!settle(kDrainLimit))
-    problems_.push_back("not every accepted withdrawal settled within the heal bound");
-}
-
-Status MatrixCluster::resolve() {
-  bool done = false;
-  load_->resolve([&done] { done = true; });
-  if (s_->loop.run_until([&done] { return done; }, seconds(30))) return {};
-  return Error{ErrorKind::Network, "clients could not resolve all they did not know"};
-}
-
-Result<check::Verdict> MatrixCluster::close() {
-  check::RunFacts facts;
-  if (interrupted_) return Error{ErrorKind::Preflight, "interrupted by a signal"};
-  drain();
-  stranger_.reset();
-  s_->folder.phase("settle");
-  const Status finished =
-      s_->cluster->finish([this] { return resolve(); }, [](const std::string&) {});
-  if (!finished) problems_.push_back("end of run: " + finished.error().message);
-  load_->close();
-  std::string text;
-  for (const std::string& line : faults_->records()) text += line + "\n";
-  if (const Status written = s_->folder.write("faults.ndjson", text); !written)
-    return written.error();
-  if (interrupted_) return Error{ErrorKind::Preflight, "interrupted by a signal"};
-  for (const std::string& exit : s_->supervisor->unasked_exits())
-    facts.unasked_exits.push_back(exit);
-  facts.problems = problems_;
-  facts.unscheduled = faults_->unscheduled();
-  facts.schedule_hash = to_hex(schedule_.hash);
-  Result<check::Verdict> verdict = check::judge(s_->run_dir, experiment_, facts);
-  if (!verdict) return verdict;
-  if (const Status written = s_->folder.write("verdict.json", check::verdict_json(*verdict));
-      !written)
-    return written.error();
-  if (!options_.keep && verdict->verdict == check::VerdictKind::Pass) s_->folder.drop_work();
-  return verdict;
-}
-
-void MatrixCluster::write_cells(const std::string& text) const {
-  const Status written = s_->folder.write("cells.json", text);
-  if (!written)
-    std::fprintf(stderr, "roulette: cells.json: %s\n", written.error().message.c_str());
+  // No block comes by itself here. The engine reports what has not settled.
+  static_cast<void>(settle(kDrainLimit));
 }
 
 }  // namespace roulette::chaos

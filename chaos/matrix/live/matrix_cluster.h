@@ -1,53 +1,45 @@
-// One cluster's life in the matrix: started for cells, used while no cell leaves a trace, closed
-// and judged by the fifteen checkers over its records.
+// One cluster's life in the matrix, as the script of a run: the engine starts the cluster, this
+// measures it and hands it to the cells, and the engine ends and judges it.
 //
-// Invariant: judge() is called once, after the cells; whatever it finds counts for every cell of
-// this life. What a cell does stands in cell_run.h.
+// Invariant: the run is judged once, after the cells; whatever is found counts for every cell of
+// this life. What a cell does is in cell_run.h.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "chaos/experiment/prng.h"
-#include "chaos/judge/verdict.h"
 #include "chaos/matrix/live/stranger.h"
-#include "chaos/run/faults.h"
-#include "chaos/run/session.h"
+#include "chaos/run/run.h"
+#include "chaos/target/cluster/session.h"
 #include "chaos/target/cluster/session_watch.h"
-#include "chaos/workload/payments/api_payer.h"
-#include "chaos/workload/payments/load.h"
 
 namespace roulette::chaos {
 
-class MatrixCluster {
+class MatrixCluster final : public RunScript {
  public:
   struct Options {
-    std::string lives_dir;
     ClusterPlan plan;
     Binaries binaries;
     std::uint64_t seed = 1;
     std::size_t first_starts = 0;  // signers that are not started yet
     bool expects_refusal = false;  // a cell will leave no quorum: safe-refusal must be judged
-    bool keep = false;
   };
-  explicit MatrixCluster(const Options& options);
-  ~MatrixCluster();
+  // `cells` is called once the cluster is up and its undisturbed payments are measured.
+  MatrixCluster(const Options& options, std::function<void()> cells);
 
-  // Cluster up, funded, undisturbed payments measured.
-  [[nodiscard]] Status start();
-  // Ends the life in the order of a run (cluster.h) and judges its records.
-  [[nodiscard]] Result<check::Verdict> close();
-  void write_cells(const std::string& text) const;
+  [[nodiscard]] const Experiment& experiment() const { return experiment_; }
+  [[nodiscard]] Result<UnderTest> make(RunFolder& folder) override;
+  [[nodiscard]] Status drive(const StartedRun& run) override;
 
-  [[nodiscard]] bool interrupted() const { return interrupted_; }
-  [[nodiscard]] const std::string& run_dir() const { return s_->run_dir; }
-
-  // ---- for cells ----
+  // ---- for cells, during drive() ----
+  [[nodiscard]] bool interrupted() const { return run_->stopped(); }
   [[nodiscard]] Session& session() { return *s_; }
-  [[nodiscard]] Load& load() { return *load_; }
-  [[nodiscard]] FaultEngine& faults() { return *faults_; }
+  [[nodiscard]] Load& load() { return run_->load; }
+  [[nodiscard]] FaultEngine& faults() { return run_->faults; }
   [[nodiscard]] SessionWatch& watch() { return *watch_; }
   [[nodiscard]] Prng& prng() { return prng_; }
   [[nodiscard]] const ClusterPlan& plan() const { return experiment_.cluster; }
@@ -60,38 +52,33 @@ class MatrixCluster {
   void pause(Duration time);
   [[nodiscard]] std::uint32_t next_fault_id() { return ++fault_id_; }
   // Whom hits are told to; null: whoever passes a point goes on.
-  void watch_points(PointWatcher* points) { s_->victims->watch(faults_.get(), points); }
+  void watch_points(PointWatcher* points) { s_->victims->watch(&run_->faults, points); }
   // Signers whose first start is still to come.
   [[nodiscard]] std::set<ProcessName>& unstarted() { return unstarted_; }
   [[nodiscard]] Status start_process(ProcessName name);
   [[nodiscard]] std::vector<ProcessName> alive(Role role) const;
+  // Whether every process that has been started serves.
+  [[nodiscard]] bool everyone_serves() const;
   // Mines and waits until nothing is pending in the books.
   [[nodiscard]] bool settle(Duration limit);
   [[nodiscard]] bool mine(std::uint32_t blocks);
 
  private:
   [[nodiscard]] Status measure_undisturbed();
-  [[nodiscard]] Status start_missing();
   void drain();
   void quiet_end();
-  Status resolve();
 
   Options options_;
+  std::function<void()> cells_;
   Experiment experiment_;
-  Schedule schedule_;
   Prng prng_;
-  std::unique_ptr<Session> s_;
-  std::unique_ptr<runtime::TerminationSignals> signals_;
-  std::unique_ptr<FaultEngine> faults_;
-  std::unique_ptr<ApiPayer> payer_;
-  std::unique_ptr<Load> load_;
+  Session* s_ = nullptr;  // the run owns it
+  const StartedRun* run_ = nullptr;
   std::unique_ptr<SessionWatch> watch_;
   std::unique_ptr<Stranger> stranger_;
   std::set<ProcessName> unstarted_;
-  std::vector<std::string> problems_;
   Duration bound_{};
   std::uint32_t fault_id_ = 0;
-  bool interrupted_ = false;
 };
 
 }  // namespace roulette::chaos

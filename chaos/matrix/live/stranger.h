@@ -7,9 +7,11 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <memory>
 
 #include "chaos/target/cluster/cluster.h"
+#include "common/runtime/tls_transport.h"
 
 namespace roulette::chaos {
 
@@ -18,7 +20,6 @@ class Stranger {
   // Connects to every signer and replica of the cluster and stays connected.
   [[nodiscard]] static Result<std::unique_ptr<Stranger>> create(runtime::EventLoop& loop,
                                                                 const Cluster& cluster);
-  ~Stranger();
 
   // One request to each signer, one command to each replica but the lowest, which others prefer:
   // to those that are connected.
@@ -26,9 +27,11 @@ class Stranger {
   [[nodiscard]] std::size_t connected(Role role) const;
 
  private:
-  struct State;
-  explicit Stranger(std::unique_ptr<State> state);
-  std::unique_ptr<State> state_;
+  std::unique_ptr<runtime::TlsTransport> transport_;
+  ProcessName self_;
+  BootId boot_;
+  std::map<ConnectionId, ProcessName> open_;
+  std::uint64_t commands_ = 0;
 };
 
 }  // namespace roulette::chaos
