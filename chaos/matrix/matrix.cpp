@@ -73,30 +73,9 @@ constexpr auto kProvocations = std::to_array<ProvocationRow>({
     {Role::Bitcoind, PointEffect::Process, "", Provocation::Clock},
 });
 
-struct ExpectationRow {
-  CellVictims victims;
-  std::optional<CellBlow> blow;  // nothing: any
-  std::string_view point;        // a glob
-  CellExpectation expected;
-  std::optional<bool> spare = {};  // of MatrixScheme; nothing: any
-};
-
-// The first row that fits decides.
-constexpr auto kExpectations = std::to_array<ExpectationRow>({
-    {CellVictims::SignerInSession, {}, "*", CellExpectation::Refusal, false},
-    {CellVictims::SignerInSession, {}, "*", CellExpectation::Progress},
-    {CellVictims::SignerOutside, {}, "*", CellExpectation::Progress},
-    {CellVictims::SignersSpare, {}, "*", CellExpectation::Progress},
-    {CellVictims::SignersTooMany, {}, "*", CellExpectation::Refusal},
-    {CellVictims::CoordinatorAtWork, {}, "*", CellExpectation::Progress},
-    {CellVictims::CoordinatorOther, {}, "*", CellExpectation::Progress},
-    {CellVictims::LedgerAsked, {}, "*", CellExpectation::Progress},
-    {CellVictims::LedgerAnother, {}, "*", CellExpectation::Progress},
-    {CellVictims::EtcdLeader, {}, "*", CellExpectation::Progress},
-    {CellVictims::EtcdFollower, {}, "*", CellExpectation::Progress},
-    // Signing needs no node; broadcasting waits for it (quorum-continuity).
-    {CellVictims::Node, {}, "*", CellExpectation::Progress},
-});
+// With the test that each kill point has a row, this leaves no room for a stale one.
+static_assert(kProvocations.size() == runtime::kKillPointRows.size(),
+              "kProvocations needs exactly one row for each of kKillPointRows");
 
 // What a scheme without nonces never sends.
 constexpr std::string_view kOfNonces[] = {"nonce_batch", "nonce_request"};
@@ -119,11 +98,6 @@ std::vector<std::size_t> draw_tenth(std::size_t size, Prng& prng) {
   order.resize(wanted);
   std::sort(order.begin(), order.end());
   return order;
-}
-
-Error missing(const runtime::KillPoint& point, const char* what) {
-  return Error{ErrorKind::Internal, "chaos/matrix/matrix.cpp has no " + std::string(what) +
-                                        " for " + point.point};
 }
 
 }  // namespace
@@ -183,11 +157,7 @@ std::string_view provocation_name(Provocation provocation) {
 }
 
 std::string_view expectation_name(CellExpectation expectation) {
-  switch (expectation) {
-    case CellExpectation::Progress: return "progress";
-    case CellExpectation::Refusal: return "refusal";
-  }
-  ROULETTE_ASSERT(false);
+  return expectation == CellExpectation::Refusal ? "refusal" : "progress";
 }
 
 std::span<const CellVictims> victims_of(Role role, MatrixScheme scheme) {
@@ -212,42 +182,16 @@ std::optional<Provocation> provocation_of(Role role, PointEffect effect,
   return std::nullopt;
 }
 
-std::vector<std::string> provocations_without_point() {
-  std::vector<std::string> out;
-  for (const ProvocationRow& row : kProvocations) {
-    const bool known = std::any_of(
-        runtime::kKillPointRows.begin(), runtime::kKillPointRows.end(), [&](const auto& point) {
-          return point.role == row.role && point.effect == row.effect &&
-                 point.subject == row.subject;
-        });
-    if (!known)
-      out.push_back(std::string(role_name(row.role)) + "." +
-                    std::string(runtime::effect_name(row.effect)) + "." +
-                    std::string(row.subject));
-  }
-  return out;
-}
-
 MatrixScheme matrix_scheme(const ClusterPlan& plan) {
   return {plan.signers > plan.threshold, facts_of(plan).nonce_size > 0};
 }
 
-bool passed_under(const runtime::KillPoint& point, MatrixScheme scheme) {
-  return scheme.nonces || std::ranges::find(kOfNonces, point.subject) == std::end(kOfNonces);
-}
-
-std::optional<CellExpectation> expectation_of(const runtime::KillPoint& point, CellBlow blow,
-                                              CellVictims victims, MatrixScheme scheme) {
-  for (const ExpectationRow& row : kExpectations) {
-    if (row.victims == victims && (!row.blow || *row.blow == blow) &&
-        (!row.spare || *row.spare == scheme.spare) && matches_glob(row.point, point.point))
-      return row.expected;
-  }
-  return std::nullopt;
-}
-
-bool passes_often(Provocation provocation) {
-  return provocation == Provocation::Payments;
+// Every other set of victims can be spared. So can the node: signing does not need it, and
+// broadcasting waits for it (quorum-continuity).
+CellExpectation expectation_of(CellVictims victims, MatrixScheme scheme) {
+  const bool loses_quorum = victims == CellVictims::SignersTooMany ||
+                            (victims == CellVictims::SignerInSession && !scheme.spare);
+  return loses_quorum ? CellExpectation::Refusal : CellExpectation::Progress;
 }
 
 std::string Cell::id() const {
@@ -314,21 +258,23 @@ Result<std::vector<Cell>> select_cells(const MatrixSelection& selection) {
   const CellBlow of_slice = selection.blow.empty() ? CellBlow::Kill : blows.front();
   std::vector<Cell> cells, later;
   for (const runtime::KillPoint& point : runtime::list_kill_points()) {
-    if (!passed_under(point, scheme)) continue;
+    if (!scheme.nonces && std::ranges::count(kOfNonces, point.subject) > 0) continue;
     const auto provocation = provocation_of(point.role, point.effect, point.subject);
-    if (!provocation) return missing(point, "provocation");
+    if (!provocation)
+      return Error{ErrorKind::Internal,
+                   "chaos/matrix/matrix.cpp has no provocation for " + point.point};
     // No cluster of a slice passes these.
     const bool out_of_reach = *provocation == Provocation::Reprovision ||
                               (*provocation == Provocation::FirstStart && !scheme.spare);
     for (const CellBlow blow : blows) {
       for (const CellVictims victims : victims_of(point.role, scheme)) {
-        const auto expected = expectation_of(point, blow, victims, scheme);
-        if (!expected) return missing(point, "expectation");
-        const Cell cell{point, blow, victims, CellOccurrence::First, *provocation, *expected};
+        const CellExpectation expected = expectation_of(victims, scheme);
+        const Cell cell{point, blow, victims, CellOccurrence::First, *provocation, expected};
         const bool wanted = !selection.slice || (blow == of_slice && !out_of_reach &&
                                                  victims == victims_of(point.role).front());
         if (wanted) cells.push_back(cell);
-        if (selection.slice || !passes_often(*provocation)) continue;
+        // Only a point that a process passes again and again has a middle and a last pass.
+        if (selection.slice || *provocation != Provocation::Payments) continue;
         for (const CellOccurrence which : {CellOccurrence::Middle, CellOccurrence::Last}) {
           later.push_back(cell);
           later.back().occurrence = which;

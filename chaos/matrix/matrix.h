@@ -1,9 +1,9 @@
 // The kill matrix as data: every point x blow x victims x occurrence, how each point is provoked,
 // and what each cell must lead to.
 //
-// Invariant: every row of kill_point_table.h has exactly one provocation and every cell exactly one
-// expectation (a unit test names what is missing); the same seed selects the same cells in the same
-// order. Pure: chaos/matrix/live carries cells out, and chaos/judge judges the records.
+// Invariant: every row of kill_point_table.h has exactly one provocation (a unit test names what
+// is missing); the same seed selects the same cells in the same order. Pure: chaos/matrix/live
+// carries cells out, and chaos/judge judges the records.
 #pragma once
 
 #include <cstdint>
@@ -86,15 +86,7 @@ inline constexpr CellBlow kCellBlows[] = {CellBlow::Term, CellBlow::Kill, CellBl
 // Nothing for a row that nobody taught the matrix to provoke.
 [[nodiscard]] std::optional<Provocation> provocation_of(Role role, runtime::PointEffect effect,
                                                         std::string_view subject);
-// Rows of the provocations that no kill point has any more.
-[[nodiscard]] std::vector<std::string> provocations_without_point();
-[[nodiscard]] std::optional<CellExpectation> expectation_of(const runtime::KillPoint& point,
-                                                            CellBlow blow, CellVictims victims,
-                                                            MatrixScheme scheme = {});
-// False: a point that only signers with nonces pass, of a scheme without.
-[[nodiscard]] bool passed_under(const runtime::KillPoint& point, MatrixScheme scheme);
-// A point that a process passes again and again while it lives: only such a one has a middle.
-[[nodiscard]] bool passes_often(Provocation provocation);
+[[nodiscard]] CellExpectation expectation_of(CellVictims victims, MatrixScheme scheme = {});
 
 struct Cell {
   runtime::KillPoint point;
@@ -117,7 +109,7 @@ struct MatrixSelection {
 };
 // Usage for a scheme that nobody knows, or a blow.
 [[nodiscard]] Result<ClusterPlan> plan_of(const MatrixSelection& selection);
-// In the order of the table. A row without provocation or expectation is an error that names it.
+// In the order of the table. A row without a provocation is an error that names it.
 [[nodiscard]] Result<std::vector<Cell>> select_cells(const MatrixSelection& selection);
 
 [[nodiscard]] bool matches_glob(std::string_view glob, std::string_view text);

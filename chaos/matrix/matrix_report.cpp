@@ -25,27 +25,22 @@ Json reasons_of(const MatrixReport& report, CellStatus status) {
   return out;
 }
 
-char glyph(CellStatus status) {
-  switch (status) {
-    case CellStatus::NotRun: return '-';
-    case CellStatus::Exercised: return '#';
-    case CellStatus::Unreachable: return 'u';
-    case CellStatus::Unproven: return '?';
-    case CellStatus::Failed: return 'F';
-  }
-  return ' ';
-}
+struct StatusRow {
+  CellStatus status;
+  std::string_view name;
+  char glyph;
+};
+// The gravest last. The heat map shows the gravest of a point's cells with one blow and victims.
+constexpr StatusRow kStatuses[] = {{CellStatus::Exercised, "exercised", '#'},
+                                   {CellStatus::NotRun, "not-run", '-'},
+                                   {CellStatus::Unreachable, "unreachable", 'u'},
+                                   {CellStatus::Unproven, "unproven", '?'},
+                                   {CellStatus::Failed, "failed", 'F'}};
 
-// The gravest of a point's cells with the same blow and victims.
-int gravity(CellStatus status) {
-  switch (status) {
-    case CellStatus::Exercised: return 0;
-    case CellStatus::NotRun: return 1;
-    case CellStatus::Unreachable: return 2;
-    case CellStatus::Unproven: return 3;
-    case CellStatus::Failed: return 4;
-  }
-  return 4;
+const StatusRow* row_of(CellStatus status) {
+  const StatusRow* row = std::ranges::find(kStatuses, status, &StatusRow::status);
+  ROULETTE_ASSERT(row != std::end(kStatuses));
+  return row;
 }
 
 // Rows that share their columns: the points of one role.
@@ -70,7 +65,7 @@ std::string glyphs(const Block& block, const std::string& point, const std::stri
   for (const std::string& victims : block.victims.at(blow)) {
     const auto& row = block.at.at(point);
     const auto found = row.find(blow + "/" + victims);
-    out += found == row.end() ? ' ' : glyph(found->second);
+    out += found == row.end() ? ' ' : row_of(found->second)->glyph;
   }
   return out;
 }
@@ -119,25 +114,15 @@ void draw(const std::string& role, const Block& block, std::string& out) {
 // The numbered columns, once.
 std::string legend(const std::vector<std::string>& columns) {
   std::string out;
-  for (std::size_t i = 0; i < columns.size(); ++i) {
-    const std::string number = std::to_string(i + 1);
-    out += std::string(3 - std::min<std::size_t>(3, number.size()), ' ') + number + " " +
-           columns[i] + "\n";
-  }
+  for (std::size_t i = 0; i < columns.size(); ++i)
+    out += formatted("%3zu %s\n", i + 1, columns[i].c_str());
   return out.empty() ? out : "numbered columns:\n" + out + "\n";
 }
 
 }  // namespace
 
 std::string_view status_name(CellStatus status) {
-  switch (status) {
-    case CellStatus::NotRun: return "not-run";
-    case CellStatus::Exercised: return "exercised";
-    case CellStatus::Unreachable: return "unreachable";
-    case CellStatus::Unproven: return "unproven";
-    case CellStatus::Failed: return "failed";
-  }
-  return "failed";
+  return row_of(status)->name;
 }
 
 CellResult result_of(const Cell& cell) {
@@ -206,18 +191,13 @@ std::string matrix_junit(const MatrixReport& report) {
   std::string out = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
   out += "<testsuites name=\"roulette matrix " + xml_text(report.kind) + "\">\n";
   for (const auto& [point, cells] : suites) {
-    const auto with = [&](auto&& fits) {
-      return std::to_string(std::count_if(cells.begin(), cells.end(), fits));
+    const auto with = [&all = cells](CellStatus status) {
+      return std::ranges::count(all, status, &CellResult::status);
     };
-    out += " <testsuite name=\"" + xml_text(point) + "\" tests=\"" + std::to_string(cells.size()) +
-           "\" failures=\"" +
-           with([](const CellResult* c) { return c->status == CellStatus::Failed; }) +
-           "\" errors=\"" +
-           with([](const CellResult* c) { return c->status == CellStatus::Unproven; }) +
-           "\" skipped=\"" + with([](const CellResult* c) {
-             return c->status == CellStatus::Unreachable || c->status == CellStatus::NotRun;
-           }) +
-           "\">\n";
+    out += formatted(
+        " <testsuite name=\"%s\" tests=\"%zu\" failures=\"%td\" errors=\"%td\" skipped=\"%td\">\n",
+        xml_text(point).c_str(), cells.size(), with(CellStatus::Failed), with(CellStatus::Unproven),
+        with(CellStatus::Unreachable) + with(CellStatus::NotRun));
     for (const CellResult* cell : cells) {
       out += "  <testcase classname=\"" + xml_text(point) + "\" name=\"" +
              xml_text(cell->blow + "/" + cell->victims + "/" + cell->occurrence) + "\" time=\"" +
@@ -252,7 +232,7 @@ std::string matrix_heat_map(const MatrixReport& report) {
     note_once(block.points, cell.point);
     const auto [slot, first] =
         block.at[cell.point].emplace(cell.blow + "/" + cell.victims, cell.status);
-    if (!first && gravity(cell.status) > gravity(slot->second)) slot->second = cell.status;
+    if (!first && row_of(cell.status) > row_of(slot->second)) slot->second = cell.status;
   }
   for (const auto& [role, block] : blocks) {
     for (const auto& [blow, victims] : block.victims) {

@@ -50,30 +50,19 @@ MatrixReport report_with(const std::map<CellStatus, std::size_t>& counts) {
 
 }  // namespace
 
-TEST_CASE("every kill point has a way to be provoked, and every way its kill point") {
+TEST_CASE("every kill point has a way to be provoked") {
   for (const runtime::KillPointRow& row : runtime::kKillPointRows) {
     INFO("add a row to kProvocations (chaos/matrix/matrix.cpp) for "
          << role_name(row.role) << "." << runtime::effect_name(row.effect) << "." << row.subject);
     CHECK(provocation_of(row.role, row.effect, row.subject).has_value());
   }
-  for (const std::string& stale : provocations_without_point()) {
-    INFO("kProvocations (chaos/matrix/matrix.cpp) has a row for " << stale
-                                                                << ", which is no kill point");
-    CHECK(false);
-  }
 }
 
-TEST_CASE("every kill point, blow and set of victims has an expected outcome") {
-  for (const runtime::KillPoint& point : runtime::list_kill_points()) {
-    for (const CellBlow blow : kCellBlows) {
-      for (const CellVictims victims : victims_of(point.role)) {
-        INFO("add a row to kExpectations (chaos/matrix/matrix.cpp) for "
-             << point.point << "/" << blow_name(blow) << "/" << victims_name(victims));
-        const auto expected = expectation_of(point, blow, victims);
-        REQUIRE(expected.has_value());
-        if (victims == CellVictims::SignersTooMany) CHECK(*expected == CellExpectation::Refusal);
-      }
-    }
+TEST_CASE("with signers to spare, only the cells that take too many expect a refusal") {
+  for (const Cell& cell : selected({})) {
+    INFO(cell.id());
+    CHECK((cell.expected == CellExpectation::Refusal) ==
+          (cell.victims == CellVictims::SignersTooMany));
   }
 }
 

@@ -174,6 +174,7 @@ CellRun::Trouble CellRun::provoke() {
   };
   switch (cell_.provocation) {
     case Provocation::Payments:
+    case Provocation::Snapshot:
       arm_running();
       return {};
     case Provocation::Block:
@@ -190,15 +191,11 @@ CellRun::Trouble CellRun::provoke() {
     }
     case Provocation::Request:
       return ask_as_stranger();
-    case Provocation::Restart: {
-      const std::vector<ProcessName> all = c_.alive(cell_.point.role);
-      return restart(all.at(c_.prng().below(all.size())));
-    }
-    case Provocation::SignerRestart: {
+    case Provocation::Restart:
+      return restart_one(cell_.point.role);
+    case Provocation::SignerRestart:
       arm_running();
-      const std::vector<ProcessName> all = c_.alive(Role::Signer);
-      return restart(all.at(c_.prng().below(all.size())));
-    }
+      return restart_one(Role::Signer);
     case Provocation::FirstStart: {
       if (!matrix_scheme(c_.plan()).spare)
         return "where all signers sign, a cluster without one that never ran pays nothing";
@@ -210,14 +207,9 @@ CellRun::Trouble CellRun::provoke() {
     }
     case Provocation::Reprovision:
       return "passed only by a start under a new share epoch, which no cluster of a matrix has";
-    case Provocation::Snapshot:
-      arm_running();
-      return {};
-    case Provocation::SnapshotRestart: {
+    case Provocation::SnapshotRestart:
       if (const Trouble why = grow_log()) return why;
-      const std::vector<ProcessName> all = c_.alive(cell_.point.role);
-      return restart(all.at(c_.prng().below(all.size())));
-    }
+      return restart_one(cell_.point.role);
     case Provocation::Clock:
       return {};
   }
@@ -238,9 +230,11 @@ CellRun::Trouble CellRun::grow_log() {
 }
 
 // A kill of its own, recorded like any other fault.
-CellRun::Trouble CellRun::restart(ProcessName name) {
+CellRun::Trouble CellRun::restart_one(Role role) {
+  const std::vector<ProcessName> all = c_.alive(role);
+  const ProcessName name = all.at(c_.prng().below(all.size()));
   FaultInstance kill;
-  kill.id = provocation_id_ = c_.next_fault_id();
+  kill.id = c_.next_fault_id();
   kill.victims = {name};
   kill.point = std::string(role_name(name.role)) + ".process.at_time";
   kill.fault = Fault("SIGKILL");
@@ -380,16 +374,10 @@ CellRun::Trouble CellRun::outcome() {
                        [&](const ProcessName& name) { return gone(name); });
   };
   if (held() && !c_.wait(all_gone, kGoneLimit)) return "not every victim ended or stopped";
-  switch (cell_.expected) {
-    case CellExpectation::Progress:
-      if (!held()) c_.pause(milliseconds(20));  // the new ones are sent after the blow has struck
-      for (std::size_t i = 0; i < c_.plan().coordinators; ++i)
-        fresh_.push_back(payments_.request(i));
-      return progress(struck, "after the fault");
-    case CellExpectation::Refusal:
-      return refusal();
-  }
-  return {};
+  if (cell_.expected == CellExpectation::Refusal) return refusal();
+  if (!held()) c_.pause(milliseconds(20));  // the new ones are sent after the blow has struck
+  for (std::size_t i = 0; i < c_.plan().coordinators; ++i) fresh_.push_back(payments_.request(i));
+  return progress(struck, "after the fault");
 }
 
 CellRun::Trouble CellRun::progress(Instant since, const std::string& when) {

@@ -33,7 +33,7 @@ class CellRun final : public PointWatcher {
   Trouble measure_passes();
   Trouble provoke();
   Trouble grow_log();
-  Trouble restart(ProcessName name);
+  Trouble restart_one(Role role);
   Trouble ask_as_stranger();
   Trouble choose_victims();
   void strike();
@@ -55,7 +55,7 @@ class CellRun final : public PointWatcher {
   Cell cell_;
   Supervisor& supervisor_;
   CellPayments payments_;
-  std::uint32_t arm_id_ = 0, fault_id_ = 0, provocation_id_ = 0;
+  std::uint32_t arm_id_ = 0, fault_id_ = 0;
   std::uint64_t remaining_ = 1;
   std::set<ProcessName> armed_;
   std::map<ProcessName, std::uint64_t> passes_;  // of a point that is armed to be counted
