@@ -12,6 +12,7 @@
 #include "chaos/govern/governed.h"
 #include "chaos/govern/lever.h"
 #include "chaos/govern/people_change.h"
+#include "chaos/govern/plan_facts.h"
 #include "chaos/govern/requirement.h"
 #include "chaos/strategy/one_run.h"
 #include "chaos/strategy/planned.h"
@@ -101,16 +102,7 @@ Result<govern::Person> person_of(const std::string& text) {
 }
 
 void print_plan(std::uint64_t number, const json& plan) {
-  std::cout << "plan " << number << ": " << visible_line(plan.at("name").get<std::string>()) << ", "
-            << plan.at("strikes") << " strikes in " << plan.at("duration_s") << " s, seed "
-            << plan.at("seed") << "\n";
-  for (const json& target : plan.at("targets"))
-    std::cout << "  strikes " << target.get<std::string>() << "\n";
-  for (const auto& [group, most] : plan.at("blast_radius").items())
-    std::cout << "  at once of " << group << ": " << most << "\n";
-  if (const std::string place = plan.at("place"); !place.empty())
-    std::cout << "  from " << visible_line(place) << "\n";
-  std::cout << "  from " << time_text(plan.at("from")) << " until " << time_text(plan.at("until"))
+  std::cout << "plan " << number << ": " << visible_line(govern::plan_sentence(plan))
             << "\n  experiment SHA-256 " << plan.at("experiment").get<std::string>() << "\n";
 }
 

@@ -127,7 +127,7 @@ class Governed(Payout):
         run = ("run", path, "--runs", "runs")
         self.assertIn("needs a plan with 2 approvals", people.act("ada", 2, *run).stderr)
         number = people.plan(path)
-        self.assertIn("strikes payout (", people.act("bob", 0, "govern", "approve", number).stdout)
+        self.assertIn("into payout (", people.act("bob", 0, "govern", "approve", number).stdout)
         self.assertIn("1 of 2 approvals", people.act("ada", 2, *run).stderr)
         self.assertIn("whose role has no act", people.act("ada", 2, "govern", "approve",
                                                           number).stderr)
