@@ -7,9 +7,9 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/bench/cpu.h"
-#include "chaos/judge/history.h"
+#include "chaos/judge/cluster/history.h"
+#include "chaos/judge/cluster/timelines.h"
 #include "chaos/judge/latency.h"
-#include "chaos/judge/timelines.h"
 
 namespace roulette::chaos::bench {
 namespace {

@@ -4,78 +4,14 @@
 #include <algorithm>
 #include <set>
 
-#include "chaos/judge/checkers.h"
-#include "chaos/judge/timelines.h"
+#include "chaos/judge/cluster/checkers.h"
+#include "chaos/judge/cluster/timelines.h"
 
 namespace roulette::check {
 namespace {
 
 double ms(std::int64_t us) {
   return static_cast<double>(us) / 1000.0;
-}
-
-// One withdrawal as its client and the ledger know it.
-struct Asked {
-  std::int64_t intended_us = 0, invoked_us = 0;
-  std::optional<std::int64_t> signed_us;
-  std::optional<std::int64_t> refused_us;  // for good: nothing is owed from then on
-};
-
-std::map<std::string, Asked> asked(const History& history) {
-  std::map<std::string, Asked> out;
-  for (const Operation& op : history.operations) {
-    if (op.intent != "new") continue;
-    out.emplace(op.key, Asked{op.intended_us, op.invoked_us, {}, {}});
-  }
-  for (const Operation& op : history.operations) {
-    const auto found = out.find(op.key);
-    if (found == out.end() || op.get() || op.conflict() || !op.answered) continue;
-    const bool rejected = op.ok() && op.state == "rejected";
-    const bool refused = op.status >= 400 && op.status < 500 && op.status != 429;
-    if (rejected || refused)
-      found->second.refused_us =
-          std::min(found->second.refused_us.value_or(kForever), op.answered_us);
-  }
-  const auto signed_at = first_signed(history);
-  for (const auto& [key, id] : ids_by_key(history)) {
-    const auto found = out.find(key);
-    const auto at = signed_at.find(id);
-    if (found != out.end() && at != signed_at.end()) found->second.signed_us = at->second;
-  }
-  return out;
-}
-
-// Maximal spans inside `within` with something outstanding and nothing reaching `signed`.
-std::vector<Interval> stalls(const std::map<std::string, Asked>& all, Interval within) {
-  struct Turn {
-    std::int64_t t_us;
-    int outstanding;  // +1 asked, -1 over
-    bool progress;
-  };
-  std::vector<Turn> turns;
-  for (const auto& [key, one] : all) {
-    turns.push_back({one.invoked_us, 1, false});
-    if (one.signed_us)
-      turns.push_back({std::max(*one.signed_us, one.invoked_us), -1, true});
-    else if (one.refused_us)
-      turns.push_back({*one.refused_us, -1, false});
-  }
-  std::stable_sort(turns.begin(), turns.end(),
-                   [](const Turn& a, const Turn& b) { return a.t_us < b.t_us; });
-  std::vector<Interval> out;
-  std::int64_t outstanding = 0, since = 0;
-  const auto close = [&](std::int64_t at) {
-    const Interval clipped{std::max(since, within.from), std::min(at, within.to)};
-    if (clipped.from < clipped.to) out.push_back(clipped);
-  };
-  for (const Turn& turn : turns) {
-    const bool was = outstanding > 0;
-    outstanding += turn.outstanding;
-    if (was && (turn.progress || outstanding == 0)) close(turn.t_us);
-    if (!was || turn.progress) since = turn.t_us;
-  }
-  if (outstanding > 0) close(kForever);
-  return out;
 }
 
 // By what was struck and how it came back: of each stall, what lies between the blow and the next.
@@ -99,12 +35,11 @@ std::map<std::string, BlowStall> by_blow(const History& history,
   return out;
 }
 
-void measure_stalls(const History& history, const std::map<std::string, Asked>& all,
-                    RunFigures& out) {
+void measure_stalls(const History& history, RunFigures& out) {
   const Phases phases = phases_of(history.events);
   if (!phases.undisturbed || !phases.drain) return;
   const Interval load{*phases.undisturbed, *phases.drain};
-  const std::vector<Interval> found = stalls(all, load);
+  const std::vector<Interval> found = signing_stalls(history, load);
   for (const Interval& stall : found) {
     if (ms(stall.to - stall.from) <= out.longest_stall_ms) continue;
     out.longest_stall_ms = ms(stall.to - stall.from);
@@ -188,13 +123,10 @@ std::optional<double> RunFigures::p99_ratio() const {
 }
 
 void measure_figures(const History& history, std::uint32_t late_ms, RunFigures& out) {
-  const auto all = asked(history);
-  for (const auto& [key, one] : all) {
-    const std::int64_t bound_us = one.intended_us + std::int64_t{late_ms} * 1000;
-    if (one.signed_us && *one.signed_us > bound_us) ++out.late;
-  }
+  for (const Wait& wait : payment_waits(history, progress_until(history, first_signed(history))))
+    out.late += !wait.unanswered && wait.ms() > late_ms ? 1 : 0;
   for (const TransactionRecord& tx : history.transactions) out.signatures += tx.prevouts.size();
-  measure_stalls(history, all, out);
+  measure_stalls(history, out);
   measure_txids(history, out);
   measure_cpu(history, out);
   measure_traffic(history, out);

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/judge/history.h"
+#include "chaos/judge/cluster/history.h"
 #include "chaos/judge/verdict.h"
 
 namespace roulette::check {

@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "chaos/experiment/experiment.h"
+#include "chaos/judge/cluster/history.h"
 #include "chaos/judge/record_reader.h"
 #include "chaos/judge/wording.h"
 #include "chaos/sim/seed_run.h"

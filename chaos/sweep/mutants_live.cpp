@@ -15,7 +15,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/judge/history.h"
+#include "chaos/judge/cluster/history.h"
 #include "chaos/strategy/one_run.h"
 #include "common/base/strings.h"
 #include "common/runtime/clock.h"

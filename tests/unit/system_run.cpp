@@ -8,9 +8,7 @@
 #include <utility>
 
 #include "chaos/experiment/schedule.h"
-#include "chaos/judge/judged_run.h"
 #include "chaos/judge/run_journal.h"
-#include "chaos/judge/system/system_verdict.h"
 #include "chaos/workload/payments/recorder.h"
 #include "common/base/assert.h"
 
@@ -253,9 +251,9 @@ void SystemRun::edit(const std::string& file, const json& wanted, const json& ch
 }
 
 check::Verdict SystemRun::judged() const {
-  const auto judged = check::judge_system_records(path(), experiment, facts);
+  const auto judged = check::judge(path(), experiment, facts);
   ROULETTE_ASSERT(judged.ok());
-  return judged->verdict;
+  return *judged;
 }
 
 }  // namespace roulette::test
