@@ -12,7 +12,6 @@
 #include "chaos/evidence/bundle_files.h"
 #include "chaos/process/own_files.h"
 #include "chaos/process/program_answer.h"
-#include "chaos/target/cluster/export.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos {
@@ -34,7 +33,7 @@ constexpr const char* kBrowsers[] = {"chromium", "chromium-browser", "google-chr
 Status run_program(const std::string& what, std::vector<std::string> argv, const fs::path& page) {
   argv.insert(argv.begin(), {"/usr/bin/timeout", std::to_string(kProgramLimitS)});
   const fs::path said = page.string() + ".log";
-  const Status done = run_to_file(what, argv, said);
+  const Status done = system::run_into(argv, said);
   std::error_code ignored;
   for (const fs::path& litter : {said, fs::path(said.string() + ".stderr")})
     fs::remove(litter, ignored);
