@@ -37,7 +37,7 @@ Status run_program(const std::string& what, std::vector<std::string> argv, const
   std::error_code ignored;
   for (const fs::path& litter : {said, fs::path(said.string() + ".stderr")})
     fs::remove(litter, ignored);
-  return done ? done : Error{ErrorKind::Preflight, done.error().message};
+  return done ? done : done.error().with_context(what + " failed");
 }
 
 Result<fs::path> web_folder(const std::string& given) {
