@@ -15,6 +15,8 @@ lint_test("lint: sources that could take each other's names are compiled apart"
   ${CMAKE_CURRENT_SOURCE_DIR}/source_groups_test.py)
 lint_test("lint: the daemons and common/ are compiled from their sources as written"
   ${CMAKE_CURRENT_SOURCE_DIR}/as_written_test.py ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
+lint_test("lint: the manual's links and source paths exist"
+  ${CMAKE_CURRENT_SOURCE_DIR}/links_test.py)
 lint_test("lint: every finding has a template that fits its arguments"
   ${CMAKE_CURRENT_SOURCE_DIR}/wording_test.py)
 lint_test("lint: the summary of a test run is honest"

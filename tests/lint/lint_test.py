@@ -48,7 +48,7 @@ PLANTS = [
     ("include-area", "chaos/target/cluster/planted.cpp",
      {"chaos/target/cluster/planted.cpp": cpp('#include "coordinator/core/coordinator.h"')}),
     ("include-area", "chaos/run/planted.cpp",
-     {"chaos/run/planted.cpp": cpp('#include "chaos/cli/commands.h"')}),
+     {"chaos/run/planted.cpp": cpp('#include "chaos/cli/command.h"')}),
     ("include-area", "chaos/judge/planted.cpp",
      {"chaos/judge/planted.cpp": cpp('#include "ledger/core/state.h"')}),
     ("include-area", "common/base/planted.cpp",
