@@ -75,7 +75,7 @@ void print_text(const check::Verdict& verdict, const std::string& run_dir,
   std::printf("\nTimeline of the first violation:\n  %s\n", violation.c_str());
   if (!story.empty()) print_story(story);
   if (!verdict.stories.empty())
-    std::printf("\nTo mend it: %s\n", verdict.stories.front().remedy.c_str());
+    std::printf("\nTo fix it: %s\n", verdict.stories.front().remedy.c_str());
   if (!story.empty()) return;
   std::printf("  (it concerns no single withdrawal; see docs/INVARIANTS.md)\n");
 }

@@ -63,7 +63,7 @@ void print_stories(const check::Verdict& verdict) {
         step.t_us ? formatted("%+.3f s", static_cast<double>(*step.t_us - began) / 1e6) : "";
     std::fprintf(stderr, "  %10s  %-9s %s\n", when.c_str(), step.who.c_str(), step.what.c_str());
   }
-  std::fprintf(stderr, "  To mend it: %s", story.remedy.c_str());
+  std::fprintf(stderr, "  To fix it: %s", story.remedy.c_str());
   if (verdict.stories.size() > 1)
     std::fprintf(stderr, "\n  and %zu more like it: `roulette report` shows each",
                  verdict.stories.size() - 1);

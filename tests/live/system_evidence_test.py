@@ -55,7 +55,7 @@ class Evidence(unittest.TestCase):
                  "client +asks again, under the same id",
                  f"transaction {second[:12]}.* goes on", "client +is told yes",
                  *(f"chain +pays .* in {txid}" for txid in in_chain),
-                 "To mend it: .* before you broadcast it")
+                 "To fix it: .* before you broadcast it")
         for text in (self.tool("judge", self.copy, code=1).stderr,
                      self.tool("explain", self.copy).stdout):
             self.assertRegex(text, "(?s)" + ".*".join((order, *steps)))
