@@ -404,10 +404,10 @@ TEST_CASE("a token fails only where a signer has one, and its signer goes on", "
         with(sealed + ", token_patience_ms: 700", "recover: {how: continue}"), "f.yaml");
     REQUIRE(patient.ok());
     CHECK(patient->cluster.token_patience_ms == 700);
-    CHECK_FALSE(std::string(token_answer(signal)).empty());
+    CHECK_FALSE(kind->token_answer.empty());
     check_refusal(with("signers: 5, threshold: 3", "recover: {how: continue}"), "14",
                   "a signer with a token");
-    check_refusal(with(sealed, restart), "12", "its signer with it");
+    check_refusal(with(sealed, restart), "15", "write `how: continue`");
   }
   const auto plain = parse_experiment(kGood, "f.yaml");
   REQUIRE(plain.ok());
