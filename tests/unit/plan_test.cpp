@@ -376,7 +376,7 @@ TEST_CASE("a wheel turns all through the load but its last eighth, 5 to 15 secon
 
 TEST_CASE("a pause is continued and a kill is restarted, never the reverse", "[plan]") {
   check_refusal(replaced("recover: {how: restart, after_ms: 200}", "recover: {how: continue}"),
-                "12", "SIGSTOP");
+                "15", "is not recovered by `continue`");
 }
 
 TEST_CASE("a token fails only where a signer has one, and its signer goes on", "[plan]") {
@@ -434,7 +434,8 @@ TEST_CASE("whoever a power loss can strike is watched, and nobody else", "[plan]
   REQUIRE(plain.ok());
   CHECK(plain->cluster.lose_power.empty());
   std::string paused = replaced("SIGKILL", "power-loss");
-  check_refusal(paused.replace(paused.find("how: restart"), 12, "how: continue"), "12", "SIGSTOP");
+  check_refusal(paused.replace(paused.find("how: restart"), 12, "how: continue"), "15",
+                "is not recovered by `continue`");
 }
 
 TEST_CASE("broken YAML is refused with its line", "[plan]") {
