@@ -47,7 +47,6 @@ struct LastSteps {
 
 class Subject {
  public:
-  using Say = chaos::Say;
   virtual ~Subject() = default;
 
   // For messages: "the cluster".

@@ -30,8 +30,6 @@ struct OperationSeen {
   std::span<const std::string_view> states;  // the generator's
   // Its state is this one or a later one.
   [[nodiscard]] bool reached(std::string_view wanted) const;
-  [[nodiscard]] bool is_signed() const { return reached("signed"); }
-  [[nodiscard]] bool is_broadcast() const { return reached("broadcast"); }
 };
 
 struct LoadCounts {
@@ -53,10 +51,6 @@ class Load {
                                                             const WorkloadPlan& plan,
                                                             Workload& workload,
                                                             const std::string& history_path);
-  template <class P>
-  static Result<std::unique_ptr<Load>> create(runtime::EventLoop& loop, const WorkloadPlan& plan,
-                                              std::uint64_t seed, P& payer, const std::string& path,
-                                              Duration retry);
   ~Load();
 
   void begin(Instant began);
@@ -86,7 +80,6 @@ class Load {
  private:
   struct State;
   explicit Load(std::unique_ptr<State> state);
-  std::unique_ptr<Workload> owned_;
   std::unique_ptr<State> state_;
 };
 

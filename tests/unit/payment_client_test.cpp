@@ -8,9 +8,9 @@
 #include "chaos/experiment/request_checks.h"
 #include "chaos/experiment/web_address.h"
 #include "chaos/http/payment_request.h"
-#include "chaos/workload/payments/which_node.h"
 #include "chaos/workload/payments/http_payer.h"
 #include "chaos/workload/payments/node_rpc.h"
+#include "chaos/workload/payments/which_node.h"
 #include "tests/unit/runtime_fixture.h"
 #include "tests/unit/scripted_server.h"
 
@@ -55,14 +55,15 @@ struct Client {
   explicit Client(const Result<chaos::Experiment>& experiment)
       : payer(HttpPayer::create(loop, plan_of(experiment).payment).value()) {}
 
-  Result<chaos::PaymentAnswer> wait(const std::function<void(const chaos::Payer::Done&)>& ask) {
-    std::vector<Result<chaos::PaymentAnswer>> answers;
+  Result<chaos::Answer> wait(const std::function<void(const chaos::Client::Answered&)>& ask) {
+    std::vector<Result<chaos::Answer>> answers;
     ask([&](const auto& answer) { answers.push_back(answer); });
     REQUIRE(loop.run_until([&] { return !answers.empty(); }, seconds(60)));
     return answers.front();
   }
-  Result<chaos::PaymentAnswer> pay() {
-    return wait([&](const auto& done) { payer->pay(0, {"1", "", "bc", 1500}, done); });
+  Result<chaos::Answer> pay() {
+    const chaos::Operation order{"1", {{"account", ""}, {"address", "bc"}, {"amount_sat", 1500}}};
+    return wait([&](const auto& done) { payer->submit(0, order, done); });
   }
 
   runtime::EventLoop loop;
@@ -185,7 +186,7 @@ TEST_CASE("the payer reports an error under HTTP 200 as unknown, without the fil
       "      status: {url: '" + server.url() + "/{id}/{address}/{amount_sat}', paid: {/a: 1}}",
       "rpc: 'http://n', cookie: " + cookie));
   const auto paid = client.pay();
-  const auto state = client.wait([&](const auto& done) { client.payer->state(0, "1", "", done); });
+  const auto state = client.wait([&](const auto& done) { client.payer->query(0, "1", "", done); });
   for (const auto& answer : {paid, state}) {
     REQUIRE(answer.ok());
     CHECK(answer->told == chaos::Told::Unknown);

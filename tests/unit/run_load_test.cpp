@@ -21,23 +21,22 @@ namespace {
 constexpr Duration kPatience = seconds(20);
 
 // Answers in the loop's next turn with what the test lays ready, the last of it for ever.
-class Service final : public Payer, public Workload {
+class Service final : public Client, public Workload {
  public:
   explicit Service(runtime::EventLoop& loop) : loop_(loop) {}
   struct Asked {
     std::size_t door;
     Order order;
   };
-  std::vector<std::optional<PaymentAnswer>> answers;
+  std::vector<std::optional<Answer>> answers;
   std::vector<Asked> asked;
 
   const std::vector<std::string>& endpoints() const override { return doors_; }
-  const std::vector<std::string>& accounts() const override { return accounts_; }
-  void pay(std::size_t door, const Order& order, Done done) override {
-    asked.push_back({door, order});
+  void submit(std::size_t door, const Operation& operation, Answered done) override {
+    asked.push_back({door, order_of(operation)});
     answer(std::move(done));
   }
-  void state(std::size_t, const std::string&, const std::string&, Done done) override {
+  void query(std::size_t, const std::string&, const std::string&, Answered done) override {
     answer(std::move(done));
   }
 
@@ -51,7 +50,7 @@ class Service final : public Payer, public Workload {
   void ask_complete(std::function<void(Result<bool>)> done) override { done(true); }
 
  private:
-  void answer(Done done) {
+  void answer(Answered done) {
     const auto next = answers.front();
     if (answers.size() > 1) answers.erase(answers.begin());
     loop_.post([next, done = std::move(done)] {
@@ -65,7 +64,7 @@ class Service final : public Payer, public Workload {
 };
 
 struct Clients {
-  explicit Clients(std::vector<std::optional<PaymentAnswer>> answers,
+  explicit Clients(std::vector<std::optional<Answer>> answers,
                    Duration longest_retry = kLongestRetry) {
     service.answers = std::move(answers);
     WorkloadPlan plan;
@@ -101,8 +100,8 @@ struct Clients {
 }  // namespace
 
 TEST_CASE("a payment without an answer is asked for again, at the next door and under its key") {
-  const PaymentAnswer unknown{Told::Unknown, 502, "", "", "", ""};
-  const PaymentAnswer accepted{Told::Accepted, 202, "p-1", "queued", "", ""};
+  const Answer unknown{Told::Unknown, 502, "", "", "", {}};
+  const Answer accepted{Told::Accepted, 202, "p-1", "queued", "", {}};
   Clients clients({std::nullopt, unknown, accepted});
   clients.finish();
   const auto& asked = clients.service.asked;
@@ -130,13 +129,13 @@ TEST_CASE("many who wait for an answer ask again more and more rarely") {
   // Each waits twice as long as the last time.
   CHECK(clients.service.asked.size() <=
         static_cast<std::size_t>((2 + std::log2(slots + 1)) * kWaiting));
-  clients.service.answers = {PaymentAnswer{Told::Accepted, 202, "p-1", "queued", "", ""}};
+  clients.service.answers = {Answer{Told::Accepted, 202, "p-1", "queued", "", {}}};
   clients.finish();
   CHECK(clients.load->counts().acknowledged == kWaiting);
 }
 
 TEST_CASE("a payment that is refused is not asked for again") {
-  Clients clients({PaymentAnswer{Told::Refused, 409, "", "", "", "limit-reached"}});
+  Clients clients({Answer{Told::Refused, 409, "", "", "limit-reached", {}}});
   clients.finish();
   CHECK(clients.service.asked.size() == 1);
   CHECK(clients.load->counts().rejected == 1);
@@ -146,7 +145,7 @@ TEST_CASE("a payment that is refused is not asked for again") {
 
 TEST_CASE(
     "a stop rule applies once its metric stood above its bound for its time, without a break") {
-  Clients clients({PaymentAnswer{Told::Accepted, 202, "p-1", "queued", "", ""}});
+  Clients clients({Answer{Told::Accepted, 202, "p-1", "queued", "", {}}});
   StopRules rules({{"unsettled", 0, 50}, {"p99_ms", 1e9, 0}});
   const auto at = [](std::int64_t ms) { return Instant{} + milliseconds(ms); };
   CHECK_FALSE(rules.broken(*clients.load, at(0)));

@@ -18,6 +18,7 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
+#include "chaos/experiment/system_plan.h"
 #include "chaos/target/system/kill_hazard.h"
 #include "chaos/target/system/part.h"
 #include "tests/unit/runtime_fixture.h"

@@ -12,7 +12,6 @@
 #include "chaos/target/cluster/cluster.h"
 #include "chaos/target/cluster/remote_etcd.h"
 #include "common/crypto/schemes.h"
-#include "common/runtime/environment.h"
 
 namespace roulette::chaos {
 namespace {
@@ -111,10 +110,6 @@ Result<std::string> own_program(const std::string& program) {
 
 Result<std::vector<std::string>> find_bitcoind(const std::string& configured) {
   return outside_program("bitcoind", configured, "--bitcoind");
-}
-
-std::optional<fs::path> find_on_path(const std::string& program) {
-  return system::program_on_path(program);
 }
 
 Result<Binaries> find_binaries(const BinaryOptions& options, bool want_node) {

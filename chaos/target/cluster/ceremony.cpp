@@ -2,53 +2,39 @@
 #include "chaos/target/cluster/ceremony.h"
 
 #include <poll.h>
-#include <signal.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include <algorithm>
 
-#include "chaos/process/program_answer.h"
-#include "chaos/process/spawner.h"
+#include "chaos/target/cluster/own_command.h"
 
 namespace roulette::chaos {
 namespace {
 
 constexpr int kLimitMs = 120'000;  // a hundred signers on two cores need some 20 s
 
-// Each is killed, if it still runs, and reaped.
-class Children {
- public:
-  ~Children() {
-    for (const Spawned& child : running_) {
-      (void)::kill(child.pid, SIGKILL);
-      (void)::waitpid(child.pid, nullptr, 0);
-      ::close(child.pidfd);
-    }
-  }
-  void add(const Spawned& child) { running_.push_back(child); }
-  [[nodiscard]] bool none() const { return running_.empty(); }
-  // The exit status of one that ended, with its position; nothing when time is up.
-  struct End {
-    std::size_t which = 0;
-    int status = 0;
-  };
-  std::optional<End> wait(int limit_ms) {
-    std::vector<pollfd> fds;
-    for (const Spawned& child : running_) fds.push_back({child.pidfd, POLLIN, 0});
-    if (::poll(fds.data(), fds.size(), limit_ms) <= 0) return std::nullopt;
-    const auto ended =
-        std::find_if(fds.begin(), fds.end(), [](const pollfd& fd) { return fd.revents != 0; });
-    End out{static_cast<std::size_t>(ended - fds.begin()), 0};
-    (void)::waitpid(running_[out.which].pid, &out.status, 0);
-    ::close(running_[out.which].pidfd);
-    running_.erase(running_.begin() + static_cast<std::ptrdiff_t>(out.which));
-    return out;
-  }
-
- private:
-  std::vector<Spawned> running_;
+struct Running {
+  std::string name;
+  std::unique_ptr<OwnCommand> command;
 };
+
+Error failed(const std::string& name, const std::string& why) {
+  return Error{ErrorKind::Preflight, "making the key: " + name + ": " + why};
+}
+
+Status await_all(std::vector<Running> running) {
+  while (!running.empty()) {
+    std::vector<pollfd> fds;
+    for (const Running& one : running) fds.push_back({one.command->pidfd(), POLLIN, 0});
+    if (::poll(fds.data(), fds.size(), kLimitMs) <= 0)
+      return failed(running[0].name, "does not end: " + running[0].command->last_output_line());
+    const auto ready = std::ranges::find_if(fds, [](const pollfd& fd) { return fd.revents != 0; });
+    const auto ended = running.begin() + (ready - fds.begin());
+    if (!ended->command->exited_with_zero())
+      return failed(ended->name, ended->command->last_output_line());
+    running.erase(ended);
+  }
+  return {};
+}
 
 }  // namespace
 
@@ -57,11 +43,7 @@ Status run_ceremony(const std::vector<CeremonyProcess>& processes, const crypto:
   if (const auto* failure = std::get_if<crypto::chilldkg::Failure>(&hash))
     return Error{ErrorKind::Preflight, "making the key: " + failure->what};
   Spawner spawner;  // outlives what it started
-  Children children;
-  std::vector<const CeremonyProcess*> who;
-  const auto failed = [](const CeremonyProcess& process, const std::string& why) {
-    return Error{ErrorKind::Preflight, "making the key: " + process.name + ": " + why};
-  };
+  std::vector<Running> running;
   for (const CeremonyProcess& process : processes) {
     SpawnRequest request;
     request.argv = process.argv;
@@ -70,24 +52,13 @@ Status run_ceremony(const std::vector<CeremonyProcess>& processes, const crypto:
     // The spawner passes one descriptor on, as number 3.
     request.control_fd = process.passphrase_fd;
     if (process.passphrase_fd) request.argv.insert(request.argv.end(), {"--passphrase-fd", "3"});
-    request.environment = {"PATH=/usr/bin:/bin", "LANG=C.UTF-8"};
     request.work_dir = process.output.parent_path();
     request.output_path = process.output;
-    const auto child = spawner.spawn(request);
-    if (!child) return failed(process, child.error().message);
-    children.add(*child);
-    who.push_back(&process);
+    auto command = OwnCommand::start(spawner, std::move(request), false);
+    if (!command) return failed(process.name, command.error().message);
+    running.push_back({process.name, std::move(command).value()});
   }
-  while (!children.none()) {
-    const auto ended = children.wait(kLimitMs);
-    if (!ended)
-      return failed(*who.front(), "does not end: " + system::last_error_line(who.front()->output));
-    const CeremonyProcess& process = *who[ended->which];
-    if (!WIFEXITED(ended->status) || WEXITSTATUS(ended->status) != 0)
-      return failed(process, system::last_error_line(process.output));
-    who.erase(who.begin() + static_cast<std::ptrdiff_t>(ended->which));
-  }
-  return {};
+  return await_all(std::move(running));
 }
 
 }  // namespace roulette::chaos

@@ -66,7 +66,6 @@ struct Cluster::State {
   std::set<ProcessName> later;
   std::set<ProcessName> end_of_run_applied;
   std::size_t next_coordinator = 0;
-  std::vector<std::string> account_names;
 
   State(const ClusterPlan& p, std::uint64_t c, const Binaries& b, ClusterFiles f,
         runtime::EventLoop& l, runtime::EventLog& g, Supervisor& s)
@@ -381,7 +380,7 @@ struct Cluster::State {
   }
 };
 
-Cluster::Cluster(std::unique_ptr<State> state) : state_(std::move(state)) {}
+Cluster::Cluster(std::unique_ptr<State> state) : state_(std::move(state)), files_(state_->files) {}
 Cluster::~Cluster() = default;
 
 Result<std::unique_ptr<Cluster>> Cluster::prepare(const ClusterPlan& plan, std::uint64_t coins,
@@ -400,11 +399,9 @@ Result<std::unique_ptr<Cluster>> Cluster::prepare(const ClusterPlan& plan, std::
   for (const auto& [rpc, cookie] : state->files.nodes)
     state->nodes.push_back(std::make_unique<Node>(loop, rpc, cookie.string()));
   const auto client = [&loop](const Endpoint& endpoint) {
-    runtime::HttpClient::Options options;
-    options.address = endpoint.host;
-    options.port = endpoint.port;
-    options.connections = 2;
-    return std::make_unique<runtime::HttpClient>(loop, options);
+    return std::make_unique<runtime::HttpClient>(
+        loop, runtime::HttpClient::Options{
+                  .address = endpoint.host, .port = endpoint.port, .connections = 2});
   };
   for (const Endpoint& e : state->files.coordinator_http)
     state->coordinator_http.push_back(client(e));
@@ -452,18 +449,6 @@ void Cluster::start_later(std::set<ProcessName> names) {
 
 ProcessName Cluster::stranger() const {
   return {Role::Coordinator, state_->plan.coordinators};
-}
-
-const std::string& Cluster::cluster_id() const {
-  return state_->files.cluster_id;
-}
-
-const std::vector<Endpoint>& Cluster::signers() const {
-  return state_->files.signer_tls;
-}
-
-const std::vector<Endpoint>& Cluster::ledgers() const {
-  return state_->files.ledger_tls;
 }
 
 Node& Cluster::node() {
@@ -615,7 +600,7 @@ fs::path tables_of(const ClusterFiles& files, ProcessName name) {
 }  // namespace
 
 Status Cluster::keep_records(ProcessName name) {
-  const fs::path tables = tables_of(state_->files, name);
+  const fs::path tables = tables_of(files_, name);
   auto database = runtime::Database::open(tables);
   if (!database) return database.error();
   auto copy = database->prepare("VACUUM INTO ?");
@@ -624,31 +609,30 @@ Status Cluster::keep_records(ProcessName name) {
 }
 
 Status Cluster::take_records(ProcessName name, RecoverHow how, std::uint64_t fault_id) {
-  const ClusterFiles& files = state_->files;
   if (name.role == Role::Ledger) {
-    const fs::path tables = tables_of(files, name);
+    const fs::path tables = tables_of(files_, name);
     return how == RecoverHow::Wiped ? remove_database(tables) : put_tables_back(tables);
   }
   if (is_guest(state_->binaries, state_->plan, name))
     return Error{ErrorKind::Usage, name.text() + " is not ours: where it keeps its journal, to be "
                                                  "wiped or put back, only its maker knows"};
   const std::string copy = name.text() + ".before-" + std::to_string(fault_id) + ".ndjson";
-  if (const Status kept = export_process(files, name, files.state / copy); !kept) return kept;
-  if (how == RecoverHow::Renewed) return empty_disk(files, name);
-  const fs::path journal = files.work / name.text() / "journal.sqlite";
+  if (const Status kept = export_process(files_, name, files_.state / copy); !kept) return kept;
+  if (how == RecoverHow::Renewed) return empty_disk(files_, name);
+  const fs::path journal = files_.work / name.text() / "journal.sqlite";
   return how == RecoverHow::Wiped ? remove_database(journal) : take_newer_half(journal);
 }
 
 // Each line is what the module's control file says (chaos/fault/token/faulty_token.cpp).
 Status Cluster::set_token(ProcessName signer, const std::string& line) {
-  if (!state_->files.faulty_tokens)
+  if (!files_.faulty_tokens)
     return Error{ErrorKind::Internal, "this cluster's tokens cannot fail"};
-  return runtime::write_file_durably(token_control(state_->files, signer), as_bytes(line + "\n"));
+  return runtime::write_file_durably(token_control(files_, signer), as_bytes(line + "\n"));
 }
 
 std::int64_t Cluster::token_calls(ProcessName signer, const std::string& answer, Instant from,
                                   Instant to) const {
-  std::ifstream record(token_control(state_->files, signer).string() + ".faults");
+  std::ifstream record(token_control(files_, signer).string() + ".faults");
   std::int64_t calls = 0;
   for (std::string line; std::getline(record, line);) {
     const auto call = nlohmann::json::parse(line, nullptr, false);
@@ -697,10 +681,6 @@ void Cluster::ask_settled(std::function<void(Result<bool>)> done) {
   });
 }
 
-const std::vector<std::pair<ProcessName, Endpoint>>& Cluster::monitored() const {
-  return state_->files.monitored;
-}
-
 void Cluster::start_reconciling() {
   State& s = *state_;
   const auto replica =
@@ -711,25 +691,6 @@ void Cluster::start_reconciling() {
       std::make_unique<Reconciliation>(s.loop, *s.nodes.front(), replica->second,
                                        to_hex(s.files.wallet_script),
                                        s.supervisor.metrics().registry());
-}
-
-const std::vector<Endpoint>& Cluster::coordinators() const {
-  return state_->files.coordinator_http;
-}
-const std::shared_ptr<const RequestSigner>& Cluster::client() const {
-  return state_->files.client;
-}
-const std::string& Cluster::token() const {
-  return state_->files.token;
-}
-const std::vector<std::string>& Cluster::accounts() const {
-  return state_->files.accounts;
-}
-const RunIdentity* Cluster::identity() const {
-  return state_->files.identity.get();
-}
-const std::string& Cluster::run_dir() const {
-  return state_->files.run_dir;
 }
 
 std::string Cluster::up_json() const {
@@ -764,7 +725,7 @@ std::string Cluster::up_json() const {
 }
 
 std::string Cluster::environment_json() const {
-  return describe_environment(state_->binaries, state_->files.run_dir,
+  return describe_environment(state_->binaries, files_.run_dir,
                               std::string(facts_of(state_->plan).version));
 }
 

@@ -16,6 +16,7 @@
 #include "chaos/experiment/experiment.h"
 #include "chaos/target/cluster/request_signer.h"
 #include "chaos/target/cluster/supervisor.h"
+#include "common/base/bytes.h"
 #include "common/runtime/http_client.h"
 #include "common/runtime/http_url.h"
 
@@ -45,7 +46,6 @@ struct BinaryOptions {
   std::string etcd_ca, etcd_cert, etcd_key;  // paths, with URLs
   std::string guest_signer;  // --signer: a command line for the shell
 };
-[[nodiscard]] std::optional<std::filesystem::path> find_on_path(const std::string& program);
 [[nodiscard]] Result<std::vector<std::string>> find_bitcoind(const std::string& configured);
 [[nodiscard]] Result<Binaries> find_binaries(const BinaryOptions& options, bool want_node);
 // Whether this machine has what the plan's scheme needs besides. Preflight, with the remedy.
@@ -54,6 +54,25 @@ struct BinaryOptions {
 struct Endpoint {
   std::string host = "127.0.0.1";
   std::uint16_t port = 0;
+};
+
+// What make_cluster_files() has written (cluster_files.h).
+struct ClusterFiles {
+  std::string run_dir, cluster_id;
+  std::filesystem::path work, secrets, state;
+  std::string token;
+  std::filesystem::path token_file;
+  Bytes wallet_script;
+  std::vector<std::string> accounts;
+  std::vector<std::pair<Endpoint, std::filesystem::path>> nodes;  // RPC and cookie of each
+  std::vector<Endpoint> coordinator_http, etcd_client, signer_tls, ledger_tls;
+  std::vector<std::pair<ProcessName, Endpoint>> monitored;  // who serves /metrics, and where
+  std::vector<ProcessSpec> specs;
+  bool faulty_tokens = false;  // each signer's module fails as its token_control() says
+  // Command lines that print a stopped daemon's records as NDJSON.
+  std::vector<std::pair<ProcessName, std::vector<std::string>>> exports;
+  std::shared_ptr<const RequestSigner> client;  // null where clients need not sign
+  std::shared_ptr<const RunIdentity> identity;  // null where the key is in a token
 };
 
 class Cluster {
@@ -70,10 +89,13 @@ class Cluster {
   // A certificate for a coordinator that no process runs as, in secrets/: for a peer that the tool
   // plays itself. Its number is the number of coordinators.
   [[nodiscard]] ProcessName stranger() const;
-  [[nodiscard]] const std::string& cluster_id() const;
-  [[nodiscard]] const std::vector<Endpoint>& signers() const;
-  [[nodiscard]] const std::vector<Endpoint>& ledgers() const;
-  [[nodiscard]] const std::vector<std::pair<ProcessName, Endpoint>>& monitored() const;
+  [[nodiscard]] const std::string& cluster_id() const { return files_.cluster_id; }
+  [[nodiscard]] const std::vector<Endpoint>& signers() const { return files_.signer_tls; }
+  [[nodiscard]] const std::vector<Endpoint>& ledgers() const { return files_.ledger_tls; }
+  [[nodiscard]] const std::vector<std::pair<ProcessName, Endpoint>>& monitored() const {
+    return files_.monitored;
+  }
+  [[nodiscard]] const ClusterFiles& files() const { return files_; }
   // Compares books and chain from now on; not in a run (reconciliation.h).
   void start_reconciling();
 
@@ -127,16 +149,20 @@ class Cluster {
   // pending in the books, and none was settled once and lost its block since (its postings stay).
   void ask_settled(std::function<void(Result<bool>)> done);
 
-  [[nodiscard]] const std::vector<Endpoint>& coordinators() const;
-  [[nodiscard]] const std::string& token() const;
+  [[nodiscard]] const std::vector<Endpoint>& coordinators() const {
+    return files_.coordinator_http;
+  }
+  [[nodiscard]] const std::string& token() const { return files_.token; }
   // Signs requests; null where clients need not.
-  [[nodiscard]] const std::shared_ptr<const RequestSigner>& client() const;
-  [[nodiscard]] const std::vector<std::string>& accounts() const;
-  [[nodiscard]] const std::string& run_dir() const;
+  [[nodiscard]] const std::shared_ptr<const RequestSigner>& client() const {
+    return files_.client;
+  }
+  [[nodiscard]] const std::vector<std::string>& accounts() const { return files_.accounts; }
+  [[nodiscard]] const std::string& run_dir() const { return files_.run_dir; }
   [[nodiscard]] std::string up_json() const;  // the line of `up --json`
   [[nodiscard]] std::string environment_json() const;
   // Signs for this run as such; null where the key is in a token.
-  [[nodiscard]] const RunIdentity* identity() const;
+  [[nodiscard]] const RunIdentity* identity() const { return files_.identity.get(); }
 
   // The order of a run's end from `EndOfRun` on: EndOfRun applied by every live replica,
   // coordinators SIGTERMed, blocks mined to settle depth, flush, export of state/, the rest
@@ -154,6 +180,7 @@ class Cluster {
   struct State;
   explicit Cluster(std::unique_ptr<State> state);
   std::unique_ptr<State> state_;
+  const ClusterFiles& files_;  // of state_
 };
 
 }  // namespace roulette::chaos

@@ -643,39 +643,27 @@ class Maker {
       const ProcessName name{Role::Etcd, i};
       const std::string client = url(at_.etcd_client[i]);
       const std::string peer = url(at_.etcd_peer[i]);
-      out_.specs.push_back(base_spec(name, {binaries_.etcd,
-                                            "--name",
-                                            name.text(),
-                                            "--data-dir",
-                                            data_of(name),
-                                            "--listen-client-urls",
-                                            client,
-                                            "--advertise-client-urls",
-                                            client,
-                                            "--listen-peer-urls",
-                                            peer,
-                                            "--initial-advertise-peer-urls",
-                                            peer,
-                                            "--initial-cluster",
-                                            initial,
-                                            "--initial-cluster-state",
-                                            "new",
-                                            "--initial-cluster-token",
-                                            cluster_id_,
-                                            "--heartbeat-interval",
-                                            "60",
-                                            "--election-timeout",
-                                            "300",
-                                            // Its B-tree, not its log: no write is applied while
-                                            // that is committed, by default every 100 ms.
-                                            "--backend-batch-interval",
-                                            "500ms",
-                                            "--auto-compaction-mode",
-                                            "periodic",
-                                            "--auto-compaction-retention",
-                                            "5m",
-                                            "--log-level",
-                                            "error"}));
+      const std::vector<std::pair<const char*, std::string>> flags{
+          {"--name", name.text()},
+          {"--data-dir", data_of(name)},
+          {"--listen-client-urls", client},
+          {"--advertise-client-urls", client},
+          {"--listen-peer-urls", peer},
+          {"--initial-advertise-peer-urls", peer},
+          {"--initial-cluster", initial},
+          {"--initial-cluster-state", "new"},
+          {"--initial-cluster-token", cluster_id_},
+          {"--heartbeat-interval", "60"},
+          {"--election-timeout", "300"},
+          // Its B-tree, not its log: no write is applied while that is committed, by default every
+          // 100 ms.
+          {"--backend-batch-interval", "500ms"},
+          {"--auto-compaction-mode", "periodic"},
+          {"--auto-compaction-retention", "5m"},
+          {"--log-level", "error"}};
+      std::vector<std::string> argv{binaries_.etcd};
+      for (const auto& [flag, value] : flags) argv.insert(argv.end(), {flag, value});
+      out_.specs.push_back(base_spec(name, std::move(argv)));
       // A member has little to do at a time: threads that look for work cost more than they find.
       for (const char* variable : {"GOMAXPROCS=1", "GOGC=300"})
         out_.specs.back().environment.emplace_back(variable);

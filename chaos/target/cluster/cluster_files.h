@@ -7,37 +7,17 @@
 #pragma once
 
 #include <filesystem>
-#include <memory>
 #include <string>
 #include <vector>
 
 #include "chaos/target/cluster/cluster.h"
 #include "chaos/target/cluster/run_identity.h"
-#include "common/base/bytes.h"
 #include "common/base/entropy.h"
 
 namespace roulette::chaos {
 
 // What an account pays besides the amount; the network's fee comes out of it.
 inline constexpr std::int64_t kWithdrawalFeeSat = 10'000;
-
-struct ClusterFiles {
-  std::string run_dir, cluster_id;
-  std::filesystem::path work, secrets, state;
-  std::string token;
-  std::filesystem::path token_file;
-  Bytes wallet_script;
-  std::vector<std::string> accounts;
-  std::vector<std::pair<Endpoint, std::filesystem::path>> nodes;  // RPC and cookie of each
-  std::vector<Endpoint> coordinator_http, etcd_client, signer_tls, ledger_tls;
-  std::vector<std::pair<ProcessName, Endpoint>> monitored;  // who serves /metrics, and where
-  std::vector<ProcessSpec> specs;
-  bool faulty_tokens = false;  // each signer's module fails as its token_control() says
-  // Command lines that print a stopped daemon's records as NDJSON.
-  std::vector<std::pair<ProcessName, std::vector<std::string>>> exports;
-  std::shared_ptr<const RequestSigner> client;  // null where clients need not sign
-  std::shared_ptr<const RunIdentity> identity;  // null where the key is in a token
-};
 
 // What a signer's token is told to do; beside it (.faults) what it then did.
 [[nodiscard]] std::filesystem::path token_control(const ClusterFiles& files,

@@ -12,7 +12,6 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/process/program_answer.h"
 #include "common/base/result.h"
 
 namespace roulette::chaos {
@@ -36,7 +35,5 @@ inline constexpr std::size_t kMostConfigBytes = 1 << 20;
 
 // Each line one value: what several commands said, as one array.
 [[nodiscard]] nlohmann::json parsed_lines(const std::vector<std::string>& lines);
-
-using system::run_into;
 
 }  // namespace roulette::chaos

@@ -131,7 +131,6 @@ Result<Funding> fund_wallet(Node& node, ByteSpan wallet_script, std::size_t coin
   if (!miner) return miner.error();
   Funding funding;
   funding.miner_address = miner->address;
-  funding.coins = coins;
   const std::size_t transactions = (coins + kOutputsPerTransaction - 1) / kOutputsPerTransaction;
   const auto hashes =
       mine(node, miner->address,

@@ -22,15 +22,9 @@ HealthWatch::HealthWatch(runtime::EventLoop& loop, runtime::EventLog& log, Super
     : loop_(loop), log_(log), supervisor_(supervisor), timer_(loop, [this] { begin_round(); }) {
   for (const auto& [name, at] : cluster.monitored())
     if (name.role != Role::Signer) add_target(name, at);
-  const nlohmann::json up = nlohmann::json::parse(cluster.up_json());
   std::uint16_t index = 0;
-  for (const char* node : {"bitcoind", "fallback_bitcoind"}) {
-    if (!up.contains(node)) continue;
-    const std::string url = up.at(node).at("rpc").get<std::string>();
-    Endpoint at;
-    at.port = static_cast<std::uint16_t>(std::stoul(url.substr(url.rfind(':') + 1)));
-    add_target({Role::Bitcoind, index++}, at);
-  }
+  for (const auto& [rpc, cookie] : cluster.files().nodes)
+    add_target({Role::Bitcoind, index++}, rpc);
   timer_.arm(loop_.now());
 }
 

@@ -7,7 +7,6 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/base64.h"
-#include "common/runtime/http_client.h"
 
 namespace roulette::chaos {
 namespace {
@@ -33,59 +32,33 @@ Result<json> rpc_result(const Result<runtime::HttpResponse>& response, const std
 
 }  // namespace
 
-struct Node::State {
-  runtime::EventLoop& loop;
-  std::string cookie_path;
-  runtime::HttpClient http;
-  std::uint64_t next_id = 0;
-
-  State(runtime::EventLoop& l, const Endpoint& rpc, std::string cookie)
-      : loop(l), cookie_path(std::move(cookie)), http(l, options(rpc)) {}
-
-  static runtime::HttpClient::Options options(const Endpoint& rpc) {
-    runtime::HttpClient::Options out;
-    out.address = rpc.host;
-    out.port = rpc.port;
-    out.connections = kConnections;
-    return out;
-  }
-
-  // Read at every call: it is a small file, and it changes when the node restarts.
-  std::string authorization() const {
-    std::ifstream file(cookie_path);
-    std::string cookie;
-    std::getline(file, cookie);
-    return "Basic " + encode_base64(as_bytes(cookie));
-  }
-
-  void send(const std::string& method, const json& params, Duration deadline, Callback done) {
-    runtime::HttpCall call;
-    call.method = "POST";
-    call.target = "/";
-    call.headers = {{"authorization", authorization()}};
-    call.body =
-        json{{"jsonrpc", "2.0"}, {"id", ++next_id}, {"method", method}, {"params", params}}.dump();
-    call.deadline = deadline;
-    http.call(std::move(call),
-              [method, done = std::move(done)](Result<runtime::HttpResponse> response) {
-                done(rpc_result(response, method));
-              });
-  }
-};
-
 Node::Node(runtime::EventLoop& loop, Endpoint rpc, std::string cookie_path)
-    : state_(std::make_shared<State>(loop, rpc, std::move(cookie_path))) {}
-Node::~Node() = default;
+    : loop_(loop),
+      cookie_path_(std::move(cookie_path)),
+      http_(loop, {.address = rpc.host, .port = rpc.port, .connections = kConnections}) {}
 
-void Node::call(const std::string& method, const json& params, Callback done) {
-  state_->send(method, params, runtime::HttpCall().deadline, std::move(done));
+void Node::call(const std::string& method, const json& params, Callback done, Duration deadline) {
+  // Read at every call: it is a small file, and it changes when the node restarts.
+  std::ifstream file(cookie_path_);
+  std::string cookie;
+  std::getline(file, cookie);
+  runtime::HttpCall request;
+  request.method = "POST";
+  request.target = "/";
+  request.headers = {{"authorization", "Basic " + encode_base64(as_bytes(cookie))}};
+  request.body =
+      json{{"jsonrpc", "2.0"}, {"id", ++next_id_}, {"method", method}, {"params", params}}.dump();
+  request.deadline = deadline;
+  http_.call(std::move(request),
+             [method, done = std::move(done)](Result<runtime::HttpResponse> response) {
+               done(rpc_result(response, method));
+             });
 }
 
 Result<json> Node::wait(const std::string& method, const json& params, Duration limit) {
   auto answer = std::make_shared<std::optional<Result<json>>>();
-  state_->send(method, params, limit,
-               [answer](Result<json> result) { *answer = std::move(result); });
-  if (!state_->loop.run_until([&] { return answer->has_value(); }, limit)) {
+  call(method, params, [answer](Result<json> result) { *answer = std::move(result); }, limit);
+  if (!loop_.run_until([&] { return answer->has_value(); }, limit)) {
     return Error{ErrorKind::Network, method + ": the node did not answer in time"};
   }
   return std::move(**answer);

@@ -6,9 +6,7 @@
 #pragma once
 
 #include <functional>
-#include <memory>
 #include <string>
-#include <vector>
 
 #include <nlohmann/json_fwd.hpp>
 
@@ -21,10 +19,10 @@ namespace roulette::chaos {
 class Node {
  public:
   Node(runtime::EventLoop& loop, Endpoint rpc, std::string cookie_path);
-  ~Node();
 
   using Callback = std::function<void(Result<nlohmann::json>)>;
-  void call(const std::string& method, const nlohmann::json& params, Callback done);
+  void call(const std::string& method, const nlohmann::json& params, Callback done,
+            Duration deadline = runtime::HttpCall().deadline);
   // Runs the loop until the answer is there. Not from inside a callback.
   [[nodiscard]] Result<nlohmann::json> wait(const std::string& method, const nlohmann::json& params,
                                             Duration limit);
@@ -33,15 +31,16 @@ class Node {
   [[nodiscard]] Status flush();
 
  private:
-  struct State;
-  std::shared_ptr<State> state_;
+  runtime::EventLoop& loop_;
+  std::string cookie_path_;
+  runtime::HttpClient http_;
+  std::uint64_t next_id_ = 0;
 };
 
 // What the launcher mined and paid to the wallet.
 struct Funding {
   std::string miner_address;   // steady mining pays to it
   std::int64_t total_sat = 0;  // of all outputs to the wallet
-  std::size_t coins = 0;
 };
 
 // Mines to a key of its own, fans out `coins` outputs of 500,000 to 1,800,000 sat to the wallet's

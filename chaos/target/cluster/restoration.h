@@ -8,11 +8,11 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
+#include "chaos/target/cluster/own_command.h"
 #include "chaos/target/cluster/supervisor.h"
-#include "common/base/ids.h"
-#include "common/base/result.h"
 
 namespace roulette::chaos {
 
@@ -23,9 +23,8 @@ class Restoration {
     std::function<bool(ProcessName)> struck;   // a fault is under way that ends or stops it
     std::function<void(const Status&)> ended;  // it went as it should, or why not
   };
-  Restoration(runtime::EventLoop& loop, runtime::EventLog& log, Supervisor& supervisor,
-              Hooks hooks);
-  ~Restoration();
+  Restoration(runtime::EventLoop& loop, runtime::EventLog& log, Supervisor& supervisor, Hooks hooks)
+      : loop_(loop), log_(log), supervisor_(supervisor), hooks_(std::move(hooks)) {}
 
   // `lost` is down, and stays so until its turn comes.
   [[nodiscard]] Status begin(const std::string& run_dir, ProcessName lost);
@@ -33,8 +32,30 @@ class Restoration {
   void stop();
 
  private:
-  struct State;
-  std::unique_ptr<State> state_;
+  // A process that is to work with what was just written for it.
+  struct Order {
+    ProcessName name;
+    bool ended = false;  // by us
+  };
+  Status start_child();
+  void note(const char* moment, ProcessName name, std::optional<std::uint64_t> epoch) const;
+  void hear();
+  void carry_out();
+  void reap();
+  void failed(const Status& why);
+
+  runtime::EventLoop& loop_;
+  runtime::EventLog& log_;
+  Supervisor& supervisor_;
+  Hooks hooks_;
+  Spawner spawner_;
+  std::string run_dir_, heard_;
+  ProcessName lost_;
+  int tries_ = 0;
+  std::unique_ptr<OwnCommand> child_;
+  std::optional<Order> order_;
+  std::unique_ptr<runtime::ReadWatch> exit_watch_, control_watch_;
+  runtime::Timer look_{loop_, [this] { carry_out(); }};
 };
 
 }  // namespace roulette::chaos

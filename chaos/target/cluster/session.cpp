@@ -92,9 +92,8 @@ Status Session::serve_metrics() {
   if (!port) return port.error();
   nlohmann::json targets = nlohmann::json::array();
   const auto add = [&](ProcessName name, const Endpoint& at) {
-    const std::string text = name.text();
     targets.push_back({{"targets", {at.host + ":" + std::to_string(at.port)}},
-                       {"labels", {{"instance", text}, {"role", text.substr(0, text.find('-'))}}}});
+                       {"labels", {{"instance", name.text()}, {"role", role_name(name.role)}}}});
   };
   add({Role::Tool, 0}, {"127.0.0.1", *port});
   for (const auto& [name, at] : cluster->monitored()) add(name, at);

@@ -24,13 +24,8 @@ std::vector<double> start_buckets() {
   return {0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0, 10.0, 30.0, 60.0};
 }
 
-std::string role_of(ProcessName name) {
-  const std::string text = name.text();
-  return text.substr(0, text.find('-'));
-}
-
 runtime::Labels labels_of(ProcessName name) {
-  return {{"process", name.text()}, {"process_role", role_of(name)}};
+  return {{"process", name.text()}, {"process_role", role_name(name.role)}};
 }
 
 }  // namespace
@@ -41,7 +36,7 @@ void SupervisorMetrics::defined(ProcessName name) {
   (void)registry_.counter(kRestarts, kRestartsHelp, labels_of(name));
   for (const char* start : {"first", "again"})
     (void)registry_.histogram(kReady, kReadyHelp, start_buckets(),
-                              {{"process_role", role_of(name)}, {"start", start}});
+                              {{"process_role", role_name(name.role)}, {"start", start}});
   for (const char* asked : {"yes", "no"}) {
     runtime::Labels labels = labels_of(name);
     labels.emplace_back("asked", asked);
@@ -64,7 +59,7 @@ void SupervisorMetrics::up(ProcessName name, bool up, Instant now) {
   if (up && life.starting) {
     registry_
         .histogram(kReady, kReadyHelp, start_buckets(),
-                   {{"process_role", role_of(name)},
+                   {{"process_role", role_name(name.role)},
                     {"start", life.starts > 1 ? "again" : "first"}})
         .observe(in_seconds(now - *life.starting));
     life.starting.reset();

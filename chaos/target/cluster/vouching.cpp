@@ -2,21 +2,15 @@
 #include "chaos/target/cluster/vouching.h"
 
 #include <poll.h>
-#include <signal.h>
-#include <string.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
-#include <cerrno>
 #include <memory>
 #include <utility>
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/process/program_answer.h"
-#include "chaos/process/spawner.h"
 #include "chaos/target/cluster/cluster_folder.h"
+#include "chaos/target/cluster/own_command.h"
 #include "common/crypto/hash.h"
 #include "common/crypto/records_tag.h"
 #include "common/crypto/scheme.h"
@@ -35,39 +29,21 @@ constexpr std::size_t kMostAnswerBytes = 4096;
 class Voice {
  public:
   Voice(std::uint16_t number, fs::path home) : number_(number), home_(std::move(home)) {}
-  Voice(const Voice&) = delete;
-  Voice& operator=(const Voice&) = delete;
-  ~Voice() {
-    if (child_.pid > 0) {
-      (void)::kill(child_.pid, SIGKILL);
-      (void)::waitpid(child_.pid, nullptr, 0);
-      ::close(child_.pidfd);
-    }
-    if (control_ >= 0) ::close(control_);
-  }
 
   Status start(Spawner& spawner, const std::string& program) {
-    int ends[2] = {-1, -1};
-    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
-      return Error{ErrorKind::Io, std::string("socketpair: ") + ::strerror(errno)};
-    control_ = ends[0];
     SpawnRequest request;
-    request.argv = {program,        "vouch", "--config", (home_ / "config.json").string(),
-                    "--control-fd", "3"};
-    request.environment = {"PATH=/usr/bin:/bin", "LANG=C.UTF-8"};
+    request.argv = {program, "vouch", "--config", (home_ / "config.json").string()};
     request.work_dir = home_;
-    request.output_path = output();
-    request.control_fd = ends[1];
-    const auto child = spawner.spawn(request);
-    ::close(ends[1]);
-    if (!child) return child.error();
-    child_ = *child;
+    request.output_path = home_ / "vouch.log";
+    auto command = OwnCommand::start(spawner, std::move(request), true);
+    if (!command) return command.error();
+    command_ = std::move(command).value();
     return {};
   }
 
   Status say(const json& words) const {
     const std::string line = words.dump() + "\n";
-    const ssize_t sent = ::send(control_, line.data(), line.size(), MSG_NOSIGNAL);
+    const ssize_t sent = ::send(command_->control(), line.data(), line.size(), MSG_NOSIGNAL);
     return sent == static_cast<ssize_t>(line.size()) ? Status() : failed("does not listen");
   }
 
@@ -75,13 +51,12 @@ class Voice {
   Result<Bytes> hear(const char* name) {
     std::size_t end = 0;
     while ((end = heard_.find('\n')) == std::string::npos) {
-      pollfd ready{control_, POLLIN, 0};
+      pollfd ready{command_->control(), POLLIN, 0};
       char buffer[1024];
       const ssize_t got = ::poll(&ready, 1, kAnswerMs) == 1
-                              ? ::recv(control_, buffer, sizeof buffer, 0)
+                              ? ::recv(command_->control(), buffer, sizeof buffer, 0)
                               : ssize_t{0};
-      if (got <= 0 || heard_.size() > kMostAnswerBytes)
-        return failed(system::last_error_line(output()));
+      if (got <= 0 || heard_.size() > kMostAnswerBytes) return failed(command_->last_output_line());
       heard_.append(buffer, static_cast<std::size_t>(got));
     }
     const json told = json::parse(heard_.substr(0, end), nullptr, false);
@@ -92,15 +67,13 @@ class Voice {
   }
 
  private:
-  [[nodiscard]] fs::path output() const { return home_ / "vouch.log"; }
   [[nodiscard]] Error failed(const std::string& why) const {
     return Error{ErrorKind::Preflight, "signer-" + std::to_string(number_) + ": " + why};
   }
 
   std::uint16_t number_;
   fs::path home_;
-  Spawned child_;
-  int control_ = -1;
+  std::unique_ptr<OwnCommand> command_;
   std::string heard_;
 };
 

@@ -7,7 +7,6 @@
 #include "chaos/process/program_answer.h"
 #include "chaos/target/system/left_parts.h"
 #include "chaos/target/system/local_keeper.h"
-#include "chaos/text/quoted_output.h"
 
 namespace roulette::system {
 namespace {

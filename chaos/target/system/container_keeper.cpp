@@ -5,86 +5,67 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <chrono>
 #include <cstring>
-#include <fstream>
 
-#include <poll.h>
-#include <sys/socket.h>
 #include <sys/un.h>
+#include <unistd.h>
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/tap/http_framer.h"
+#include "chaos/http/curl_client.h"
+#include "chaos/process/proc_files.h"
 #include "chaos/target/system/restarter.h"
 #include "chaos/text/quoted_output.h"
-#include "common/runtime/descriptor.h"
 
 namespace roulette::system {
 namespace {
 
 using nlohmann::json;
 
-constexpr int kMaxLateReads = 256;  // of what had arrived when the time was up
+constexpr Duration kLateRead = milliseconds(20);
+constexpr Duration kRequestLimit = seconds(3600);  // beyond every wait for a part
 
 Error missing(const std::string& what) {
   return {ErrorKind::Preflight, what};
 }
 
-class Connection {
+// One request to the engine. Its connection stays open as long as this object lives.
+class EngineRequest {
  public:
-  Status open(const std::string& path) {
-    sockaddr_un at{};
-    at.sun_family = AF_UNIX;
-    if (path.size() >= sizeof at.sun_path)
-      return Error{ErrorKind::Usage, path + ": longer than a socket's path may be"};
-    path.copy(static_cast<char*>(at.sun_path), path.size());
-    socket_ = runtime::Descriptor(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-    const timeval patience{kKeeperPatience.us / 1'000'000, 0};
-    ::setsockopt(socket_.get(), SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
-    ::setsockopt(socket_.get(), SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
-    if (::connect(socket_.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0) return {};
-    return missing("no container engine answers at " + path + ": " + std::strerror(errno));
-  }
+  using Response = std::optional<runtime::HttpResponse>;  // nothing: none came in time
 
-  bool send(const std::string& text) {
-    return ::send(socket_.get(), text.data(), text.size(), MSG_NOSIGNAL) ==
-           static_cast<ssize_t>(text.size());
-  }
-
-  // Nothing: no whole answer came in time.
-  std::optional<HttpSeen> answer() {
-    HttpFramer framer(HttpFramer::Kind::Response);
-    std::array<char, 16 * 1024> buffer{};
-    int late_reads = 0;
-    const auto until =
-        std::chrono::steady_clock::now() + std::chrono::microseconds(kKeeperPatience.us);
-    while (!framer.complete() && !framer.lost()) {
-      pollfd waiting{socket_.get(), POLLIN, 0};
-      const bool late = std::chrono::steady_clock::now() >= until;
-      if (late && (::poll(&waiting, 1, 0) != 1 || ++late_reads > kMaxLateReads))
-        return std::nullopt;
-      const ssize_t got = ::recv(socket_.get(), buffer.data(), buffer.size(), 0);
-      if (got < 0) return std::nullopt;
-      if (got == 0) framer.end();
-      if (got == 0 && !framer.complete()) return std::nullopt;
-      static_cast<void>(framer.feed({buffer.data(), static_cast<std::size_t>(got)}));
-    }
-    return framer.complete() ? std::optional(framer.take()) : std::nullopt;
+  Result<Response> send(const std::string& socket, const char* method, const std::string& path) {
+    if (socket.size() >= sizeof(sockaddr_un::sun_path))
+      return Error{ErrorKind::Usage, socket + ": longer than a socket's path may be"};
+    const std::string silent = "no container engine answers at " + socket + ": ";
+    // libcurl does not say why it cannot connect.
+    if (::access(socket.c_str(), W_OK) != 0) return missing(silent + std::strerror(errno));
+    client_.call({.method = method,
+                  .url = "http://engine/containers/" + path,
+                  .timeout = kRequestLimit,
+                  .unix_socket = socket},
+                 [this](Result<runtime::HttpResponse> got) { result_ = std::move(got); });
+    // The second wait reads what has arrived while this process was not running.
+    const auto done = [this] { return result_.has_value(); };
+    if (!loop_.run_until(done, kKeeperPatience))
+      static_cast<void>(loop_.run_until(done, kLateRead));
+    if (!result_) return Response();
+    if (*result_) return Response(std::move(*result_).value());
+    if (CurlClient::not_sent(result_->error())) return missing(silent + result_->error().message);
+    return Response();
   }
 
  private:
-  runtime::Descriptor socket_;
+  runtime::EventLoop loop_;
+  CurlClient client_{loop_};
+  std::optional<Result<runtime::HttpResponse>> result_;
 };
 
 // Where the groups of the kernel do not show it: what an engine mounts in a container (its hosts
 // file and the like) lies in a folder that has the container's id.
 bool mounts_of(const HeldProcess& process, const std::string& id) {
-  std::ifstream in("/proc/" + std::to_string(process.facts().pid) + "/mountinfo");
-  for (std::string line; std::getline(in, line);) {
-    if (line.find(id) != std::string::npos) return true;
-  }
-  return false;
+  return std::ranges::any_of(proc_lines(proc_folder(process.facts().pid) / "mountinfo"),
+                             [&](const auto& line) { return line.find(id) != std::string::npos; });
 }
 
 // Orchestrators replace a container that has died by a new one, and remove the old one.
@@ -158,12 +139,9 @@ class ContainerKeeper final : public Restarter {
   // Some engines answer when the container runs, and give up on who does not wait: so the
   // connection stays open.
   Status start() override {
-    const Status open = starting_.open(engine_);
-    if (!open) return open;
-    if (!starting_.send("POST /containers/" + name_ +
-                        "/start HTTP/1.1\r\nHost: engine\r\nContent-Length: 0\r\n\r\n"))
-      return missing("the engine at " + engine_ + " takes no orders");
-    const auto answer = starting_.answer();
+    const auto sent = starting_.emplace().send(engine_, "POST", name_ + "/start");
+    if (!sent) return sent.error();
+    const EngineRequest::Response& answer = *sent;
     // 304: it runs already.
     if (!answer || answer->status < 300 || answer->status == 304) return {};
     return missing("container " + name_ + " was not started: HTTP " +
@@ -177,11 +155,9 @@ class ContainerKeeper final : public Restarter {
 
  private:
   Result<json> ask() const {
-    Connection engine;
-    if (const Status open = engine.open(engine_); !open) return open.error();
-    const bool asked = engine.send("GET /containers/" + name_ +
-                                   "/json HTTP/1.1\r\nHost: engine\r\nConnection: close\r\n\r\n");
-    const auto answer = asked ? engine.answer() : std::nullopt;
+    const auto sent = EngineRequest().send(engine_, "GET", name_ + "/json");
+    if (!sent) return sent.error();
+    const EngineRequest::Response& answer = *sent;
     if (!answer)
       return missing("the container engine at " + engine_ + " does not answer within " +
                      std::to_string(kKeeperPatience.us / 1000) + " ms");
@@ -208,7 +184,7 @@ class ContainerKeeper final : public Restarter {
   }
 
   std::string name_, engine_;
-  Connection starting_;
+  std::optional<EngineRequest> starting_;
 };
 
 }  // namespace

@@ -2,16 +2,16 @@
 #include "chaos/target/system/kill_hazard.h"
 
 #include <algorithm>
-#include <fstream>
 #include <initializer_list>
-#include <iterator>
 #include <sstream>
 #include <string_view>
 
 #include <unistd.h>
 
 #include "chaos/process/held_process.h"
+#include "chaos/process/proc_files.h"
 #include "chaos/target/system/restarter.h"
+#include "common/base/strings.h"
 
 namespace roulette::system {
 namespace {
@@ -30,16 +30,11 @@ std::string file_name(const std::string& word) {
 }
 
 std::string proc_text(pid_t pid, const char* name) {
-  std::ostringstream text;
-  text << std::ifstream("/proc/" + std::to_string(pid) + "/" + name).rdbuf();
-  return text.str();
+  return joined(proc_lines(proc_folder(pid) / name), "\n");
 }
 
 Words command_line_of(pid_t pid) {
-  Words out;
-  std::istringstream text(proc_text(pid, "cmdline"));
-  for (std::string word; std::getline(text, word, '\0');) out.push_back(word);
-  return out;
+  return proc_lines(proc_folder(pid) / "cmdline", '\0');
 }
 
 std::string program_of(pid_t pid) {
@@ -135,8 +130,7 @@ std::string container_of(pid_t pid) {
 
 // "0::/system.slice/payout.service". The units of a user's own systemd are not asked for.
 std::string unit_of(pid_t pid) {
-  std::istringstream lines(proc_text(pid, "cgroup"));
-  for (std::string line; std::getline(lines, line);) {
+  for (const std::string& line : proc_lines(proc_folder(pid) / "cgroup")) {
     if (line.ends_with(".service") && line.find("/user@") == std::string::npos)
       return line.substr(line.rfind('/') + 1);
   }

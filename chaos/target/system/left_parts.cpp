@@ -2,22 +2,20 @@
 #include "chaos/target/system/left_parts.h"
 
 #include <cerrno>
-#include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <optional>
 
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/process/own_files.h"
 #include "chaos/target/system/keeper.h"
 #include "chaos/target/system/kill_hazard.h"
 #include "chaos/text/quoted_output.h"
 #include "common/base/json_text.h"
-#include "common/runtime/environment.h"
 
 namespace roulette::system {
 namespace {
@@ -28,7 +26,7 @@ namespace fs = std::filesystem;
 constexpr const char* kFolder = "roulette-parts";
 
 Result<fs::path> note_of(const chaos::PartPlan& part) {
-  const Result<std::string> folder = private_folder(kFolder);
+  const Result<std::string> folder = chaos::private_folder(kFolder);
   if (!folder) return folder.error();
   return fs::path(*folder) / (std::to_string(::getpid()) + "-" + part.name);
 }
@@ -72,18 +70,6 @@ std::string told(const json& note) {
 
 }  // namespace
 
-Result<std::string> private_folder(const std::string& name) {
-  const fs::path base = runtime::environment_folder("XDG_RUNTIME_DIR").value_or("/tmp");
-  const std::string folder = base / (name + "-" + std::to_string(::getuid()));
-  if (::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST)
-    return Error{ErrorKind::Preflight, folder + ": " + std::strerror(errno)};
-  struct stat found {};
-  if (::lstat(folder.c_str(), &found) == 0 && S_ISDIR(found.st_mode) &&
-      found.st_uid == ::getuid() && (found.st_mode & 0077) == 0)
-    return folder;
-  return Error{ErrorKind::Preflight, folder + " is not a folder that you alone can use: remove it"};
-}
-
 Status note_part(const chaos::PartPlan& part, const ProcessFacts& process, const std::string& start,
                  Lineage lineage) {
   const Result<fs::path> path = note_of(part);
@@ -120,7 +106,7 @@ void forget_part(const chaos::PartPlan& part) {
 
 std::vector<std::string> left_parts() {
   std::vector<std::string> out;
-  const Result<std::string> folder = private_folder(kFolder);
+  const Result<std::string> folder = chaos::private_folder(kFolder);
   if (!folder) return out;
   std::error_code error;
   for (fs::directory_iterator i(*folder, error), end; !error && i != end; i.increment(error)) {

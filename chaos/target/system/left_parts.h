@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/experiment/system_plan.h"
+#include "chaos/experiment/part_plan.h"
 #include "chaos/process/held_process.h"
 #include "chaos/process/start_apart.h"
 #include "common/base/result.h"
@@ -24,9 +24,5 @@ void forget_part(const chaos::PartPlan& part);
 
 // What dead runs have left, a line each, with the command that mends it.
 [[nodiscard]] std::vector<std::string> left_parts();
-
-// A folder of this user's alone, below XDG_RUNTIME_DIR or /tmp; made where there is none. Who else
-// could write there would hold our taps.
-[[nodiscard]] Result<std::string> private_folder(const std::string& name);
 
 }  // namespace roulette::system

@@ -10,7 +10,6 @@
 #include <string>
 #include <vector>
 
-#include "chaos/experiment/system_plan.h"
 #include "chaos/target/system/keeper.h"
 #include "chaos/target/system/readiness.h"
 

@@ -15,14 +15,10 @@
 
 #include "chaos/process/process_sockets.h"
 #include "chaos/process/program_identity.h"
+#include "chaos/tap/tap_route.h"
 #include "chaos/target/senders.h"
 
 namespace roulette::system {
-
-// The ends of the two TCP connections that a message takes; empty if the tap does not report them.
-struct TapRoute {
-  std::string client, tap_in, tap_out, server;
-};
 
 struct RunningPart {
   std::string name;

@@ -25,7 +25,6 @@ struct WorkloadCheck {
 [[nodiscard]] Status check_system(const chaos::SystemPlan& plan,
                                   const std::vector<WorkloadCheck>& workload,
                                   const chaos::Say& say);
-[[nodiscard]] Status describe_system(const chaos::SystemPlan& plan, const chaos::Say& say);
 
 // `error`, unless what is missing now may appear once the run has started its own parts.
 [[nodiscard]] Checked unless_started(const chaos::SystemPlan& plan, const Error& error);

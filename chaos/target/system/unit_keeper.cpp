@@ -1,12 +1,10 @@
 // Parts that systemd keeps, asked by `systemctl`: see restarter.h.
 //
 // Invariant: the process of a unit is its main one, and stands in the unit's own control group.
-#include <algorithm>
-#include <array>
-#include <fstream>
 #include <map>
 #include <sstream>
 
+#include "chaos/process/proc_files.h"
 #include "chaos/process/program_answer.h"
 #include "chaos/target/system/restarter.h"
 #include "common/base/whole_number.h"
@@ -34,8 +32,8 @@ Facts read_facts(const std::string& text) {
 // cgroups(7): "0::/system.slice/payout.service"; with version 1 a line for each hierarchy. A
 // service may make groups of its own within its unit's.
 bool stands_in(const HeldProcess& process, const std::string& group) {
-  std::ifstream in("/proc/" + std::to_string(process.facts().pid) + "/cgroup");
-  for (std::string line; group.size() > 1 && std::getline(in, line);) {
+  if (group.size() <= 1) return false;
+  for (const std::string& line : proc_lines(proc_folder(process.facts().pid) / "cgroup")) {
     const std::size_t at = line.find(":/");
     if (at == std::string::npos) continue;
     const std::string path = line.substr(at + 1);

@@ -17,16 +17,13 @@ using nlohmann::json;
 constexpr std::size_t kConnectionsPerCoordinator = 96;
 
 // A 5xx means unknown (rule answers-from-apply), everything else that is no success: refused.
-PaymentAnswer read(const runtime::HttpResponse& response) {
-  PaymentAnswer answer;
-  answer.status = response.status;
+Answer read(const runtime::HttpResponse& response) {
+  const json body = json::parse(response.body, nullptr, false);
+  Answer answer = payment_answer(response.status, string_member(body, "txid"));
   if (response.status < 500)
     answer.told = response.status >= 200 && response.status < 300 ? Told::Accepted : Told::Refused;
-  const json body = json::parse(response.body, nullptr, false);
-  if (!body.is_object()) return answer;
   answer.id = string_member(body, "id");
   answer.state = string_member(body, "state");
-  answer.txid = string_member(body, "txid");
   answer.problem = string_member(body, "type");
   return answer;
 }
@@ -34,10 +31,7 @@ PaymentAnswer read(const runtime::HttpResponse& response) {
 }  // namespace
 
 ApiPayer::ApiPayer(runtime::EventLoop& loop, const Cluster& cluster, Duration request_deadline)
-    : token_(cluster.token()),
-      signer_(cluster.client()),
-      accounts_(cluster.accounts()),
-      deadline_(request_deadline) {
+    : token_(cluster.token()), signer_(cluster.client()), deadline_(request_deadline) {
   for (const Endpoint& endpoint : cluster.coordinators()) {
     runtime::HttpClient::Options options;
     options.address = endpoint.host;
@@ -56,7 +50,8 @@ RecordFields ApiPayer::identity() const {
           {"public_key", to_hex(signer_->public_key())}};
 }
 
-void ApiPayer::pay(std::size_t endpoint, const Order& order, Done done) {
+void ApiPayer::submit(std::size_t endpoint, const Operation& operation, Answered done) {
+  const Order order = order_of(operation);
   runtime::HttpCall request;
   request.method = "POST";
   request.target = "/v1/withdrawals";
@@ -74,21 +69,21 @@ void ApiPayer::pay(std::size_t endpoint, const Order& order, Done done) {
   call(endpoint, std::move(request), std::move(done));
 }
 
-void ApiPayer::state(std::size_t endpoint, const std::string& key, const std::string& id,
-                     Done done) {
+void ApiPayer::query(std::size_t endpoint, const std::string& key, const std::string& id,
+                     Answered done) {
   runtime::HttpCall request;
   request.target = id.empty() ? "/v1/withdrawals?idempotency_key=" + key : "/v1/withdrawals/" + id;
   call(endpoint, std::move(request), std::move(done));
 }
 
-void ApiPayer::call(std::size_t endpoint, runtime::HttpCall request, Done done) {
+void ApiPayer::call(std::size_t endpoint, runtime::HttpCall request, Answered done) {
   request.headers.emplace_back("authorization", "Bearer " + token_);
   request.deadline = deadline_;
   coordinators_[endpoint]->call(std::move(request),
-                            [done = std::move(done)](const Result<runtime::HttpResponse>& r) {
-                              if (!r) return done(r.error());
-                              done(read(*r));
-                            });
+                                [done = std::move(done)](const Result<runtime::HttpResponse>& r) {
+                                  if (!r) return done(r.error());
+                                  done(read(*r));
+                                });
 }
 
 }  // namespace roulette::chaos

@@ -17,24 +17,22 @@ namespace roulette::chaos {
 
 inline constexpr Duration kRequestDeadline = seconds(2);  // a paused coordinator answers nobody
 
-class ApiPayer final : public Payer {
+class ApiPayer final : public Client {
  public:
-  ApiPayer(runtime::EventLoop& loop, const Cluster& cluster,
-           Duration request_deadline = kRequestDeadline);
+  ApiPayer(runtime::EventLoop& loop, const Cluster& cluster, Duration request_deadline);
 
   [[nodiscard]] const std::vector<std::string>& endpoints() const override { return endpoints_; }
-  [[nodiscard]] const std::vector<std::string>& accounts() const override { return accounts_; }
   [[nodiscard]] RecordFields identity() const override;
-  void pay(std::size_t endpoint, const Order& order, Done done) override;
-  void state(std::size_t endpoint, const std::string& key, const std::string& id,
-             Done done) override;
+  void submit(std::size_t endpoint, const Operation& operation, Answered done) override;
+  void query(std::size_t endpoint, const std::string& key, const std::string& id,
+             Answered done) override;
 
  private:
-  void call(std::size_t endpoint, runtime::HttpCall call, Done done);
+  void call(std::size_t endpoint, runtime::HttpCall call, Answered done);
 
   std::string token_;
   std::shared_ptr<const RequestSigner> signer_;  // null where clients need not sign
-  std::vector<std::string> accounts_, endpoints_;
+  std::vector<std::string> endpoints_;
   Duration deadline_;
   std::vector<std::unique_ptr<runtime::HttpClient>> coordinators_;
 };

@@ -24,7 +24,7 @@ class ClusterPayments final : public Workload {
 
   Status start(const Say& /*say*/) override {
     payer_.emplace(session_.loop, *session_.cluster, times_.answer_limit);
-    generator_.emplace(experiment_.workload, seed(), payer_->accounts());
+    generator_.emplace(experiment_.workload, seed(), session_.cluster->accounts());
     return {};
   }
   void begin() override { session_.cluster->start_mining(experiment_.cluster.block_interval_ms); }

@@ -22,28 +22,17 @@ RecordFields payload_of(const Order& order) {
   return {{"account", order.account}, {"address", order.address}, {"amount_sat", order.amount_sat}};
 }
 
-Order order_of(const RecordFields& payload, const std::string& key = "") {
-  return {key, std::get<std::string>(payload.at("account")),
+}  // namespace
+
+Order order_of(const Operation& operation) {
+  const RecordFields& payload = operation.payload;
+  return {operation.key, std::get<std::string>(payload.at("account")),
           std::get<std::string>(payload.at("address")),
           std::get<std::int64_t>(payload.at("amount_sat"))};
 }
 
-Payer::Done as_answer(Client::Answered done) {
-  return [done = std::move(done)](const Result<PaymentAnswer>& got) {
-    if (!got) return done(got.error());
-    done(Answer{got->told, got->status, got->id, got->state, got->problem, {{"txid", got->txid}}});
-  };
-}
-
-}  // namespace
-
-void Payer::submit(std::size_t endpoint, const Operation& operation, Answered done) {
-  pay(endpoint, order_of(operation.payload, operation.key), as_answer(std::move(done)));
-}
-
-void Payer::query(std::size_t endpoint, const std::string& key, const std::string& id,
-                  Answered done) {
-  state(endpoint, key, id, as_answer(std::move(done)));
+Answer payment_answer(int status, const std::string& txid) {
+  return {Told::Unknown, status, "", "", "", {{"txid", txid}}};
 }
 
 PaymentGenerator::PaymentGenerator(const WorkloadPlan& plan, std::uint64_t seed,
@@ -77,14 +66,14 @@ RecordFields PaymentGenerator::next(std::uint64_t number, Prng& prng) {
 }
 
 RecordFields PaymentGenerator::repeated(std::uint64_t number, const RecordFields& payload) {
-  Order order = order_of(payload);
+  Order order = order_of({"", payload});
   order.address = fresh_address(number);
   return payload_of(order);
 }
 
 // It differs in one field, each field in its turn: a digest that forgets one would let it through.
 RecordFields PaymentGenerator::conflicting(const RecordFields& payload) {
-  Order other = order_of(payload);
+  Order other = order_of({"", payload});
   const std::string own_account = other.account;
   switch (conflicts_++ % 3) {
     case 0:

@@ -1,11 +1,9 @@
-// Payments as operations: their generator, and the base of the clients that send them.
+// Payments as operations: their generator, and what their clients share.
 //
 // Invariant: every order pays a fresh address, so the chain alone shows how often it was paid.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <string>
 #include <vector>
 
@@ -26,29 +24,13 @@ struct Order {
   std::int64_t amount_sat = 0;
 };
 
-struct PaymentAnswer {
-  Told told = Told::Unknown;
-  int status = 0;               // HTTP
-  std::string id, state, txid;  // as far as it says
-  std::string problem;          // why not, in its own words
-};
-
-class Payer : public Client {
- public:
-  using Done = std::function<void(const Result<PaymentAnswer>&)>;
-  // Whom payments can be charged to; at least one.
-  [[nodiscard]] virtual const std::vector<std::string>& accounts() const = 0;
-  virtual void pay(std::size_t endpoint, const Order& order, Done done) = 0;
-  virtual void state(std::size_t endpoint, const std::string& key, const std::string& id,
-                     Done done) = 0;
-
-  void submit(std::size_t endpoint, const Operation& operation, Answered done) final;
-  void query(std::size_t endpoint, const std::string& key, const std::string& id,
-             Answered done) final;
-};
+[[nodiscard]] Order order_of(const Operation& operation);
+// The history has a `txid` in every answer.
+[[nodiscard]] Answer payment_answer(int status, const std::string& txid = "");
 
 class PaymentGenerator final : public Generator {
  public:
+  // `accounts`: whom payments can be charged to; at least one.
   PaymentGenerator(const WorkloadPlan& plan, std::uint64_t seed, std::vector<std::string> accounts);
   [[nodiscard]] RecordFields next(std::uint64_t number, Prng& prng) override;
   [[nodiscard]] RecordFields repeated(std::uint64_t number, const RecordFields& payload) override;

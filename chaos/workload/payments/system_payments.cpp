@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "chaos/target/system/readiness.h"
@@ -14,10 +15,10 @@
 #include "chaos/workload/payments/block_hold.h"
 #include "chaos/workload/payments/http_payer.h"
 #include "chaos/workload/payments/open_orders.h"
-#include "chaos/workload/payments/payment_messages.h"
 #include "chaos/workload/payments/recorder.h"
 #include "chaos/workload/payments/regtest_chain.h"
 #include "chaos/workload/payments/which_node.h"
+#include "common/bitcoin/address.h"
 
 namespace roulette::system {
 namespace {
@@ -28,6 +29,7 @@ constexpr Duration kOrderLook = milliseconds(100);
 constexpr Duration kAskAgain = seconds(1);             // about orders that are still open
 constexpr Duration kLongestPause = milliseconds(250);  // the resolution of a measured outage
 constexpr Duration kSeenLimit = seconds(8);            // for the node to report what it holds
+constexpr Duration kTransactionLimit = seconds(2);
 constexpr Duration kConnectLimit = seconds(2);
 
 class SystemPayments final : public chaos::Workload, public FaultObserver {
@@ -74,12 +76,9 @@ class SystemPayments final : public chaos::Workload, public FaultObserver {
   void after_signal() override { chain_->mine_on(); }
   void recovered() override { orders_->recovered(); }
   void record(const TapMessage& message) override { recorder_->message(message); }
-  void delivered(const TapMessage& message) override { messages_.delivered(message.txid); }
+  void delivered(const TapMessage& message) override { delivered_.insert(message.txid); }
   void while_held(const TapMessage& message, const std::function<void()>& handle) override;
-  bool is_worth_a_fault(const TapMessage& message) override {
-    return messages_.is_worth_a_fault(message.txid, payer_->asked(), *chain_, hold_->enabled(),
-                                      renew_taps_);
-  }
+  bool is_worth_a_fault(const TapMessage& message) override;
 
  private:
   bool is_in_block(const Order& order) const { return chain_->arrived(order.address) > 0; }
@@ -100,7 +99,7 @@ class SystemPayments final : public chaos::Workload, public FaultObserver {
   std::optional<chaos::PaymentGenerator> generator_;
   std::optional<BlockHold> hold_;
   std::optional<OpenOrders> orders_;
-  PaymentMessages messages_;
+  std::set<std::string> delivered_;  // transactions that the service has heard of
   std::uint64_t faults_ = 0;
   runtime::Timer gate_{loop_, [this] { look_for_payment(); }};
   runtime::Timer recent_{loop_, [this] { follow_recent_orders(); }};
@@ -118,7 +117,7 @@ Status SystemPayments::start(const chaos::Say& say) {
   Result<std::unique_ptr<HttpPayer>> payer = HttpPayer::create(loop_, plan_.payment);
   if (!payer) return payer.error();
   payer_ = std::move(payer).value();
-  generator_.emplace(experiment_.workload, seed_, payer_->accounts());
+  generator_.emplace(experiment_.workload, seed_, std::vector<std::string>{kDoor});
   watch_orders();
   return {};
 }
@@ -174,6 +173,22 @@ void SystemPayments::while_held(const TapMessage& message, const std::function<v
   handle();
   if (faults_ == faults_before) delivered(message);
   if (stops_mining && !hold_->active()) chain_->resume();  // no fault was injected
+}
+
+// A fault at the node's answer to a broadcast is meant for a payment of this run that the node has
+// and the service has not heard of. At any other it would pass a service that it never tested.
+bool SystemPayments::is_worth_a_fault(const TapMessage& message) {
+  const std::string& txid = message.txid;
+  if (txid.empty()) return true;
+  if (delivered_.contains(txid) || (hold_->enabled() && chain_->in_block(txid))) return false;
+  const std::vector<Bytes> scripts = chain_->scripts_paid_by(txid, kTransactionLimit, renew_taps_);
+  // The node does not have it yet where the tap stands before a signer or a queue.
+  if (scripts.empty()) return true;
+  const std::vector<Order>& orders = payer_->asked();
+  return std::any_of(orders.rbegin(), orders.rend(), [&](const Order& order) {
+    const Result<Bytes> script = bitcoin::script_from_address(order.address);
+    return script && std::ranges::find(scripts, *script) != scripts.end();
+  });
 }
 
 // A service may report an order as failed for a while after a crash, and pay it all the same.
@@ -277,10 +292,6 @@ Result<chaos::UnderTest> make_payment_system(runtime::EventLoop& loop,
 
 Status describe_payment_system(const chaos::SystemPlan& plan, const chaos::Say& say) {
   return check_system(plan, {{"payments", check_payments}, {"chain", check_chain}}, say);
-}
-
-Status describe_system(const chaos::SystemPlan& plan, const chaos::Say& say) {
-  return describe_payment_system(plan, say);
 }
 
 }  // namespace roulette::system

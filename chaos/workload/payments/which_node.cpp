@@ -1,8 +1,9 @@
 // Telling the node from other parts: see which_node.h.
 #include "chaos/workload/payments/which_node.h"
 
-#include <filesystem>
-#include <fstream>
+#include <algorithm>
+
+#include "chaos/process/proc_files.h"
 
 namespace roulette::system {
 
@@ -13,11 +14,8 @@ bool is_place_of(const chaos::ChainPlan& chain, const std::string& place) {
 bool runs_bitcoin(const ProcessFacts& process) {
   const std::string program = std::filesystem::path(process.executable).filename();
   if (!program.starts_with("ld-")) return program.find("bitcoin") != std::string::npos;
-  std::ifstream words("/proc/" + std::to_string(process.pid) + "/cmdline");
-  for (std::string word; std::getline(words, word, '\0');) {
-    if (word.ends_with("/bitcoind")) return true;
-  }
-  return false;
+  return std::ranges::any_of(proc_lines(proc_folder(process.pid) / "cmdline", '\0'),
+                             [](const std::string& word) { return word.ends_with("/bitcoind"); });
 }
 
 }  // namespace roulette::system
