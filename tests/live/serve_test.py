@@ -139,6 +139,7 @@ class Serve(unittest.TestCase):
             verdict = server.json("GET", f"/v1/runs/{run}/verdict")
             explained = server.json("GET", f"/v1/runs/{run}/explanation")
             self.assertEqual(explained["verdict"], verdict["verdict"])
+            self.assertTrue(explained["summary"], "the page opens with it")
             self.assertEqual(last["totals"]["asked"], verdict["load"]["requested"])
             self.assertEqual(last["totals"]["accepted"], verdict["load"]["acknowledged"])
             self.assertEqual(last["totals"]["confirmed"], verdict["load"]["settled"])

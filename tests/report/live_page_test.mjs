@@ -295,7 +295,7 @@ async function trends({page, size}, link) {
   await page.screenshot({path: join(folder, `${size}-nights.png`), fullPage: true});
   await page.getByRole("link", {name: /^Run 17, .*: fail, no-duplicate-payment$/}).click();
   await page.locator(".state .badge", {hasText: "fail"}).waitFor();
-  await page.locator(".result", {hasText: "Failed: violated no-duplicate-payment"}).waitFor();
+  await page.locator(".result", {hasText: "The run violated no-duplicate-payment"}).waitFor();
   check(`${size}: its sign opens the run`, page.url().includes("20261117T010203Z"), page.url());
 }
 

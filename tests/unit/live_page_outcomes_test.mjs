@@ -61,19 +61,20 @@ const verdictOf = (verdict, rest = {}) => ({
 test("a finished run opens with its result in a sentence, without a whole hash", () => {
   assert.deepEqual(resultOf(FINISHED, verdictOf("pass")), {
     level: "good",
-    sentence: "Passed: 57 of 57 payments completed",
+    word: "Passed",
+    sentence: "57 of 57 payments completed",
     detail: "Every required invariant held. 1 of 1 planned fault confirmed."
   });
   const failed = verdictOf("fail", {reasons: [`order ${"ab".repeat(32)} is wrong`]});
-  assert.equal(resultOf(FINISHED, failed).sentence, "Failed: order abababababab… is wrong");
+  assert.equal(resultOf(FINISHED, failed).sentence, "order abababababab… is wrong");
   const explained = {verdict: "fail", summary: "1 of 57 payments was paid twice."};
-  assert.equal(resultOf(FINISHED, failed, explained).sentence, `Failed: ${explained.summary}`);
+  assert.equal(resultOf(FINISHED, failed, explained).sentence, explained.summary);
 });
 
 test("the result is that of the stored verdict, and never good without one", () => {
   const failed = verdictOf("fail", {invariants: [{id: "exact-amounts", status: "fail"}]});
   const {level, sentence} = resultOf(FINISHED, failed, {verdict: "pass", summary: "All is well."});
-  assert.deepEqual([level, sentence], ["bad", "Failed: violated exact-amounts"]);
+  assert.deepEqual([level, sentence], ["bad", "The run violated exact-amounts"]);
   for (const verdict of [undefined, null, {}, verdictOf("live")])
     assert.equal(resultOf(FINISHED, verdict).level, "unknown");
   const broken = resultOf({state: "broken", not_started: "etcd was not found"}, verdictOf("pass"));

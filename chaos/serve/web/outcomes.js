@@ -73,29 +73,30 @@ function tally(runs) {
 
 const OPENINGS = {pass: "Passed", fail: "Failed", inconclusive: "Inconclusive"};
 
-// The opening of a finished run's page: {level, sentence, detail}. `verdict` is undefined while it
-// is being read, and null if it cannot be read. `explained` is from `roulette explain`.
+// The opening of a finished run's page: {level, word, sentence, detail}. `verdict` is undefined
+// while it is being read, and null if it cannot be read. `explained` is from `roulette explain`.
 function resultOf(run, verdict, explained) {
   if (run.state === "broken") {
     const sentence = run.not_started ? `The run did not start: ${run.not_started}` :
                                        "The run ended without a verdict";
-    return {level: "bad", sentence, detail: "Nothing was proven. Run it again."};
+    return {level: "bad", word: "No verdict", sentence, detail: "Nothing was proven. Run it again."};
   }
   if (!Object.hasOwn(OPENINGS, verdict?.verdict)) {
     const sentence = verdict === undefined ? "Reading the verdict" : "The verdict cannot be read";
-    return {level: "unknown", sentence, detail: ""};
+    return {level: "unknown", word: "Unknown", sentence, detail: ""};
   }
   const {load, faults, invariants, reasons} = verdict;
   const {operations} = run.plan.labels;
   const done = `${number(load.settled)} of ${number(load.requested)} ${operations} completed`;
   const violated = invariants.filter((one) => one.status === "fail").map((one) => one.id);
-  const failed = violated.length > 0 ? `violated ${violated.join(", ")}` : reasons[0];
+  const failed = violated.length > 0 ? `The run violated ${violated.join(", ")}` : reasons[0];
   // `explain` checks the records again, and newer rules may give another result.
   const summary = explained?.verdict === verdict.verdict ? explained.summary : undefined;
   const injected = `${faults.proven} of ${plural(faults.requested, "planned fault")} confirmed.`;
   return {
     level: OUTCOMES[verdict.verdict].level,
-    sentence: `${OPENINGS[verdict.verdict]}: ${summary ?? shortened(failed ?? done)}`,
+    word: OPENINGS[verdict.verdict],
+    sentence: shortened(summary ?? failed ?? done),
     detail: `${verdict.verdict === "pass" ? "Every required invariant held" : done}. ${injected}`
   };
 }

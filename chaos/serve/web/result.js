@@ -27,11 +27,11 @@ function timeline(run, steps) {
 }
 
 function resultElements(run, verdict, explained) {
-  const {level, sentence, detail} = resultOf(run, verdict, explained);
+  const {level, word, sentence, detail} = resultOf(run, verdict, explained);
   const remedies = new Set(explained?.reasons.map((reason) => reason.remedy).filter(Boolean));
   return [
     element(
-        "section", {class: `tile result ${level}`},
+        "section", {class: `tile result ${level}`}, element("h2", {}, word),
         element("p", {}, element("strong", {}, sentence)),
         element("span", {class: "detail"}, detail)),
     ...timeline(run, explained?.story ?? []), ...section("What to do", [...remedies])
