@@ -137,16 +137,12 @@ class Serve(unittest.TestCase):
             self.assertGreater(len(due), 1, "the next fault moves on")
             self.assertGreater(len(last["planned_absences"]), 5)
             verdict = server.json("GET", f"/v1/runs/{run}/verdict")
-            explained = server.json("GET", f"/v1/runs/{run}/explanation")
-            self.assertEqual(explained["verdict"], verdict["verdict"])
-            self.assertTrue(explained["summary"], "the page opens with it")
             self.assertEqual(last["totals"]["asked"], verdict["load"]["requested"])
             self.assertEqual(last["totals"]["accepted"], verdict["load"]["acknowledged"])
             self.assertEqual(last["totals"]["confirmed"], verdict["load"]["settled"])
             again = [message for message in server.watch(run) if message["read"]["whole"]][-1]
             for name in ("phases", "totals", "absences", "processes"):
                 self.assertEqual(again[name], last[name], f"{name}: live, and read after its end")
-            self.downloads(server, run)
             # The next one began by itself; one that is told to end writes its records first.
 
             def next_run():
@@ -160,6 +156,11 @@ class Serve(unittest.TestCase):
             wait_for((runs / other / "verdict.json").exists, 60, "it wrote its verdict")
             self.assertEqual(server.json("GET", f"/v1/runs/{other}/verdict")["verdict"],
                              "inconclusive")
+            # Last: on a slow machine these take longer than the next run lasts.
+            explained = server.json("GET", f"/v1/runs/{run}/explanation")
+            self.assertEqual(explained["verdict"], verdict["verdict"])
+            self.assertTrue(explained["summary"], "the page opens with it")
+            self.downloads(server, run)
 
     def downloads(self, server, run):
         status, _, text = server.ask("POST", f"/v1/runs/{run}/bundle")
