@@ -102,7 +102,7 @@ Result<std::string> read_secret(const HeaderValue& source) {
 // Fills the texts of one request. After an error it goes on with empty values.
 class Filler {
  public:
-  explicit Filler(const Order& order) : order_(order) {}
+  explicit Filler(const PaymentValues& payment) : payment_(payment) {}
 
   // In one pass: a value is never searched for placeholders.
   std::string fill(std::string_view text, Encoder encode, const std::string& place) {
@@ -183,17 +183,17 @@ class Filler {
   }
 
   std::optional<std::string> value_of(std::string_view name, const std::string& place) {
-    if (name == "{id}") return order_.id;
-    if (name == "{address}") return order_.address;
+    if (name == "{id}") return payment_.id;
+    if (name == "{address}") return payment_.address;
     if (name == "{amount_btc}" || name == "{amount_btc|number}")
-      return bitcoin_text(order_.amount_sat);
+      return bitcoin_text(payment_.amount_sat);
     if (name == "{amount_sat}" || name == "{amount_sat|number}")
-      return std::to_string(order_.amount_sat);
+      return std::to_string(payment_.amount_sat);
     if (const auto source = chaos::secret_placeholder(name)) return secret(*source, place);
     return std::nullopt;
   }
 
-  const Order& order_;
+  const PaymentValues& payment_;
 };
 
 Result<chaos::TlsFiles> readable_tls(const chaos::TlsFiles& written) {
@@ -214,10 +214,10 @@ std::string percent_encoded(std::string_view text) {
   });
 }
 
-Result<FilledRequest> render(const chaos::RequestTemplate& request, const Order& order) {
+Result<FilledRequest> render(const chaos::RequestTemplate& request, const PaymentValues& payment) {
   const Result<chaos::TlsFiles> tls = readable_tls(request.tls);
   if (!tls) return tls.error();
-  Filler filler(order);
+  Filler filler(payment);
   CurlRequest out;
   out.method = request.method;
   out.tls = *tls;

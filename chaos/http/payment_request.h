@@ -5,15 +5,21 @@
 // when, is decided elsewhere (chaos/workload/load.h).
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "chaos/experiment/request_template.h"
 #include "chaos/http/curl_client.h"
-#include "chaos/judge/system/who_was_paid.h"
 
 namespace roulette::system {
+
+// What {id}, {address} and the amounts stand for.
+struct PaymentValues {
+  std::string id, address;
+  std::int64_t amount_sat = 0;
+};
 
 struct FilledRequest {
   CurlRequest request;
@@ -22,7 +28,7 @@ struct FilledRequest {
 
 // Preflight where a secret or a file of `tls` cannot be read.
 [[nodiscard]] Result<FilledRequest> render(const chaos::RequestTemplate& request,
-                                           const Order& order);
+                                           const PaymentValues& payment);
 
 // Everything but the unreserved characters of RFC 3986, 2.3.
 [[nodiscard]] std::string percent_encoded(std::string_view text);

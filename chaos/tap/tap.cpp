@@ -22,7 +22,6 @@
 #include "chaos/process/held_process.h"
 #include "chaos/tap/tap_address.h"
 #include "chaos/tap/tap_link.h"
-#include "chaos/tap/tap_route.h"
 #include "common/base/json_text.h"
 #include "common/runtime/clock.h"
 
@@ -181,9 +180,8 @@ struct Tap::State final : TapGate {
     if (of != nullptr) {
       const int client = of->holds->client(), server = of->holds->server();
       line["point"] = of->id;
-      const TapRoute route{remote_address(client), local_address(client), local_address(server),
-                           remote_address(server)};
-      line["route"] = {route.client, route.tap_in, route.tap_out, route.server};
+      line["route"] = {remote_address(client), local_address(client), local_address(server),
+                       remote_address(server)};
     }
     say(*holder, line);
   }

@@ -13,7 +13,7 @@
 #include "chaos/judge/system/records.h"
 #include "chaos/process/held_process.h"
 #include "chaos/tap/tap.h"
-#include "chaos/target/system/sender.h"
+#include "chaos/tap/tap_route.h"
 #include "common/runtime/event_loop.h"
 
 namespace roulette::system {

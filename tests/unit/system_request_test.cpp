@@ -18,7 +18,7 @@ using nlohmann::json;
 
 namespace {
 
-const Order kOrder{"0f1e", "bcrt1qaddress", 123'456'789};
+const PaymentValues kOrder{"0f1e", "bcrt1qaddress", 123'456'789};
 
 // `system:` as a file has it.
 json file() {
