@@ -5,7 +5,7 @@ add_library(roulette_one_run STATIC one_run.cpp progress.cpp)
 target_link_libraries(roulette_one_run PUBLIC roulette_chaos_run
   PRIVATE nlohmann_json::nlohmann_json)
 
-add_library(roulette_chaos_strategy STATIC baseline.cpp cell_grid.cpp compare_strategy.cpp
+add_library(roulette_chaos_strategy STATIC cell_grid.cpp compare_strategy.cpp
   dry_run.cpp escalate_strategy.cpp matrix_sim.cpp matrix_strategy.cpp planned.cpp
   repeat_strategy.cpp strategy.cpp)
 target_link_libraries(roulette_chaos_strategy PUBLIC roulette_one_run roulette_chaos_escalation

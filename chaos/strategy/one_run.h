@@ -22,7 +22,7 @@ struct RunOptions : RunSettings {
   bool json = false;
   bool dry_run = false;                // prints the schedule, starts nothing
   std::uint32_t repeat = 1;            // each experiment so many times
-  std::vector<std::string> baselines;  // bundles or runs that it is held against (baseline.h)
+  std::vector<std::string> baselines;  // bundles or runs to compare it with
   std::optional<std::string> trust;    // whose bundles: a fingerprint or a key's file
   std::string program = "roulette";    // as it was called, for the suggested next command
   std::string govern, key;             // a governance folder and who acts; empty: governed.h says

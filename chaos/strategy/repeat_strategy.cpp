@@ -1,15 +1,23 @@
-// Each experiment in turn, as often as --repeat says: see repeat_strategy.h.
+// Each experiment in turn, as often as --repeat says, and then compared with its --baseline.
+//
+// Invariant: a baseline is an authentic bundle or a finished run's folder that passed. Anything
+// else that was named is refused before anything starts; inside a folder it is skipped by name. An
+// experiment without a baseline of the same test is refused then, too.
 #include "chaos/strategy/repeat_strategy.h"
 
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
+#include <iostream>
+#include <optional>
 #include <utility>
 
 #include "chaos/evidence/signing/operator_key.h"
 #include "chaos/experiment/desktop_files.h"
 #include "chaos/govern/governed.h"
-#include "chaos/strategy/baseline.h"
+#include "chaos/judge/verdict_summary.h"
+#include "chaos/programme/evidence_run.h"
+#include "chaos/programme/regression.h"
 #include "chaos/strategy/dry_run.h"
 #include "chaos/strategy/progress.h"
 #include "chaos/strategy/strategy.h"
@@ -18,6 +26,8 @@ namespace roulette::chaos {
 namespace {
 
 namespace fs = std::filesystem;
+using programme::EvidenceRun;
+using Baselines = std::vector<EvidenceRun>;
 
 // Of a folder, these are what `roulette compare` runs; named by the user, one runs all the same.
 constexpr std::string_view kForCompare = "compare-";
@@ -59,6 +69,117 @@ int gravest(int a, int b) {
   return std::max(a, b);
 }
 
+constexpr std::size_t kMostBaselines = 64;
+constexpr char kJournal[] = "journal.json";  // every finished run has one
+constexpr char kRegressionFile[] = "baseline.json";
+
+Result<EvidenceRun> read_one(const std::string& path, const std::string& trusted) {
+  Result<EvidenceRun> run = fs::is_directory(path) ? programme::read_run_folder(path)
+                                                   : programme::read_bundle(path, trusted);
+  if (!run) return run;
+  if (run->verdict.verdict == check::VerdictKind::Pass) return run;
+  const std::vector<std::string> both = check::other_result_lines(run->verdict);
+  return Error{ErrorKind::Preflight, path + ": no baseline: its own verdict is " +
+                                         check::verdict_name(run->verdict.verdict) +
+                                         (both.empty() ? "" : "; " + both.front())};
+}
+
+// Not authentic is a finding of `verify`; here there is nothing to hold a run against.
+Error refused(const Error& error) {
+  const ErrorKind kind = error.kind == ErrorKind::Usage ? error.kind : ErrorKind::Preflight;
+  return {kind, "--baseline " + error.message};
+}
+
+// Bundles and runs in a folder that is no run itself; nothing for any other path.
+std::optional<std::vector<std::string>> inside(const std::string& path) {
+  std::error_code error;
+  if (!fs::is_directory(path, error) || fs::exists(fs::path(path) / kJournal, error))
+    return std::nullopt;
+  std::vector<std::string> out;
+  for (fs::directory_iterator i(path, error), end; !error && i != end; i.increment(error)) {
+    if (is_desktop_file(i->path().filename().string())) continue;
+    std::error_code none;
+    if (i->path().extension() == ".tar" || fs::exists(i->path() / kJournal, none))
+      out.push_back(i->path().string());
+  }
+  std::sort(out.begin(), out.end());
+  return out;
+}
+
+// From bundles, run folders, or folders of these. `trusted`: whose bundles, or empty.
+Result<Baselines> read_baselines(const std::vector<std::string>& paths,
+                                 const std::string& trusted) {
+  Baselines out;
+  for (const std::string& path : paths) {
+    const auto found = inside(path);
+    const std::vector<std::string> sources = found.value_or(std::vector{path});
+    if (sources.size() + out.size() > kMostBaselines)
+      return Error{ErrorKind::Usage, path + ": more than " + std::to_string(kMostBaselines) +
+                                         " baselines: name the latest ones"};
+    const std::size_t before = out.size();
+    for (const std::string& source : sources) {
+      Result<EvidenceRun> run = read_one(source, trusted);
+      if (run) {
+        out.push_back(std::move(run).value());
+        continue;
+      }
+      // Named by itself it was meant; in a folder it is one of many.
+      if (!found) return refused(run.error());
+      std::cerr << "baseline skipped: " << run.error().message << std::endl;
+    }
+    if (out.size() == before)
+      return Error{ErrorKind::Preflight,
+                   "--baseline " + path + ": contains no authentic bundle or run that passed"};
+  }
+  return out;
+}
+
+// Preflight, with what differs, if no baseline is a run of this test.
+Status check_covered(const Baselines& baselines, const Experiment& experiment) {
+  const programme::TestPlan plan = programme::plan_of(experiment);
+  std::string differs;
+  for (const EvidenceRun& run : baselines) {
+    const std::string difference = programme::difference(run.plan, plan);
+    if (difference.empty()) return {};
+    differs += "\n  " + run.source + ": another test by " + difference;
+  }
+  return Error{ErrorKind::Preflight,
+               experiment.path +
+                   ": no baseline is a run of the same test: name one with --baseline, or run this "
+                   "file separately" +
+                   differs};
+}
+
+// Prints the comparison, writes baseline.json into the last run's folder, returns the exit code.
+int compare_with(const Baselines& baselines, const std::vector<std::string>& run_dirs) {
+  std::vector<EvidenceRun> now, before;
+  for (const std::string& run_dir : run_dirs) {
+    Result<EvidenceRun> run = programme::read_run_folder(run_dir);
+    if (!run) return report_error(run.error());
+    now.push_back(std::move(run).value());
+  }
+  for (const EvidenceRun& run : baselines)
+    if (!now.empty() && run.plan == now.front().plan) before.push_back(run);
+  const programme::Regression found = programme::against_baseline(before, now);
+  std::cerr << "\n"
+            << programme::regression_table(found)
+            << "baseline: " << programme::holding_name(found.holding()) << std::endl;
+  if (!run_dirs.empty()) {
+    const Status written =
+        write_files(run_dirs.back(), {{kRegressionFile, programme::regression_json(found)}});
+    if (!written) return report_error(written.error());
+  }
+  switch (found.holding()) {
+    case programme::Holding::Holds:
+      return kExitPass;
+    case programme::Holding::Worse:
+      return kExitFail;
+    case programme::Holding::Open:
+      break;
+  }
+  return kExitInconclusive;
+}
+
 // None where none is asked for. What cannot be compared is told before the first run.
 Result<Baselines> baselines_for(const std::vector<Experiment>& experiments,
                                 const RunOptions& options) {
@@ -70,10 +191,10 @@ Result<Baselines> baselines_for(const std::vector<Experiment>& experiments,
     if (!named) return named.error();
     trusted = *named;
   }
-  Result<Baselines> out = Baselines::read(options.baselines, trusted);
+  Result<Baselines> out = read_baselines(options.baselines, trusted);
   if (!out || options.baselines.empty()) return out;
   for (const Experiment& experiment : experiments)
-    if (const Status covered = out->cover(experiment); !covered) return covered.error();
+    if (const Status covered = check_covered(*out, experiment); !covered) return covered.error();
   return out;
 }
 
@@ -101,7 +222,7 @@ class Repeat final : public Strategy {
     if (run.end) finished_.push_back(run.end->run_dir);
     const bool last_repeat = runs_.size() % options_.repeat == 0;
     if (last_repeat && !run.stopped && !options_.baselines.empty())
-      code_ = gravest(code_, baselines_.judge(std::exchange(finished_, {})));
+      code_ = gravest(code_, compare_with(baselines_, std::exchange(finished_, {})));
     return {};
   }
 
