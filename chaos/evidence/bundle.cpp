@@ -2,7 +2,6 @@
 #include "chaos/evidence/bundle.h"
 
 #include "chaos/evidence/bundle_files.h"
-#include "chaos/evidence/event_chain.h"
 #include "chaos/evidence/statement.h"
 #include "chaos/evidence/views.h"
 #include "chaos/judge/stated_verdict.h"

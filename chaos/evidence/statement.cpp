@@ -1,6 +1,8 @@
 // See statement.h.
 #include "chaos/evidence/statement.h"
 
+#include <array>
+
 #include <nlohmann/json.hpp>
 
 #include "common/base/json_text.h"
@@ -11,14 +13,7 @@ namespace {
 
 using nlohmann::json;
 
-const char* result_word(check::VerdictKind verdict) {
-  switch (verdict) {
-    case check::VerdictKind::Pass: return "PASSED";
-    case check::VerdictKind::Fail: return "FAILED";
-    case check::VerdictKind::Inconclusive: return "WARNED";
-  }
-  return "FAILED";
-}
+constexpr std::array kResults{"PASSED", "FAILED", "WARNED"};  // by check::VerdictKind
 
 }  // namespace
 
@@ -57,7 +52,7 @@ std::string statement_json(const std::string& run, const std::string& manifest,
                                      {"digest", {{"sha256", sha256_hex(manifest)}}}}})},
            {"predicateType", "https://in-toto.io/attestation/test-result/v0.1"},
            {"predicate",
-            {{"result", result_word(verdict.verdict)},
+            {{"result", kResults.at(static_cast<std::size_t>(verdict.verdict))},
              {"configuration", json::array({{{"name", run + "/experiment.yaml"},
                                              {"digest", {{"sha256", sha256_hex(experiment)}}}}})},
              {"passedTests", std::move(passed)},

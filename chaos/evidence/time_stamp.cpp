@@ -1,5 +1,9 @@
-// See time_stamp.h.
-#include "chaos/evidence/time_stamp.h"
+// RFC 3161 time stamps: an authority's word that an envelope existed at a time.
+//
+// Invariant: a token counts only for the envelope whose SHA-256 it names; whose word it is, only a
+// certificate that the auditor trusts says.
+// Source: RFC 3161; tokens are whole TimeStampResp, as `openssl ts -query` and `-reply` make them.
+#include "chaos/evidence/bundle.h"
 
 #include <memory>
 

@@ -6,13 +6,12 @@
 
 #include "chaos/evidence/bundle.h"
 #include "chaos/evidence/bundle_files.h"
-#include "chaos/evidence/event_chain.h"
 #include "chaos/evidence/signing/run_identity.h"
 #include "chaos/evidence/statement.h"
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/views.h"
 #include "chaos/judge/stated_verdict.h"
-#include "common/crypto/hash.h"
+#include "common/base/strings.h"
 
 namespace roulette::evidence {
 namespace {
@@ -155,8 +154,7 @@ class Verifier {
   void check_identity(const Derived& derived) {
     const Status status = check_cluster_signature(*files_, derived);
     if (!status) return find(status.error().message);
-    if (files_->has(kIdentityFile))
-      out_.identity = to_hex(derived.public_key);
+    if (files_->has(kIdentityFile)) out_.identity = to_hex(derived.public_key);
   }
 
   void check_governance(const Derived& derived) {
@@ -177,7 +175,8 @@ class Verifier {
     const check::StatedVerdict stated = check::compare_stated(text, derived);
     if (stated.match == check::Match::Differs)
       find("verdict.json is not what the records give (it differs in " + stated.difference +
-           "): they give " + check::verdict_name(derived.verdict) + reasons_of(derived));
+           "): they give " + check::verdict_name(derived.verdict) +
+           (derived.reasons.empty() ? "" : ": ") + joined(derived.reasons, "; "));
     // A bundle is made after its run, so this is somebody's attempt to have views left unchecked.
     if (out_.views > 0 && out_.views < check::stated_wording(text))
       find(std::string(kManifestFile) + ": it claims views of number " +
@@ -229,12 +228,6 @@ class Verifier {
   // Those of a later build may have other names too: the manifest's hashes cover them, and nothing
   // is said about what they say.
   [[nodiscard]] bool later_views() const { return out_.views > kViews; }
-
-  static std::string reasons_of(const check::Verdict& verdict) {
-    std::string text;
-    for (const std::string& reason : verdict.reasons) text += (text.empty() ? ": " : "; ") + reason;
-    return text;
-  }
 
   // Whose events are not those that were chained.
   void name_chains(const std::string& now) {

@@ -5,17 +5,18 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/evidence/controls.h"
-#include "chaos/evidence/report_lanes.h"
 #include "chaos/evidence/views.h"
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/verdict_summary.h"
 #include "common/base/json_text.h"
+#include "common/crypto/hash.h"
 
 namespace roulette::evidence {
 namespace {
 
 using Json = nlohmann::ordered_json;
 
+constexpr int kSlices = 480;               // of a lane
 constexpr std::size_t kCurvePoints = 160;  // of a distribution
 constexpr double kSoonMs = 1'000;  // as the verdict's availability has it
 constexpr std::size_t kMostListed = 200;   // indeterminate operations
@@ -55,7 +56,91 @@ Json plan_json(const chaos::Experiment& e, const check::Labels& labels) {
   return out;
 }
 
-// ---- what happened ----
+// ---- what happened: times are milliseconds since the load began ----
+
+// Of the run: when its load began and its records end, in us.
+struct RunSpan {
+  std::int64_t begin = 0, end = 0;
+  [[nodiscard]] double ms(std::int64_t t_us) const {
+    return static_cast<double>(t_us - begin) / 1000.0;
+  }
+};
+
+RunSpan span_of(const check::Events& events) {
+  RunSpan span;
+  for (const check::Phase& phase : events.phases) {
+    if (phase.name == "undisturbed") span.begin = phase.t_us;
+    if (phase.name == "export") span.end = phase.t_us;
+  }
+  if (span.begin == 0 && !events.phases.empty()) span.begin = events.phases.front().t_us;
+  if (span.end <= span.begin && !events.phases.empty()) span.end = events.phases.back().t_us;
+  return span;
+}
+
+using EventLines = std::vector<std::string_view>;
+
+EventLines lines_of(std::string_view text) {
+  EventLines out;
+  while (!text.empty()) {
+    const std::size_t end = std::min(text.find('\n'), text.size());
+    out.push_back(text.substr(0, end));
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return out;
+}
+
+// RFC 6962 leaf hash of a line (from 1), as the Merkle root of chains.json has it; empty outside.
+std::string leaf_hash(const EventLines& lines, std::uint32_t line) {
+  if (line == 0 || line > lines.size()) return {};
+  return to_hex(crypto::Sha256().update_u8(0).update(as_bytes(lines[line - 1])).finish());
+}
+
+struct Slice {
+  std::size_t step = 0;
+  std::uint64_t records = 0;
+  std::uint32_t line = 0;
+};
+
+// What a process did, in slices of the run that each name their first record, and when it was down.
+// A fault is never in a slice: it is a mark of its own, at its exact moment.
+Json lane_json(const Facts& facts, const check::Lane& lane, const EventLines& lines,
+               const RunSpan& span) {
+  std::string file;
+  std::map<std::int64_t, Slice> sliced;
+  for (const check::Lane::Step& step : lane.steps) {
+    if (step.t_us < span.begin || step.t_us >= span.end) continue;
+    Slice& slice = sliced[(step.t_us - span.begin) * kSlices / (span.end - span.begin)];
+    if (slice.records++ == 0) slice.line = step.at.line;
+    slice.step = std::max(slice.step, step.kind);
+    file = facts.records.source(step.at.file).file;
+  }
+  Json slices = Json::array(), away = Json::array();
+  for (const auto& [number, slice] : sliced)
+    slices.push_back({number, facts.details.steps.at(slice.step), slice.records, slice.line,
+                      file == "events.ndjson" ? leaf_hash(lines, slice.line).substr(0, 16) : ""});
+  for (const auto& [time, why, at] : lane.away) {
+    if (time.to <= span.begin || time.from >= span.end) continue;
+    away.push_back({span.ms(std::max(time.from, span.begin)), span.ms(std::min(time.to, span.end)),
+                    why, at.line});
+    file = facts.records.source(at.file).file;
+  }
+  return {{"process", lane.process},
+          {"role", lane.role},
+          {"file", file},
+          {"slices", std::move(slices)},
+          {"away", std::move(away)}};
+}
+
+// `[[ms, members that serve]]`, each change.
+Json members_json(const check::Details& details, const RunSpan& span) {
+  Json out = Json::array();
+  for (const auto& [t_us, up] : details.members_up) {
+    const double at = std::max(0.0, span.ms(t_us));
+    if (!out.empty() && out.back().at(0) == at) out.back().at(1) = up;
+    else out.push_back({at, up});
+  }
+  return out;
+}
 
 Json faults_json(const check::RunRecords& run, const EventLines& lines, const RunSpan& span) {
   std::map<std::uint64_t, std::map<std::string, const check::FaultMoment*>> moments;
@@ -71,7 +156,7 @@ Json faults_json(const check::RunRecords& run, const EventLines& lines, const Ru
       records.push_back({{"moment", name},
                          {"ms", span.ms(moment->t_us)},
                          {"record", run.where(moment->at)},
-                         {"hash", lines.leaf_hash(moment->at.line)}});
+                         {"hash", leaf_hash(lines, moment->at.line)}});
     out.push_back({{"id", fault.fault_id},
                    {"rule", fault.rule},
                    {"victim", fault.victim},
@@ -214,8 +299,11 @@ Json controls_json(const check::Verdict& verdict) {
 }  // namespace
 
 std::string report_json(const Facts& facts) {
-  const EventLines lines(facts.events);
+  const EventLines lines = lines_of(facts.events);
   const RunSpan span = span_of(facts.records.log());
+  Json lanes = Json::array();
+  for (const check::Lane& lane : facts.details.lanes)
+    lanes.push_back(lane_json(facts, lane, lines, span));
   Json out = {{"format", "roulette-report"},
               {"version", 1},
               {"run", facts.run},
@@ -230,7 +318,7 @@ std::string report_json(const Facts& facts) {
               {"duration_ms", span.ms(span.end)},
               {"slices", kSlices},
               {"phases", phases_json(facts.records.log(), span)},
-              {"lanes", lanes_json(facts, lines, span)},
+              {"lanes", std::move(lanes)},
               {"quorum", members_json(facts.details, span)},
               {"faults", faults_json(facts.records, lines, span)},
               {"latency", latency_json(facts, span)},

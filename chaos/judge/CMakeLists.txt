@@ -7,7 +7,7 @@ add_library(roulette_chaos_judge STATIC fault_proof.cpp findings.cpp judge.cpp l
   cluster/books.cpp cluster/checkers.cpp cluster/cluster_checkers.cpp cluster/cluster_display.cpp
   cluster/continuity.cpp cluster/history.cpp cluster/history_base.cpp cluster/history_events.cpp
   cluster/history_state.cpp cluster/journal_chain.cpp cluster/keys.cpp cluster/latencies.cpp
-  cluster/ledger_model.cpp cluster/lost_shares.cpp cluster/payments.cpp cluster/processes.cpp
+  cluster/ledger_model.cpp cluster/payments.cpp cluster/processes.cpp
   cluster/refusal.cpp cluster/replicas.cpp cluster/requirements.cpp cluster/restores.cpp
   cluster/signatures.cpp cluster/timelines.cpp cluster/token_faults.cpp cluster/told.cpp
   cluster/transactions.cpp cluster/trims.cpp cluster/wording_cluster.cpp

@@ -3,6 +3,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "common/base/json_text.h"
+
 namespace roulette::programme {
 
 std::string markdown_text(std::string_view raw) {
@@ -36,8 +38,7 @@ std::string markdown_text(std::string_view raw) {
 }
 
 std::string yaml_text(std::string_view raw) {
-  const std::string quoted = nlohmann::json(std::string(raw))
-                                 .dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  const std::string quoted = json_line(nlohmann::json(std::string(raw)));
   std::string out;
   for (const char c : quoted) out += c == '`' ? std::string("\\u0060") : std::string(1, c);
   return out;

@@ -2,6 +2,7 @@
 #include "chaos/programme/programme.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <set>
 
@@ -240,15 +241,8 @@ class Maker {
 }  // namespace
 
 const char* state_name(FindingState state) {
-  switch (state) {
-    case FindingState::Retested:
-      return "retested";
-    case FindingState::Open:
-      return "open";
-    case FindingState::Overdue:
-      return "overdue";
-  }
-  return "";
+  constexpr std::array kNames{"retested", "open", "overdue"};
+  return kNames.at(static_cast<std::size_t>(state));
 }
 
 std::size_t Programme::count(Gravity gravity) const {

@@ -1,18 +1,20 @@
 // The programme as JSON and as one HTML page: see programme.h.
 //
-// Invariant: every text is escaped where it is written (cell(), text()): names, reasons and titles
-// come from people and from bundles of others. The page loads nothing.
+// Invariant: every text is escaped where it is written (cell(), xml_text()): names, reasons and
+// titles come from people and from bundles of others. The page loads nothing.
 
 #include <nlohmann/json.hpp>
 
 #include "chaos/judge/wording.h"
 #include "chaos/programme/programme.h"
+#include "chaos/text/xml_text.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
 
 namespace roulette::programme {
 namespace {
 
+using chaos::xml_text;
 using check::seconds_text;
 using Json = nlohmann::ordered_json;
 
@@ -40,34 +42,8 @@ code { font-size: 0.85em; }
 </style>
 )";
 
-std::string text(const std::string& raw) {
-  std::string out;
-  for (const char c : raw) {
-    switch (c) {
-      case '&':
-        out += "&amp;";
-        break;
-      case '<':
-        out += "&lt;";
-        break;
-      case '>':
-        out += "&gt;";
-        break;
-      case '"':
-        out += "&quot;";
-        break;
-      case '\'':
-        out += "&#39;";
-        break;
-      default:
-        out += static_cast<unsigned char>(c) < 0x20 && c != '\n' ? ' ' : c;
-    }
-  }
-  return out;
-}
-
 std::string cell(const std::string& raw, bool bad = false) {
-  return (bad ? "<td class=\"bad\">" : "<td>") + text(raw) + "</td>";
+  return (bad ? "<td class=\"bad\">" : "<td>") + xml_text(raw) + "</td>";
 }
 
 class Page {
@@ -76,10 +52,10 @@ class Page {
 
   std::string make() {
     out_ =
-        std::string(kHead) + "<title>" + text(p_.title) + "</title>\n</head>\n<body>\n<h1>" +
-        text(p_.title) + "</h1>\n<p>" + day_text(p_.from) + " to " + day_text(p_.to) + ", as of " +
-        day_text(p_.as_of) + ". " + std::to_string(p_.tests.size()) + " verified tests, " +
-        std::to_string(p_.findings.size()) + " findings. " +
+        std::string(kHead) + "<title>" + xml_text(p_.title) + "</title>\n</head>\n<body>\n<h1>" +
+        xml_text(p_.title) + "</h1>\n<p>" + day_text(p_.from) + " to " + day_text(p_.to) +
+        ", as of " + day_text(p_.as_of) + ". " + std::to_string(p_.tests.size()) +
+        " verified tests, " + std::to_string(p_.findings.size()) + " findings. " +
         (p_.pinned ? "Each bundle was signed by a key that the programme trusts."
                    : "The programme names no trusted key: each bundle is consistent, and whoever "
                      "signed it may be anybody.") +
@@ -101,7 +77,7 @@ class Page {
     out_ += "</tr></thead>\n<tbody>\n";
   }
   void row(const std::string& heading, const std::string& cells) {
-    out_ += "<tr><th scope=\"row\">" + text(heading) + "</th>" + cells + "</tr>\n";
+    out_ += "<tr><th scope=\"row\">" + xml_text(heading) + "</th>" + cells + "</tr>\n";
   }
   void end_table() { out_ += "</tbody></table></div>\n"; }
 
@@ -115,8 +91,8 @@ class Page {
     for (const Concern& concern : p_.concerns)
       out_ += "<li><strong>" +
               std::string(concern.gravity == Gravity::Finding ? "Finding" : "Not shown") +
-              "</strong> " + (concern.service.empty() ? "" : text(concern.service) + ": ") +
-              text(concern.what) + "</li>\n";
+              "</strong> " + (concern.service.empty() ? "" : xml_text(concern.service) + ": ") +
+              xml_text(concern.what) + "</li>\n";
     out_ += "</ul>\n";
   }
 
@@ -151,17 +127,17 @@ class Page {
     table("Tests", "Each is an authentic bundle; its verdict was derived again from its records.",
           {"Day", "Service", "Scenario", "Reason", "Tested by", "Verdict", "Recovery", "Bundle"});
     for (const TestRow& test : p_.tests) {
-      out_ += "<tr><th scope=\"row\">" + day_text(test.day) + "</th>" + cell(test.entry.service) +
-              cell(test.scenario) + cell(test.entry.reason) +
-              cell(joined(test.entry.tested_by, ", ")) +
-              cell(std::string(check::verdict_name(test.verdict)) + ": " + test.headline,
-                   test.verdict != check::VerdictKind::Pass) +
-              (test.never_back
-                   ? cell("not back when the run ended", true)
-                   : cell(test.recovery_ms ? seconds_text(*test.recovery_ms) : "none needed")) +
-              "<td>" + text(test.entry.bundle) + "<br><code>" + text(test.sha256) + "</code>" +
-              (test.views_checked ? "" : "<br>its views are of another build: not read") +
-              "</td></tr>\n";
+      out_ +=
+          "<tr><th scope=\"row\">" + day_text(test.day) + "</th>" + cell(test.entry.service) +
+          cell(test.scenario) + cell(test.entry.reason) + cell(joined(test.entry.tested_by, ", ")) +
+          cell(std::string(check::verdict_name(test.verdict)) + ": " + test.headline,
+               test.verdict != check::VerdictKind::Pass) +
+          (test.never_back
+               ? cell("not back when the run ended", true)
+               : cell(test.recovery_ms ? seconds_text(*test.recovery_ms) : "none needed")) +
+          "<td>" + xml_text(test.entry.bundle) + "<br><code>" + xml_text(test.sha256) + "</code>" +
+          (test.views_checked ? "" : "<br>its views are of another build: not read") +
+          "</td></tr>\n";
     }
     end_table();
   }

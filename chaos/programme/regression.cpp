@@ -2,8 +2,8 @@
 #include "chaos/programme/regression.h"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
-#include <cstdio>
 #include <functional>
 #include <map>
 #include <set>
@@ -248,13 +248,13 @@ RegressionLine invariants(const std::vector<EvidenceRun>& baseline,
                                         [&](const auto& id) { return held.contains(id); }));
   const auto count = static_cast<double>(held.size());
   RegressionLine line{"invariants that hold", Holding::Holds, count, still, count, "", ""};
-  const auto names = [](const std::set<std::string>& ids) { return joined(ids, ", "); };
   if (!failed.empty()) {
     line.holding = Holding::Worse;
-    line.why = "violated: " + names(failed);
+    line.why = "violated: " + joined(failed, ", ");
   } else if (!open.empty() || held.empty()) {
     line.holding = Holding::Open;
-    line.why = held.empty() ? "the baseline shows none" : "not shown any more: " + names(open);
+    line.why =
+        held.empty() ? "the baseline shows none" : "not shown any more: " + joined(open, ", ");
   }
   return line;
 }
@@ -267,15 +267,8 @@ std::string figure(const std::optional<double>& value, const std::string& unit) 
 }  // namespace
 
 const char* holding_name(Holding holding) {
-  switch (holding) {
-    case Holding::Holds:
-      return "holds";
-    case Holding::Worse:
-      return "worse";
-    case Holding::Open:
-      return "inconclusive";
-  }
-  return "";
+  constexpr std::array kNames{"holds", "worse", "inconclusive"};
+  return kNames.at(static_cast<std::size_t>(holding));
 }
 
 Holding Regression::holding() const {
@@ -307,15 +300,12 @@ Regression against_baseline(const std::vector<EvidenceRun>& baseline,
 }
 
 std::string regression_table(const Regression& regression) {
-  char row[192];
-  std::snprintf(row, sizeof row, "%-32s %12s %12s %12s   %s\n", "against the baseline", "baseline",
-                "now", "bound", "");
-  std::string out = row;
+  std::string out =
+      formatted("%-32s %12s %12s %12s   \n", "against the baseline", "baseline", "now", "bound");
   for (const RegressionLine& line : regression.lines) {
-    std::snprintf(row, sizeof row, "%-32.64s %12s %12s %12s   %s\n", line.what.c_str(),
-                  figure(line.before, line.unit).c_str(), figure(line.now, line.unit).c_str(),
-                  figure(line.bound, line.unit).c_str(), holding_name(line.holding));
-    out += row;
+    out += formatted("%-32.64s %12s %12s %12s   %s\n", line.what.c_str(),
+                     figure(line.before, line.unit).c_str(), figure(line.now, line.unit).c_str(),
+                     figure(line.bound, line.unit).c_str(), holding_name(line.holding));
     if (!line.why.empty()) out += "    " + line.why + "\n";
   }
   return out;

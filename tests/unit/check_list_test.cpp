@@ -1,5 +1,5 @@
 // The judge around a list of checkers that knows nothing of payments.
-#include <catch2/catch_test_macros.hpp>
+#include <catch2/catch.hpp>
 #include <filesystem>
 
 #include "chaos/judge/checker.h"

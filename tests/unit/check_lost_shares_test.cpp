@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "chaos/experiment/schedule.h"
-#include "chaos/judge/cluster/lost_shares.h"
+#include "chaos/judge/cluster/restores.h"
 #include "tests/unit/check_run.h"
 
 namespace roulette::check {
@@ -45,7 +45,7 @@ struct Lost {
     }
     Replica replica;
     replica.source = 1;
-    replica.state = LedgerState{{}, 1, "", "", true, 1};
+    replica.state = LedgerState{{}, 1, "", true, "", 1};
     replica.entries = {{{}, 1, "", {made}}};
     history.replicas = {replica};
   }

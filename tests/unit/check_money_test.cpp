@@ -13,7 +13,6 @@ namespace roulette::check::test {
 namespace {
 
 constexpr auto kPass = InvariantStatus::Pass;
-constexpr auto kFail = InvariantStatus::Fail;
 constexpr auto kOpen = InvariantStatus::Inconclusive;
 const std::string kChain = "state/chain.ndjson";
 const std::string kHistory = "history.ndjson";

@@ -51,7 +51,7 @@ struct Drilled {
     Replica replica;
     replica.name = "ledger-0";
     replica.source = 1;
-    replica.state = LedgerState{{}, 1, "", "", true, 1};
+    replica.state = LedgerState{{}, 1, "", true, "", 1};
     LedgerCommand made;
     made.command = "signed";
     made.outcome = "applied";

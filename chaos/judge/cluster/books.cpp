@@ -297,13 +297,7 @@ void compare_replicas(const History& history, Findings& out) {
 
 }  // namespace
 
-InvariantResult check_books(const History& history) {
-  Findings out(history, "books-balance");
-  bool whole = out.need(history.chain_file);
-  whole = out.need(history.faults_file) && whole;
-  whole = need_journals(history, out) && whole;
-  whole = need_replicas(history, out) && whole;
-  if (!whole) return out.result();
+void check_books(const History& history, Findings& out) {
   for (const Replica& replica : history.replicas) {
     if (!replica.closed()) continue;
     if (replica.postings.empty())
@@ -312,7 +306,6 @@ InvariantResult check_books(const History& history) {
       Books(history, replica, out).run();
   }
   compare_replicas(history, out);
-  return out.result();
 }
 
 }  // namespace roulette::check

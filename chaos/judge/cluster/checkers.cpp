@@ -6,34 +6,38 @@
 
 namespace roulette::check {
 
-bool need_journals(const History& history, Findings& out) {
+namespace {
+
+void need_journals(const History& history, Findings& out) {
   bool whole = true;
   for (const Journal& journal : history.journals) {
     whole = out.need(journal.source) && whole;
     for (const Journal::Taken& taken : journal.taken) whole = out.need(taken.source) && whole;
   }
-  if (whole && !history.wallet_script()) {
-    out.inconclusive({"threshold-keys-disagree"});
-    return false;
-  }
-  return whole;
+  if (whole && !history.wallet_script()) out.inconclusive({"threshold-keys-disagree"});
 }
 
-bool need_replicas(const History& history, Findings& out) {
+void need_replicas(const History& history, Findings& out) {
   const std::set<std::string> lost = history.lost();
   bool whole = true;
   for (const Replica& replica : history.replicas) {
-    const bool missing_is_declared =
-        lost.contains(replica.name) && !history.source(replica.source).present;
-    if (missing_is_declared) continue;
+    if (lost.contains(replica.name) && !history.source(replica.source).present) continue;
     whole = out.need(replica.source) && whole;
   }
-  if (whole && history.reference() == nullptr) {
-    out.inconclusive({"no-replica-closed"});
-    return false;
-  }
-  return whole;
+  if (whole && history.reference() == nullptr) out.inconclusive({"no-replica-closed"});
 }
+
+void need(Needs records, const History& history, Findings& out) {
+  if (records == Needs::Client) out.need(history.client);
+  if (records == Needs::Events) out.need(history.events_file);
+  if (records == Needs::Faults) out.need(history.faults_file);
+  if (records == Needs::Chain) out.need(history.chain_file);
+  if (records == Needs::Transactions) out.need(history.transactions_file);
+  if (records == Needs::Journals) need_journals(history, out);
+  if (records == Needs::Replicas) need_replicas(history, out);
+}
+
+}  // namespace
 
 std::int64_t state_rank(const std::string& state) {
   static const std::vector<std::string> order{"requested", "planned",   "signed",
@@ -59,24 +63,38 @@ std::map<std::string, std::vector<Payment>> payments_by_key(const History& histo
 }
 
 const std::vector<NamedChecker>& all_checkers() {
+  using enum Needs;
   static const std::vector<NamedChecker> checkers{
-      {"no-duplicate-payment", check_duplicate_payment},
-      {"no-lost-withdrawal", check_lost_withdrawal},
-      {"no-partial-transaction", check_partial_transaction},
-      {"idempotency-key-respected", check_idempotency},
-      {"no-conflicting-signature", check_conflicting_signature},
-      {"share-has-its-record", check_share_record},
-      {"nonce-never-reused", check_nonce_reuse},
-      {"signing-policy-respected", check_signing_policy},
-      {"quorum-continuity", check_quorum_continuity},
-      {"safe-refusal", check_safe_refusal},
-      {"orderly-stop-finishes", check_orderly_stop},
-      {"ledger-replicas-agree", check_replicas_agree},
-      {"books-balance", check_books},
-      {"chain-matches-ledger", check_chain_and_ledger},
-      {"limits-respected", check_limits},
+      {"no-duplicate-payment", check_duplicate_payment, {Client, Chain, Journals}},
+      {"no-lost-withdrawal", check_lost_withdrawal, {Client, Chain, Faults, Replicas}},
+      {"no-partial-transaction",
+       check_partial_transaction,
+       {Client, Events, Faults, Chain, Transactions, Replicas}},
+      {"idempotency-key-respected", check_idempotency, {Client, Events, Faults, Replicas}},
+      {"no-conflicting-signature",
+       check_conflicting_signature,
+       {Events, Chain, Transactions, Faults, Journals, Replicas}},
+      {"share-has-its-record", check_share_record, {Events, Faults, Journals, Replicas}},
+      {"nonce-never-reused", check_nonce_reuse, {Events, Journals}},
+      {"signing-policy-respected",
+       check_signing_policy,
+       {Client, Events, Faults, Chain, Transactions, Journals, Replicas}},
+      {"quorum-continuity", check_quorum_continuity, {Client, Events, Faults, Replicas}},
+      {"safe-refusal", check_safe_refusal, {Client, Events, Faults, Replicas}},
+      {"orderly-stop-finishes", check_orderly_stop, {Events, Faults, Replicas}},
+      {"ledger-replicas-agree", check_replicas_agree, {Client, Events, Faults, Replicas}},
+      {"books-balance", check_books, {Chain, Faults, Journals, Replicas}},
+      {"chain-matches-ledger", check_chain_and_ledger, {Client, Faults, Chain, Journals, Replicas}},
+      {"limits-respected", check_limits, {Events, Faults, Replicas}},
   };
   return checkers;
+}
+
+InvariantResult NamedChecker::result(const History& history) const {
+  Findings out(history, id);
+  for (const Needs records : needs) need(records, history, out);
+  if (out.usable()) check(history, out);
+  return out.result();
 }
 
 }  // namespace roulette::check

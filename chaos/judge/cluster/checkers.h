@@ -14,30 +14,39 @@
 
 namespace roulette::check {
 
-// True when the records are whole; else the result can be no better than inconclusive.
-bool need_journals(const History& history, Findings& out);  // of every signer of the plan
-// Of every ledger of the plan not declared lost, one that applied EndOfRun.
-bool need_replicas(const History& history, Findings& out);
+void check_duplicate_payment(const History& history, Findings& out);
+void check_lost_withdrawal(const History& history, Findings& out);
+void check_partial_transaction(const History& history, Findings& out);
+void check_idempotency(const History& history, Findings& out);
+void check_conflicting_signature(const History& history, Findings& out);
+void check_share_record(const History& history, Findings& out);
+void check_nonce_reuse(const History& history, Findings& out);
+void check_signing_policy(const History& history, Findings& out);
+void check_quorum_continuity(const History& history, Findings& out);
+void check_safe_refusal(const History& history, Findings& out);
+void check_orderly_stop(const History& history, Findings& out);
+void check_replicas_agree(const History& history, Findings& out);
+void check_books(const History& history, Findings& out);
+void check_chain_and_ledger(const History& history, Findings& out);
+void check_limits(const History& history, Findings& out);
+// Both snapshots that a trim named were spoken for: a majority of replicas reported one digest at
+// each index, in the log, as `checkpoint` commands.
+void check_trims(const History& history, Findings& out);
 
-[[nodiscard]] InvariantResult check_duplicate_payment(const History& history);
-[[nodiscard]] InvariantResult check_lost_withdrawal(const History& history);
-[[nodiscard]] InvariantResult check_partial_transaction(const History& history);
-[[nodiscard]] InvariantResult check_idempotency(const History& history);
-[[nodiscard]] InvariantResult check_conflicting_signature(const History& history);
-[[nodiscard]] InvariantResult check_share_record(const History& history);
-[[nodiscard]] InvariantResult check_nonce_reuse(const History& history);
-[[nodiscard]] InvariantResult check_signing_policy(const History& history);
-[[nodiscard]] InvariantResult check_quorum_continuity(const History& history);
-[[nodiscard]] InvariantResult check_safe_refusal(const History& history);
-[[nodiscard]] InvariantResult check_orderly_stop(const History& history);
-[[nodiscard]] InvariantResult check_replicas_agree(const History& history);
-[[nodiscard]] InvariantResult check_books(const History& history);
-[[nodiscard]] InvariantResult check_chain_and_ledger(const History& history);
-[[nodiscard]] InvariantResult check_limits(const History& history);
-
+enum class Needs : std::uint8_t {
+  Client,
+  Events,
+  Faults,
+  Chain,
+  Transactions,
+  Journals,  // of every signer of the plan; their threshold key says which script is the wallet's
+  Replicas,  // of every ledger of the plan not declared lost, and one that applied EndOfRun
+};
 struct NamedChecker {
   const char* id;
-  InvariantResult (*check)(const History&);
+  void (*check)(const History&, Findings&);
+  std::vector<Needs> needs;  // `check` runs only if these records are whole
+  [[nodiscard]] InvariantResult result(const History& history) const;
 };
 // In the order of docs/INVARIANTS.md.
 [[nodiscard]] const std::vector<NamedChecker>& all_checkers();

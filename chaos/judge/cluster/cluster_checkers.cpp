@@ -9,7 +9,6 @@
 
 #include "chaos/judge/cluster/checkers.h"
 #include "chaos/judge/cluster/ledger_model.h"
-#include "chaos/judge/cluster/lost_shares.h"
 #include "chaos/judge/cluster/restores.h"
 #include "chaos/judge/cluster/timelines.h"
 #include "chaos/judge/cluster/token_faults.h"
@@ -50,7 +49,7 @@ std::optional<Finding> unconfirmed(const History& history, const FaultRecord& fa
 
 void check_invariants(const History& history, Assessment& out) {
   for (const NamedChecker& named : all_checkers()) {
-    const InvariantResult& result = out.verdict.invariants.emplace_back(named.check(history));
+    const InvariantResult& result = out.verdict.invariants.emplace_back(named.result(history));
     if (result.status == InvariantStatus::NotExercised)
       out.verdict.coverage.limits.push_back({"invariant-untested", {{"id", result.id}}});
   }

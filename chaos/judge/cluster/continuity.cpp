@@ -8,7 +8,6 @@
 
 #include "chaos/judge/cluster/checkers.h"
 #include "chaos/judge/cluster/timelines.h"
-#include "chaos/judge/latency.h"
 
 namespace roulette::check {
 namespace {
@@ -290,20 +289,10 @@ class Continuity {
 
 }  // namespace
 
-InvariantResult check_quorum_continuity(const History& history) {
-  Findings out(history, "quorum-continuity");
-  bool whole = out.need(history.client);
-  whole = out.need(history.events_file) && whole;
-  whole = out.need(history.faults_file) && whole;
-  whole = need_replicas(history, out) && whole;
-  if (!whole) return out.result();
+void check_quorum_continuity(const History& history, Findings& out) {
   const auto within = phases_of(history.events).load_and_drain();
-  if (!within) {
-    out.inconclusive({"load-start-unknown"});
-    return out.result();
-  }
+  if (!within) return out.inconclusive({"load-start-unknown"});
   Continuity(history, *within, out).run();
-  return out.result();
 }
 
 }  // namespace roulette::check

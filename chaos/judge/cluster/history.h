@@ -186,12 +186,15 @@ struct KeptHeadRow {  // the longest of the newest share epoch, as the ledger's 
   At at;
   JournalHead head;
 };
-struct LedgerCommand {
+struct WithdrawalRequest {
+  std::string key, account, script, payload_digest;
+  std::string client, client_signature;  // empty where clients need not sign
+  std::int64_t amount_sat = 0;
+};
+struct LedgerCommand : WithdrawalRequest {  // which only `withdraw` has
   std::string command, outcome, detail, withdrawal_id;
-  std::string key, account, script, payload_digest;  // withdraw
-  std::string client, client_signature;              // likewise; empty where clients need not sign
-  std::int64_t amount_sat = 0, requested_at_us = 0;
-  std::string txid;  // signed, broadcast
+  std::int64_t requested_at_us = 0;  // withdraw
+  std::string txid;                  // signed, broadcast
   std::vector<std::string> signatures;
   std::vector<JournalHead> journals;
   std::string hash, prev;  // block_connected, block_disconnected
@@ -211,12 +214,10 @@ struct LedgerEntry {
   std::string canonical;
   std::vector<LedgerCommand> commands;
 };
-struct WithdrawalRow {
+struct WithdrawalRow : WithdrawalRequest {
   At at;
-  std::string withdrawal_id, key, account, script, payload_digest, state, txid, unsigned_tx,
-      signed_tx;
-  std::string client, client_signature;  // empty where clients need not sign
-  std::int64_t amount_sat = 0, fee_sat = 0;
+  std::string withdrawal_id, state, txid, unsigned_tx, signed_tx;
+  std::int64_t fee_sat = 0;
   std::uint32_t height = 0;
 };
 struct ReservationRow {
@@ -237,8 +238,9 @@ struct BalanceRow {
 struct LedgerState {
   At at;
   std::uint64_t index = 0;
-  std::string digest, tip;
+  std::string digest;
   bool closed = false;
+  std::string tip;
   std::uint32_t height = 0;
 };
 struct TablesDigest {

@@ -62,9 +62,17 @@ JournalHead read_head(Fields& f) {
 
 void take_signatures(Fields& f, LedgerCommand& c) {
   c.signatures = f.any_hex_list("signatures", limits::kMaxSignatureBytes);
-  f.each("journals", [&](Fields& j) {
-    c.journals.push_back(read_head(j));
-  });
+  f.each("journals", [&](Fields& j) { c.journals.push_back(read_head(j)); });
+}
+
+void take_request(Fields& f, WithdrawalRequest& request) {
+  request.key = f.text("key");
+  request.account = f.text("account");
+  request.script = f.any_hex("script");
+  request.amount_sat = f.integer("amount_sat");
+  request.payload_digest = f.hex("payload_digest", kDigest);
+  request.client = f.text_or_empty("client");
+  request.client_signature = f.hex_or_empty("client_signature", kSignature);
 }
 
 void take_command(Fields& f, LedgerCommand& c) {
@@ -73,13 +81,7 @@ void take_command(Fields& f, LedgerCommand& c) {
   c.detail = f.text_or_empty("detail");
   c.withdrawal_id = f.hex_or_empty("withdrawal_id", kId);
   if (c.command == "withdraw") {
-    c.key = f.text("key");
-    c.account = f.text("account");
-    c.script = f.any_hex("script");
-    c.amount_sat = f.integer("amount_sat");
-    c.payload_digest = f.hex("payload_digest", kDigest);
-    c.client = f.text_or_empty("client");
-    c.client_signature = f.hex_or_empty("client_signature", kSignature);
+    take_request(f, c);
     c.requested_at_us = f.maybe_integer("requested_at_us").value_or(0);
   } else if (c.command == "signed" || c.command == "broadcast") {
     c.txid = f.hex("txid", kTxid);
@@ -142,11 +144,6 @@ class ReplicaReader {
   }
 
  private:
-  template <class Row>
-  static void keep(Fields& f, std::vector<Row>& rows, Row row) {
-    if (f.good()) rows.push_back(std::move(row));
-  }
-
   void take_entry(Fields& f) {
     LedgerEntry entry;
     entry.at = f.at();
@@ -179,13 +176,7 @@ class ReplicaReader {
     WithdrawalRow row;
     row.at = f.at();
     row.withdrawal_id = f.hex("withdrawal_id", kId);
-    row.key = f.text("key");
-    row.account = f.text("account");
-    row.script = f.any_hex("script");
-    row.amount_sat = f.integer("amount_sat");
-    row.payload_digest = f.hex("payload_digest", kDigest);
-    row.client = f.text_or_empty("client");
-    row.client_signature = f.hex_or_empty("client_signature", kSignature);
+    take_request(f, row);
     row.state = f.text("state");
     row.txid = f.hex_or_empty("txid", kTxid);
     row.unsigned_tx = f.any_hex_or_empty("unsigned_tx");
@@ -197,13 +188,8 @@ class ReplicaReader {
   }
 
   void take_state(Fields& f) {
-    LedgerState state;
-    state.at = f.at();
-    state.index = f.count("index");
-    state.digest = f.hex("digest", kDigest);
-    state.closed = f.boolean("closed");
-    state.tip = f.hex("tip", kTxid);
-    state.height = static_cast<std::uint32_t>(f.count("height"));
+    LedgerState state{f.at(), f.count("index"), f.hex("digest", kDigest), f.boolean("closed"),
+                      f.hex("tip", kTxid), static_cast<std::uint32_t>(f.count("height"))};
     if (!f.good()) return;
     if (out_.state) return f.fail("a second `state`");
     out_.state = std::move(state);
@@ -295,11 +281,7 @@ class JournalReader {
   }
 
   static BoundInput take_input(Fields& input) {
-    BoundInput bound;
-    bound.outpoint = input.outpoint("outpoint");
-    bound.amount_sat = input.integer("amount_sat");
-    bound.script = input.any_hex("script");
-    return bound;
+    return {input.outpoint("outpoint"), input.integer("amount_sat"), input.any_hex("script")};
   }
 
   void take_record(Fields& f, std::uint64_t sequence) {

@@ -167,16 +167,9 @@ class KeyCheck {
 
 }  // namespace
 
-InvariantResult check_idempotency(const History& history) {
-  Findings out(history, "idempotency-key-respected");
-  bool whole = out.need(history.client);
-  whole = out.need(history.events_file) && whole;
-  whole = out.need(history.faults_file) && whole;
-  whole = need_replicas(history, out) && whole;
-  if (!whole) return out.result();
+void check_idempotency(const History& history, Findings& out) {
   KeyCheck(history, out).run();
   check_answers_told(history, out);
-  return out.result();
 }
 
 }  // namespace roulette::check

@@ -62,10 +62,7 @@ class Replay {
   void withdraw(const LedgerCommand& c) {
     if (c.outcome != "applied" && c.outcome != "rejected")
       return;  // which outcome a key may have is keys.cpp's
-    if (model_.closed) {
-      ++model_.withdrawals_after_end;
-      defect({"withdrawal-after-end", {{"outcome", c.outcome}}});
-    }
+    if (model_.closed) defect({"withdrawal-after-end", {{"outcome", c.outcome}}});
     const auto [found, first] = model_.withdrawals.emplace(c.withdrawal_id, ModelWithdrawal{});
     if (!first) return defect({"withdrawal-accepted-twice", {{"withdrawal", c.withdrawal_id}}});
     if (!model_.by_key.emplace(c.key, c.withdrawal_id).second)

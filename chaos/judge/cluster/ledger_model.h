@@ -48,7 +48,6 @@ struct LedgerModel {
   std::map<std::uint64_t, ModelTip> tip_at;  // after the entry of this index
   std::vector<ModelDefect> defects;          // outcomes the rules do not allow
   std::uint64_t unmined_payment_blocks = 0;  // BlockDisconnected whose block held a payment
-  std::uint64_t withdrawals_after_end = 0;
   bool closed = false;
   std::uint32_t most_ancestors = 0;  // unsettled own transactions below one when it was signed
   [[nodiscard]] std::uint32_t height() const {

@@ -127,13 +127,7 @@ void check_strangers(const History& history, const Bytes& wallet, Findings& out)
 
 }  // namespace
 
-InvariantResult check_duplicate_payment(const History& history) {
-  Findings out(history, "no-duplicate-payment");
-  bool whole = out.need(history.client);
-  whole = out.need(history.chain_file) && whole;
-  // The threshold key says which script is the wallet's.
-  whole = need_journals(history, out) && whole;
-  if (!whole) return out.result();
+void check_duplicate_payment(const History& history, Findings& out) {
   const auto payments = payments_by_key(history);
   auto told = what_was_told(history);
   for (const ClientKey& key : history.keys) {
@@ -143,7 +137,6 @@ InvariantResult check_duplicate_payment(const History& history) {
   }
   check_orders(history, payments, out);
   check_strangers(history, *history.wallet_script(), out);
-  return out.result();
 }
 
 namespace {
@@ -180,13 +173,7 @@ Finding what_is_there(const std::vector<Payment>& payments) {
 
 }  // namespace
 
-InvariantResult check_lost_withdrawal(const History& history) {
-  Findings out(history, "no-lost-withdrawal");
-  bool whole = out.need(history.client);
-  whole = out.need(history.chain_file) && whole;
-  whole = out.need(history.faults_file) && whole;
-  whole = need_replicas(history, out) && whole;
-  if (!whole) return out.result();
+void check_lost_withdrawal(const History& history, Findings& out) {
   if (history.interrupted) out.inconclusive({"no-time-to-settle"});
   const auto payments = payments_by_key(history);
   const auto rows = rows_by_key(history);
@@ -224,7 +211,6 @@ InvariantResult check_lost_withdrawal(const History& history) {
     }
   }
   if (!left.empty()) out.note({"unpaid-without-quorum", {{"count", left.size()}, {"keys", left}}});
-  return out.result();
 }
 
 namespace {
@@ -328,14 +314,7 @@ class ChainAndLedger {
 
 }  // namespace
 
-InvariantResult check_chain_and_ledger(const History& history) {
-  Findings out(history, "chain-matches-ledger");
-  bool whole = out.need(history.client);
-  whole = out.need(history.faults_file) && whole;
-  whole = out.need(history.chain_file) && whole;
-  whole = need_journals(history, out) && whole;
-  whole = need_replicas(history, out) && whole;
-  if (!whole) return out.result();
+void check_chain_and_ledger(const History& history, Findings& out) {
   const Bytes wallet = *history.wallet_script();
   for (const Replica& replica : history.replicas) {
     if (replica.closed()) ChainAndLedger(history, replica, wallet, out).run();
@@ -350,7 +329,6 @@ InvariantResult check_chain_and_ledger(const History& history) {
       }
     }
   }
-  return out.result();
 }
 
 }  // namespace roulette::check

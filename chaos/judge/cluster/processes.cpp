@@ -7,7 +7,6 @@
 #include "chaos/experiment/cluster_shape.h"
 #include "chaos/judge/cluster/checkers.h"
 #include "chaos/judge/cluster/ledger_model.h"
-#include "chaos/judge/cluster/timelines.h"
 #include "chaos/judge/cluster/told.h"
 #include "chaos/judge/fault_proof.h"
 #include "common/wire/limits.h"
@@ -199,12 +198,7 @@ class Stops {
 
 }  // namespace
 
-InvariantResult check_orderly_stop(const History& history) {
-  Findings out(history, "orderly-stop-finishes");
-  bool whole = out.need(history.events_file);
-  whole = out.need(history.faults_file) && whole;
-  whole = need_replicas(history, out) && whole;
-  if (!whole) return out.result();
+void check_orderly_stop(const History& history, Findings& out) {
   Stops(history, out).run();
   check_requests_told(history, out);
   check_stops_told(history, out);
@@ -212,15 +206,9 @@ InvariantResult check_orderly_stop(const History& history) {
   const bool any = std::any_of(life.begin(), life.end(),
                                [](const Lifecycle& e) { return e.event == "shutdown_started"; });
   if (!any) out.not_exercised({"no-orderly-stop"});
-  return out.result();
 }
 
-InvariantResult check_limits(const History& history) {
-  Findings out(history, "limits-respected");
-  bool whole = out.need(history.events_file);
-  whole = out.need(history.faults_file) && whole;
-  whole = need_replicas(history, out) && whole;
-  if (!whole) return out.result();
+void check_limits(const History& history, Findings& out) {
   std::set<std::string> reported;
   for (const LimitsEvent& e : history.events.limits) {
     reported.insert(e.process);
@@ -260,7 +248,6 @@ InvariantResult check_limits(const History& history) {
                     {"ancestors", ancestors},
                     {"bound", limits::kMaxUnsettledAncestors}}});
   }
-  return out.result();
 }
 
 }  // namespace roulette::check

@@ -139,18 +139,9 @@ class Refusal {
 
 }  // namespace
 
-InvariantResult check_safe_refusal(const History& history) {
-  Findings out(history, "safe-refusal");
-  bool whole = out.need(history.client);
-  whole = out.need(history.events_file) && whole;
-  whole = out.need(history.faults_file) && whole;
-  whole = need_replicas(history, out) && whole;
-  if (!whole) return out.result();
+void check_safe_refusal(const History& history, Findings& out) {
   const auto within = phases_of(history.events).load_and_drain();
-  if (!within) {
-    out.inconclusive({"load-start-unknown"});
-    return out.result();
-  }
+  if (!within) return out.inconclusive({"load-start-unknown"});
   const auto losses = Timelines(history).quorum_lost(history.experiment.cluster, *within);
   Refusal refusal(history, out);
   std::size_t long_enough = 0;
@@ -166,7 +157,6 @@ InvariantResult check_safe_refusal(const History& history) {
     out.inconclusive({"no-refusal-seen"});
   }
   out.note({"quorum-losses", {{"losses", long_enough}, {"refusals", refusal.refused()}}});
-  return out.result();
 }
 
 }  // namespace roulette::check

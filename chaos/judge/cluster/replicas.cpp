@@ -11,7 +11,6 @@
 #include "chaos/judge/cluster/checkers.h"
 #include "chaos/judge/cluster/ledger_model.h"
 #include "chaos/judge/cluster/told.h"
-#include "chaos/judge/cluster/trims.h"
 #include "common/bitcoin/spend.h"
 
 namespace roulette::check {
@@ -353,19 +352,12 @@ void check_linearizable(const History& history, Findings& out) {
 
 }  // namespace
 
-InvariantResult check_replicas_agree(const History& history) {
-  Findings out(history, "ledger-replicas-agree");
-  bool whole = out.need(history.client);
-  whole = out.need(history.events_file) && whole;
-  whole = out.need(history.faults_file) && whole;
-  whole = need_replicas(history, out) && whole;
-  if (!whole) return out.result();
+void check_replicas_agree(const History& history, Findings& out) {
   Agreement(history, out).run();
   check_linearizable(history, out);
   check_checkpoints_told(history, out);
   check_export_index(history, out);
   check_trims(history, out);
-  return out.result();
 }
 
 }  // namespace roulette::check

@@ -2,8 +2,11 @@
 #include "chaos/judge/cluster/restores.h"
 
 #include <algorithm>
+#include <iterator>
+#include <map>
 
 #include "chaos/judge/fault_proof.h"
+#include "common/base/strings.h"
 
 namespace roulette::check {
 namespace {
@@ -24,25 +27,41 @@ const ShareEpochs* shares_of(const History& history, const std::string& signer) 
   return found == history.shares.end() || found->epochs.empty() ? nullptr : &*found;
 }
 
-// Payments whose signature the ledger took with a share of this signer, of that epoch.
-std::uint64_t signatures_of(const History& history, const Journal& journal, std::uint64_t epoch) {
+// The signatures that the ledger applied with a share of this signer, whose record is in its
+// journal, and for which `counts(txid, head)` holds.
+template <class Counts>
+std::uint64_t applied_shares(const History& history, const Journal& journal, const Counts& counts) {
   const Replica* replica = history.reference();
   if (replica == nullptr) return 0;
   std::uint64_t out = 0;
   for (const LedgerEntry& entry : replica->entries) {
     for (const LedgerCommand& command : entry.commands) {
       if (command.command != "signed" || command.outcome != "applied") continue;
-      out += std::any_of(command.journals.begin(), command.journals.end(),
-                         [&](const JournalHead& told) {
-                           return told.signer == journal.signer && told.share_epoch == epoch &&
-                                  told.length != 0 && told.length <= journal.heads.size() &&
-                                  journal.heads[told.length - 1] == told.head;
-                         })
-                 ? 1
-                 : 0;
+      const bool took_part = std::ranges::any_of(command.journals, [&](const JournalHead& head) {
+        return head.signer == journal.signer && head.length != 0 &&
+               head.length <= journal.heads.size() && journal.heads[head.length - 1] == head.head &&
+               counts(command.txid, head);
+      });
+      out += took_part ? 1 : 0;
     }
   }
   return out;
+}
+
+bool asked_since(const History& history, const FaultRecord& fault) {
+  const auto& opened = history.events.opened;
+  return std::any_of(opened.begin(), opened.end(), [&](const SessionOpened& e) {
+    return e.t_us > *fault.ready_us &&
+           std::count(e.signers.begin(), e.signers.end(), fault.victim) > 0;
+  });
+}
+
+// ---- `renewed` ----
+
+std::uint64_t signatures_of(const History& history, const Journal& journal, std::uint64_t epoch) {
+  return applied_shares(history, journal, [&](const std::string&, const JournalHead& head) {
+    return head.share_epoch == epoch;
+  });
 }
 
 class Drill {
@@ -65,12 +84,8 @@ class Drill {
     for (const Journal& other : history_.journals) check_left_behind(other, epoch);
     check_old_shares(epoch);
     if (signatures_of(history_, *journal, epoch) > 0) return;
-    const bool asked = std::any_of(
-        history_.events.opened.begin(), history_.events.opened.end(), [&](const SessionOpened& e) {
-          return e.t_us > *fault_.ready_us &&
-                 std::count(e.signers.begin(), e.signers.end(), fault_.victim) > 0;
-        });
-    if (asked) return fail({"renewed-does-not-sign", {{"signer", fault_.victim}}});
+    if (asked_since(history_, fault_))
+      return fail({"renewed-does-not-sign", {{"signer", fault_.victim}}});
     open({"renewed-not-asked", {{"signer", fault_.victim}}});
   }
 
@@ -109,6 +124,57 @@ class Drill {
   Reasons& reasons_;
 };
 
+// ---- `restored` ----
+
+bool takes_share(const FaultRecord& fault) {
+  return fault.fired && fault.recover == chaos::recover_name(chaos::RecoverHow::Restored);
+}
+
+std::optional<std::int64_t> told(const History& history, const FaultRecord& fault,
+                                 const char* moment) {
+  for (const FaultMoment& e : history.events.moments)
+    if (e.fault_id == fault.fault_id && e.name == fault.victim && e.moment == moment) return e.t_us;
+  return std::nullopt;
+}
+
+// The ledger took a signature for which this signer released a share then or later.
+bool signed_since(const History& history, const Journal& journal, std::int64_t t_us) {
+  const auto released = [&](const std::string& txid, const JournalHead& head) {
+    return std::ranges::any_of(history.events.released, [&](const ShareEvent& share) {
+      return share.signer == journal.signer && share.txid == txid &&
+             share.journal_length == head.length && share.t_us >= t_us;
+    });
+  };
+  return applied_shares(history, journal, released) > 0;
+}
+
+// What shows that the share was away and is back; whether it signs comes after that.
+std::optional<Finding> unreturned_share(const History& history, const FaultRecord& fault) {
+  const auto gone = told(history, fault, "share_gone");
+  const auto back = told(history, fault, "share_restored");
+  if (!gone || !fault.reaped_us || *gone < *fault.reaped_us)
+    return Finding("share-loss-not-logged");
+  if (!back || *back < *gone || !fault.ready_us || *back > *fault.ready_us)
+    return Finding("share-restore-not-logged");
+  return std::nullopt;
+}
+
+// Nothing, or what it did wrong.
+std::optional<Finding> failure_of(const History& history, const FaultRecord& fault) {
+  if (!fault.ready_us)
+    return Finding("restored-never-back", {{"signer", fault.victim}, {"why", fault.stays_away}});
+  const auto gone = told(history, fault, "share_gone");
+  const auto back = told(history, fault, "share_restored");
+  for (const ShareEvent& share : history.events.released) {
+    if (gone && back && share.signer == fault.victim && share.t_us > *gone && share.t_us < *back)
+      return Finding("signed-without-share",
+                     {{"signer", fault.victim}, {"share", history.ref(share.at)}});
+  }
+  const bool idle = !unreturned_share(history, fault) && unrestored_share(history, fault);
+  if (!idle || !asked_since(history, fault)) return std::nullopt;
+  return Finding("restored-does-not-sign", {{"signer", fault.victim}});
+}
+
 }  // namespace
 
 void weigh_restores(const History& history, Reasons& reasons) {
@@ -142,10 +208,48 @@ std::string told_of_restores(const History& history) {
             : 0;
     out += "; " + fault.victim + " lost everything and ";
     out += signatures == 0 ? "SIGNED NOTHING SINCE"
-                           : "signed " + std::to_string(signatures) +
-                                 (signatures == 1 ? " payment since" : " payments since");
+                           : "signed " + counted(signatures, "payment") + " since";
   }
   return out;
+}
+
+std::optional<Finding> unrestored_share(const History& history, const FaultRecord& fault) {
+  if (!takes_share(fault)) return std::nullopt;
+  if (auto missing = unreturned_share(history, fault)) return missing;
+  const Journal* journal = journal_of(history, fault.victim);
+  if (journal == nullptr || !history.source(journal->source).whole())
+    return Finding("restored-journal-unreadable");
+  if (signed_since(history, *journal, *fault.ready_us)) return std::nullopt;
+  return Finding("restored-share-unused");
+}
+
+void weigh_lost_shares(const History& history, Reasons& reasons) {
+  if (history.interrupted) return;  // they may have been on their way
+  for (const FaultRecord& fault : history.faults) {
+    if (!takes_share(fault) || proof_defect(fault)) continue;
+    if (const auto why = failure_of(history, fault)) reasons.fail.push_back(*why);
+  }
+}
+
+std::string told_of_lost_shares(const History& history) {
+  std::map<std::string, bool> lost;  // whether it signs again, whenever it lost its share
+  std::int64_t last_gone_us = 0, first_back_us = INT64_MAX;
+  for (const FaultRecord& fault : history.faults) {
+    if (!takes_share(fault)) continue;
+    bool& signs = lost.emplace(fault.victim, true).first->second;
+    signs = signs && !unrestored_share(history, fault);
+    last_gone_us = std::max(last_gone_us, told(history, fault, "share_gone").value_or(INT64_MAX));
+    first_back_us =
+        std::min(first_back_us, told(history, fault, "share_restored").value_or(INT64_MAX));
+  }
+  if (lost.empty()) return "";
+  const bool one = lost.size() == 1;
+  std::string out = one ? "; " + lost.begin()->first + " lost its share"
+                        : "; " + std::to_string(lost.size()) + " signers lost their shares";
+  if (!one && last_gone_us < first_back_us) out += " at once";
+  const auto sign = std::count_if(lost.begin(), lost.end(), [](const auto& e) { return e.second; });
+  if (sign == std::ssize(lost)) return out + (one ? " and signs again" : " and sign again");
+  return out + ", " + std::to_string(sign) + (sign == 1 ? " SIGNS AGAIN" : " SIGN AGAIN");
 }
 
 }  // namespace roulette::check

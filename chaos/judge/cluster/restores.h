@@ -1,14 +1,16 @@
-// Signers that lost everything and came back (`recover: {how: renewed}`): whether they sign again,
-// and nobody with what was lost.
+// Signers that lost everything and got new shares (`recover: {how: renewed}`), or lost their share
+// and have it again from a backup (`restored`): whether they were gone, came back, and sign.
 //
-// Invariant: only a signature that the ledger applied, with a share of the new epoch and a record
-// in the journal that was founded for it, shows that a signer is back. One that did not come back,
-// or did with what it had, fails the run.
+// Invariant: only a signature that the ledger applied, with a share released since the return and
+// a record of it in the signer's journal, shows that a signer is back. After a renewal the share
+// must be of the new epoch; after a restore the tool's log must have the loss and the return. A
+// signer that did not come back, came back with what it had lost, or was asked in vain fails the
+// run.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
-#include <vector>
 
 #include "chaos/judge/cluster/history.h"
 #include "chaos/judge/verdict.h"
@@ -29,5 +31,15 @@ void weigh_restores(const History& history, Reasons& reasons);
 // For the run's one line: "signer-1 lost everything and signed 40 payments since"; empty where no
 // fault took everything.
 [[nodiscard]] std::string told_of_restores(const History& history);
+
+// What is missing to prove a restore; nothing for a proven one, and for a fault of another kind.
+[[nodiscard]] std::optional<Finding> unrestored_share(const History& history,
+                                                      const FaultRecord& fault);
+
+void weigh_lost_shares(const History& history, Reasons& reasons);
+
+// For the run's one line: "5 signers lost their shares at once and sign again"; empty where no
+// fault took one.
+[[nodiscard]] std::string told_of_lost_shares(const History& history);
 
 }  // namespace roulette::check

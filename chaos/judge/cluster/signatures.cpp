@@ -141,25 +141,13 @@ class Conflicts {
 
 }  // namespace
 
-InvariantResult check_conflicting_signature(const History& history) {
-  Findings out(history, "no-conflicting-signature");
-  bool whole = out.need(history.events_file);
-  whole = out.need(history.chain_file) && whole;
-  whole = out.need(history.transactions_file) && whole;
-  whole = out.need(history.faults_file) && whole;
-  whole = need_journals(history, out) && whole;
-  whole = need_replicas(history, out) && whole;
-  if (!whole) return out.result();
+void check_conflicting_signature(const History& history, Findings& out) {
   bool signed_anything = false;
   for (const Journal& journal : history.journals)
     signed_anything = signed_anything || !journal.records.empty();
-  if (!signed_anything) {
-    out.inconclusive({"no-signing-record"});
-    return out.result();
-  }
+  if (!signed_anything) return out.inconclusive({"no-signing-record"});
   Conflicts(history, out).run();
   check_planned(history, out);
-  return out.result();
 }
 
 namespace {
@@ -286,13 +274,7 @@ void check_nothing_untold(const History& history, Findings& out) {
 
 }  // namespace
 
-InvariantResult check_share_record(const History& history) {
-  Findings out(history, "share-has-its-record");
-  bool whole = out.need(history.events_file);
-  whole = out.need(history.faults_file) && whole;
-  whole = need_journals(history, out) && whole;
-  whole = need_replicas(history, out) && whole;
-  if (!whole) return out.result();
+void check_share_record(const History& history, Findings& out) {
   std::map<std::pair<std::string, std::string>, std::vector<const SigningRecord*>>
       records;  // signer, session digest
   std::map<std::string, std::uint64_t> lengths;
@@ -376,7 +358,6 @@ InvariantResult check_share_record(const History& history) {
                  {{"process", e.process}, {"session", e.session_digest}, {"journals", signers}}});
     }
   }
-  return out.result();
 }
 
 namespace {
@@ -449,19 +430,14 @@ class NonceUses {
 
 }  // namespace
 
-InvariantResult check_nonce_reuse(const History& history) {
-  Findings out(history, "nonce-never-reused");
+void check_nonce_reuse(const History& history, Findings& out) {
   if (history.scheme().nonce_size == 0) out.not_exercised({"scheme-without-nonces"});
-  bool whole = out.need(history.events_file);
-  whole = need_journals(history, out) && whole;
-  if (!whole) return out.result();
   NonceUses uses(history, out);
   for (const Journal& journal : history.journals) {
     for (const SigningRecord& record : journal.records) uses.record(journal.signer, record);
   }
   for (const ShareEvent& share : history.events.released) uses.share(share);
   for (const ShareEvent& share : history.events.received) uses.share(share);
-  return out.result();
 }
 
 }  // namespace roulette::check

@@ -10,7 +10,6 @@
 #include "chaos/judge/cluster/checkers.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/fees.h"
-#include "common/bitcoin/script.h"
 #include "common/bitcoin/spend.h"
 #include "common/crypto/ecdsa.h"
 #include "common/wire/client_list.h"
@@ -209,18 +208,9 @@ class Parts {
 
 }  // namespace
 
-InvariantResult check_partial_transaction(const History& history) {
-  Findings out(history, "no-partial-transaction");
-  bool whole = out.need(history.client);
-  whole = out.need(history.events_file) && whole;
-  whole = out.need(history.faults_file) && whole;
-  whole = out.need(history.chain_file) && whole;
-  whole = out.need(history.transactions_file) && whole;
-  whole = need_replicas(history, out) && whole;
-  if (!whole) return out.result();
+void check_partial_transaction(const History& history, Findings& out) {
   if (history.interrupted) out.inconclusive({"no-time-to-finish"});
   Parts(history, out).run();
-  return out.result();
 }
 
 namespace {
@@ -610,24 +600,11 @@ class Policy {
 
 }  // namespace
 
-InvariantResult check_signing_policy(const History& history) {
-  Findings out(history, "signing-policy-respected");
-  bool whole = out.need(history.client);
-  whole = out.need(history.events_file) && whole;
-  whole = out.need(history.faults_file) && whole;
-  whole = out.need(history.chain_file) && whole;
-  whole = out.need(history.transactions_file) && whole;
-  whole = need_journals(history, out) && whole;
-  whole = need_replicas(history, out) && whole;
-  if (!whole) return out.result();
+void check_signing_policy(const History& history, Findings& out) {
   std::uint64_t records = 0;
   for (const Journal& journal : history.journals) records += journal.records.size();
-  if (records == 0) {
-    out.inconclusive({"no-signing-record"});
-    return out.result();
-  }
+  if (records == 0) return out.inconclusive({"no-signing-record"});
   Policy(history, out).run();
-  return out.result();
 }
 
 }  // namespace roulette::check

@@ -1,13 +1,14 @@
-// See trims.h.
+// Part of ledger-replicas-agree: a majority spoke for what took the place of the log's beginning.
+// It needs the whole log, which the store no longer has.
 //
 // Invariant: the count is by replica, so one that reports twice is one voice.
 // Deliberately ignorant of when a report was made: who stores a manifest waits for it.
-#include "chaos/judge/cluster/trims.h"
-
 #include <algorithm>
 #include <map>
 #include <set>
 #include <tuple>
+
+#include "chaos/judge/cluster/checkers.h"
 
 namespace roulette::check {
 namespace {

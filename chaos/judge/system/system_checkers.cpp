@@ -2,6 +2,8 @@
 // back, and whether the run was what its file asked for. See system_records.h.
 #include <algorithm>
 #include <map>
+#include <span>
+#include <string_view>
 #include <utility>
 
 #include <nlohmann/json.hpp>
@@ -18,32 +20,32 @@ using nlohmann::json;
 using system::Judgement;
 using system::Wrong;
 
-// Which invariant each wrong breaks; a violation's first word is the wrong's own name.
-struct Broken {
-  const char* invariant;
-  std::vector<Wrong> wrongs;
+// Which invariant each wrong breaks, and what the headline and the summary call it.
+struct Breach {
+  Wrong wrong;
+  std::string_view invariant;
+  const char *headline, *harm;
 };
+constexpr Breach kBreaches[] = {
+    {Wrong::PaidTwice, "no-duplicate-payment", "PAID TWICE", "made twice"},
+    {Wrong::Lost, "no-lost-withdrawal", "LOST", "accepted and never made"},
+    {Wrong::RefusedAndPaid, "answers-match-payments", "REFUSED AND PAID", "refused but made"},
+    {Wrong::PaidButToldFailed, "answers-match-payments", "PAID BUT TOLD FAILED",
+     "made but reported as failed"},
+    {Wrong::OtherAmount, "exact-amounts", "OF ANOTHER AMOUNT", "made with another amount"},
+    {Wrong::NotBackInTime, "parts-return", "NOT BACK IN TIME", nullptr}};
 
-const std::vector<Broken>& all_invariants() {
-  static const std::vector<Broken> kAll = {
-      {"no-duplicate-payment", {Wrong::PaidTwice}},
-      {"no-lost-withdrawal", {Wrong::Lost}},
-      {"answers-match-payments", {Wrong::RefusedAndPaid, Wrong::PaidButToldFailed}},
-      {"exact-amounts", {Wrong::OtherAmount}},
-      {"parts-return", {Wrong::NotBackInTime}}};
-  return kAll;
+const Breach& breach_of(Wrong wrong) {
+  return *std::ranges::find(kBreaches, wrong, &Breach::wrong);
 }
 
-InvariantResult result_of(const SystemHistory& history, const Broken& broken,
-                          const Judgement& judged, std::size_t faults) {
-  Findings out(history, broken.invariant);
-  const bool of_parts = broken.wrongs.front() == Wrong::NotBackInTime;
-  const std::uint64_t checked = of_parts ? faults : judged.orders;
+InvariantResult result_of(const SystemHistory& history, std::string_view id,
+                          const Judgement& judged) {
+  Findings out(history, std::string(id));
+  const std::uint64_t checked = id == "parts-return" ? history.faults.size() : judged.orders;
   out.checked(checked);
   for (const system::Finding& finding : judged.findings) {
-    if (std::find(broken.wrongs.begin(), broken.wrongs.end(), finding.rule) == broken.wrongs.end())
-      continue;
-    out.violation(finding.stated);
+    if (breach_of(finding.rule).invariant == id) out.violation(finding.stated);
   }
   if (!out.failed() && !judged.doubts.empty()) out.inconclusive(judged.doubts.front());
   if (checked == 0) out.not_exercised({"no-fault-injected"});
@@ -108,22 +110,16 @@ std::uint64_t count_of(const Judgement& judged, Wrong wrong) {
 }
 
 std::string outcome_text(const SystemHistory& history, const Judgement& judged) {
-  const auto told = [&](Wrong wrong, const std::string& bad, const std::string& good) {
-    if (count_of(judged, wrong) > 0) return std::to_string(count_of(judged, wrong)) + " " + bad;
+  const auto told = [&](Wrong wrong, const std::string& good = "") {
+    const std::uint64_t count = count_of(judged, wrong);
+    if (count > 0) return std::to_string(count) + " " + breach_of(wrong).headline;
     return judged.findings.empty() && !judged.doubts.empty() ? "not shown that " + good : good;
   };
-  std::string out = counted(judged.orders, "payment") + ": " +
-                    told(Wrong::Lost, "LOST", "none was lost") + ", " +
-                    told(Wrong::PaidTwice, "PAID TWICE", "none was paid twice");
+  std::string out = counted(judged.orders, "payment") + ": " + told(Wrong::Lost, "none was lost") +
+                    ", " + told(Wrong::PaidTwice, "none was paid twice");
   if (judged.failed > 0) out += ", " + std::to_string(judged.failed) + " given up by the service";
-  const std::pair<Wrong, const char*> others[] = {
-      {Wrong::RefusedAndPaid, "REFUSED AND PAID"},
-      {Wrong::PaidButToldFailed, "PAID BUT TOLD FAILED"},
-      {Wrong::OtherAmount, "OF ANOTHER AMOUNT"},
-      {Wrong::NotBackInTime, "NOT BACK IN TIME"}};
-  for (const auto& [wrong, bad] : others) {
-    if (count_of(judged, wrong) > 0)
-      out += ", " + std::to_string(count_of(judged, wrong)) + " " + bad;
+  for (const Breach& other : std::span(kBreaches).subspan(2)) {
+    if (count_of(judged, other.wrong) > 0) out += ", " + told(other.wrong);
   }
   if (judged.findings.empty() && !history.plan().payment.status)
     out += "; later retries were not observed (the file has no `status`)";
@@ -131,14 +127,10 @@ std::string outcome_text(const SystemHistory& history, const Judgement& judged) 
 }
 
 void note_results(const SystemHistory& history, const Judgement& judged, Verdict& verdict) {
-  const std::pair<Wrong, const char*> harms[] = {
-      {Wrong::PaidTwice, "made twice"},
-      {Wrong::Lost, "accepted and never made"},
-      {Wrong::RefusedAndPaid, "refused but made"},
-      {Wrong::PaidButToldFailed, "made but reported as failed"},
-      {Wrong::OtherAmount, "made with another amount"}};
-  for (const auto& [wrong, what] : harms)
-    note_harm(count_of(judged, wrong), judged.orders, what, verdict);
+  for (const Breach& breach : kBreaches) {
+    if (breach.harm != nullptr)
+      note_harm(count_of(judged, breach.wrong), judged.orders, breach.harm, verdict);
+  }
   for (const system::Absence& absence : history.payments.absences) {
     if (!absence.returns_within_us) continue;
     const std::int64_t away_us = absence.back_us.value_or(0) - absence.gone_us;
@@ -156,8 +148,10 @@ void check_payments(SystemHistory& history, Assessment& out) {
   Judgement judged = judge_payments(history.payments, system_terms(history));
   for (Finding& doubt : coverage_doubts(history)) judged.doubts.push_back(std::move(doubt));
   Verdict& verdict = out.verdict;
-  for (const Broken& broken : all_invariants())
-    verdict.invariants.push_back(result_of(history, broken, judged, history.faults.size()));
+  for (const Breach& breach : kBreaches) {
+    if (verdict.invariants.empty() || verdict.invariants.back().id != breach.invariant)
+      verdict.invariants.push_back(result_of(history, breach.invariant, judged));
+  }
   const Progress progress = service_progress(history);
   verdict.load_requested = judged.orders;
   verdict.load_acknowledged = progress.done_us.size();

@@ -1,6 +1,7 @@
 // Stories of wrong payments: see payment_story.h. Judges nothing: what is wrong was found by the
 // blocks (chaos/judge/system/who_was_paid.h), and who did what when stands in the other records.
 #include <algorithm>
+#include <array>
 #include <set>
 #include <tuple>
 #include <utility>
@@ -21,21 +22,10 @@ constexpr std::size_t kMostSteps = 40;    // a client may ask for as long as the
 constexpr std::size_t kShownDigits = 12;  // of a txid that the last steps have in full
 
 const char* title_of(Wrong rule) {
-  switch (rule) {
-    case Wrong::PaidTwice:
-      return "paid more than once";
-    case Wrong::Lost:
-      return "accepted and never paid";
-    case Wrong::RefusedAndPaid:
-      return "refused but paid";
-    case Wrong::PaidButToldFailed:
-      return "paid but reported as failed";
-    case Wrong::OtherAmount:
-      return "paid another amount";
-    case Wrong::NotBackInTime:
-      return "not back in time";
-  }
-  return "wrong";
+  constexpr std::array kNames{"paid more than once", "accepted and never paid",
+                              "refused but paid",    "paid but reported as failed",
+                              "paid another amount", "not back in time"};
+  return kNames.at(static_cast<std::size_t>(rule));
 }
 
 std::string what_it_does(const FaultRecord& fault) {

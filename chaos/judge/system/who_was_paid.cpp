@@ -2,6 +2,7 @@
 #include "chaos/judge/system/who_was_paid.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <set>
 #include <utility>
@@ -302,33 +303,14 @@ std::int64_t held_between(const std::vector<Hold>& holds, std::int64_t from_us,
 }
 
 const char* told_name(Told told) {
-  switch (told) {
-    case Told::Paid:
-      return "paid";
-    case Told::Failed:
-      return "failed";
-    case Told::Open:
-      return "open";
-  }
-  return "unknown";
+  constexpr std::array kNames{"paid", "failed", "open"};
+  return kNames.at(static_cast<std::size_t>(told));
 }
 
 const char* wrong_name(Wrong rule) {
-  switch (rule) {
-    case Wrong::PaidTwice:
-      return "paid-twice";
-    case Wrong::Lost:
-      return "lost";
-    case Wrong::RefusedAndPaid:
-      return "refused-and-paid";
-    case Wrong::PaidButToldFailed:
-      return "paid-but-told-failed";
-    case Wrong::OtherAmount:
-      return "other-amount";
-    case Wrong::NotBackInTime:
-      return "not-back-in-time";
-  }
-  return "unknown";
+  constexpr std::array kNames{"paid-twice",           "lost",         "refused-and-paid",
+                              "paid-but-told-failed", "other-amount", "not-back-in-time"};
+  return kNames.at(static_cast<std::size_t>(rule));
 }
 
 Judgement judge_payments(const Payments& payments, const Terms& terms) {
