@@ -169,7 +169,6 @@ Verdict assess(const std::string& run_dir, const CheckerList& list, const RunFac
   const RunRecords& records = *list.records;
   Verdict verdict;
   verdict.labels = list.labels;
-  verdict.of_own_system = records.experiment.system.has_value();
   verdict.rules = facts.rules;
   verdict.seed = records.experiment.seed;
   verdict.memory_mb = facts.memory_mb;

@@ -16,7 +16,6 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "chaos/judge/history.h"
 #include "chaos/judge/run_records.h"
 
 namespace roulette::check {

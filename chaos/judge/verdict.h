@@ -118,8 +118,7 @@ struct Verdict {
   // "12 kills, 301 payments: none lost, none paid twice", or what the records say instead. Not in
   // verdict.json.
   std::string headline;
-  bool of_own_system = false;         // its user's, not a cluster of ours; not there either
-  std::vector<PaymentStory> stories;  // where a checker has them: what went wrong; likewise
+  std::vector<PaymentStory> stories;  // where a checker has them: what went wrong; not there either
   // The result in one plain sentence, without a period; of a failure, `harm` where there is one.
   std::string summary;
   std::string harm;  // "1 of 57 payments was made twice"

@@ -1,4 +1,0 @@
-// Moved.
-#pragma once
-
-#include "chaos/judge/cluster/checkers.h"
