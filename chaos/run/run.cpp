@@ -63,7 +63,6 @@ Result<RunEnd> Run::carry_out(const MakeUnderTest& make) {
   if (!folder) return folder.error();
   folder_ = std::move(folder).value();
   signals_ = std::make_unique<runtime::TerminationSignals>(folder_->loop(), [this] {
-    signalled_ = true;
     interrupt("interrupted by a signal");
   });
   if (!e_.text.empty())
@@ -85,7 +84,7 @@ Result<RunEnd> Run::carry_out(const MakeUnderTest& make) {
   finish();
   Result<check::Verdict> verdict = judge();
   if (!verdict) return verdict.error();
-  return RunEnd{std::move(verdict).value(), folder_->path(), signalled_};
+  return RunEnd{std::move(verdict).value(), folder_->path()};
 }
 
 // From the first process on to the last record.

@@ -62,7 +62,6 @@ struct RunSettings {
 struct RunEnd {
   check::Verdict verdict;
   std::string run_dir;
-  bool interrupted_by_signal = false;
 };
 
 struct LoadProgress {
@@ -142,7 +141,6 @@ class Run {
   std::int64_t started_s_ = std::time(nullptr);
   bool disturbed_ = false, load_over_ = false;
   bool stopped_ = false;
-  bool signalled_ = false, emergency_stopped_ = false;
   Say say_ = [this](const std::string& line) { watcher_.say(line); };
 };
 
