@@ -8,8 +8,8 @@
 #include <string>
 #include <variant>
 
-#include "chaos/judge/verdict.h"
 #include "chaos/escalation/search.h"
+#include "chaos/judge/verdict.h"
 
 namespace roulette::escalation {
 

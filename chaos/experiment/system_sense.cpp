@@ -57,9 +57,9 @@ Found target_defect(const FaultRule& rule, const Experiment& e, const std::strin
     return PlanDefect{at + "/do",
                       rule.fault->name + " is a fault of a tap: write `target: {tap: NAME}`"};
   if (target.part.empty() && !rule.fault->applies_to(FaultTarget::Tap))
-    return PlanDefect{at + "/signal",
-                      "a tap is not ended, for your program would be cut off: write " +
-                          faults_of_taps()};
+    return PlanDefect{
+        at + "/signal",
+        "a tap is not ended, for your program would be cut off: write " + faults_of_taps()};
   if (target.part.empty() && !has(e.system->taps, target.tap))
     return PlanDefect{at + "/target/tap",
                       "there is no tap '" + target.tap + "'; there are: " + listed(e.system->taps)};

@@ -10,8 +10,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/experiment/experiment.h"
 #include "chaos/escalation/disturbance.h"
+#include "chaos/experiment/experiment.h"
 
 namespace roulette::chaos {
 

@@ -24,9 +24,11 @@ class ClusterSubject final : public Subject {
                                                   const BinaryOptions& options);
   // Writes the cluster's files; starts nothing. `keep`: what it wrote to an etcd that the user runs
   // stays there.
-  [[nodiscard]] static Result<std::unique_ptr<ClusterSubject>> create(
-      RunFolder& folder, const Experiment& experiment, const Binaries& binaries,
-      std::uint64_t coins, bool keep);
+  [[nodiscard]] static Result<std::unique_ptr<ClusterSubject>> create(RunFolder& folder,
+                                                                      const Experiment& experiment,
+                                                                      const Binaries& binaries,
+                                                                      std::uint64_t coins,
+                                                                      bool keep);
   [[nodiscard]] Session& session() { return session_; }
 
   [[nodiscard]] const char* name() const override { return "the cluster"; }
