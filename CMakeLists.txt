@@ -11,7 +11,7 @@ set(CMAKE_BUILD_RPATH_USE_ORIGIN OFF)
 option(ROULETTE_WERROR "Warnings are errors" ON)
 option(ROULETTE_MUTANTS "Planted bugs, one chosen at run time (tools/mutants): never a release" OFF)
 option(ROULETTE_FUZZ "Links the fuzz targets with libFuzzer: clang only (tools/fuzz)" OFF)
-option(ROULETTE_GROUPS "Compiles the tool and its tests several sources at a time" ON)
+option(ROULETTE_GROUPS "Compiles several sources at a time (tools/together.cmake)" ON)
 set(ROULETTE_SANITIZE "" CACHE STRING "address, undefined, thread: comma separated, empty for none")
 set(ROULETTE_DEPS_DIR ${CMAKE_SOURCE_DIR}/.deps CACHE PATH
   "Where tools/setup unpacks libsecp256k1, etcd and bitcoind")

@@ -28,6 +28,9 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 
 # Of source in a group: a change of one member compiles them all, and memory grows with it.
 MOST_BYTES = 200_000
+# The daemons are built from these. No name in them gets a number, so the compiler reads the tokens
+# that an auditor reads; sources whose names could meet go into different groups.
+AS_WRITTEN = ("common", "signer", "coordinator", "ledger")
 ALONE = re.compile(r'#include <(?:boost/asio/impl|CLI/|valijson/|benchmark/)'
                    r'|^#(?:define|if(?!def ROULETTE_MUTANTS$))'
                    r'|^#if.*\n(?:(?!#endif).*\n)*?#include', re.MULTILINE)
@@ -142,6 +145,8 @@ class Source:
         used |= set(SCOPED.findall(text))
         # What only this file knows, and nothing but what is meant goes by.
         self.numbered = (functions | others | aliases("\n".join(own_lines(text))).keys()) - used
+        if file.relative_to(ROOT).parts[0] in AS_WRITTEN:
+            self.numbered = set()
         own = functions | others | self.numbered
         # The same words say something else in another file where they name what is this one's own.
         self.aliases = {name: line if own.isdisjoint(WORD.findall(line)) else str(file)

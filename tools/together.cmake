@@ -1,8 +1,10 @@
-# Compiles the sources of the tool and its tests several at a time: most of a compiler's work here
-# is reading headers, and a group reads them once. Included last, when all targets exist.
+# Compiles the sources of a target several at a time: most of a compiler's work here is reading
+# headers, and a group reads them once. Included last, when all targets exist.
 #
-# tools/source_groups.py chooses the groups. The daemons and common/ are never grouped: each of
-# their sources is compiled by itself, exactly as written.
+# tools/source_groups.py chooses the groups. A group of the daemons' sources is only a list of
+# #include lines, without renaming macros. common/crypto is never grouped, nor is a source with
+# ROULETTE_ALONE: the compiler must not optimise code that handles a secret into its callers.
+define_property(SOURCE PROPERTY ROULETTE_ALONE BRIEF_DOCS "Compiled by itself")
 
 function(roulette_compile_together folder list)
   get_property(below DIRECTORY ${folder} PROPERTY SUBDIRECTORIES)
@@ -24,7 +26,7 @@ function(roulette_compile_together folder list)
     foreach(source ${sources})
       cmake_path(ABSOLUTE_PATH source BASE_DIRECTORY ${folder} OUTPUT_VARIABLE place)
       set(own)
-      foreach(property COMPILE_DEFINITIONS COMPILE_OPTIONS)
+      foreach(property COMPILE_DEFINITIONS COMPILE_OPTIONS ROULETTE_ALONE)
         get_source_file_property(value ${place} DIRECTORY ${folder} ${property})
         if(value)
           set(own TRUE)
@@ -50,7 +52,8 @@ find_program(ROULETTE_PYTHON_COMMAND python3 REQUIRED)
 set(together ${CMAKE_BINARY_DIR}/generated/together)
 file(MAKE_DIRECTORY ${together})
 file(WRITE ${together}/sources.txt "")
-foreach(folder chaos tests)
+foreach(folder common/bitcoin common/etcd common/runtime common/wire signer coordinator ledger chaos
+    tests)
   roulette_compile_together(${CMAKE_SOURCE_DIR}/${folder} ${together}/sources.txt)
 endforeach()
 execute_process(COMMAND ${ROULETTE_PYTHON_COMMAND} -B ${CMAKE_CURRENT_LIST_DIR}/source_groups.py

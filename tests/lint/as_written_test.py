@@ -1,4 +1,4 @@
-"""Every source of the daemons and of common/ is compiled by itself, with no renaming macros.
+"""The daemons and common/ are compiled without generated macros, and common/crypto file by file.
 
   as_written_test.py SOURCE_FOLDER BUILD_FOLDER
 """
@@ -17,14 +17,16 @@ class AsWritten(unittest.TestCase):
         commands = json.loads((BUILD / "compile_commands.json").read_text(encoding="utf-8"))
         ours = [one for one in commands
                 if re.search(r" -o (%s)/" % "|".join(FOLDERS), one["command"])]
-        self.assertGreater(len(ours), 100)
+        self.assertGreater(len(ours), 50)
         for one in ours:
             file = pathlib.Path(one["file"])
             with self.subTest(file=file):
                 self.assertNotRegex(one["command"], r" -(include|imacros)\b")
-                if not file.name.endswith(".pb.cc"):  # protoc's output
-                    self.assertIn(file.relative_to(SOURCE).parts[0], FOLDERS)
-                    self.assertNotRegex(file.read_text(encoding="utf-8"), r'#include ".*\.cpp"')
+                if " -o common/crypto/" in one["command"]:
+                    self.assertEqual(file.parent, SOURCE / "common/crypto")
+                elif file.is_relative_to(BUILD) and not file.name.endswith(".pb.cc"):
+                    for line in file.read_text(encoding="utf-8").splitlines():
+                        self.assertRegex(line, r'^#include [<"]')
 
 
 if __name__ == "__main__":
