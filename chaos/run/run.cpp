@@ -62,8 +62,10 @@ Result<RunEnd> Run::carry_out(const MakeUnderTest& make) {
   auto folder = RunFolder::create(settings_.runs_dir, label);
   if (!folder) return folder.error();
   folder_ = std::move(folder).value();
-  signals_ = std::make_unique<runtime::TerminationSignals>(
-      folder_->loop(), [this] { interrupt("interrupted by a signal"); });
+  signals_ = std::make_unique<runtime::TerminationSignals>(folder_->loop(), [this] {
+    signalled_ = true;
+    interrupt("interrupted by a signal");
+  });
   if (!e_.text.empty())
     if (const Status written = folder_->write("experiment.yaml", e_.text); !written)
       return written.error();

@@ -141,6 +141,7 @@ class Run {
   std::int64_t started_s_ = std::time(nullptr);
   bool disturbed_ = false, load_over_ = false;
   bool stopped_ = false;
+  bool signalled_ = false, emergency_stopped_ = false;
   Say say_ = [this](const std::string& line) { watcher_.say(line); };
 };
 
