@@ -201,8 +201,9 @@ void MatrixCluster::drain() {
             kDrainLimit))
     run_->problem("not every process or client came back");
   quiet_end();
-  // No block comes by itself here. The engine reports what has not settled.
-  static_cast<void>(settle(kDrainLimit));
+  // No block comes by itself here.
+  if (!settle(kDrainLimit) && !interrupted())
+    run_->problem("not every accepted withdrawal settled within the heal bound");
 }
 
 }  // namespace roulette::chaos
