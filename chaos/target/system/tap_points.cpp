@@ -145,7 +145,10 @@ void TapPoints::take(const chaos::Victim& /*by*/, const chaos::Hit& hit) {
 }
 
 void TapPoints::release(const chaos::Victim& by, const chaos::Hit& hit) {
-  if (taken_.erase(static_cast<std::int64_t>(hit.sequence)) != 0) system_.observer->recovered();
+  if (const auto number = static_cast<std::int64_t>(hit.sequence); taken_.erase(number) != 0) {
+    system_.observer->recovered();
+    return taps_.at(by.name)->release(number);  // whatever another fault does meanwhile
+  }
   const auto point = chaos::parse_tap_point(hit.point);
   const bool lost = point && point->answer && kills_server_of(by.name);
   const bool killed = std::ranges::any_of(
