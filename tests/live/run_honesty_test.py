@@ -63,9 +63,9 @@ class Honesty(unittest.TestCase):
             run_tool.wait_gone(processes, "after the tool's SIGKILL")
         self.assertFalse((run / "verdict.json").exists())
 
-    def interrupted(self, number):
+    def interrupted(self, number, *more):
         runs = fresh_runs(f"interrupted-{number.name}")
-        with Tool(runs, "run", EXPERIMENT, "--runs", runs, "--duration", 60) as tool:
+        with Tool(runs, "run", EXPERIMENT, "--runs", runs, "--duration", 60, *more) as tool:
             run = tool.wait_load(runs, answers=1)
             processes = children_of(tool.pid)
             tool.process.send_signal(number)
@@ -77,10 +77,11 @@ class Honesty(unittest.TestCase):
         self.assertEqual((code, verdict["verdict"]), (2, "inconclusive"), tool.errors())
         self.assertTrue(any(r.startswith("interrupted") for r in verdict["reasons"]),
                         verdict["reasons"])
+        self.assertEqual([one for one in runs.iterdir() if one.is_dir()], [run], "a second run")
         print(f"{number.name} to the end: {took:.1f} s")
 
     def test_sigint(self):
-        self.interrupted(signal.SIGINT)
+        self.interrupted(signal.SIGINT, "--repeat", 2)
 
     def test_sigterm(self):
         self.interrupted(signal.SIGTERM)
