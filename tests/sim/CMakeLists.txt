@@ -102,9 +102,8 @@ roulette_test(NAME test_mutants TIER sim TIMEOUT 300
 # installs. The hunt starts the daemons that lie beside it.
 set(planted_folder ${CMAKE_BINARY_DIR}/tests/planted-bugs)
 add_executable(planted-hunt planted_hunt.cpp ${CMAKE_SOURCE_DIR}/chaos/sweep/mutants_live.cpp
-  ${CMAKE_SOURCE_DIR}/chaos/process/fan_out.cpp ${CMAKE_SOURCE_DIR}/common/base/mutants.cpp)
-target_link_libraries(planted-hunt PRIVATE roulette_one_run roulette_chaos_run roulette_chaos_system
-  nlohmann_json::nlohmann_json)
+  ${CMAKE_SOURCE_DIR}/common/base/mutants.cpp)
+target_link_libraries(planted-hunt PRIVATE roulette_one_run nlohmann_json::nlohmann_json)
 target_compile_definitions(planted-hunt PRIVATE ROULETTE_MUTANTS)
 target_compile_options(planted-hunt PRIVATE $<$<CONFIG:Release>:-O1>)
 set_target_properties(planted-hunt PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${planted_folder})
