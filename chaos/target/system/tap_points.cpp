@@ -4,6 +4,9 @@
 #include <algorithm>
 #include <utility>
 
+#include <netinet/tcp.h>
+
+#include "chaos/process/proc_files.h"
 #include "chaos/tap/standing_taps.h"
 #include "chaos/tap/tap_address.h"
 #include "chaos/target/system/system_check.h"
@@ -14,6 +17,16 @@ namespace {
 
 bool is_being_killed(const PartVictims::Member& member) {
   return member.dying && member.killed && member.paused == 0;
+}
+
+// Read twice, because the kernel may skip a socket in its table while others come and go.
+bool reaches_server(const TapRoute& route) {
+  const auto is_open = [&](const TcpSocket& one) {
+    return one.state == TCP_ESTABLISHED && one.local.text() == route.tap_out &&
+           one.remote.text() == route.server;
+  };
+  return std::ranges::any_of(tcp_sockets("/proc"), is_open) ||
+         std::ranges::any_of(tcp_sockets("/proc"), is_open);
 }
 
 }  // namespace
@@ -139,17 +152,23 @@ bool TapPoints::kills_server_of(const std::string& tap) const {
   });
 }
 
-void TapPoints::take(const chaos::Victim& /*by*/, const chaos::Hit& hit) {
+void TapPoints::take(const chaos::Victim& by, const chaos::Hit& hit) {
   system_.observer->before_fault();
-  taken_.insert(static_cast<std::int64_t>(hit.sequence));
+  taken_[static_cast<std::int64_t>(hit.sequence)] = taps_.at(by.name)->route();
 }
 
 void TapPoints::release(const chaos::Victim& by, const chaos::Hit& hit) {
-  if (const auto number = static_cast<std::int64_t>(hit.sequence); taken_.erase(number) != 0) {
-    system_.observer->recovered();
-    return taps_.at(by.name)->release(number);  // whatever another fault does meanwhile
-  }
   const auto point = chaos::parse_tap_point(hit.point);
+  if (const auto taken = taken_.extract(static_cast<std::int64_t>(hit.sequence))) {
+    // A client that gave up on its answer is being tested; a request that arrives nowhere is not.
+    if (point && !point->answer && !reaches_server(taken.mapped()))
+      system_.trouble("tap " + by.name +
+                      ": the server closed the connection while a request was "
+                      "held, so it never got the request; hold it for less time, or raise the "
+                      "server's timeout (bitcoind: rpcservertimeout, 30 s by default)");
+    system_.observer->recovered();
+    return taps_.at(by.name)->release(taken.key());  // whatever another fault does meanwhile
+  }
   const bool lost = point && point->answer && kills_server_of(by.name);
   const bool killed = std::ranges::any_of(
       parts_.members(), [](const auto& one) { return is_being_killed(one.second); });

@@ -73,10 +73,10 @@ class TapPoints final : public chaos::Points, public chaos::Senders {
   SystemState& system_;
   PartVictims& parts_;
   std::map<std::string, std::unique_ptr<TapHolder>> taps_;
-  std::unique_ptr<SenderTrace> trace_;  // of the message that was held last
-  std::set<std::int64_t> taken_;        // held messages that a fault acts on
-  std::set<std::string> untraceable_;   // parts without a local process
-  std::set<std::string> started_;       // addresses of taps that no earlier run left
+  std::unique_ptr<SenderTrace> trace_;      // of the message that was held last
+  std::map<std::int64_t, TapRoute> taken_;  // held messages that a fault acts on
+  std::set<std::string> untraceable_;       // parts without a local process
+  std::set<std::string> started_;           // addresses of taps that no earlier run left
   std::map<std::int64_t, Armed> armed_;
   std::int64_t last_number_ = 0;
   std::vector<Released> released_;  // for release_waiting()
