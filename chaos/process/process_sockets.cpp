@@ -22,7 +22,8 @@ std::string port_of(const std::string& address) {
 
 }  // namespace
 
-ProcessSockets::ProcessSockets(const std::vector<pid_t>& others) {
+ProcessSockets::ProcessSockets(const std::vector<pid_t>& others, std::function<void()> meanwhile)
+    : meanwhile_(std::move(meanwhile)) {
   std::vector<pid_t> members{::getpid()};
   members.insert(members.end(), others.begin(), others.end());
   std::set<std::string> networks;
@@ -31,6 +32,7 @@ ProcessSockets::ProcessSockets(const std::vector<pid_t>& others) {
     for (int i = 0; i < kTableReadings; ++i) {
       for (const TcpSocket& one : tcp_sockets(proc_folder(pid)))
         sockets_[one.inode] = {networks.size() - 1, one.local.text(), one.remote.text(), one.state};
+      meanwhile_();
     }
   }
   for (const pid_t pid : proc_pids()) parents_[pid] = proc_stat(pid).value_or(ProcStat{}).parent;
@@ -63,6 +65,7 @@ bool ProcessSockets::descends_from(pid_t pid, pid_t root) const {
 
 const std::set<std::uint64_t>& ProcessSockets::sockets_of(pid_t pid) {
   const auto [known, is_new] = open_.try_emplace(pid);
+  meanwhile_();
   if (is_new) known->second = socket_inodes(proc_folder(pid));
   return known->second;
 }

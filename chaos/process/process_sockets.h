@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -19,7 +20,8 @@ class ProcessSockets {
  public:
   // Besides this process's network namespace, those of `others` are read. They and their
   // descendants are the first to be searched for a socket.
-  explicit ProcessSockets(const std::vector<pid_t>& others);
+  // Reading takes long on a busy machine; `meanwhile` is called between its steps.
+  ProcessSockets(const std::vector<pid_t>& others, std::function<void()> meanwhile);
 
   [[nodiscard]] std::vector<pid_t> processes() const;
   // The process, its parent, and so on.
@@ -47,6 +49,7 @@ class ProcessSockets {
   std::optional<std::uint64_t> other_end(const Socket& socket) const;
   std::set<pid_t> peers_of(pid_t pid, bool accepted);
 
+  std::function<void()> meanwhile_;
   std::map<pid_t, pid_t> parents_;
   std::vector<pid_t> search_order_;
   std::map<std::uint64_t, Socket> sockets_;  // by inode

@@ -28,8 +28,11 @@ std::string plain_file_name(const std::string& path) {
 
 }  // namespace
 
-SenderTrace::SenderTrace(TapRoute route, std::vector<RunningPart> parts)
-    : route_(std::move(route)), parts_(std::move(parts)), machine_(pids_of(parts_)) {
+SenderTrace::SenderTrace(TapRoute route, std::vector<RunningPart> parts,
+                         std::function<void()> meanwhile)
+    : route_(std::move(route)),
+      parts_(std::move(parts)),
+      machine_(pids_of(parts_), std::move(meanwhile)) {
   for (RunningPart& one : parts_) one.is_node = one.is_node || program(one.pid).name == "bitcoind";
   follow(machine_.owner(route_.client, route_.tap_in));
   // One proxy may carry both the run's payment requests and the service's calls.

@@ -29,7 +29,8 @@ struct RunningPart {
 class SenderTrace {
  public:
   // To be made, and asked, while the message is held.
-  SenderTrace(TapRoute route, std::vector<RunningPart> parts);
+  SenderTrace(
+      TapRoute route, std::vector<RunningPart> parts, std::function<void()> meanwhile = [] {});
 
   // Empty: the sender is no part, or is not known.
   [[nodiscard]] const std::string& part() const { return part_; }

@@ -69,6 +69,8 @@ Status TapPoints::start(const std::string& program, const chaos::Say& say) {
 }
 
 void TapPoints::renew() {
+  if (system_.loop.now() < next_renewal_) return;  // a tap that is not scheduled reads nothing
+  next_renewal_ = system_.loop.now() + milliseconds(50);
   for (const auto& [name, tap] : taps_) tap->renew();
 }
 
@@ -129,7 +131,8 @@ void TapPoints::trace_sender(TapMessage& message) {
     else
       untraceable_.insert(name);
   }
-  trace_ = std::make_unique<SenderTrace>(taps_.at(message.tap)->route(), std::move(running));
+  trace_ = std::make_unique<SenderTrace>(taps_.at(message.tap)->route(), std::move(running),
+                                         [this] { renew(); });
   message.sender = trace_->part();
   renew();
 }

@@ -73,6 +73,7 @@ class TapPoints final : public chaos::Points, public chaos::Senders {
   SystemState& system_;
   PartVictims& parts_;
   std::map<std::string, std::unique_ptr<TapHolder>> taps_;
+  Instant next_renewal_{};
   std::unique_ptr<SenderTrace> trace_;      // of the message that was held last
   std::map<std::int64_t, TapRoute> taken_;  // held messages that a fault acts on
   std::set<std::string> untraceable_;       // parts without a local process
