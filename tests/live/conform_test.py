@@ -84,7 +84,7 @@ class Conform(unittest.TestCase):
                                  (["nowhere", "--files", "x"], 64, "ADDRESS:PORT"),
                                  (["--scheme", "single"], 64, "two of three sign"),
                                  (["--rule", "greting"], 64, "the rules are greeting, "),
-                                 (["--command", "echo no disk"], 2, "last words: no disk")):
+                                 (["--command", "echo no disk"], 2, "its log: no disk")):
             done, _ = conform(*words)
             self.assertEqual(done.returncode, code, (words, done.stderr))
             self.assertIn(why, done.stderr)
