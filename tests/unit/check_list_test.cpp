@@ -63,42 +63,43 @@ TEST_CASE("a new list of checkers gets counts, coverage and a headline from the 
 TEST_CASE("no list of checkers passes a run that the judge's own checks doubt") {
   Run run;
   CheckerList list = bare_list(run);
-  std::string code;
+  const auto is_doubted_for = [&](const std::string& code) {
+    const Verdict verdict = judged_by(std::move(list), run);
+    REQUIRE(verdict.verdict == VerdictKind::Inconclusive);
+    CHECK(verdict.findings.inconclusive.front().code == code);
+  };
   SECTION("a fault without proof, though the list claims to report those itself") {
     list.format.own_fault_doubts = true;
     list.prove = [](const FaultRecord&) { return Finding("no-proof"); };
-    code = "fault-not-proven";
+    is_doubted_for("fault-not-proven");
   }
   SECTION("a floor that is not met") {
     list.records->experiment.floor.settled = 8;
-    code = "floor-settled";
+    is_doubted_for("floor-settled");
   }
   SECTION("another schedule") {
     run.facts.schedule_hash = "00";
-    code = "schedule-differs";
+    is_doubted_for("schedule-differs");
   }
   SECTION("an interruption") {
     run.facts.interrupted = true;
-    code = "interrupted";
+    is_doubted_for("interrupted");
   }
   SECTION("a damaged record that no checker needs") {
     list.checkers.push_back({[records = list.records](const std::string& run_dir) {
       read_records(run_dir, "absent.ndjson", "any", *records, [](Fields&) {});
     }});
-    code = "file-missing";
+    is_doubted_for("file-missing");
   }
   SECTION("a required invariant that no checker gives") {
     list.required = {"nonces-unique"};
-    code = "required-unknown";
+    is_doubted_for("required-unknown");
   }
   SECTION("a pass over nothing") {
     list.checkers.push_back(
         {.check = [](Assessment& out) { out.verdict.invariants.front().checked = 0; }});
-    code = "nothing-checked";
+    is_doubted_for("nothing-checked");
   }
-  const Verdict verdict = judged_by(std::move(list), run);
-  REQUIRE(verdict.verdict == VerdictKind::Inconclusive);
-  CHECK(verdict.findings.inconclusive.front().code == code);
 }
 
 }  // namespace roulette::check::test
