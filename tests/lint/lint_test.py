@@ -188,7 +188,7 @@ INNOCENT = {
     "chaos/innocent/parts/list.cmake": cmake(
         "# file(GLOB x) and -Wno-x only in words",
         "add_library(innocent_part STATIC parts/part.cpp)",
-        "add_library(innocent_plan STATIC ../plan/innocent.cpp)",
+        "add_library(innocent_plan STATIC ../experiment/innocent.cpp)",
         "target_link_libraries(innocent_plan PUBLIC roulette_kill_point_table)",
         "add_library(innocent_core STATIC ../../signer/core/innocent.cpp)",
         "target_link_libraries(innocent_core PUBLIC roulette_base)"),
