@@ -1,4 +1,4 @@
-// SIGSTOP: the victim stands still until it is resumed.
+// SIGSTOP: the victim is paused until it is resumed.
 #include <csignal>
 
 #include "chaos/fault/fault_kind.h"
