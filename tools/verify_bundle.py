@@ -3046,7 +3046,13 @@ class System(Run):
         paused = fault["signal"] == "SIGSTOP"
         if paused and not (proof.get("stopped") is True and proof.get("continued") is True):
             return "its victim did not stand still and go on"
-        if not paused and (gone is None or gone < sent):
+        if fault["signal"] == "delay":
+            given = fault.get("parameters")
+            asked = given.get("delay_ms") if isinstance(given, dict) else None
+            held_us = (fault.get("ready_us") or 0) - sent
+            if type(asked) is not int or asked < 1 or held_us < asked * 1000:
+                return "its message was not held for as long as it says"
+        elif not paused and (gone is None or gone < sent):
             return "its victim was not seen to be gone"
         loses = fault["signal"].startswith("lose-")  # a message of a tap: nobody is away
         moments = [("sent", sent), ("reaped", gone), ("restarted", fault.get("restarted_us")),

@@ -26,3 +26,11 @@ hidden_bug_test(Open.test_point_never_occurs
 hidden_bug_test(JobQueue.test_late_retry "a BullMQ job that runs again after its lock pays twice")
 hidden_bug_test(JobQueue.test_stored_transaction
   "a BullMQ job that stores its transaction first passes")
+tool_test(NAME "a service that pays again after a delayed answer fails" TIMEOUT 150 WAITS
+  COMMAND delay_test.py Delay.test_pays_twice)
+tool_test(NAME "a service that sends the same transaction again after a delay passes" TIMEOUT 150
+  WAITS COMMAND delay_test.py Delay.test_passes)
+tool_test(NAME "a delay without a time, a tap or a message is refused" TIMEOUT 60
+  COMMAND delay_test.py Delay.test_refusals)
+tool_test(NAME "a delayed request whose server has hung up is no pass" TIMEOUT 150 WAITS
+  COMMAND delay_test.py ClosingNode.test_request_never_arrives)

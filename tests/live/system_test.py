@@ -47,8 +47,8 @@ class Payout(unittest.TestCase):
         with open(self.folder / "node.log", "w") as log:
             self.node_process = subprocess.Popen(
                 [*program("bitcoind"), "-regtest", f"-datadir={self.folder / 'node'}", "-listen=0",
-                 f"-rpcport={self.rpc_port}", "-fallbackfee=0.0001", "-printtoconsole=1"],
-                stdout=log, stderr=log)
+                 f"-rpcport={self.rpc_port}", "-fallbackfee=0.0001", "-printtoconsole=1",
+                 *getattr(self, "node_flags", [])], stdout=log, stderr=log)
         self.addCleanup(self.end_node)
         self.node = NodeRpc(f"http://127.0.0.1:{self.rpc_port}",
                             self.folder / "node/regtest/.cookie")
