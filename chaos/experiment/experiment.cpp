@@ -8,9 +8,11 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/experiment/cluster_shape.h"
+#include "chaos/experiment/read_key.h"
 #include "chaos/experiment/run_rules.h"
 #include "chaos/experiment/schema.h"
 #include "chaos/experiment/fault_rules.h"
+#include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/system_sense.h"
 #include "chaos/experiment/variables.h"
 #include "chaos/experiment/yaml_tree.h"
@@ -45,11 +47,6 @@ struct Source {
   }
 };
 
-template <class T>
-void read(const json& object, const char* key, T& out) {
-  if (const auto found = object.find(key); found != object.end()) out = found->get<T>();
-}
-
 Role role_of(const std::string& name) {
   for (const Role role :
        {Role::Signer, Role::Coordinator, Role::Ledger, Role::Etcd, Role::Bitcoind}) {
@@ -61,14 +58,14 @@ Role role_of(const std::string& name) {
 Target read_target(const json& object) {
   Target target;
   if (object == "sender") target.part = kSender;
-  read(object, "part", target.part);
-  read(object, "tap", target.tap);
+  read_key(object, "part", target.part);
+  read_key(object, "tap", target.tap);
   if (!object.contains("role")) return target;
   target.role = role_of(object.at("role").get<std::string>());
-  read(object, "value", target.value);
-  read(object, "index", target.index);
+  read_key(object, "value", target.value);
+  read_key(object, "index", target.index);
   std::string mode = "one";
-  read(object, "mode", mode);
+  read_key(object, "mode", mode);
   if (mode == "all") target.mode = TargetMode::All;
   if (mode == "fixed") target.mode = TargetMode::Fixed;
   if (mode == "fixed-percent") target.mode = TargetMode::FixedPercent;
@@ -79,8 +76,8 @@ Target read_target(const json& object) {
 Trigger read_trigger(const json& object) {
   if (object.contains("point")) {
     PointTrigger trigger;
-    read(object, "point", trigger.point);
-    read(object, "occurrence", trigger.occurrence);
+    read_key(object, "point", trigger.point);
+    read_key(object, "occurrence", trigger.occurrence);
     if (object.contains("process")) {
       const std::string name = object.at("process").get<std::string>();
       const auto dash = name.rfind('-');
@@ -93,15 +90,15 @@ Trigger read_trigger(const json& object) {
   if (object.contains("at_ms")) return AtTrigger{object.at("at_ms").get<std::uint32_t>()};
   if (object.contains("every_ms")) {
     EveryTrigger trigger;
-    read(object, "every_ms", trigger.every_ms);
-    read(object, "jitter_ms", trigger.jitter_ms);
+    read_key(object, "every_ms", trigger.every_ms);
+    read_key(object, "jitter_ms", trigger.jitter_ms);
     return trigger;
   }
   RouletteTrigger trigger;
   const json& roulette = object.at("roulette");
-  read(roulette, "points", trigger.points);
-  read(roulette, "every_ms", trigger.every_ms);
-  read(roulette, "jitter_ms", trigger.jitter_ms);
+  read_key(roulette, "points", trigger.points);
+  read_key(roulette, "every_ms", trigger.every_ms);
+  read_key(roulette, "jitter_ms", trigger.jitter_ms);
   return trigger;
 }
 
@@ -123,45 +120,45 @@ FaultRule read_fault(const json& object) {
     const json& recover = object.at("recover");
     const auto how = std::ranges::find(kRecoverNames, recover.at("how").get<std::string>());
     rule.recover.how = static_cast<RecoverHow>(how - kRecoverNames.begin());
-    read(recover, "after_ms", rule.recover.after_ms);
+    read_key(recover, "after_ms", rule.recover.after_ms);
     rule.gives_delay = recover.contains("after_ms");
   }
-  read(object, "over_budget", rule.over_budget);
-  read(object, "other_instance", rule.other_instance);
+  read_key(object, "over_budget", rule.over_budget);
+  read_key(object, "other_instance", rule.other_instance);
   return rule;
 }
 
 void read_cluster(const json& object, ClusterPlan& plan) {
-  read(object, "scheme", plan.scheme);
-  read(object, "keys", plan.keys);
-  read(object, "vault", plan.vault);
-  read(object, "client_signatures", plan.client_signatures);
+  read_key(object, "scheme", plan.scheme);
+  read_key(object, "keys", plan.keys);
+  read_key(object, "vault", plan.vault);
+  read_key(object, "client_signatures", plan.client_signatures);
   std::optional<std::uint16_t> signers, threshold;
   if (object.contains("signers")) signers = object.at("signers").get<std::uint16_t>();
   if (object.contains("threshold")) threshold = object.at("threshold").get<std::uint16_t>();
   set_shape(plan, signers, threshold);
-  read(object, "log", plan.log);
+  read_key(object, "log", plan.log);
   set_log(plan);
-  read(object, "coordinators", plan.coordinators);
-  read(object, "ledgers", plan.ledgers);
-  read(object, "etcd", plan.etcd);
-  read(object, "chain", plan.chain);
-  read(object, "nodes", plan.nodes);
-  read(object, "block_interval_ms", plan.block_interval_ms);
-  read(object, "snapshot_interval", plan.snapshot_interval);
-  read(object, "token_patience_ms", plan.token_patience_ms);
+  read_key(object, "coordinators", plan.coordinators);
+  read_key(object, "ledgers", plan.ledgers);
+  read_key(object, "etcd", plan.etcd);
+  read_key(object, "chain", plan.chain);
+  read_key(object, "nodes", plan.nodes);
+  read_key(object, "block_interval_ms", plan.block_interval_ms);
+  read_key(object, "snapshot_interval", plan.snapshot_interval);
+  read_key(object, "token_patience_ms", plan.token_patience_ms);
 }
 
 void read_workload(const json& object, WorkloadPlan& plan) {
-  read(object, "clients", plan.clients);
-  read(object, "rate_per_s", plan.rate_per_s);
-  read(object, "duration_s", plan.duration_s);
-  read(object, "undisturbed_s", plan.undisturbed_s);
-  read(object, "duplicate_share", plan.duplicate_share);
-  read(object, "conflict_share", plan.conflict_share);
-  read(object, "min_amount_sat", plan.min_amount_sat);
-  read(object, "max_amount_sat", plan.max_amount_sat);
-  read(object, "think_ms", plan.think_ms);
+  read_key(object, "clients", plan.clients);
+  read_key(object, "rate_per_s", plan.rate_per_s);
+  read_key(object, "duration_s", plan.duration_s);
+  read_key(object, "undisturbed_s", plan.undisturbed_s);
+  read_key(object, "duplicate_share", plan.duplicate_share);
+  read_key(object, "conflict_share", plan.conflict_share);
+  read_key(object, "min_amount_sat", plan.min_amount_sat);
+  read_key(object, "max_amount_sat", plan.max_amount_sat);
+  read_key(object, "think_ms", plan.think_ms);
   if (const auto found = object.find("idempotency"); found != object.end())
     plan.idempotency = found->get<std::string>() != "off";
 }
@@ -183,9 +180,10 @@ void resolve_sender(const SystemPlan& system, Target& target) {
 }
 
 void read_extension(const json& object, Experiment& out) {
-  read(object, "seed", out.seed);
-  if (const auto system = object.find("system"); system != object.end()) {
-    out.system = read_system(*system);
+  read_key(object, "seed", out.seed);
+  std::shared_ptr<SystemPlan> system;
+  if (object.contains("system")) {
+    out.system = system = std::make_shared<SystemPlan>(read_system(object.at("system")));
     out.cluster.client_signatures = false;
     out.workload.duplicate_share = out.workload.conflict_share = 0;
   } else {
@@ -201,17 +199,17 @@ void read_extension(const json& object, Experiment& out) {
   out.blast_radius[Role::Etcd] = c.etcd == 0 ? 0 : (c.etcd - 1u) / 2;
   out.blast_radius[Role::Bitcoind] = 1;
   if (const auto found = object.find("blast_radius"); found != object.end()) {
-    read(*found, "signers", out.blast_radius[Role::Signer]);
-    read(*found, "coordinators", out.blast_radius[Role::Coordinator]);
-    read(*found, "ledgers", out.blast_radius[Role::Ledger]);
-    read(*found, "etcd", out.blast_radius[Role::Etcd]);
-    read(*found, "bitcoind", out.blast_radius[Role::Bitcoind]);
+    read_key(*found, "signers", out.blast_radius[Role::Signer]);
+    read_key(*found, "coordinators", out.blast_radius[Role::Coordinator]);
+    read_key(*found, "ledgers", out.blast_radius[Role::Ledger]);
+    read_key(*found, "etcd", out.blast_radius[Role::Etcd]);
+    read_key(*found, "bitcoind", out.blast_radius[Role::Bitcoind]);
   }
   if (const auto found = object.find("faults"); found != object.end()) {
     for (const json& fault : *found) {
       FaultRule& rule = out.faults.emplace_back(read_fault(fault));
       if (out.system) {
-        out.system->other_instance |= rule.other_instance;
+        system->other_instance |= rule.other_instance;
         resolve_sender(*out.system, rule.target);
       }
       rule.recover.after_ms = recovery_delay_ms(out, rule, rule.target.part);
@@ -227,16 +225,16 @@ void read_extension(const json& object, Experiment& out) {
     }
   }
   if (const auto found = object.find("floor"); found != object.end()) {
-    read(*found, "settled", out.floor.settled);
-    read(*found, "kills", out.floor.kills);
-    read(*found, "points", out.floor.points);
+    read_key(*found, "settled", out.floor.settled);
+    read_key(*found, "kills", out.floor.kills);
+    read_key(*found, "points", out.floor.points);
     std::uint32_t unmined = 0;
-    read(*found, "unmined_payments", unmined);
+    read_key(*found, "unmined_payments", unmined);
     out.requires_unmined_payment = unmined > 0;
   }
-  read(object, "require", out.require);
+  read_key(object, "require", out.require);
   std::string expect = expectation_name(Expectation::Progress);
-  read(object, "expect", expect);
+  read_key(object, "expect", expect);
   for (const auto known : {Expectation::Refusal, Expectation::Duplicate})
     if (expect == expectation_name(known)) out.expect = known;
 }
@@ -484,12 +482,16 @@ Result<Experiment> parse_experiment(const std::string& written, const std::strin
   }
   if (const auto defect = run_rules_defect(document.at(json::json_pointer(kExtension))))
     return source.error(kExtension + defect->pointer, defect->what);
+  if (const json::json_pointer at(kExtension + std::string("/system")); document.contains(at)) {
+    if (const auto defect = workload_keys_defect(document.at(at)))
+      return source.error(at.to_string() + defect->pointer, defect->what);
+  }
   Experiment out;
   out.path = name;
   out.text = text;
   out.title = document.at("title").get<std::string>();
   out.description = document.at("description").get<std::string>();
-  read(document, "tags", out.tags);
+  read_key(document, "tags", out.tags);
   read_steady_state(document, out);
   read_extension(document.at(json::json_pointer(kExtension)), out);
   for (std::size_t i = 0; i < out.faults.size(); ++i) {

@@ -8,19 +8,22 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
 #include <variant>
 #include <vector>
 
-#include "chaos/experiment/system_plan.h"
+#include "chaos/experiment/plan_defect.h"
 #include "chaos/fault/fault.h"
 #include "chaos/target/recovery.h"
 #include "common/base/ids.h"
 #include "common/base/result.h"
 
 namespace roulette::chaos {
+
+struct SystemPlan;
 
 // Blocks on a payment, its own among them, until it is settled: what Genesis of our clusters says.
 inline constexpr std::uint32_t kSettleDepth = 3;
@@ -64,10 +67,17 @@ struct WorkloadPlan {
 };
 
 enum class TargetMode : std::uint8_t { One, All, Fixed, FixedPercent, RandomMaxPercent };
-// Stands for `target: sender` in a rule, a schedule and a record's `role`. No part has this name.
+// Targets that are found when the fault is injected, as a rule, a schedule and a record's `role`
+// name them. No part has these names.
 inline constexpr char kSender[] = "(sender)";
+inline constexpr char kReceiver[] = "(receiver)";
+inline constexpr char kLeader[] = "(leader)";
+[[nodiscard]] inline bool is_found_late(const std::string& target) {
+  return target == kSender || target == kReceiver || target == kLeader;
+}
 struct Target {
   std::string part, tap;  // of somebody's own system, whose file names no role; else empty
+  std::vector<std::string> parts;  // instead of `part`: several at once
   Role role = Role::Signer;
   TargetMode mode = TargetMode::One;
   std::uint32_t value = 1;           // count (fixed) or percent
@@ -102,6 +112,9 @@ struct FaultRule {
   bool other_instance = false;  // the victim may be another instance of the sender's program
   bool over_budget = false;  // goes over the blast radius on purpose; the file then expects refusal
   int line = 0;              // of the rule in the file
+  // The invariant that this fault exists to exercise, if any. Such a fault waits until every part
+  // is up, and no other fault is injected until it is over.
+  std::string probe;
 };
 
 struct StopRule {
@@ -128,7 +141,7 @@ struct Experiment {
   std::string description;
   std::vector<std::string> tags;
   std::uint64_t seed = 1;
-  std::optional<SystemPlan> system;  // somebody's own, in place of a cluster
+  std::shared_ptr<const SystemPlan> system;  // the user's own, in place of a cluster
   ClusterPlan cluster;
   WorkloadPlan workload;
   std::map<Role, std::uint32_t> blast_radius;

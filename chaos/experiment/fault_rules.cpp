@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "chaos/experiment/system_plan.h"
 #include "chaos/fault/fault_kind.h"
 
 namespace roulette::chaos {

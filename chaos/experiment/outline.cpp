@@ -3,6 +3,8 @@
 
 #include <filesystem>
 
+#include "chaos/experiment/system_plan.h"
+
 namespace roulette::chaos {
 namespace {
 

@@ -8,6 +8,7 @@
 
 #include "chaos/experiment/experiment.h"
 #include "chaos/experiment/request_template.h"
+#include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/web_address.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/text/words.h"
@@ -175,7 +176,7 @@ std::optional<PlanDefect> part_defect(const PartPlan& part, const std::string& a
 }
 
 SystemPlan with_part_signals(const Experiment& experiment) {
-  SystemPlan out = experiment.system.value_or(SystemPlan{});
+  SystemPlan out = experiment.system ? *experiment.system : SystemPlan{};
   for (PartPlan& part : out.parts) {
     part.signals = {false, false, false};
     for (const FaultRule& rule : experiment.faults) {

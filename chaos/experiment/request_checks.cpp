@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/text/secret_text.h"
 #include "common/base/strings.h"
@@ -109,8 +110,9 @@ Status check_requests(const Experiment& experiment) {
   json document;
   const Result<LineMap> lines = parse_yaml(experiment.text, experiment.path, document);
   if (!lines) return lines.error();
-  Found defect = experiment.system ? payment_sending_defect(experiment.system->payment) : Found{};
-  if (experiment.system && !defect)
+  const bool pays = experiment.system && !experiment.system->signing;
+  Found defect = pays ? payment_sending_defect(experiment.system->payment) : Found{};
+  if (pays && !defect)
     defect =
         other_sending_defect(experiment.system->chain.rpc, json::object(), "/system/chain/rpc");
   const json stop = document.at(json::json_pointer(kOurExtension)).value("stop", json::array());

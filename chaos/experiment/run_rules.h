@@ -13,6 +13,7 @@
 #include <nlohmann/json_fwd.hpp>
 
 #include "chaos/experiment/experiment.h"
+#include "chaos/experiment/request_template.h"
 
 namespace roulette::chaos {
 

@@ -6,6 +6,7 @@
 
 #include "chaos/experiment/cluster_shape.h"
 #include "chaos/experiment/prng.h"
+#include "chaos/experiment/system_plan.h"
 #include "chaos/fault/fault_kind.h"
 #include "common/base/assert.h"
 #include "common/crypto/hash.h"

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "chaos/experiment/fault_rules.h"
+#include "chaos/experiment/system_plan.h"
 #include "chaos/fault/fault_kind.h"
 #include "common/base/strings.h"
 
@@ -25,6 +26,7 @@ std::string listed(const std::vector<Named>& all) {
 Found workload_defect(const Experiment& e) {
   const WorkloadPlan& w = e.workload;
   if (Found defect = load_defect(w)) return defect;
+  if (e.system->signing) return std::nullopt;
   if (w.duplicate_share > 0 && !e.system->payment.request.names_payment())
     return PlanDefect{"/workload/duplicate_share",
                       "the payment's request names no {id}: asked "
@@ -135,6 +137,9 @@ Found fault_defect(const FaultRule& rule, const Experiment& e, const std::string
   if (!has(e.system->taps, point->tap))
     return PlanDefect{at + "/trigger/point",
                       "there is no tap '" + point->tap + "'; there are: " + listed(e.system->taps)};
+  const TapPlan& tap = *std::ranges::find(e.system->taps, point->tap, &TapPlan::name);
+  if (std::string why = tap_point_defect(tap, *point); !why.empty())
+    return PlanDefect{at + "/trigger/point", std::move(why)};
   return std::nullopt;
 }
 

@@ -5,6 +5,8 @@
 #include <cstdlib>
 #include <utility>
 
+#include "chaos/experiment/tap_plan.h"
+
 namespace roulette::check {
 namespace {
 

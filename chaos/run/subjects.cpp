@@ -1,6 +1,7 @@
 // See subjects.h.
 #include "chaos/run/subjects.h"
 
+#include "chaos/experiment/system_plan.h"
 #include "chaos/target/cluster/cluster_subject.h"
 #include "chaos/target/cluster/environment.h"
 #include "chaos/workload/payments/cluster_payments.h"

@@ -14,6 +14,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/experiment/system_plan.h"
 #include "chaos/govern/audit_log.h"
 #include "chaos/govern/chosen_plan.h"
 #include "chaos/govern/governed.h"

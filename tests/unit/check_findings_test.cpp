@@ -57,9 +57,10 @@ Verdict measured_on_cluster(RulesVersion rules) {
 Verdict measured_on_service(RulesVersion rules) {
   auto history = with_an_unanswered_request<SystemHistory>();
   history.rules = rules;
-  history.experiment.system.emplace();
-  history.experiment.system->payment.accepted = {202};
-  history.experiment.system->payment.refused = {409};
+  const auto plan = std::make_shared<chaos::SystemPlan>();
+  plan->payment.accepted = {202};
+  plan->payment.refused = {409};
+  history.experiment.system = plan;
   Verdict verdict;
   measure_payments(history, service_progress(history), verdict);
   return verdict;

@@ -38,7 +38,7 @@ chaos::SystemPlan plan_of(const Result<chaos::Experiment>& experiment) {
   INFO((experiment ? "" : experiment.error().message));
   REQUIRE(experiment.ok());
   REQUIRE(chaos::check_requests(*experiment).ok());
-  return experiment->system.value_or(chaos::SystemPlan{});
+  return *experiment->system;
 }
 
 CurlRequest filled_in(const std::string& request) {

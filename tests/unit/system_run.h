@@ -7,11 +7,13 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/experiment/system_plan.h"
 #include "chaos/judge/system/who_was_paid.h"
 #include "chaos/judge/verdict.h"
 #include "tests/unit/system_chain.h"
@@ -38,6 +40,13 @@ class SystemRun {
             const nlohmann::json& changed) const;
   // Without the journal, whose digests tell of each change.
   [[nodiscard]] check::Verdict judged() const;
+
+  // The plan of `experiment`, for a test to change.
+  chaos::SystemPlan& changed_plan() {
+    const auto plan = std::make_shared<chaos::SystemPlan>(*experiment.system);
+    experiment.system = plan;
+    return *plan;
+  }
 
   chaos::Experiment experiment;
   check::RunFacts facts;

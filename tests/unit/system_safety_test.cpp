@@ -103,7 +103,7 @@ struct Stage {
 
   chaos::UnderTest make() {
     chaos::Experiment experiment;
-    experiment.system = plan;
+    experiment.system = std::make_shared<chaos::SystemPlan>(plan);
     return make_payment_system(loop, experiment, (folder / "run").string()).value();
   }
   bool alive() const { return ::waitpid(pid, nullptr, WNOHANG) == 0; }

@@ -241,7 +241,7 @@ TEST_CASE("a system's run that was not as its file asks is no pass") {
   told([](SystemRun& run) { run.experiment.floor.points = 2; }, "floor: 1 different points");
   told(
       [](SystemRun& run) {
-        run.experiment.system->payment.accepted = {200, 202};
+        run.changed_plan().payment.accepted = {200, 202};
       },
       "does not tell the terms");
   told([](SystemRun& run) { run.write("state/more.ndjson", "{}\n"); }, "is a record of no process");

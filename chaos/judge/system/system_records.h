@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/experiment/system_plan.h"
 #include "chaos/judge/checker.h"
 #include "chaos/judge/payments/payment_history.h"
 #include "chaos/judge/system/who_was_paid.h"

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "chaos/experiment/experiment.h"
+#include "chaos/experiment/system_plan.h"
 #include "chaos/workload/workload.h"
 #include "common/runtime/event_loop.h"
 

@@ -1,0 +1,20 @@
+// Reads an optional key of an object that the schema accepted. Without the key, `out` is unchanged.
+#pragma once
+
+#include <optional>
+
+#include <nlohmann/json.hpp>
+
+namespace roulette::chaos {
+
+template <class T>
+void read_key(const nlohmann::json& object, const char* key, T& out) {
+  if (const auto found = object.find(key); found != object.end()) out = found->get<T>();
+}
+
+template <class T>
+void read_key(const nlohmann::json& object, const char* key, std::optional<T>& out) {
+  if (const auto found = object.find(key); found != object.end()) out = found->get<T>();
+}
+
+}  // namespace roulette::chaos
