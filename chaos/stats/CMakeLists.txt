@@ -1,2 +1,2 @@
-# Statistics of measured values. Pure, and only a header.
+# Statistics of measured values. Pure, and only headers.
 add_library(roulette_chaos_stats INTERFACE)
