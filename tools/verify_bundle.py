@@ -4,17 +4,15 @@
   verify_bundle.py BUNDLE.tar [--trust SHA256:...|PUBLIC-KEY.pem] [--governance SHA256:...]
                    [--min-rules N] [--first]
 
-Every hash, curve, parser and money rule below is this file's own, written from docs/EVIDENCE.md,
-docs/RECORDS.md and docs/INVARIANTS.md, so that it can be wrong only in other places than the tool
-whose word it checks. --first stops at the first finding. --min-rules refuses a verdict that was
-judged under an older version of the rules.
+Every hash, curve, parser and invariant below is implemented in this file, from docs/EVIDENCE.md,
+docs/RECORDS.md and docs/INVARIANTS.md, so it shares no code with the tool that it checks. --first
+stops at the first finding. --min-rules refuses a verdict under an older version of the rules.
 
 Invariant: exit 0 only when every check below was made and found nothing. Each finding is a line
-`NOT AUTHENTIC  <what and where>` and ends with exit 1; what is not checked here is said. Exit 2: no
-file that can be read, rules or views of a later release, or no Python 3.8; 64: usage; 70: this
-program failed, or nobody could be told what it found, which says nothing of the bundle. A failed
-run has an authentic bundle, too: its violations are lines `VIOLATION  ...`, and the verdict stands
-in the last line.
+`NOT AUTHENTIC  <what and where>` and gives exit 1; what is not checked here is listed. Exit 2: the
+file cannot be read, has rules or views of a later release, or Python is older than 3.8; 64: usage;
+70: this program failed or could not print, which says nothing about the bundle. A failed run also
+has an authentic bundle: its violations are lines `VIOLATION  ...`, followed by the verdict.
 """
 import base64
 import bisect
@@ -414,7 +412,7 @@ class Reader:
 
     def take(self, size):
         if self.at + size > len(self.data):
-            raise ValueError("bytes end too early")
+            raise ValueError("the data is truncated")
         self.at += size
         return self.data[self.at - size:self.at]
 
@@ -428,7 +426,7 @@ class Reader:
         size = {253: 2, 254: 4, 255: 8}[first]
         value = self.number(size)
         if value < {2: 253, 4: 2**16, 8: 2**32}[size]:
-            raise ValueError("a length that is not written in the shortest way")
+            raise ValueError("a length is not minimally encoded")
         return value
 
     def counted(self):
@@ -506,7 +504,7 @@ def parse_transaction(text):
     reader = Reader(bytes.fromhex(text))
     transaction = Transaction(reader)
     if reader.at != len(reader.data):
-        raise ValueError("bytes behind the transaction")
+        raise ValueError("extra bytes after the transaction")
     return transaction
 
 
@@ -531,7 +529,7 @@ class Block:
         self.worked = int(self.hash, 16) <= target
         self.transactions = [Transaction(reader) for _ in range(reader.compact())]
         if reader.at != len(data) or not self.transactions:
-            raise ValueError("not a block of transactions and nothing else")
+            raise ValueError("the block is empty or has extra bytes")
 
     def defect(self):
         txids = [tx.hash for tx in self.transactions]
@@ -622,13 +620,13 @@ def no_archive(file):
     """Why there is nothing to verify yet, and what to do; empty where there is."""
     facts = os.fstat(file.fileno())
     if not stat.S_ISREG(facts.st_mode):
-        return "no regular file: write the bundle to one first"
+        return "not a regular file: save the bundle to a file first"
     if facts.st_size == 0:
         return "the file is empty: copy it again"
     begin = file.read(8)
     for magic, name, command in PACKED:
         if begin.startswith(magic):
-            return "packed with %s: unpack it (%s), and verify what comes out" % (name, command)
+            return "packed with %s: unpack it (%s), and verify the result" % (name, command)
     return ""
 
 
@@ -662,24 +660,25 @@ class Archive:
                 break
             name = header[:100].split(b"\0")[0].decode("latin-1")
             if not NAME.match(name) or any(part in (".", "..") for part in name.split("/")):
-                return self.wrong(at, "a name that may not stand here")
+                return self.wrong(at, "invalid file name")
             if name <= last:
                 return self.wrong(at, name + " does not come after " + last)
             if not re.match(rb"[0-7]{11}\0", header[124:136]):
-                return self.wrong(at, name + ": the header's size")
+                return self.wrong(at, name + ": invalid header field: size")
             size = int(header[124:135], 8)
             if header != header_of(name, size):
-                return self.wrong(at, name + ": a header's field")
+                return self.wrong(at, name + ": invalid header field")
             padded = -(-size // BLOCK) * BLOCK
             if at + BLOCK + padded > self.size:
                 return self.wrong(at, name + ": the archive ends within it" + CUT_SHORT)
             self.file.seek(at + BLOCK + size)
             if any(self.file.read(padded - size)):
-                return self.wrong(at + BLOCK + size, name + ": what follows its last byte")
+                return self.wrong(at + BLOCK + size, name + ": its padding is not zero")
             run, slash, inside = name.partition("/")
             self.run = self.run or run
             if not slash or run != self.run:
-                self.report.find("%s: a bundle holds one folder, %s" % (name, self.run))
+                self.report.find("%s: all files of a bundle must be in one folder, "
+                                 "%s" % (name, self.run))
                 return False
             self.files[inside] = (at + BLOCK, size)
             at, last = at + BLOCK + padded, name
@@ -727,7 +726,7 @@ class Archive:
             lines = (rest + part).split(b"\n")
             rest = lines.pop()
             if len(rest) > MOST_LINE:
-                raise Unreadable("%s:%d: a line without an end" % (name, number + 1))
+                raise Unreadable("%s:%d: the line is too long" % (name, number + 1))
             for line in lines:
                 number += 1
                 yield number, line
@@ -755,7 +754,7 @@ MANIFEST, ENVELOPE, PUBLIC_KEY = "manifest.json", "statement.dsse.json", "operat
 VIEWS = {"junit.xml", "operations.csv", "report.json", "report.html", "chaos-toolkit/journal.json",
          "oscal/assessment-plan.json", "oscal/assessment-results.json", "attached/matrix.json",
          "attached/mutants.json", "attached/compare.json"}
-VIEWS_NUMBER = 3  # those are the names of this number and of all before it
+VIEWS_NUMBER = 4  # those are the names of this number and of all before it
 TIME_STAMP = "statement.tsr"  # beside the manifest, as the envelope that it is of
 IDENTITY = "identity.dsse.json"
 TOP_RECORDS = ["environment.json", "events.ndjson", "experiment.yaml", "faults.ndjson",
@@ -780,7 +779,7 @@ SINCE_RULES_2 = {"rules", "wording", "findings", "violation_counts", "coverage",
 
 
 def no_number(word):
-    raise ValueError("%s is no JSON number" % word)
+    raise ValueError("%s is not a valid JSON number" % word)
 
 
 def finite(word):
@@ -808,9 +807,9 @@ def unlike_the_tools(archive, name, says):
     in_order = says is not VERDICT_SAYS  # which is written as a person reads it
     spelling = json.dumps(told, indent=2, sort_keys=in_order, ensure_ascii=False) + "\n"
     if not isinstance(told, dict) or spelling.encode() != written:
-        return name + " is not as the tool wrote it"
+        return name + " is not in the tool's canonical format"
     missing = sorted(says - set(told))
-    return "%s does not say '%s'" % (name, missing[0]) if missing else ""
+    return "%s lacks the key '%s'" % (name, missing[0]) if missing else ""
 
 
 def views_of(manifest):
@@ -854,11 +853,11 @@ def check_manifest(archive, report):
         if name not in listed:
             report.find(name + " is not in the manifest")
         elif listed[name] != file["sha256"]:
-            report.find(name + " is not the file that the manifest lists (SHA-256)")
+            report.find(name + " does not match its SHA-256 in the manifest")
     for name in sorted(set(listed) - set(present)):
-        report.find(name + " is in the manifest and missing")
+        report.find(name + " is in the manifest, but missing from the bundle")
     if len(report.findings) == before:
-        report.find(MANIFEST + " is not written as the tool writes it")
+        report.find(MANIFEST + " is not in the tool's canonical format")
     return None
 
 
@@ -916,13 +915,13 @@ def check_chains(archive, report):
         if name not in made["processes"]:
             report.find("events.ndjson: the events of %s are missing" % name)
         elif name not in old:
-            report.find("events.ndjson: events of %s that no chain has" % name)
+            report.find("events.ndjson: the events of %s have no hash chain" % name)
         elif old[name] != made["processes"][name]:
-            report.find("events.ndjson: the events of %s are not those of its chain" % name)
+            report.find("events.ndjson: the events of %s do not match their hash chain" % name)
     if root != made["merkle_root"]:
-        report.find("events.ndjson: its lines do not give the Merkle root of chains.json")
+        report.find("events.ndjson: its lines do not match the Merkle root of chains.json")
     if len(report.findings) == before:
-        report.find("chains.json is not what the events give")
+        report.find("chains.json does not match the events")
 
 
 def key_of_pem(text):
@@ -971,9 +970,9 @@ def check_statement(archive, report, payload, verdict):
             if told_part != due_part:
                 return report.find("%s: it states %s" % (ENVELOPE, what))
         if payload != pretty(due).encode():
-            report.find(ENVELOPE + ": its statement is not written as the tool writes it")
+            report.find(ENVELOPE + ": its statement is not in the tool's canonical format")
     except (ValueError, KeyError, TypeError):
-        report.find(ENVELOPE + ": its statement cannot be read, or verdict.json")
+        report.find(ENVELOPE + ": its statement or verdict.json cannot be read")
     return None
 
 
@@ -991,7 +990,7 @@ def open_envelope(text):
     except (ValueError, KeyError, TypeError, RecursionError):
         return "not a DSSE envelope"
     if text != spelling:
-        return "not the one spelling of a DSSE envelope"
+        return "not a DSSE envelope in canonical form"
     return payload, signatures
 
 
@@ -1008,12 +1007,13 @@ def check_envelope(archive, report, verdict, trusted):
     check_statement(archive, report, payload, verdict)
     key = key_of_pem(archive.read(PUBLIC_KEY).decode("latin-1"))
     if key is None:
-        return report.find(PUBLIC_KEY + ": no Ed25519 public key as OpenSSL writes it")
+        return report.find(PUBLIC_KEY + ": not an Ed25519 public key in OpenSSL's PEM format")
     if len(signatures) != 1 or signatures[0][0] != fingerprint(key) or \
             not ed25519_verify(key, pre_authentication(payload), signatures[0][1]):
-        return report.find("%s: no signature of it by %s" % (ENVELOPE, PUBLIC_KEY))
+        return report.find("%s: not validly signed by %s" % (ENVELOPE, PUBLIC_KEY))
     if trusted and trusted != fingerprint(key):
-        report.find("%s: signed by %s, trusted is %s" % (ENVELOPE, fingerprint(key), trusted))
+        report.find("%s: signed by %s, but the trusted key is "
+                    "%s" % (ENVELOPE, fingerprint(key), trusted))
     return fingerprint(key)
 
 
@@ -1047,14 +1047,14 @@ Paid = collections.namedtuple("Paid", "txid vout amount height where")
 def integer(record, name):
     value = record[name]
     if type(value) is not int:
-        raise ValueError("%s is no integer" % name)
+        raise ValueError("%s is not an integer" % name)
     return value
 
 
 def text(record, name):
     value = record[name]
     if not isinstance(value, str):
-        raise ValueError("%s is no text" % name)
+        raise ValueError("%s is not a string" % name)
     return value
 
 
@@ -1132,7 +1132,7 @@ class Journal:
                     raise ValueError("sequence %d" % record["sequence"])
                 head = sha256(b"roulette/journal" + head + self.encoded(record))
                 if record["head"] != head.hex():
-                    raise ValueError("head is not what the records up to here lead to")
+                    raise ValueError("head does not match the preceding records")
                 if record["kind"] == "signing_record":
                     record["where"] = where
                     self.records.append(record)
@@ -1260,7 +1260,7 @@ class Replica:
             yield "state/%s.ndjson: an outpoint is reserved twice" % self.name
         if [(one["index"], one["digest"]) for one in self.tables] != \
                 [(self.state["index"], self.state["digest"])]:
-            yield "state/%s.ndjson: its tables are not those of its state" % self.name
+            yield "state/%s.ndjson: its tables do not match its state" % self.name
         longest = {}
         for command in self.commands:
             if command["command"] == "signed" and command["outcome"] == "applied":
@@ -1271,7 +1271,7 @@ class Replica:
         kept = sorted((one.get("share_epoch") or 0, one["length"], one["signer"], one["head"])
                       for one in self.heads)
         if kept != sorted(longest.values()):
-            yield "state/%s.ndjson: it keeps other journal heads than its entries lead to" % \
+            yield "state/%s.ndjson: its journal heads do not match its entries" % \
                 self.name
 
     def borrow(self, donor):
@@ -1350,7 +1350,7 @@ class Run:
         self.reference = next((r for r in self.replicas if r.closed and r.whole and not r.base),
                               next((r for r in self.replicas if r.closed and r.whole), None))
         if self.reference is None:
-            self.defects["replicas"].append("no replica that is whole applied EndOfRun")
+            self.defects["replicas"].append("no intact replica applied EndOfRun")
 
     def load(self, *sources):
         for source, load in sources:
@@ -1400,10 +1400,10 @@ class Run:
             try:
                 kind = record["type"]
                 if ended:
-                    raise ValueError("a line behind the end of the record")
+                    raise ValueError("a line after the end record")
                 if kind == "client":
                     if self.keys or self.client:
-                        raise ValueError("a client behind the first line of the record")
+                        raise ValueError("a client line that is not the first record")
                     self.client = (text(record, "name"), text(record, "cluster_id"),
                                    bytes.fromhex(text(record, "public_key")))
                 elif kind == "key":
@@ -1435,7 +1435,8 @@ class Run:
             raise Unreadable("history.ndjson: %s client's key, and the experiment's clients %s" % (
                 "a" if self.client else "no", "sign" if self.clients_sign else "need not sign"))
         if ended != (len(self.keys), len(self.operations)):
-            raise Unreadable("history.ndjson: its end does not count what stands in it")
+            raise Unreadable("history.ndjson: the counts in its end record do not match its "
+                             "contents")
         for operation in self.operations.values():
             if operation.ended is None:
                 raise Unreadable("%s: op %d has no outcome" % (operation.where, operation.number))
@@ -1458,11 +1459,11 @@ class Run:
                 if integer(event, "seq") != numbers.get(life, 0) + 1:
                     defect = "seq %d of %s: an event was lost or moved" % (event["seq"], life[0])
                 elif integer(event, "t_us") < last:
-                    defect = "it is not in the order of time"
+                    defect = "it is not in chronological order"
                 elif kind not in EVENTS:
                     defect = "unknown event %s" % kind
                 elif kind in TOOLS_OWN and not life[0].startswith("tool-"):
-                    defect = "%s is not for %s to say" % (kind, life[0])
+                    defect = "%s may not be logged by %s" % (kind, life[0])
                 numbers[life], last = event["seq"], event["t_us"]
                 if kind == "started":
                     started.add(life)
@@ -1499,8 +1500,8 @@ class Run:
             journal = self.journals["signer-%d" % i] = Journal("signer-%d" % i)
             journal.read(self.archive, "state/signer-%d.ndjson" % i)
             if not journal.threshold_key or key not in (None, journal.threshold_key):
-                raise Unreadable("state/signer-%d.ndjson: it names no threshold key, or another "
-                                 "than the journals before it" % i)
+                raise Unreadable("state/signer-%d.ndjson: its threshold key is missing or differs "
+                                 "from that of the other journals" % i)
             key = journal.threshold_key
             for fault in self.faults:
                 if fault["recover"] in ("wiped", "rolled-back", "renewed") and \
@@ -1746,7 +1747,7 @@ class PartialTransactions:
             if tx.txid in paying or tx.txid in self.in_ledger:
                 self.equal(tx.txid, tx.raw.hex(), tx.where, "the chain")
             if tx.txid in self.in_ledger and tx.txid not in sent:
-                check.violate(tx.where, "no coordinator told that it sent " + tx.txid)
+                check.violate(tx.where, "no coordinator logged that it sent " + tx.txid)
         return check
 
     def equal(self, txid, hex_, where, who):
@@ -1756,7 +1757,7 @@ class PartialTransactions:
             self.check.violate(where, "%s: transaction %s, of which the ledger holds no bytes" %
                                (who, txid))
         if known[0] != hex_:
-            self.check.violate(where, "%s: other bytes of %s than %s" % (who, txid, known[1]))
+            self.check.violate(where, "%s: the bytes of %s differ from %s" % (who, txid, known[1]))
 
     def reservations(self, replica):
         spent = {}
@@ -1795,8 +1796,8 @@ class PartialTransactions:
         if isinstance(tx, str):
             return check.violate(row["where"], "the signed bytes " + tx)
         if tx.stripped.hex() != row["unsigned_tx"] or tx.txid != row["txid"]:
-            check.violate(row["where"], "withdrawal %s is signed for other bytes than its "
-                          "template" % row["withdrawal_id"])
+            check.violate(row["where"], "withdrawal %s has a signed transaction that differs from "
+                          "its template" % row["withdrawal_id"])
         self.in_ledger.add(row["txid"])
         self.equal(row["txid"], row["signed_tx"], row["where"], replica.name)
 
@@ -1806,7 +1807,7 @@ class PartialTransactions:
         for record in run.transactions:
             row = rows.get(record["withdrawal_id"])
             if row is None or record["withdrawal_id"] in seen:
-                self.check.violate(record["where"], "withdrawal %s is in no replica, or here "
+                self.check.violate(record["where"], "withdrawal %s is in no replica, or is listed "
                                    "twice" % record["withdrawal_id"])
                 continue
             seen.add(record["withdrawal_id"])
@@ -1823,8 +1824,8 @@ class PartialTransactions:
             self.prevouts(record)
         for row in rows.values():
             if row["signed_tx"] and row["withdrawal_id"] not in seen:
-                self.check.violate(row["where"], "withdrawal %s is signed, but "
-                                   "transactions.ndjson has it not" % row["withdrawal_id"])
+                self.check.violate(row["where"], "withdrawal %s is signed, but is missing from "
+                                   "transactions.ndjson" % row["withdrawal_id"])
 
     def prevouts(self, record):
         tx, told = self.run.parse(record["hex"]), record["prevouts"]
@@ -1836,8 +1837,8 @@ class PartialTransactions:
             if real:
                 same = real == (told[i]["amount_sat"], bytes.fromhex(told[i]["script"]))
         if not same:
-            self.check.violate(record["where"], "withdrawal %s has other prevouts than its "
-                               "transaction spends" % record["withdrawal_id"])
+            self.check.violate(record["where"], "withdrawal %s lists prevouts that its transaction "
+                               "does not spend" % record["withdrawal_id"])
 
 
 def canonical(*parts):
@@ -1866,8 +1867,8 @@ class Policy:
                     genesis.get("wallet_script"))
             if told[:2] != (form, run.wallet_key.hex()) or \
                     told[2] not in (None, run.wallet.hex()):
-                check.violate("state/%s.ndjson" % replica.name, "its genesis names another key or "
-                              "form than the signers' journals")
+                check.violate("state/%s.ndjson" % replica.name, "the key or signature form of its "
+                              "genesis differs from the signers' journals")
             self.most_fee = genesis.get("withdrawal_fee_sat", self.most_fee)
             for row in replica.rows:
                 if row["unsigned_tx"]:
@@ -1925,8 +1926,8 @@ class Policy:
         if None in prevouts:
             return check.violate(where, name + ", which spends what no transaction created")
         if told != [(one[0], out) for one, out in zip(tx.inputs, prevouts)]:
-            check.violate(where, name + " believing in other inputs, amounts or scripts than those "
-                          "that it spends")
+            check.violate(where, name + " with recorded inputs, amounts or scripts that differ "
+                          "from those it spends")
         if len(record["nonces"]) != (0 if self.run.scheme in ONE_SIGNER else len(told)):
             check.violate(where, name + " with %d nonces" % len(record["nonces"]))
         return self.money(record, name, tx, row, prevouts)
@@ -1947,7 +1948,8 @@ class Policy:
                                "client '%s'" % client)
         tagged = canonical(b"roulette/withdrawal-id", key.key.encode())
         if record["withdrawal_id"] != sha256(tagged).hex()[:32]:
-            self.check.violate(record["where"], name + " for a withdrawal that is not its key's")
+            self.check.violate(record["where"], name + " for a withdrawal that does not belong to "
+                               "its key")
 
     def money(self, record, name, tx, row, prevouts):
         """One output to the client, the rest back to the wallet, a fee within bounds."""
@@ -1980,8 +1982,9 @@ class Policy:
                 had[session] = min(event["t_us"], had.get(session, event["t_us"]))
         for event in self.run.events["session_opened"]:
             if event["t_us"] > had.get((event["boot"], event["withdrawal_id"]), event["t_us"]):
-                self.check.violate(event["where"], "%s opened a session for withdrawal %s, whose "
-                                   "bytes it had" % (event["process"], event["withdrawal_id"]))
+                self.check.violate(event["where"], "%s opened a session for withdrawal %s, which "
+                                   "it knew to be "
+                                   "signed" % (event["process"], event["withdrawal_id"]))
 
     def output(self, outpoint):
         """From the chain; from another template only where that one never came into the chain."""
@@ -2032,7 +2035,7 @@ class Policy:
         hashes = self.sighashes(tx)
         if hashes is None:
             return self.check.violate(where, txid + " spends a coin that is not the wallet's, or "
-                                      "that nobody created")
+                                      "that does not exist")
         if len(hashes) != len(signatures):
             return self.check.violate(where, "%s has %d inputs, but %d signatures" %
                                       (txid, len(hashes), len(signatures)))
@@ -2122,7 +2125,7 @@ class Idempotency:
             digest = sha256(payload + key.amount.to_bytes(8, "big")).hex()
             if (row["account"], row["amount_sat"], row["script"], row["payload_digest"]) != \
                     (key.account, key.amount, key.script.hex(), digest):
-                self.check.violate(row["where"], "key %s stands with another payload than the "
+                self.check.violate(row["where"], "key %s has a payload that differs from the "
                                    "client's (%s)" % (name, key.where))
 
     def commands(self, replica):
@@ -2161,8 +2164,8 @@ class Idempotency:
                     break
                 at += 1
             else:
-                self.check.violate(op.answer_where, "op %d was answered with %d, but %s told no "
-                                   "such answer" % (op.number, op.status, op.coordinator))
+                self.check.violate(op.answer_where, "op %d was answered with %d, but %s logged no "
+                                   "such response" % (op.number, op.status, op.coordinator))
 
 
 class Conflicts:
@@ -2196,7 +2199,7 @@ class Conflicts:
             for event in run.events[kind]:
                 self.bind("withdrawal", event["withdrawal_id"], event["txid"], event["where"])
                 if planned.get(event["withdrawal_id"]) != event["txid"]:
-                    check.violate(event["where"], "%s tells %s of withdrawal %s with transaction "
+                    check.violate(event["where"], "%s logged %s for withdrawal %s with transaction "
                                   "%s, which the ledger did not plan" %
                                   (event["process"], kind, event["withdrawal_id"], event["txid"]))
                 if kind == "broadcast":
@@ -2259,7 +2262,8 @@ class ShareRecords:
             released.add((signer, "".join(share["nonces"] + share["shares"])))
             length = run.journals[signer].length if signer in run.journals else 0
             if record is not None and share["journal_length"] < record["sequence"]:
-                check.violate(share["where"], "the share of %s left before its record (%s)" %
+                check.violate(share["where"], "the share of %s was sent before its record was "
+                              "durable (%s)" %
                               (signer, record["where"]))
             if share["journal_length"] > length:
                 check.violate(share["where"], "%s had %d records here, its journal ends at %d" %
@@ -2300,13 +2304,14 @@ class ShareRecords:
                 taken = next((taken for taken in journal.taken if holds(taken[0], told)),
                              None) if journal else None
                 if taken is None:
-                    self.check.violate(command["where"], "%s told a journal of %d records with a "
-                                       "head that is not there" % (told["signer"], told["length"]))
+                    self.check.violate(command["where"], "%s reported a journal of %d records with "
+                                       "a head that its journal "
+                                       "lacks" % (told["signer"], told["length"]))
                 elif not taken[2]:
                     lost[told["signer"], taken[1]] = True
                 elif not journal.founded:
                     self.check.violate("state/%s.ndjson" % told["signer"], "its journal was lost, "
-                                       "and this one was not founded on those of others")
+                                       "and this one was not rebuilt from those of other signers")
         for signer, back in lost:
             self.check.checked += 1
             if not any(event["signer"] == signer and event["t_us"] >= back
@@ -2338,17 +2343,19 @@ class ShareRecords:
             made.add((event["txid"], tuple(event["signatures"])))
             if session not in opened or \
                     opened[session]["withdrawal_id"] != event["withdrawal_id"]:
-                check.violate(event["where"], "a session was aggregated that was not opened so")
+                check.violate(event["where"], "a session was aggregated that was not opened with "
+                              "these parameters")
             known = sum(bool(self.records.get((signer, event["session_digest"])))
                         for signer in run.journals)
             if min(len(received[session]), known) < run.threshold:
                 check.violate(event["where"], "a session was aggregated of which %d shares were "
-                              "told and %d journals know" % (len(received[session]), known))
+                              "logged and %d journals have a "
+                              "record" % (len(received[session]), known))
         for command in run.signed_commands(run.reference):
             check.checked += 1
             if (command["txid"], tuple(command["signatures"])) not in made:
-                check.violate(command["where"], "signatures of %s were applied that no "
-                              "coordinator told to have made" % command["txid"])
+                check.violate(command["where"], "signatures of %s were applied that no coordinator "
+                              "logged" % command["txid"])
 
 
 def nonce_never_reused(run):
@@ -2405,8 +2412,9 @@ def chain_matches_ledger(run):
                 check.violate(tx.where, "%s spends the wallet's coins, but %s has no such "
                               "withdrawal" % (tx.txid, replica.name))
             elif tx.height <= height and row.get("height") != tx.height:
-                check.violate(row["where"], "withdrawal %s stands at height %s, its transaction "
-                              "at %d" % (row["withdrawal_id"], row.get("height"), tx.height))
+                check.violate(row["where"], "withdrawal %s is recorded at height %s, but its "
+                              "transaction is at "
+                              "%d" % (row["withdrawal_id"], row.get("height"), tx.height))
         for row in replica.rows:
             if row["state"] in ("confirmed", "settled"):
                 check.checked += 1
@@ -2452,7 +2460,8 @@ class Books:
         known = {row["withdrawal_id"] for row in self.replica.rows}
         for reference in self.moved:
             if reference not in known:
-                self.check.violate(self.where, "money moved for %s, no withdrawal" % reference)
+                self.check.violate(self.where, "money moved for %s, which is not a "
+                                   "withdrawal" % reference)
         self.wallet()
 
     def post(self):
@@ -2517,10 +2526,10 @@ class Books:
             return
         self.check.checked += 1
         if not moved or moved["hold times"] != 1 or moved["hold"] < row["amount_sat"]:
-            return self.check.violate(row["where"], name + " is not held for exactly once")
+            return self.check.violate(row["where"], name + " does not have exactly one hold")
         if not moved["paid times"]:
             if row["state"] == "settled":
-                self.check.violate(row["where"], name + " is settled, but not in the books")
+                self.check.violate(row["where"], name + " is settled, but has no posting")
             return
         amount, booked = row["amount_sat"], [moved[part] for part in (
             "paid times", "paid", "left", "fee", "network-fee")]
@@ -2565,7 +2574,7 @@ class Books:
                 unbooked += taken - returned
         for outpoint, deposit in self.deposits.items():
             if outpoint not in found:
-                check.violate(deposit["where"], "deposit %s is no output of the chain to the "
+                check.violate(deposit["where"], "deposit %s is not an output on the chain to the "
                               "wallet" % outpoint)
         check.checked += 1
         if sum(unspent.values()) + unbooked != self.balances["wallet"]:
@@ -2650,7 +2659,7 @@ def untold(run, fault):
         return lambda event: event.get("fault_id") == fault["fault_id"] and \
             event.get("moment") == name
     if not told("fault", proof["sent_us"], moment("sent")):
-        return "the tool's log tells no signal at that time"
+        return "the tool's log has no signal at that time"
     if fault["signal"] in TOKEN_ANSWERS:
         if "state/token-%s.ndjson" % victim not in run.archive.files:
             return "there is no record of its token"
@@ -2659,31 +2668,31 @@ def untold(run, fault):
                if record["answer"] == TOKEN_ANSWERS[fault["signal"]] and
                proof["sent_us"] <= record["t_us"] <= proof["token_back_us"]]
         if len(met) != proof["token_calls"]:
-            return "its token recorded %d calls that met it" % len(met)
+            return "its token recorded %d affected calls" % len(met)
         if not told("fault", proof["token_back_us"], moment("token_back")):
-            return "the tool's log tells no return of its token at that time"
+            return "the tool's log has no recovery of its token at that time"
         late = proof["token_back_us"] + HANG_SLACK_US
         if fault["signal"] == "token-hangs" and late - met[0] >= \
                 run.patience_us + 2 * HANG_SLACK_US and not any(
                     event.get("name") == victim and met[0] <= event["t_us"] <= late
                     for event in run.events["exited"]):
-            return "its signer waited longer than its patience"
+            return "its signer waited longer than its timeout"
     lost = ("dropped", "writes_seen", "syncs_seen", "doubt")
     if fault["signal"] == "power-loss" and not any(
             event.get("name") == victim and event["t_us"] >= proof["sent_us"] and
             all(event.get(field) == proof.get(field) for field in lost)
             for event in run.events["exited"]):
-        return "the tool's log tells no such loss at the end of its victim"
+        return "the tool's log has no matching data loss when its target exited"
     if fault.get("restarted_us") is not None and \
             not told("fault", fault["restarted_us"], moment("restarted")):
-        return "the tool's log tells no restart at that time"
+        return "the tool's log has no restart at that time"
     code = proof["exit_code"] if proof.get("exit_code") is not None else -1
     if proof.get("reaped_us") is not None and not told(
             "exited", proof["reaped_us"], lambda event: event["signal"] ==
             (proof.get("wtermsig") or 0) and event["code"] == code):
-        return "the tool's log tells no such end of its victim at that time"
+        return "the tool's log has no matching exit of its target at that time"
     if fault.get("ready_us") is not None and not told("up", fault["ready_us"], lambda _: True):
-        return "the tool's log tells no return of its victim at that time"
+        return "the tool's log has no recovery of its target at that time"
     return ""
 
 
@@ -2699,9 +2708,9 @@ def unrestored(run, fault):
     gone, back = told("share_gone"), told("share_restored")
     reaped, ready = fault["proof"].get("reaped_us"), fault.get("ready_us")
     if gone is None or reaped is None or gone < reaped:
-        return "the tool's log does not tell that its share was gone after its end"
+        return "the tool's log does not show that its share was gone after it exited"
     if back is None or ready is None or not gone <= back <= ready:
-        return "the tool's log does not tell that its share was restored before it served again"
+        return "the tool's log does not show that its share was restored before it served again"
     if run.defects["journals"] or run.defects["replicas"]:
         return "its journal, or the ledger, cannot be read"
     heads = run.journals[fault["victim"]].heads
@@ -2712,7 +2721,7 @@ def unrestored(run, fault):
             if one["signer"] == fault["victim"] and (command["txid"], one["length"]) in released \
                     and 0 < one["length"] <= len(heads) and heads[one["length"] - 1] == one["head"]:
                 return ""
-    return "no signature since has its share"
+    return "no later signature uses its share"
 
 
 def check_faults(run, report, verdict):
@@ -2742,12 +2751,12 @@ def check_weights(run, report, verdict):
     word, failed = verdict["verdict"], [one["id"] for one in verdict["invariants"]
                                         if one["status"] == "fail"]
     if word not in ("pass", "fail", "inconclusive"):
-        return report.find("verdict.json: no verdict: %r" % word)
+        return report.find("verdict.json: %r is not a valid verdict" % word)
     if sorted(one["id"] for one in verdict["invariants"]) != sorted(INVARIANTS):
-        report.find("verdict.json: its invariants are not the fifteen")
+        report.find("verdict.json: it does not list the 15 invariants of the built-in cluster")
     for one in verdict["invariants"]:
         if one["status"] not in ("pass", "fail", "inconclusive", "not-exercised"):
-            report.find("verdict.json: %s has no status: %r" % (one["id"], one["status"]))
+            report.find("verdict.json: %s has an invalid status: %r" % (one["id"], one["status"]))
     if failed and word != "fail":
         report.find("verdict.json: %s, though %s failed" % (word, ", ".join(failed)))
     if word == "pass" and verdict["reasons"]:
@@ -2756,8 +2765,8 @@ def check_weights(run, report, verdict):
         report.find("verdict.json: %s without a reason" % word)
     if word == "pass" and not run.defects["journal.json"]:
         for what, bad in (("was interrupted", run.interrupted),
-                          ("has an exit that nobody asked for", run.journal["unasked_exits"]),
-                          ("has a step of its end that failed", run.journal["problems"])):
+                          ("had an unexpected process exit", run.journal["unasked_exits"]),
+                          ("had a shutdown step that failed", run.journal["problems"])):
             if bad:
                 report.find("verdict.json: pass, but the run " + what + " (journal.json)")
     lost = {fault["victim"] for fault in run.faults
@@ -2808,7 +2817,8 @@ def check_rules(archive, report, verdict, least):
     """Which rules the verdict names, and whether it may."""
     rules = verdict.get("rules", FIRST_RULES)
     if type(rules) is not int or rules < FIRST_RULES:
-        return report.find("verdict.json: %s is no version of the rules" % json.dumps(rules))
+        return report.find("verdict.json: %s is not a valid version of the "
+                           "rules" % json.dumps(rules))
     if rules < least:
         report.find("verdict.json: judged under rules %d, and --min-rules asks for %d or later" %
                     (rules, least))
@@ -2820,10 +2830,11 @@ def check_rules(archive, report, verdict, least):
         report.find("verdict.json names rules %d, but its records were written for rules %d or "
                     "later" % (rules, recorded_under(archive)))
     if SINCE_RULES_2 & set(verdict) != (set() if rules == FIRST_RULES else SINCE_RULES_2):
-        return report.find("verdict.json: its keys are not those of rules %d" % rules)
+        return report.find("verdict.json: its keys do not match rules %d" % rules)
     wording = verdict.get("wording", 1)
     if type(wording) is not int or wording < min(rules, 2):
-        return report.find("verdict.json: %s is no wording of its rules" % json.dumps(wording))
+        return report.find("verdict.json: %s is not a valid wording version for its "
+                           "rules" % json.dumps(wording))
     report.older_wording = wording < VIEWS_NUMBER
     if archive.views is not None and archive.views < wording:
         report.find("%s: it claims views of number %d, which are older than its verdict.json" %
@@ -2842,10 +2853,10 @@ def check_findings(report, verdict):
     for one in verdict["invariants"]:
         count = verdict["violation_counts"].get(one["id"], 0)
         if (one["status"] == "fail") != (count > 0) or listed[one["id"]] != min(count, MOST_LISTED):
-            report.find("verdict.json: the findings of %s do not fit its status and its count" %
+            report.find("verdict.json: the findings of %s do not match its status and its count" %
                         one["id"])
     if verdict["coverage"]["points_tested"] != verdict["faults"]["by_point"]:
-        report.find("verdict.json: its coverage names other points than its proven faults")
+        report.find("verdict.json: the points in its coverage do not match its proven faults")
 
 
 def admits_change(verdict, rules, record):
@@ -2862,10 +2873,10 @@ def check_identity(archive, report, run):
     if IDENTITY not in archive.files:
         if run.ecdsa:  # a key in a token signs payments only
             return report.unchecked.append("the cluster's own signature: there is none")
-        return report.find(IDENTITY + ": missing: the cluster's own key signed nothing of this "
-                           "run")
+        return report.find(IDENTITY + ": missing: the run was not signed with the cluster's own "
+                           "key")
     if run.defects["journals"]:
-        return report.find("%s: the journals tell no key for it" % IDENTITY)
+        return report.find("%s: no record names the wallet's key" % IDENTITY)
     opened = open_envelope(archive.read(IDENTITY))
     if isinstance(opened, str):
         return report.find("%s: %s" % (IDENTITY, opened))
@@ -2891,8 +2902,8 @@ def check_time_stamp(archive, report):
         return None
     imprint = b"\x04\x20" + hashlib.sha256(archive.read(ENVELOPE)).digest()  # an OCTET STRING
     if imprint not in archive.read(TIME_STAMP):
-        return report.find("%s: no time stamp of %s" % (TIME_STAMP, ENVELOPE))
-    return report.unchecked.append(TIME_STAMP + ": who signed it, and so its time")
+        return report.find("%s: not a time stamp of %s" % (TIME_STAMP, ENVELOPE))
+    return report.unchecked.append(TIME_STAMP + ": its signer and its time")
 
 
 # ---- somebody's own system -----------------------------------------------------------------------
@@ -2948,10 +2959,10 @@ class System(Run):
             if operation.intent in GETS and operation.state in ("paid", "failed", "open"):
                 self.hear(operation.key, operation.state, operation.ended)
             elif operation.intent in GETS and operation.state:
-                self.doubts.append(operation.answer_where + ": no state of a payment")
+                self.doubts.append(operation.answer_where + ": not a valid payment state")
             order = self.keys[operation.key]
             if operation.payload and operation.payload[1:] != (order.address, order.amount):
-                self.doubts.append(operation.where + ": it asks for another payment than its order")
+                self.doubts.append(operation.where + ": the request does not match its order")
         for fault in self.faults:
             self.weigh_fault(fault)
         for key in self.keys.values():
@@ -2971,7 +2982,7 @@ class System(Run):
         records = list(self.archive.records(name, format_))
         if not records or records[-1][1].get("record") != "end" or \
                 records[-1][1].get("records") != len(records) - 1:
-            raise Unreadable(name + ": not as many records as were written")
+            raise Unreadable(name + ": its record count does not match its end record")
         return records[:-1]
 
     def load_blocks(self):
@@ -3008,7 +3019,7 @@ class System(Run):
         for where, record in self.ended("state/statuses.ndjson", "roulette-statuses"):
             if record["record"] != "status" or record["key"] not in self.keys or \
                     record["told"] not in ("paid", "failed", "open"):
-                raise Unreadable(where + ": no state of a payment")
+                raise Unreadable(where + ": not a valid payment state")
             self.hear(record["key"], record["told"], integer(record, "t_us"))
 
     def load_taps(self):
@@ -3020,7 +3031,7 @@ class System(Run):
         for where, record in self.ended("state/taps.ndjson", "roulette-taps"):
             if record["record"] != "message" or record["tap"] not in known or \
                     type(record["answer"]) is not bool:
-                raise Unreadable(where + ": no message of a tap")
+                raise Unreadable(where + ": not a valid tap message")
             if text(record, "fate") == "held":
                 self.messages.append((record["tap"], record["answer"],
                                       text(record, "method").split(","), integer(record, "t_us")))
@@ -3041,19 +3052,19 @@ class System(Run):
             return "it did not fire"
         proof, point = fault.get("proof"), fault["point"]
         if not isinstance(proof, dict) or proof.get("send_result") != 0:
-            return "nothing was sent to its victim"
+            return "no signal was sent to its target"
         sent, gone = integer(proof, "sent_us"), proof.get("reaped_us")
         paused = fault["signal"] == "SIGSTOP"
         if paused and not (proof.get("stopped") is True and proof.get("continued") is True):
-            return "its victim did not stand still and go on"
+            return "its target did not pause and resume"
         if fault["signal"] == "delay":
             given = fault.get("parameters")
             asked = given.get("delay_ms") if isinstance(given, dict) else None
             held_us = (fault.get("ready_us") or 0) - sent
             if type(asked) is not int or asked < 1 or held_us < asked * 1000:
-                return "its message was not held for as long as it says"
+                return "its message was not delayed for the stated time"
         elif not paused and (gone is None or gone < sent):
-            return "its victim was not seen to be gone"
+            return "its target was not seen to exit"
         loses = fault["signal"].startswith("lose-")  # a message of a tap: nobody is away
         moments = [("sent", sent), ("reaped", gone), ("restarted", fault.get("restarted_us")),
                    ("continued" if paused else "ready", None if loses else fault.get("ready_us"))]
@@ -3062,7 +3073,7 @@ class System(Run):
                     event.get("fault_id") == fault["fault_id"] and event.get("moment") == moment and
                     event.get("name") == fault["victim"] and abs(event["t_us"] - at) <= NEAR_US
                     for event in self.events["fault"]):
-                return "the tool's log does not tell that it was %s" % moment
+                return "the tool's log does not show that it was %s" % moment
         if loses and (fault["victim"], gone) not in self.losses:
             return "its tap has no record of the loss"
         if not point.endswith(".at_time"):
@@ -3073,14 +3084,14 @@ class System(Run):
             struck = sum(other["fired"] is True and other["point"] == point and
                          other["proof"]["sent_us"] <= sent for other in self.faults)
             if not fault.get("hit") or held < struck:
-                return "no tap recorded the message that it was struck at"
+                return "no tap recorded the message that triggered it"
             relation = fault.get("sender_relation")
             if self.recorded_under > FIRST_RULES and not loses and not (
                     relation == "other-program" or
                     relation == "other-instance-intended" and self.terms.get("other_instance") or
                     relation == "victim" and fault.get("sender") == fault["victim"]):
                 return "it may have missed the instance that sent the message"
-        return "" if fault["proven"] is True else "the tool itself does not call it proven"
+        return "" if fault["proven"] is True else "the tool did not record it as proven"
 
     def weigh_fault(self, fault):
         why = self.unproven(fault)
@@ -3098,7 +3109,7 @@ class System(Run):
         if late or back is None and fault.get("stays_away"):
             self.found.add(("not-back-in-time", fault["victim"]))
         elif back is None:
-            self.doubts.append(fault["victim"] + " has not come back")
+            self.doubts.append(fault["victim"] + " did not recover")
 
     # ---- what a pass has to have covered, from rules 2 on ----
     def held(self, start, until):
@@ -3160,7 +3171,8 @@ class System(Run):
         told_at, told = self.told.get(key.key, (0, ""))
         fee = self.terms["fee_from_amount_sat"]
         if key.amount <= 2 * fee:
-            self.doubts.append("of order %s one payment cannot be told from two" % key.key)
+            self.doubts.append("order %s is too small to distinguish one payment from "
+                               "two" % key.key)
             return
         since = [at for _, at, _ in answers if at is not None] or [told_at] * (told == "paid")
         if arrivals:
@@ -3193,7 +3205,7 @@ class System(Run):
             self.found.add(("paid-but-told-failed", key.key))
         if not refused and any(no for _, _, no in answers) and told != "paid" and \
                 all(at is None for _, at, _ in answers):
-            self.doubts.append("order %s was paid, and heard nothing but a refusal" % key.key)
+            self.doubts.append("order %s was paid, but its only response was a rejection" % key.key)
         if not answers:
             self.doubts.append("order %s was paid, and no request is recorded" % key.key)
         if self.terms["status"] and told not in ("paid", "failed"):
@@ -3210,9 +3222,9 @@ def check_system_weights(system, report, verdict):
     """What a verdict may say at all, given its own invariants, its counts and the run's end."""
     word, stated = verdict["verdict"], {one["id"]: one for one in verdict["invariants"]}
     if word not in ("pass", "fail", "inconclusive"):
-        report.find("verdict.json: no verdict: %r" % word)
+        report.find("verdict.json: %r is not a valid verdict" % word)
     if sorted(one["id"] for one in verdict["invariants"]) != sorted(set(BROKEN.values())):
-        return report.find("verdict.json: its invariants are not the five of such a run")
+        return report.find("verdict.json: it does not list the invariants of its workload")
     for name, one in sorted(stated.items()):
         due = len(system.faults) if name == "parts-return" else len(system.keys)
         if one["status"] == "fail" and (word != "fail" or not one["violations"]):
@@ -3228,10 +3240,10 @@ def check_system_weights(system, report, verdict):
     if not system.defects["journal.json"]:
         journal = system.journal
         if verdict["schedule_hash"] != journal["schedule_hash"]:
-            report.find("verdict.json: its schedule_hash is not the one of journal.json")
+            report.find("verdict.json: its schedule_hash differs from journal.json")
         if word == "pass" and (journal["interrupted"] is not False or journal["problems"] or
                                journal["unasked_exits"]):
-            report.find("verdict.json: pass, but the run did not end as it should (journal.json)")
+            report.find("verdict.json: pass, but the run did not end normally (journal.json)")
     if not system.whole:
         return None
     accepted = {one.key for one in system.operations.values() if system.outcome(one) == "accepted"}
@@ -3276,10 +3288,10 @@ def check_system(archive, report, verdict):
     """The verdict on a system that is not ours, derived again."""
     written = archive.read("experiment.yaml").decode("utf-8")
     if not re.search(r"(^ *(- +)?|[{,]\s*)[\"']?system[\"']? *:", written, flags=re.M):
-        return report.find("environment.json tells of somebody's own system, experiment.yaml of "
-                           "none")
+        return report.find("environment.json describes a user's system, but experiment.yaml does "
+                           "not")
     if IDENTITY in archive.files:
-        report.find(IDENTITY + ": no cluster signed a run on somebody's own system")
+        report.find(IDENTITY + ": unexpected: only runs on the built-in cluster have this file")
     system = System(archive, report.rules).judge()
     if report.rules < CURRENT_RULES:
         today = result_of(System(archive).judge())
@@ -3298,13 +3310,13 @@ def check_system(archive, report, verdict):
     doubts = system.doubts + [unlike_the_tools(archive, name, says) for name, says in (
         ("environment.json", SYSTEM_SAYS), ("journal.json", JOURNAL_SAYS),
         ("verdict.json", VERDICT_SAYS))]
-    doubts += [name + " is a record of nobody" for name in archive.files if
+    doubts += [name + " is not a known record" for name in archive.files if
                name.startswith("state/") and name not in SYSTEM_RECORDS]
     for doubt in doubts:
         if doubt and verdict["verdict"] == "pass":
             report.find(doubt + ", yet verdict.json says pass")
     report.violations += ["%s: %s" % one for one in sorted(system.found)]
-    report.count("payments of somebody's own system", len(system.keys))
+    report.count("payments of the system under test", len(system.keys))
     report.count("blocks of its chain", system.blocks)
     report.count("faults with a proof", system.proven)
     return None
@@ -3322,7 +3334,7 @@ def check_run(archive, report, verdict):
             report.find("%s, yet verdict.json says %s" % (defect, verdict["verdict"]))
     if not run.defects["journal.json"] and \
             verdict["schedule_hash"] != run.journal["schedule_hash"]:
-        report.find("verdict.json: its schedule_hash is not the one of journal.json")
+        report.find("verdict.json: its schedule_hash differs from journal.json")
     check_weights(run, report, verdict)
     check_faults(run, report, verdict)
     stated = {one["id"]: one["status"] for one in verdict["invariants"]}
@@ -3338,7 +3350,7 @@ def check_run(archive, report, verdict):
                 one and set(one) != {"path", "sha256", "version"} for one in programs.values()):
             loose.append("environment.json does not say which programs ran")
         if {name.rpartition("-")[0] for name in run.spawned} - set(run.journal["memory_mb"]):
-            loose.append("journal.json does not say what memory each role took")
+            loose.append("journal.json lacks the memory use of a role")
     for replica in run.replicas:
         loose += replica.loose_ends() if replica.whole and replica.closed else []
     for defect in [text_ for texts in [*run.defects.values(), loose] for text_ in texts if text_]:
@@ -3394,12 +3406,12 @@ class People:
                     not re.match(r"[0-9a-f]{64}\Z", key):
                 raise Forbidden("people: %s" % name)
             if name in self.roles or bytes.fromhex(key) in self.keys.values():
-                raise Forbidden("people: %s stands there twice, or his key" % name)
+                raise Forbidden("people: %s is listed twice, or shares a key" % name)
             self.roles[name], self.keys[name] = person["role"], bytes.fromhex(key)
         approvers = list(self.roles.values()).count("approver")
         if "operator" not in self.roles.values() or len(self.roles) > MOST_PEOPLE or \
                 not is_whole(self.needed) or not 1 <= self.needed <= approvers:
-            raise Forbidden("people: too few or too many for their roles")
+            raise Forbidden("people: the number of operators, approvers or people is not valid")
 
     def changed_by(self, other):
         """Who is there now and would be removed, or have another key or role."""
@@ -3462,11 +3474,11 @@ class Governance:
         if self.line == 1:
             self.hashes[0] = sha256(line)
             if line != AUDIT_HEADING:
-                self.find("not the heading of a roulette-audit of version 1")
+                self.find("not the header of a roulette-audit log, version 1")
             return
         parsed = self.parse(line)
         if parsed is None:
-            self.find("no entry as this tool writes them")
+            self.find("not a valid log entry")
             self.hashes[self.due] = sha256(line)
             self.due += 1
             return
@@ -3480,7 +3492,7 @@ class Governance:
             except Forbidden as why:
                 self.find("entry %d is against the rules: %s" % (entry["number"], why))
             except MISREAD:
-                self.find("entry %d is against the rules: its facts are not those of an act '%s'" %
+                self.find("entry %d is against the rules: its facts are not valid for '%s'" %
                           (entry["number"], entry["act"]))
         self.entries.append(entry)
 
@@ -3491,11 +3503,11 @@ class Governance:
         elif number > self.due:
             self.find("entry %d to %d are missing" % (self.due, number - 1))
         elif number < self.due:
-            self.find("entry %d stands behind entry %d: it was moved or added" %
+            self.find("entry %d comes after entry %d: it was moved or added" %
                       (number, self.due - 1))
         before = self.hashes.get(number - 1)
         if before is not None and entry["previous"] != before.hex():
-            self.find("entry %d follows another entry %d than the one that stands here" %
+            self.find("entry %d has the wrong hash of entry %d: the chain is broken" %
                       (number, number - 1))
         self.hashes.setdefault(number, entry["hash"])
         self.due = max(self.due, number + 1)
@@ -3512,7 +3524,7 @@ class Governance:
             key = self.first_people.keys.get(entry["who"])
         if key is None or not ed25519_verify(key, b"quorum-roulette/audit\n" + text.encode(),
                                              signature):
-            self.find("entry %d is not what %s signed" % (entry["number"], entry["who"]))
+            self.find("entry %d has no valid signature by %s" % (entry["number"], entry["who"]))
 
     def key_for(self, entry):
         if "order" in entry["facts"]:
@@ -3525,13 +3537,13 @@ class Governance:
     def allow(self, entry):
         act, who, facts = entry["act"], entry["who"], entry["facts"]
         if (entry["number"] == 1) != (act == "founded"):
-            raise Forbidden("the first entry, and no other, names the people")
+            raise Forbidden("only the first entry may list the people, and it must")
         if act != "founded":
             if who not in self.people.roles:
-                raise Forbidden("%s is nobody of this log's people" % who)
+                raise Forbidden("%s is not registered in this log" % who)
             role = self.people.roles[who]
             if act not in ALL_MAY | MAY[role]:
-                raise Forbidden("%s is %s, whose role has no act '%s'" % (who, role, act))
+                raise Forbidden("%s is %s, a role that may not log '%s'" % (who, role, act))
             if entry["at"] < self.last_at:
                 raise Forbidden("it is older than the entry before it")
             self.check_order(entry)
@@ -3547,26 +3559,26 @@ class Governance:
     def found(self, entry):
         self.people = People(entry["facts"]["people"])
         if entry["who"] not in self.people.roles:
-            raise Forbidden("%s is none of the people" % entry["who"])
+            raise Forbidden("%s is not registered in this log" % entry["who"])
 
     def propose(self, entry):
         people = People(entry["facts"]["people"])
         if people.told == self.people.told:
-            raise Forbidden("these are the people already")
+            raise Forbidden("the proposal changes nothing")
         for number, order in self.orders.items():
             if order["key"] in people.keys.values():
-                raise Forbidden("a key of order %d" % number)
+                raise Forbidden("it reuses the key of order %d" % number)
         self.proposals[entry["number"]] = {"people": people, "hash": entry["hash"],
                                            "signers": {entry["who"]}}
 
     def agree(self, entry):
         number, who = entry["facts"]["proposal"], entry["who"]
         if not is_whole(number) or number not in self.proposals:
-            raise Forbidden("there is no open proposal %s: a change that came into force ends the "
-                            "others" % json.dumps(number))
+            raise Forbidden("there is no open proposal %s: an accepted change closes all other "
+                            "proposals" % json.dumps(number))
         proposal = self.proposals[number]
         if entry["facts"]["proposal_hash"] != proposal["hash"].hex():
-            raise Forbidden("the hash is not that of proposal %d" % number)
+            raise Forbidden("the hash does not match proposal %d" % number)
         if who in proposal["signers"]:
             raise Forbidden("%s has signed proposal %d already" % (who, number))
         proposal["signers"].add(who)
@@ -3585,10 +3597,10 @@ class Governance:
         facts = entry["facts"]
         for key, what in DEED:
             if key not in facts:
-                raise Forbidden("the order does not say its " + what)
+                raise Forbidden("the order does not state its " + what)
         if not re.match(r"[0-9a-f]{64}\Z", facts["key"]) or bytes.fromhex(facts["key"]) in \
                 [*self.people.keys.values(), *(order["key"] for order in self.orders.values())]:
-            raise Forbidden("an order has a key of its own, 64 hex digits")
+            raise Forbidden("an order needs a new key of 64 hex digits")
         self.orders[entry["number"]] = {"facts": facts, "by": entry["who"], "used": False,
                                         "key": bytes.fromhex(facts["key"])}
 
@@ -3604,21 +3616,21 @@ class Governance:
             return
         if entry["act"] in ("stopped", "ended"):
             if self.runs.get(facts.get("run", 0), {}).get("order") != number:
-                raise Forbidden("order %d is of another run" % number)
+                raise Forbidden("order %d is for another run" % number)
             return
         if entry["act"] != "ran":
-            raise Forbidden("the key of an order signs its run alone")
+            raise Forbidden("an order's key may sign only its run")
         if order["used"]:
-            raise Forbidden("order %d was carried out or taken back: one order, one run" % number)
+            raise Forbidden("order %d was already used or withdrawn" % number)
         for key, what in DEED:
             if facts[key] != order["facts"][key]:
-                raise Forbidden("order %d is of another %s" % (number, what))
+                raise Forbidden("order %d is for another %s" % (number, what))
 
     def plan(self, entry):
         facts = entry["facts"]
         for key, what in DEED:
             if key not in facts:
-                raise Forbidden("the plan does not say its " + what)
+                raise Forbidden("the plan does not state its " + what)
         if type(facts["from"]) is not int or type(facts["until"]) is not int or \
                 facts["until"] <= facts["from"]:
             raise Forbidden("its time window ends before it begins")
@@ -3631,7 +3643,7 @@ class Governance:
             raise Forbidden("there is no plan %s" % number)
         plan = self.plans[number]
         if entry["facts"]["plan_hash"] != plan["hash"].hex():
-            raise Forbidden("the hash is not that of plan %d" % number)
+            raise Forbidden("the hash does not match plan %d" % number)
         if plan["run"]:
             raise Forbidden("plan %d was used by run %d" % (number, plan["run"]))
         if entry["at"] >= plan["facts"]["until"]:
@@ -3647,7 +3659,7 @@ class Governance:
         number = facts.get("plan", 0)
         if not is_whole(number) or number == 0:
             if self.people.clusters_too or facts["kind"] != "cluster":
-                raise Forbidden("it needs a plan with %d approvals, and there is none of this file"
+                raise Forbidden("it needs a plan with %d approvals, and this file has none"
                                 % self.people.needed)
             number = 0
         else:
@@ -3667,10 +3679,10 @@ class Governance:
         else:
             for key, what in DEED:
                 if key not in entry["facts"] or entry["facts"][key] != plan["facts"][key]:
-                    raise Forbidden("plan %d is of another %s: whatever was changed needs a new "
+                    raise Forbidden("plan %d is for another %s: any change needs a new "
                                     "plan" % (number, what))
             if plan["run"]:
-                raise Forbidden("plan %d was used by run %d: one plan, one run" %
+                raise Forbidden("plan %d was used by run %d: request a new plan" %
                                 (number, plan["run"]))
         if entry["at"] < plan["facts"]["from"]:
             raise Forbidden("the time window of plan %d has not begun" % number)
@@ -3688,15 +3700,15 @@ class Governance:
         facts = plan["facts"]
         for key in ("kind", "duration_s", "place"):
             if deed[key] != facts[key]:
-                raise Forbidden("plan %d is of another %s" % (number, key))
+                raise Forbidden("plan %d is for another %s" % (number, key))
         if deed["experiment"] not in [step["experiment"] for step in facts["search"]]:
-            raise Forbidden("plan %d has no such step: whatever was changed needs a new plan" %
+            raise Forbidden("plan %d has no such step: any change needs a new plan" %
                             number)
         for group, most in deed["blast_radius"].items():
             if group not in facts["blast_radius"] or most > facts["blast_radius"][group]:
-                raise Forbidden("plan %d lets fewer of %s be down at once" % (number, group))
+                raise Forbidden("plan %d allows fewer of %s to be down at once" % (number, group))
         if not 0 < deed["seed"] - facts["seed"] <= MOST_SEARCH_RUNS:
-            raise Forbidden("plan %d allows the %d seeds above its own" %
+            raise Forbidden("plan %d allows only the %d seeds above its own" %
                             (number, MOST_SEARCH_RUNS))
         if deed["seed"] in plan["seeds"]:
             raise Forbidden("plan %d was run with this seed before" % number)
@@ -3707,7 +3719,7 @@ class Governance:
                 self.orders[number]["by"] != entry["who"]:
             raise Forbidden("there is no order %s of %s" % (number, entry["who"]))
         if self.orders[number]["used"]:
-            raise Forbidden("order %d was carried out already" % number)
+            raise Forbidden("order %d was already used" % number)
         self.orders[number]["used"] = True
 
     def close(self, entry):
@@ -3733,9 +3745,9 @@ class Governance:
         if self.lever is None:
             raise Forbidden("the lever is not engaged")
         if self.lever[0] == entry["who"]:
-            raise Forbidden("who engaged the lever does not release it")
+            raise Forbidden("the lever must be released by another person")
         if not self.lever[0] and self.people.roles[entry["who"]] != "approver":
-            raise Forbidden("nobody knows who engaged the lever, so an approver releases it")
+            raise Forbidden("only an approver can release a lever that was engaged anonymously")
         self.lever = None
 
     # ---- the run beside it
@@ -3761,7 +3773,7 @@ class Governance:
                 ("history.ndjson", last["facts"].get("history"),
                  archive.sha256("history.ndjson"))):
             if told != due:
-                self.findings.append("%s: its last run, entry %d, had another %s than this one" %
+                self.findings.append("%s: its last run, entry %d, does not match this run's %s" %
                                      (AUDIT, last["facts"]["run"], what))
                 return ""
         approvers = sorted(self.plans[run["plan"]]["approvers"]) if run["plan"] else []
@@ -3774,9 +3786,9 @@ class Governance:
 
 def check_governance(archive, report, asked):
     if AUDIT not in archive.files:
-        report.allowed = "nobody's rules"
+        report.allowed = "no governance (no approval was required or recorded)"
         if asked:
-            report.find(AUDIT + " is missing: the run was allowed by nobody's rules")
+            report.find(AUDIT + " is missing: the run was not under governance")
         return
     log = Governance(archive)
     words = log.judge(archive)
@@ -3785,7 +3797,8 @@ def check_governance(archive, report, asked):
     for finding in log.findings:
         report.find(finding)
     if asked and asked != log.fingerprint():
-        report.find("%s: it is the log %s, asked for is %s" % (AUDIT, log.fingerprint(), asked))
+        report.find("%s: its fingerprint is %s, but --governance requires "
+                    "%s" % (AUDIT, log.fingerprint(), asked))
 
 
 def verify(file, trusted, first, report, governance=None, min_rules=FIRST_RULES):
@@ -3822,7 +3835,7 @@ def verify(file, trusted, first, report, governance=None, min_rules=FIRST_RULES)
     views = [name for name in archive.files if name not in known and not name.startswith("state/")]
     for name in views:
         if known_views and name not in VIEWS:
-            report.find(name + " is no file of a bundle")
+            report.find(name + " does not belong in a bundle")
     if not known_views:
         report.other_views = archive.views
     report.unchecked += ([] if report.own_system else ELSEWHERE) + [
@@ -3840,7 +3853,7 @@ def trusted_of(word):
     with open(word, encoding="latin-1") as file:
         key = key_of_pem(file.read())
     if key is None:
-        raise ValueError("no Ed25519 public key in PEM")
+        raise ValueError("not an Ed25519 public key in PEM format")
     return fingerprint(key)
 
 
@@ -3854,7 +3867,7 @@ def say(report, verdict, signer, trusted):
     for what in report.unchecked:
         print("not checked here: " + what)
     if report.findings:  # whatever its verdict states, the last line does not repeat it
-        print("NOT AUTHENTIC: findings above: %d; what this bundle states counts for nothing" %
+        print("NOT AUTHENTIC: findings above: %d; do not rely on this bundle" %
               len(report.findings))
         return
     print("rules: %d" % report.rules)
@@ -3873,7 +3886,7 @@ def say(report, verdict, signer, trusted):
             print("  rules %d: %s" % (CURRENT_RULES, why))
     if report.other_views is not None:
         print("CHECKED IN PART: the bundle has views of number %d, this file knows those of number "
-              "%d: their names and what they say were not looked at" %
+              "%d: their names and what they say were not checked" %
               (report.other_views, VIEWS_NUMBER))
 
 
@@ -3923,7 +3936,8 @@ def main(arguments):
         print("%s: not verified: %s" % (words[0], error), file=sys.stderr)
         return 2
     except IsADirectoryError:
-        print(words[0] + ": a folder: `roulette bundle` makes the file of it", file=sys.stderr)
+        print(words[0] + ": this is a folder: create a bundle from it with `roulette "
+              "bundle`", file=sys.stderr)
         return 2
     except OSError as error:
         print("%s: %s" % (words[0], error.strerror), file=sys.stderr)
@@ -3935,7 +3949,7 @@ def main(arguments):
         say(report, verdict, signer, trusted)
         sys.stdout.flush()
     except OSError as error:  # a full disk or a closed pipe: a report that nobody got is no pass
-        print("verify_bundle.py: stdout cannot be written (%s); what was found is not told" %
+        print("verify_bundle.py: stdout cannot be written (%s); the result was not printed" %
               error.strerror, file=sys.stderr)
         return code or 70
     return code

@@ -40,7 +40,7 @@ void print_findings(const evidence::Verification& found) {
     std::cout << "NOT AUTHENTIC  " << finding << "\n";
   if (!found.findings.empty())
     std::cout << "NOT AUTHENTIC: findings above: " << found.findings.size()
-              << "; what this bundle states counts for nothing\n";
+              << "; do not rely on this bundle\n";
 }
 
 std::string signer_words(const evidence::Verification& found) {
@@ -50,7 +50,7 @@ std::string signer_words(const evidence::Verification& found) {
 }
 
 std::string audit_words(const evidence::Verification& found) {
-  if (!found.audit) return "nobody's rules";
+  if (!found.audit) return "no governance (no approval was required or recorded)";
   const std::string names = joined(found.audit->approvers, ", ");
   return "the audit log " + found.audit->fingerprint + ", run by " + found.audit->who +
          (names.empty() ? ", no approval needed" : ", approved by " + names);
@@ -73,19 +73,20 @@ void print_derived(const evidence::Verification& found) {
 }
 
 void print_consistent(const evidence::Verification& found) {
-  std::cout << found.run << ": " << found.files << " files, " << found.bytes << " bytes, "
-            << signer_words(found)
-            << "\nrecords signed by the cluster's own key (which cluster, not who ran it): "
-            << (found.identity.empty() ? "no" : found.identity)
-            << "\ntime stamp: " << (found.time_stamp ? found.time_stamp->at : "none")
-            << (found.time_stamp && !found.time_stamp->pinned ? ", authority not pinned" : "")
-            << "\nallowed by: " << audit_words(found) << "\n";
+  std::cout
+      << found.run << ": " << found.files << " files, " << found.bytes << " bytes, "
+      << signer_words(found)
+      << "\nrecords signed by the cluster's own key (identifies the cluster, not the operator): "
+      << (found.identity.empty() ? "no" : found.identity)
+      << "\ntime stamp: " << (found.time_stamp ? found.time_stamp->at : "none")
+      << (found.time_stamp && !found.time_stamp->pinned ? ", authority not pinned" : "")
+      << "\nallowed by: " << audit_words(found) << "\n";
   print_derived(found);
   const auto page_among = [](const std::vector<std::string>& files) {
     return std::find(files.begin(), files.end(), "report.html") != files.end();
   };
   if (found.report_page && !page_among(found.older_text) && !page_among(found.unchecked))
-    std::cout << "report.html: its figures were compared, how it presents them was not\n";
+    std::cout << "report.html: its figures were checked, but not its presentation\n";
 }
 
 // The last line: what was not checked is not passed over.
@@ -97,8 +98,8 @@ void print_unchecked(const evidence::Verification& found) {
   else
     std::cout << "the sentences in verdict.json are not those that this build writes for its "
                  "findings (`roulette explain` prints them)";
-  std::cout << ": records, verdict, hashes, chains and signatures were checked, and by their "
-               "hashes alone: "
+  std::cout << ": records, verdict, hashes, chains and signatures were checked; these files were "
+               "checked by hash only: "
             << joined(found.unchecked, " ") << "\n";
 }
 
@@ -140,7 +141,7 @@ json as_json(const evidence::Verification& found) {
 Result<int> verify_command(const VerifyOptions& options) {
   if (options.governance && !is_fingerprint(*options.governance))
     return Error{ErrorKind::Usage, "--governance " + *options.governance +
-                                       ": no fingerprint (SHA256: and 64 digits)"};
+                                       ": not a valid fingerprint (SHA256: and 64 hex digits)"};
   std::string trusted;
   if (options.trust) {
     const auto named = evidence::trusted_fingerprint(*options.trust);
@@ -152,8 +153,9 @@ Result<int> verify_command(const VerifyOptions& options) {
                              : runtime::read_whole_file(options.authority, kMaxCertificate);
   if (!authority) return Error{ErrorKind::Usage, authority.error().message};
   if (fs::is_directory(options.bundle))
-    return Error{ErrorKind::Usage,
-                 options.bundle + ": a folder: `roulette bundle` makes the file of it"};
+    return Error{
+        ErrorKind::Usage,
+        options.bundle + ": this is a folder: create a bundle from it with `roulette bundle`"};
   const auto archive = runtime::read_whole_file(options.bundle, kMaxBundle);
   if (!archive) return Error{ErrorKind::Preflight, archive.error().message};
   const auto found = evidence::verify_bundle(

@@ -15,18 +15,20 @@ Result<Bundle> make_bundle(const std::string& run_dir, const OperatorKey& key,
   Result<Derived> derived = derive(*files, run_dir);
   if (!derived) return derived.error();
   if (!derived->written_secret.empty())
-    return Error{ErrorKind::Preflight,
-                 run_dir + "/experiment.yaml, " + derived->written_secret +
-                     ". Every reader of the bundle would see it, so change that and run it again"};
+    return Error{
+        ErrorKind::Preflight,
+        run_dir + "/experiment.yaml, " + derived->written_secret +
+            ". Every reader of the bundle would see it: remove it and run the experiment again"};
   const check::Match match =
       check::compare_stated(files->text("verdict.json"), derived->verdict).match;
   if (match != check::Match::Identical && match != check::Match::OlderWording)
     return Error{ErrorKind::Preflight,
-                 run_dir + ": its records give another verdict than verdict.json says (`roulette "
-                           "judge` prints it): what was changed after the run is not bundled"};
+                 run_dir +
+                     ": verdict.json does not match the records (`roulette judge` prints their "
+                     "verdict). A run that was changed afterwards cannot be bundled"};
   if (const Status status = check_cluster_signature(*files, *derived); !status)
-    return Error{ErrorKind::Preflight, run_dir + "/" + status.error().message +
-                                           " (such a run is not bundled)"};
+    return Error{ErrorKind::Preflight,
+                 run_dir + "/" + status.error().message + " (this run cannot be bundled)"};
   if (const auto audit = check_audit(*files, *derived); !audit.findings.empty())
     return Error{ErrorKind::Preflight, run_dir + "/" + audit.findings.front()};
   if (!derived->attached_defect.empty())
@@ -38,7 +40,8 @@ Result<Bundle> make_bundle(const std::string& run_dir, const OperatorKey& key,
       if (!of_older_release)
         return Error{
             ErrorKind::Preflight,
-            run_dir + "/report.html is of other records: `roulette report` makes it again"};
+            run_dir +
+                "/report.html does not match the records: create it again with `roulette report`"};
       files->remove(kReportFile);  // that release's page, which could not be made again
     }
     files->add(name, std::move(content));

@@ -75,8 +75,8 @@ Result<RunFiles> RunFiles::read(const std::string& run_dir) {
   for (const std::string& file : names) {
     const Result<Bytes> content = runtime::read_whole_file(folder / file, kMaxRecord);
     if (!content)
-      return Error{ErrorKind::Preflight, run_dir + " is no finished run: " +
-                                             content.error().message};
+      return Error{ErrorKind::Preflight,
+                   run_dir + " is not a finished run: " + content.error().message};
     files[file].assign(content->begin(), content->end());
   }
   std::size_t longest = kLongestView;
@@ -162,13 +162,14 @@ Status check_cluster_signature(const RunFiles& files, const Derived& derived) {
   };
   // Nothing there holds a key of ours; what vouches for the records is the operator's signature.
   if (derived.verdict.labels.signature_file.empty())
-    return files.has(kIdentityFile) ? wrong("no cluster signed a run on a system of your own")
-                                    : Status{};
+    return files.has(kIdentityFile)
+               ? wrong("unexpected: only runs on the built-in cluster have this file")
+               : Status{};
   const Bytes& key = derived.public_key;
   if (!files.has(kIdentityFile)) {
     const bool in_token = !key.empty() && key.size() != kXOnlyKeyBytes;
     if (in_token) return {};
-    return wrong("missing: the cluster's own key signed nothing of this run");
+    return wrong("missing: the run was not signed with the cluster's own key");
   }
   if (key.empty()) return wrong("no record names the wallet's key");
   const Status status = check_identity(files.text(kIdentityFile), files.text("journal.json"),

@@ -53,7 +53,7 @@ Result<Store> store_of(std::string_view authority) {
   const Certificate certificate(PEM_read_bio_X509(in.get(), nullptr, nullptr, nullptr));
   Store store(X509_STORE_new());
   if (!certificate || !store || X509_STORE_add_cert(store.get(), certificate.get()) != 1)
-    return wrong("the authority's file holds no certificate in PEM");
+    return wrong("the --tsa file contains no PEM certificate");
   return store;
 }
 
@@ -76,7 +76,7 @@ Result<TimeStamp> check_time_stamp(std::string_view token, std::string_view enve
                                    std::string_view authority) {
   const Response response = parse(token);
   if (!response || TS_RESP_get_tst_info(response.get()) == nullptr)
-    return wrong("no RFC 3161 response with a token");
+    return wrong("not an RFC 3161 response with a token");
   const Hash32 digest = crypto::sha256(as_bytes(envelope));
   const Context context(TS_VERIFY_CTX_new());
   unsigned flags = TS_VFY_VERSION | TS_VFY_IMPRINT;
@@ -91,10 +91,10 @@ Result<TimeStamp> check_time_stamp(std::string_view token, std::string_view enve
   }
   TS_VERIFY_CTX_set_flags(context.get(), static_cast<int>(flags));
   if (TS_RESP_verify_response(context.get(), response.get()) != 1)
-    return wrong(authority.empty() ? "it is no token for this envelope"
-                                   : "it is no token for this envelope by the trusted authority");
+    return wrong(authority.empty() ? "not a time stamp of this envelope"
+                                   : "not a time stamp of this envelope by the trusted authority");
   if (!signed_by_its_own(response.get()))
-    return wrong("its signature is not that of the certificate in it");
+    return wrong("its signature does not match its certificate");
   ERR_clear_error();
   return TimeStamp{time_of(TS_RESP_get_tst_info(response.get())), !authority.empty()};
 }

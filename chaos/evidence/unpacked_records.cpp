@@ -17,8 +17,8 @@ Result<UnpackedRecords> UnpackedRecords::make(const std::map<std::string, std::s
   const fs::path parent = runtime::temporary_folder();
   std::string pattern = (parent / "roulette-verify-XXXXXX").string();
   if (::mkdtemp(pattern.data()) == nullptr) {
-    return Error{ErrorKind::Preflight,
-                 "no folder for the records can be made in " + parent.string() + " (TMPDIR)"};
+    return Error{ErrorKind::Preflight, "cannot create a temporary folder for the records in " +
+                                           parent.string() + " (TMPDIR)"};
   }
   UnpackedRecords out{fs::path(pattern)};
   fs::create_directory(out.path_ / "state", error);
@@ -27,7 +27,7 @@ Result<UnpackedRecords> UnpackedRecords::make(const std::map<std::string, std::s
     std::ofstream file(out.path_ / name, std::ios::binary);
     file << content;
     if (!file.flush())
-      return Error{ErrorKind::Io, "no room for the records in " + out.path_.string()};
+      return Error{ErrorKind::Io, "not enough disk space for the records in " + out.path_.string()};
   }
   return out;
 }

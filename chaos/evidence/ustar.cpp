@@ -84,9 +84,9 @@ std::string difference(const Header& wanted, std::string_view found) {
   while (at < kUstarBlock && wanted[at] == found[at]) ++at;
   for (const Field& field : kFields) {
     if (at >= field.at && at < field.at + field.length)
-      return std::string("the header's ") + field.what;
+      return std::string("invalid header field: ") + field.what;
   }
-  return "a header's field that is zero in every archive";
+  return "invalid header field: it must be zero";
 }
 
 struct Cursor {
@@ -100,11 +100,11 @@ struct Cursor {
     const std::string_view block = archive.substr(at, kUstarBlock);
     const std::string_view named = block.substr(kName.at, kName.length);
     const std::string name(named.substr(0, named.find('\0')));
-    if (!is_archive_name(name)) return not_canonical(at, "a name that may not stand here");
+    if (!is_archive_name(name)) return not_canonical(at, "invalid file name");
     if (!last.empty() && !(last < name))
       return not_canonical(at, name + " does not come after " + last);
     const std::optional<std::uint64_t> size = size_in(block);
-    if (!size) return not_canonical(at, name + ": the header's size");
+    if (!size) return not_canonical(at, name + ": invalid header field: size");
     const Header wanted = header_of(name, *size);
     if (std::string_view(wanted.data(), wanted.size()) != block)
       return not_canonical(at, name + ": " + difference(wanted, block));
@@ -113,7 +113,7 @@ struct Cursor {
       return not_canonical(at - kUstarBlock, name + ": the archive ends within it" + kCutShort);
     const ArchivedFile file{name, archive.substr(at, *size)};
     if (!all_zero(archive.substr(at + *size, padded(*size) - *size)))
-      return not_canonical(at + *size, name + ": what follows its last byte");
+      return not_canonical(at + *size, name + ": its padding is not zero");
     at += padded(*size);
     last = name;
     return file;
@@ -152,7 +152,7 @@ std::string no_archive(std::string_view bytes) {
   for (const Packed& packed : kPacked) {
     if (bytes.starts_with(packed.magic))
       return std::string("packed with ") + packed.name + ": unpack it (" + packed.command +
-             "), and verify what comes out";
+             "), and verify the result";
   }
   return "";
 }
@@ -180,11 +180,11 @@ Result<std::string> write_ustar(std::vector<ArchivedFile> files) {
   for (std::size_t i = 0; i < files.size(); ++i) {
     const ArchivedFile& file = files[i];
     if (!is_archive_name(file.name))
-      return Error{ErrorKind::Usage, "'" + file.name + "' is no name for a file of an archive"};
+      return Error{ErrorKind::Usage, "'" + file.name + "' is not a valid file name for an archive"};
     if (i > 0 && files[i - 1].name == file.name)
-      return Error{ErrorKind::Usage, file.name + " stands twice"};
+      return Error{ErrorKind::Usage, file.name + " is listed twice"};
     if (file.content.size() > kMaxContent)
-      return Error{ErrorKind::Usage, file.name + " is larger than an archive's file may be"};
+      return Error{ErrorKind::Usage, file.name + " is too large for an archive"};
     total += kUstarBlock + padded(file.content.size());
   }
   std::string out;

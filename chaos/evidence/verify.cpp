@@ -67,7 +67,7 @@ class Verifier {
       const std::string run = file.name.substr(0, slash);
       if (out_.run.empty()) out_.run = run;
       if (slash == std::string::npos || run != out_.run) {
-        find(file.name + ": a bundle holds one folder, " + out_.run);
+        find(file.name + ": all files of a bundle must be in one folder, " + out_.run);
         return false;
       }
       files.emplace(file.name.substr(slash + 1), file.content);
@@ -96,7 +96,7 @@ class Verifier {
     if (text == manifest_json(out_.run, out_.views, listed)) return;
     name_differences(read, listed);
     if (out_.consistent())
-      find(std::string(kManifestFile) + " is not written as this tool writes it");
+      find(std::string(kManifestFile) + " is not in the tool's canonical format");
   }
 
   static std::optional<std::int64_t> views_of(const json& manifest) {
@@ -118,10 +118,11 @@ class Verifier {
       const auto listed = then.find(file.name);
       if (listed == then.end()) find(file.name + " is not in the manifest");
       else if (listed->second != sha256_hex(file.content))
-        find(file.name + " is not the file that the manifest lists (SHA-256)");
+        find(file.name + " does not match its SHA-256 in the manifest");
       if (listed != then.end()) then.erase(listed);
     }
-    for (const auto& [name, digest] : then) find(name + " is in the manifest and missing");
+    for (const auto& [name, digest] : then)
+      find(name + " is in the manifest, but missing from the bundle");
   }
 
   // The checkers over the raw records; then everything that is a function of them.
@@ -160,13 +161,14 @@ class Verifier {
   void check_governance(const Derived& derived) {
     const std::string name = kAuditFile;
     if (!files_->has(name)) {
-      if (!governance_.empty()) find(name + " is missing: the run was allowed by nobody's rules");
+      if (!governance_.empty()) find(name + " is missing: the run was not under governance");
       return;
     }
     out_.audit = check_audit(*files_, derived);
     for (const std::string& finding : out_.audit->findings) find(finding);
     if (!governance_.empty() && out_.audit->fingerprint != governance_)
-      find(name + ": it is the log " + out_.audit->fingerprint + ", asked for is " + governance_);
+      find(name + ": its fingerprint is " + out_.audit->fingerprint +
+           ", but --governance requires " + governance_);
   }
 
   // Whether its sentences differ from today's although it declares no older wording.
@@ -174,8 +176,8 @@ class Verifier {
     const std::string_view text = files_->text("verdict.json");
     const check::StatedVerdict stated = check::compare_stated(text, derived);
     if (stated.match == check::Match::Differs)
-      find("verdict.json is not what the records give (it differs in " + stated.difference +
-           "): they give " + check::verdict_name(derived.verdict) +
+      find("verdict.json does not match the records (it differs in " + stated.difference +
+           "): the records give " + check::verdict_name(derived.verdict) +
            (derived.reasons.empty() ? "" : ": ") + joined(derived.reasons, "; "));
     // A bundle is made after its run, so this is somebody's attempt to have views left unchecked.
     if (out_.views > 0 && out_.views < check::stated_wording(text))
@@ -202,8 +204,8 @@ class Verifier {
       return;
     }
     if (with_page && !shows_model(files_->text(kReportFile), content))
-      differs(kReportFile, " shows other figures than the records give");
-    if (files_->text(name) != content) differs(name, " is not what the records give");
+      differs(kReportFile, " shows figures that do not match the records");
+    if (files_->text(name) != content) differs(name, " does not match the records");
   }
 
   void compare_derived(const Derived& derived) {
@@ -221,7 +223,8 @@ class Verifier {
       if (RunFiles::is_record(name) || known.contains(name)) continue;
       if (later_views())
         out_.unchecked.push_back(name);
-      else if (!RunFiles::is_made_later(name)) find(name + " is no file of a bundle");
+      else if (!RunFiles::is_made_later(name))
+        find(name + " does not belong in a bundle");
     }
   }
 
@@ -237,19 +240,20 @@ class Verifier {
     try {
       const json& old = then.at("processes");
       for (const auto& [name, chain] : made.at("processes").items()) {
-        if (!old.contains(name)) find("events.ndjson: events of " + name + " that no chain has");
+        if (!old.contains(name))
+          find("events.ndjson: the events of " + name + " have no hash chain");
         else if (old.at(name) != chain)
-          find("events.ndjson: the events of " + name + " are not those of its chain");
+          find("events.ndjson: the events of " + name + " do not match their hash chain");
       }
       for (const auto& [name, chain] : old.items()) {
         if (!made.at("processes").contains(name))
           find("events.ndjson: the events of " + name + " are missing");
       }
       if (then.at("merkle_root") != made.at("merkle_root"))
-        find("events.ndjson: its lines do not give the Merkle root of chains.json");
+        find("events.ndjson: its lines do not match the Merkle root of chains.json");
     } catch (const json::exception&) {
     }
-    if (out_.findings.size() == before) find("chains.json is not what the events give");
+    if (out_.findings.size() == before) find("chains.json does not match the events");
   }
 
   void check_envelope() {
@@ -264,17 +268,18 @@ class Verifier {
     const Result<PublicKey> key = public_key_from_pem(files_->text(kPublicKeyFile));
     const Result<std::string> pem = key ? public_key_pem(*key) : key.error();
     if (!pem || *pem != files_->text(kPublicKeyFile))
-      return find(std::string(kPublicKeyFile) + ": no Ed25519 public key as OpenSSL writes it");
+      return find(std::string(kPublicKeyFile) +
+                  ": not an Ed25519 public key in OpenSSL's PEM format");
     const std::string signed_bytes = pre_authentication(kStatementType, envelope->payload);
     if (envelope->signatures.size() != 1 ||
         envelope->signatures.front().key_id != fingerprint(*key) ||
         !crypto::verify_ed25519(*key, as_bytes(signed_bytes),
                                 envelope->signatures.front().signature))
-      return find(name + ": no signature of it by " + kPublicKeyFile);
+      return find(name + ": not validly signed by " + kPublicKeyFile);
     out_.signer = fingerprint(*key);
     out_.pinned = out_.signer == trusted_;
     if (!trusted_.empty() && !out_.pinned)
-      find(name + ": signed by " + out_.signer + ", trusted is " + trusted_);
+      find(name + ": signed by " + out_.signer + ", but the trusted key is " + trusted_);
   }
 
   void check_time_stamp() {

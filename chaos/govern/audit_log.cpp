@@ -106,12 +106,12 @@ class LogReader {
     ++at_;
     if (at_ == 1) {
       hashes_[0] = hash_of(text);
-      if (text != kLogHeading) find("not the heading of a roulette-audit of version 1");
+      if (text != kLogHeading) find("not the header of a roulette-audit log, version 1");
       return;
     }
     const std::optional<Line> line = parse_line(text);
     if (!line) {
-      find("no entry as this tool writes them");
+      find("not a valid log entry");
       hashes_[due_++] = hash_of(text);
       return;
     }
@@ -133,13 +133,13 @@ class LogReader {
            (number == due_ + 1 ? " is missing"
                                : " to " + std::to_string(number - 1) + " are missing"));
     } else if (number < due_) {
-      find(named(line.entry) + " stands behind entry " + std::to_string(due_ - 1) +
+      find(named(line.entry) + " comes after entry " + std::to_string(due_ - 1) +
            ": it was moved or added");
     }
     const auto before = hashes_.find(number - 1);
     if (before != hashes_.end() && line.previous != to_hex(before->second))
-      find(named(line.entry) + " follows another entry " + std::to_string(number - 1) +
-           " than the one that stands here");
+      find(named(line.entry) + " has the wrong hash of entry " + std::to_string(number - 1) +
+           ": the chain is broken");
     hashes_.emplace(number, line.entry.hash);
     if (number >= due_) due_ = number + 1;
   }
@@ -153,7 +153,7 @@ class LogReader {
       if (const Person* who = people_.by_name(line.entry.who)) key = &who->key;
     if (key == nullptr ||
         !crypto::verify_ed25519(*key, as_bytes(signed_text(line.text)), line.signature))
-      find(named(line.entry) + " is not what " + line.entry.who + " signed");
+      find(named(line.entry) + " has no valid signature by " + line.entry.who);
   }
 
   Reading out_;

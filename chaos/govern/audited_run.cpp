@@ -44,7 +44,7 @@ AuditedRun check_audited_run(std::string_view text, const RecordedRun& run) {
     const std::string other = difference(began.facts, last.facts, run);
     if (!other.empty())
       out.findings.push_back(in_log("its last run, entry " + std::to_string(number) +
-                                    ", had another " + other + " than this one"));
+                                    ", does not match this run's " + other));
   } catch (const json::exception&) {
     out.findings.push_back(in_log("entry " + std::to_string(number) + " does not say what ran"));
   }

@@ -20,7 +20,7 @@ std::string run_defect(const Standing& standing, const json& deed, std::int64_t 
   const std::uint64_t plan = choose_plan(standing, deed, at);
   if (plan != 0) return standing.plan_defect(plan, deed, at);
   return "it needs a plan with " + std::to_string(standing.people().approvals_needed) +
-         " approvals, and there is none of this file";
+         " approvals, and this file has none";
 }
 
 }  // namespace roulette::govern

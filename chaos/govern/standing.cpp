@@ -37,20 +37,20 @@ std::string number(std::uint64_t value) {
 std::string search_defect(const json& plan, const json& deed,
                           const std::set<std::uint64_t>& used_seeds) {
   for (const char* key : {"kind", "duration_s", "place"})
-    if (deed.at(key) != plan.at(key)) return std::string("is of another ") + key;
+    if (deed.at(key) != plan.at(key)) return std::string("is for another ") + key;
   const json& steps = plan.at(kSearch);
   if (std::none_of(steps.begin(), steps.end(), [&](const json& step) {
         return step.at("experiment") == deed.at("experiment");
       }))
-    return "has no such step: whatever was changed needs a new plan";
+    return "has no such step: any change needs a new plan";
   for (const auto& [group, most] : deed.at("blast_radius").items()) {
     const auto allowed = plan.at("blast_radius").find(group);
     if (allowed == plan.at("blast_radius").end() || most > *allowed)
-      return "lets fewer of " + group + " be down at once";
+      return "allows fewer of " + group + " to be down at once";
   }
   const std::uint64_t first = plan.at("seed"), seed = deed.at("seed");
   if (seed <= first || seed - first > kMostSearchRuns)
-    return "allows the " + std::to_string(kMostSearchRuns) + " seeds above its own";
+    return "allows only the " + std::to_string(kMostSearchRuns) + " seeds above its own";
   if (used_seeds.contains(seed)) return "was run with this seed before";
   return "";
 }
@@ -60,9 +60,9 @@ std::string search_defect(const json& plan, const json& deed,
 Status Standing::take(const Entry& entry) {
   if (entry.number == 1 || entry.act == acts::kFounded) return found(entry);
   const Person* person = people_.by_name(entry.who);
-  if (person == nullptr) return refused(entry.who + " is nobody of this log's people");
+  if (person == nullptr) return refused(entry.who + " is not registered in this log");
   if (!may(person->role, entry.act))
-    return refused(entry.who + " is " + role_word(person->role) + ", whose role has no act '" +
+    return refused(entry.who + " is " + role_word(person->role) + ", a role that may not log '" +
                    entry.act + "'");
   if (entry.at < last_at_) return refused("it is older than the entry before it");
   Status taken;
@@ -70,7 +70,7 @@ Status Standing::take(const Entry& entry) {
     taken = check_order(entry);
     if (taken) taken = act(entry);
   } catch (const json::exception&) {
-    return refused("its facts are not those of an act '" + entry.act + "'");
+    return refused("its facts are not valid for '" + entry.act + "'");
   }
   if (taken) last_at_ = entry.at;
   return taken;
@@ -92,9 +92,9 @@ Status Standing::act(const Entry& entry) {
 Status Standing::order(const Entry& entry) {
   for (const auto& [key, what] : kDeed)
     if (!entry.facts.contains(key))
-      return refused(std::string("the order does not say its ") + what);
+      return refused(std::string("the order does not state its ") + what);
   const auto key = array_from_hex<32>(entry.facts.at("key").get<std::string>());
-  if (!key || signer(*key)) return refused("an order has a key of its own, 64 hex digits");
+  if (!key || signer(*key)) return refused("an order needs a new key of 64 hex digits");
   orders_[entry.number] = {entry.facts, entry.who, *key, false};
   return {};
 }
@@ -111,14 +111,13 @@ Status Standing::check_order(const Entry& entry) const {
   if (entry.act == acts::kStopped || entry.act == acts::kEnded) {
     const auto run = runs_.find(unsigned_member(entry.facts, "run"));
     if (run != runs_.end() && run->second.order == which) return {};
-    return refused(name + " is of another run");
+    return refused(name + " is for another run");
   }
-  if (entry.act != acts::kRan) return refused("the key of an order signs its run alone");
-  if (found->second.used)
-    return refused(name + " was carried out or taken back: one order, one run");
+  if (entry.act != acts::kRan) return refused("an order's key may sign only its run");
+  if (found->second.used) return refused(name + " was already used or withdrawn");
   for (const auto& [key, what] : kDeed)
     if (entry.facts.at(key) != found->second.deed.at(key))
-      return refused(name + " is of another " + what);
+      return refused(name + " is for another " + what);
   return {};
 }
 
@@ -127,7 +126,7 @@ Status Standing::withdraw(const Entry& entry) {
   const auto found = orders_.find(which);
   if (found == orders_.end() || found->second.by != entry.who)
     return refused("there is no order " + number(which) + " of " + entry.who);
-  if (found->second.used) return refused("order " + number(which) + " was carried out already");
+  if (found->second.used) return refused("order " + number(which) + " was already used");
   found->second.used = true;
   return {};
 }
@@ -141,7 +140,7 @@ void Standing::engage(const Entry& entry) {
 Status Standing::plan(const Entry& entry) {
   for (const auto& [key, what] : kDeed) {
     if (!entry.facts.contains(key))
-      return refused(std::string("the plan does not say its ") + what);
+      return refused(std::string("the plan does not state its ") + what);
   }
   const json& from = entry.facts.at("from");
   const json& until = entry.facts.at("until");
@@ -157,7 +156,7 @@ Status Standing::approve(const Entry& entry) {
   if (found == plans_.end()) return refused("there is no plan " + number(which));
   Plan& plan = found->second;
   if (entry.facts.at("plan_hash") != to_hex(plan.hash))
-    return refused("the hash is not that of plan " + number(which));
+    return refused("the hash does not match plan " + number(which));
   if (plan.run != 0)
     return refused("plan " + number(which) + " was used by run " + number(plan.run));
   if (entry.at >= plan.facts.at("until").get<std::int64_t>())
@@ -182,9 +181,10 @@ std::string Standing::plan_defect(std::uint64_t which, const json& deed, std::in
   } else {
     for (const auto& [key, what] : kDeed) {
       if (!deed.contains(key) || deed.at(key) != plan.facts.at(key))
-        return name + " is of another " + what + ": whatever was changed needs a new plan";
+        return name + " is for another " + what + ": any change needs a new plan";
     }
-    if (plan.run != 0) return name + " was used by run " + number(plan.run) + ": one plan, one run";
+    if (plan.run != 0)
+      return name + " was used by run " + number(plan.run) + ": request a new plan";
   }
   if (at < plan.facts.at("from").get<std::int64_t>())
     return "the time window of " + name + " has not begun";
@@ -203,7 +203,7 @@ Status Standing::run(const Entry& entry) {
   const std::uint64_t which = unsigned_member(entry.facts, "plan");
   if (which == 0 && needs_approval(entry.facts))
     return refused("it needs a plan with " + std::to_string(people_.approvals_needed) +
-                   " approvals, and there is none of this file");
+                   " approvals, and this file has none");
   if (which != 0) {
     const std::string defect = plan_defect(which, entry.facts, entry.at);
     if (!defect.empty()) return refused(defect);
@@ -230,9 +230,9 @@ Status Standing::close(const Entry& entry) {
 
 Status Standing::release(const Entry& entry) {
   if (!lever_) return refused("the lever is not engaged");
-  if (lever_->who == entry.who) return refused("who engaged the lever does not release it");
+  if (lever_->who == entry.who) return refused("the lever must be released by another person");
   if (lever_->who.empty() && people_.by_name(entry.who)->role != Role::Approver)
-    return refused("nobody knows who engaged the lever, so an approver releases it");
+    return refused("only an approver can release a lever that was engaged anonymously");
   lever_.reset();
   return {};
 }
@@ -241,11 +241,12 @@ Status Standing::release(const Entry& entry) {
 
 Status Standing::found(const Entry& entry) {
   if (entry.number != 1 || entry.act != acts::kFounded)
-    return refused("the first entry, and no other, names the people");
+    return refused("only the first entry may list the people, and it must");
   const json people_there = entry.facts.value("people", json());
   const Result<People> people = read_people(people_there);
   if (!people) return people.error();
-  if (people->by_name(entry.who) == nullptr) return refused(entry.who + " is none of the people");
+  if (people->by_name(entry.who) == nullptr)
+    return refused(entry.who + " is not registered in this log");
   people_ = *people;
   last_at_ = entry.at;
   return {};
@@ -270,10 +271,10 @@ const crypto::Ed25519PublicKey* Standing::key_for(const std::string& who, const 
 Status Standing::propose(const Entry& entry) {
   const Result<People> next = read_people(entry.facts.at("people"));
   if (!next) return next.error();
-  if (people_json(*next) == people_json(people_)) return refused("these are the people already");
+  if (people_json(*next) == people_json(people_)) return refused("the proposal changes nothing");
   for (const auto& [number, order] : orders_)
     if (next->by_key(order.key) != nullptr)
-      return refused("a key of order " + std::to_string(number));
+      return refused("it reuses the key of order " + std::to_string(number));
   proposals_[entry.number] = {*next, entry.who, entry.hash, {entry.who}};
   return {};
 }
@@ -284,10 +285,10 @@ Status Standing::agree(const Entry& entry) {
       which.is_number_unsigned() ? proposals_.find(which.get<std::uint64_t>()) : proposals_.end();
   if (found == proposals_.end())
     return refused("there is no open proposal " + which.dump() +
-                   ": a change that came into force ends the others");
+                   ": an accepted change closes all other proposals");
   Proposal& proposal = found->second;
   if (entry.facts.at("proposal_hash") != to_hex(proposal.hash))
-    return refused("the hash is not that of proposal " + which.dump());
+    return refused("the hash does not match proposal " + which.dump());
   if (!proposal.signers.insert(entry.who).second)
     return refused(entry.who + " has signed proposal " + which.dump() + " already");
   if (change_lacks(people_, proposal.people, proposal.signers).empty())

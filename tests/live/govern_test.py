@@ -106,7 +106,7 @@ class Acts(unittest.TestCase):
         self.assertIn("roulette key new", people.call(2, *deploy, **seat).stderr)
         (folder / "quorum-roulette").mkdir()
         (folder / "quorum-roulette/operator.pem").symlink_to(people.key("vera"))
-        self.assertIn("whose role has no act", people.call(2, *deploy, **seat).stderr)
+        self.assertIn("a role that may not log", people.call(2, *deploy, **seat).stderr)
         self.assertFalse((folder / "cluster").exists(), "nothing was made")
         (folder / "quorum-roulette/operator.pem").unlink()
         (folder / "quorum-roulette/operator.pem").symlink_to(people.key("ada"))
@@ -129,7 +129,7 @@ class Governed(Payout):
         number = people.plan(path)
         self.assertIn("into payout (", people.act("bob", 0, "govern", "approve", number).stdout)
         self.assertIn("1 of 2 approvals", people.act("ada", 2, *run).stderr)
-        self.assertIn("whose role has no act", people.act("ada", 2, "govern", "approve",
+        self.assertIn("a role that may not log", people.act("ada", 2, "govern", "approve",
                                                           number).stderr)
         people.act("carol", 0, "govern", "approve", number)
         text = path.read_text()

@@ -90,7 +90,7 @@ class GovernedPage(unittest.TestCase):
                          [200, 200, 403])
         self.assertEqual(server.ask("GET", "/v1/rules/log")[0], 403)
         for who in (bob, vera):
-            self.assertIn("whose role has no act 'ordered'", who.draft(**order)[1]["detail"])
+            self.assertIn("a role that may not log 'ordered'", who.draft(**order)[1]["detail"])
         # Unsigned, by the token or an operator's session, nothing begins.
         job = {"experiment": "own/mine.yaml"}
         self.assertEqual(server.ask("POST", "/v1/jobs", job)[0], 403)

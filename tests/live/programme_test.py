@@ -80,7 +80,7 @@ class Programme(unittest.TestCase):
         forged.write_bytes(archive)
         refused(2, "not authentic", "--baseline", forged)
         refused(64, "none.tar", "--baseline", self.folder / "none.tar")
-        refused(2, "trusted is", "--baseline", baseline, "--trust", "SHA256:" + "0" * 64)
+        refused(2, "the trusted key is", "--baseline", baseline, "--trust", "SHA256:" + "0" * 64)
         refused(64, "--baseline", "--trust", "SHA256:" + "0" * 64)
         text = good.read_text()
         good.write_text(text.replace("occurrence: 2", "occurrence: 3"))

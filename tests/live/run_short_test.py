@@ -239,11 +239,11 @@ class ShortRun(unittest.TestCase):
             token.write_bytes(token.read_bytes().replace(b"\x18\x0f" + year, b"\x18\x0f2019"))
             done = roulette("bundle", run, "--key", key, "--out", stamped, "--time-stamp", token)
             self.assertEqual(done.returncode, 64)
-            self.assertIn("its signature is not that of the certificate in it", done.stderr)
+            self.assertIn("its signature does not match its certificate", done.stderr)
             token.write_bytes(ours.stamp(envelope + b" "))
             done = roulette("bundle", run, "--key", key, "--out", stamped, "--time-stamp", token)
             self.assertEqual(done.returncode, 64)
-            self.assertIn("no token for this envelope", done.stderr)
+            self.assertIn("not a time stamp of this envelope", done.stderr)
 
     def report_is_complete(self):
         run = run_folder(FOLDER)
@@ -348,7 +348,7 @@ class ShortRun(unittest.TestCase):
         (copy / "report.html").write_text(page.replace(settled, '"settled":999999'))
         done = roulette("bundle", copy, "--key", key, "--out", bundle)
         self.assertEqual(done.returncode, 2)
-        self.assertIn("report.html is of other records", done.stderr)
+        self.assertIn("report.html does not match the records", done.stderr)
 
     def faults_are_proven(self):
         run = run_folder(FOLDER)

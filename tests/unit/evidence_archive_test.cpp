@@ -276,7 +276,7 @@ TEST_CASE("of two who make an operator's key at the same moment, one is told tha
   REQUIRE(slower.other->ok());
   REQUIRE_FALSE(second.ok());
   CHECK(second.error().kind == ErrorKind::Usage);
-  CHECK(second.error().message.find("never written over") != std::string::npos);
+  CHECK(second.error().message.find("never overwritten") != std::string::npos);
   CHECK(read_operator_key(path)->public_key() == (*slower.other)->public_key());
   CHECK(std::distance(fs::directory_iterator(folder.path), fs::directory_iterator()) == 1);
 }

@@ -113,7 +113,8 @@ TEST_CASE("records that were changed after the run are not bundled") {
   const auto bundle = make_bundle(run.folder, key_of("operator"));
   REQUIRE_FALSE(bundle.ok());
   CHECK(bundle.error().kind == ErrorKind::Preflight);
-  CHECK(bundle.error().message.find("another verdict") != std::string::npos);
+  CHECK(bundle.error().message.find("verdict.json does not match the records") !=
+        std::string::npos);
   CHECK_FALSE(make_bundle(run.folder + "/none", key_of("operator")).ok());
 }
 
@@ -253,7 +254,8 @@ TEST_CASE("an environment that was edited after the run is found by the journal 
   put(run.folder, "environment.json", "{\"cores\": 64}\n");
   const auto bundle = make_bundle(run.folder, key_of("forger"));
   REQUIRE_FALSE(bundle.ok());
-  CHECK(bundle.error().message.find("another verdict") != std::string::npos);
+  CHECK(bundle.error().message.find("verdict.json does not match the records") !=
+        std::string::npos);
   run.close();
   CHECK_FALSE(make_bundle(run.folder, key_of("forger")).ok());
   run.sign_as_cluster();  // so that there is a bundle to put the cluster's own one into
@@ -282,8 +284,9 @@ TEST_CASE("views of another number are named as unchecked, and everything else i
     files["another-view.json"] = "{}\n";
   };
   SECTION("of this number they are findings") {
-    expect(bundle_with_views(archive, kViews, spelled_otherwise),
-           {"junit.xml is not what the records give", "another-view.json is no file of a bundle"});
+    expect(
+        bundle_with_views(archive, kViews, spelled_otherwise),
+        {"junit.xml does not match the records", "another-view.json does not belong in a bundle"});
   }
   SECTION("of another number they are covered by their hashes alone, which is not the whole") {
     const Verification found = verified(bundle_with_views(archive, kViews + 1, spelled_otherwise));
@@ -301,13 +304,13 @@ TEST_CASE("views of another number are named as unchecked, and everything else i
   SECTION("and excuse nothing else") {
     expect(bundle_with_views(archive, kViews + 1,
                              [](auto& files) { files.at("environment.json") = "{ }\n"; }),
-           {"verdict.json is not what the records give"});
-    expect(bundle_with_views(archive, kViews + 1,
-                             [](auto& files) { files.at("chains.json") += " "; }),
-           {"chains.json is not what the events give"});
+           {"verdict.json does not match the records"});
+    expect(
+        bundle_with_views(archive, kViews + 1, [](auto& files) { files.at("chains.json") += " "; }),
+        {"chains.json does not match the events"});
     expect(edited(bundle_with_views(archive, kViews + 1, [](auto&) {}), "junit.xml",
                   [](std::string& text) { text += " "; }),
-           {"junit.xml is not the file that the manifest lists"});
+           {"junit.xml does not match its SHA-256 in the manifest"});
   }
   SECTION("no number at all is no manifest") {
     expect(bundle_with_views(archive, 0, [](auto&) {}), {"with the number of its views"});
@@ -363,11 +366,10 @@ TEST_CASE("what a report cites is in the bundle, and report.json says what it sa
   SECTION("another file under the operator's own signature is not what report.json says") {
     std::string better = kMatrix;
     better.replace(better.find("never passed", better.find("list")), 12, "always passed");
-    expect(bundle_with_views(archive, kViews,
-                             [&](auto& files) { files.at(kMatrixFile) = better; }),
-           {"report.json is not what the records give"});
+    expect(bundle_with_views(archive, kViews, [&](auto& files) { files.at(kMatrixFile) = better; }),
+           {"report.json does not match the records"});
     expect(bundle_with_views(archive, kViews, [](auto& files) { files.erase(kCompareFile); }),
-           {"report.json is not what the records give"});
+           {"report.json does not match the records"});
   }
   SECTION("one that no tool wrote is named by verify, and the records are judged nevertheless") {
     const std::string forged = bundle_with_views(
@@ -451,8 +453,8 @@ TEST_CASE("what was changed in a bundle is named") {
   const std::string archive = bundle_of(run.folder);
   SECTION("a deleted event") {
     expect(edited(archive, "events.ndjson", [](std::string& text) { erase_line(text, 9); }),
-           {"events.ndjson is not the file that the manifest lists",
-            "are not those of its chain"});
+           {"events.ndjson does not match its SHA-256 in the manifest",
+            "do not match their hash chain"});
   }
   SECTION("two events in another order") {
     expect(edited(archive, "events.ndjson",
@@ -462,12 +464,12 @@ TEST_CASE("what was changed in a bundle is named") {
                     text.erase(a, line.size());
                     text.insert(line_start(text, 5), line);
                   }),
-           {"events.ndjson: its lines do not give the Merkle root"});
+           {"events.ndjson: its lines do not match the Merkle root"});
   }
   SECTION("a shortened log") {
     expect(edited(archive, "events.ndjson",
                   [](std::string& text) { text.resize(text.rfind('\n', text.size() - 2) + 1); }),
-           {"events.ndjson is not the file", "are not those of its chain"});
+           {"events.ndjson does not match its SHA-256", "do not match their hash chain"});
   }
   SECTION("a fault's proof that was removed") {
     expect(edited(archive, "faults.ndjson",
@@ -475,12 +477,12 @@ TEST_CASE("what was changed in a bundle is named") {
                     const std::size_t at = text.find("\"proof\":{");
                     text.replace(at, text.find('}', at) + 1 - at, "\"proof\":null");
                   }),
-           {"faults.ndjson is not the file", "verdict.json is not what the records give"});
+           {"faults.ndjson does not match its SHA-256", "verdict.json does not match the records"});
   }
   SECTION("an edited verdict") {
     expect(edited(archive, "verdict.json",
                   [](std::string& text) { text.replace(text.find("pass"), 4, "fail"); }),
-           {"verdict.json is not the file", "verdict.json is not what the records give"});
+           {"verdict.json does not match its SHA-256", "verdict.json does not match the records"});
   }
   SECTION("an amount") {
     expect(edited(archive, "history.ndjson",
@@ -488,12 +490,12 @@ TEST_CASE("what was changed in a bundle is named") {
                     const std::size_t at = text.find("\"amount_sat\":") + 13;
                     text[at] = text[at] == '9' ? '8' : '9';
                   }),
-           {"history.ndjson is not the file"});
+           {"history.ndjson does not match its SHA-256"});
   }
   SECTION("a view") {
     expect(edited(archive, "junit.xml",
                   [](std::string& text) { text.replace(text.find("failures=\"0\""), 12, ""); }),
-           {"junit.xml is not what the records give"});
+           {"junit.xml does not match the records"});
   }
 }
 
@@ -525,7 +527,7 @@ TEST_CASE("a forgery that is consistent in itself is found under --trust") {
   const Verification claimed = verified(
       edited(resigned, "operator.pub.pem", [&](std::string& text) { text = *pem; }), trusted);
   CHECK_FALSE(claimed.consistent());
-  CHECK(all_of(claimed).find("no signature of it by operator.pub.pem") != std::string::npos);
+  CHECK(all_of(claimed).find("not validly signed by operator.pub.pem") != std::string::npos);
 }
 
 TEST_CASE("an amount that was edited before everything was hashed again spoils the verdict") {
@@ -544,9 +546,9 @@ TEST_CASE("a file that no bundle has is named") {
   std::vector<ArchivedFile> files = read_ustar(archive).value();
   const std::string name = files.front().name.substr(0, files.front().name.find('/'));
   files.push_back({name + "/zz.txt", "more"});
-  expect(write_ustar(files).value(), {"zz.txt is not in the manifest", "zz.txt is no file"});
+  expect(write_ustar(files).value(), {"zz.txt is not in the manifest", "zz.txt does not belong"});
   files.back().name = "other/zz.txt";
-  expect(write_ustar(files).value(), {"a bundle holds one folder"});
+  expect(write_ustar(files).value(), {"all files of a bundle must be in one folder"});
   expect(write_ustar({}).value(), {"the archive is empty"});
 }
 

@@ -88,11 +88,11 @@ TEST_CASE("an entry that was removed, altered, moved or added is named by its li
       {[](Lines& l) { l.erase(l.begin() + 1); }, "audit.ndjson:2: entry 1 is missing"},
       {[](Lines& l) { std::swap(l[3], l[4]); }, "audit.ndjson:4: entry 3 is missing"},
       {[](Lines& l) { l.insert(l.begin() + 4, l[3]); },
-       "audit.ndjson:5: entry 3 stands behind entry 3: it was moved or added"},
+       "audit.ndjson:5: entry 3 comes after entry 3: it was moved or added"},
       {[](Lines& l) { l[3].replace(l[3].find("\"round\":1"), 9, "\"round\":7"); },
-       "audit.ndjson:4: entry 3 is not what ada signed"},
-      {[](Lines& l) { l[3].insert(1, " "); }, "audit.ndjson:4: no entry as this tool writes them"},
-      {[](Lines& l) { l[0] = "{}"; }, "audit.ndjson:1: not the heading"},
+       "audit.ndjson:4: entry 3 has no valid signature by ada"},
+      {[](Lines& l) { l[3].insert(1, " "); }, "audit.ndjson:4: not a valid log entry"},
+      {[](Lines& l) { l[0] = "{}"; }, "audit.ndjson:1: not the header"},
       {[](Lines& l) { l.clear(); }, "audit.ndjson:1: it is empty"}};
   for (const auto& [forge, said] : forgeries) {
     Lines lines = whole;
@@ -116,7 +116,7 @@ TEST_CASE("who signs an earlier entry anew is found by the entry behind it") {
   const Reading log = read_log(joined(lines));
   REQUIRE(log.findings.size() == 1);
   CHECK(log.findings.front() ==
-        "audit.ndjson:4: entry 3 follows another entry 2 than the one that stands here");
+        "audit.ndjson:4: entry 3 has the wrong hash of entry 2: the chain is broken");
 }
 
 TEST_CASE("an entry that a crash cut off never was, and the next one says so") {
@@ -152,7 +152,7 @@ TEST_CASE("nobody acts beyond his role, and a stranger not at all") {
   CHECK_FALSE(note(folder, "ada", acts::kFounded).ok());
   for (const char* who : {"vera", "otto", "bob"}) {
     CHECK_FALSE(note(folder, who, acts::kProvisioned).ok());
-    check_refused(folder, experiment(), "whose role has no act 'ran'", who);
+    check_refused(folder, experiment(), "a role that may not log 'ran'", who);
   }
   const std::uint64_t plan = folder.plan(experiment());
   for (const char* who : {"ada", "alan", "vera", "otto"})
@@ -361,13 +361,13 @@ TEST_CASE("a bundle's audit log is of this run, up to its end") {
   CHECK(found(log + "{\"entry\"", recorded).find("cut short") != std::string::npos);
   RecordedRun other = recorded;
   other.history = digest("experiment.yaml");
-  CHECK(found(log, other).find("another history.ndjson") != std::string::npos);
+  CHECK(found(log, other).find("does not match this run's history.ndjson") != std::string::npos);
   other = recorded;
   other.approval_scope = "cluster";
   CHECK(found(log, other).find("kind of system") != std::string::npos);
   other = recorded;
   other.experiment = other.history;
-  CHECK(found(log, other).find("another experiment.yaml") != std::string::npos);
+  CHECK(found(log, other).find("does not match this run's experiment.yaml") != std::string::npos);
 }
 
 }  // namespace roulette::govern

@@ -138,7 +138,7 @@ class Audited(Bundles):
             entry = json.loads(lines[2])
             entry["entry"]["facts"]["until"] += 1
             lines[2] = json.dumps(entry, separators=(",", ":"), sort_keys=True).encode() + b"\n"
-        self.assertIn(f"{LOG}:3: entry 2 is not what ada signed", self.doctored(later)[0])
+        self.assertIn(f"{LOG}:3: entry 2 has no valid signature by ada", self.doctored(later)[0])
 
     def judged(self, story):
         return self.doctored(lambda lines: lines.__setitem__(
@@ -168,7 +168,7 @@ class Audited(Bundles):
             story = self.story()
             story.change(change, *signers)
             story.add("bob", "refused", "bob's new one")
-            self.refused(story, "is not what bob signed")
+            self.refused(story, "has no valid signature by bob")
 
     def test_one_is_left_out(self):
         """Whoever has to go takes his open approvals with him, and signs nothing more."""
@@ -183,7 +183,7 @@ class Audited(Bundles):
         story = self.story()
         story.change(without_bob, "ada", "carol", "dan")
         story.add("bob", "refused")
-        self.assertIn("is not what bob signed", self.judged(story)[0])
+        self.assertIn("has no valid signature by bob", self.judged(story)[0])
 
     def test_ordered(self):
         """A run that was asked for in a browser signs with a key of its own, and nothing else."""
@@ -198,18 +198,18 @@ class Audited(Bundles):
         self.setUp()
         told, plan, order = story()
         told.add("ada", "ran", "tab", **{**told.deed, "seed": 99}, order=order)
-        self.refused(told, f"order {order} is of another seed")
+        self.refused(told, f"order {order} is for another seed")
         told, plan, order = story()
         told.run(plan, "tab", order=order)
         told.add("ada", "ran", "tab", **told.deed, plan=plan, order=order)
-        self.refused(told, f"order {order} was carried out or taken back")
+        self.refused(told, f"order {order} was already used or withdrawn")
         told, plan, order = story()
         told.add("ada", "stopped", withdrawn=order)
         told.add("ada", "ran", "tab", **told.deed, plan=plan, order=order)
-        self.refused(told, f"order {order} was carried out or taken back")
+        self.refused(told, f"order {order} was already used or withdrawn")
         told, plan, order = story()
         told.add("ada", "provisioned", "tab", order=order)
-        self.refused(told, "the key of an order signs its run alone")
+        self.refused(told, "an order's key may sign only its run")
         told, plan, order = story()
         told.add("alan", "refused", "tab", order=order)
         self.refused(told, f"there is no order {order} of alan")
@@ -232,9 +232,9 @@ class Audited(Bundles):
         self.refused(told, f"plan {plan} was run with this seed before")
         for changed, why in (
                 ({"search": [{"experiment": 64 * "1"}]}, "has no such step"),
-                ({"blast_radius": {"payout": 0}}, "lets fewer of payout be down at once"),
-                ({"seed": 0}, "allows the 100 seeds above its own"),
-                ({"duration_s": 1}, "is of another duration_s")):
+                ({"blast_radius": {"payout": 0}}, "allows fewer of payout to be down at once"),
+                ({"seed": 0}, "allows only the 100 seeds above its own"),
+                ({"duration_s": 1}, "is for another duration_s")):
             told, plan = story(**changed)
             told.add("ada", "ran", plan=plan, **{**told.deed, "seed": told.deed["seed"] + 200 * (
                 "seed" in changed)})
@@ -244,18 +244,18 @@ class Audited(Bundles):
         """A log that is whole, beside records of a run that it does not know."""
         text = self.forger.files["history.ndjson"]
         self.forger.files["history.ndjson"] = text.replace(b'"attempt":1', b'"attempt":9')
-        self.assertIn("had another history.ndjson than this one",
+        self.assertIn("does not match this run's history.ndjson",
                       self.doctored(lambda lines: None)[0])
 
     def test_left_out(self):
         """The same run without its log is authentic, so only whoever asks for the log misses it."""
         fingerprint = auditor.Governance(self.forger_archive()).fingerprint()
         self.assertEqual(self.both(self.bundle, "--governance", fingerprint), [])
-        self.assertIn("asked for is", self.both(self.bundle, "--governance",
+        self.assertIn("but --governance requires", self.both(self.bundle, "--governance",
                                                 "SHA256:" + 64 * "0")[0])
         path = pathlib.Path(self.folder.name) / "system.tar"
         self.assertEqual(self.both(path), [])
-        self.assertIn("is missing: the run was allowed by nobody's rules",
+        self.assertIn("is missing: the run was not under governance",
                       self.both(path, "--governance", fingerprint)[0])
 
     def forger_archive(self):

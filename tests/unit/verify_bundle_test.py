@@ -273,7 +273,7 @@ class ExitCodes(Bundles):
             self.assertIn(said, out)
         code, out = verified(self.folder.name)
         self.assertEqual(code, 2, out)
-        self.assertIn("`roulette bundle` makes the file", out)
+        self.assertIn("create a bundle from it with `roulette bundle`", out)
 
     def test_the_last_line_of_what_is_not_authentic_reads_like_no_pass(self):
         forger = self.forger()
@@ -308,7 +308,8 @@ class Archives(Bundles):
     def test_a_missing_file_is_named(self):
         forger = self.forger()
         del forger.files["state/signer-1.ndjson"]
-        self.found(forger.tar(), "state/signer-1.ndjson is in the manifest and missing")
+        self.found(forger.tar(), "state/signer-1.ndjson is in the manifest, but missing from the "
+                   "bundle")
         self.found(forger.remade().tar(), "journal.json: it lists state/signer-1.ndjson")
 
     def test_another_order_and_another_folder(self):
@@ -317,19 +318,20 @@ class Archives(Bundles):
         first = 512 + -(-size // 512) * 512
         self.found(archive[first:-1024] + archive[:first] + bytes(1024), "does not come after")
         other = auditor.header_of("zz/file", 0)
-        self.found(archive[:-1024] + other + bytes(1024), "zz/file: a bundle holds one folder")
+        self.found(archive[:-1024] + other + bytes(1024), "zz/file: all files of a bundle must be "
+                   "in one folder")
         self.found(archive[:-512], "the end is not two blocks of zeros")
         self.found(bytes(1024), "the archive is empty")
 
     def test_headers_and_paddings(self):
         archive, run = self.whole.read_bytes(), self.forger().run
-        self.found(auditor.header_of("../x", 0) + archive, "byte 0: a name that may not stand here")
-        self.found(archive[:134] + b"x" + archive[135:], "chains.json: the header's size")
+        self.found(auditor.header_of("../x", 0) + archive, "byte 0: invalid file name")
+        self.found(archive[:134] + b"x" + archive[135:], "chains.json: invalid header field: size")
         self.found(archive[:-1024] + auditor.header_of(run + "/zz", 4096) + bytes(1024),
                    "zz: the archive ends within it")
         size = int(archive[124:135], 8)
         self.assertGreater(-size % 512, 0)
-        self.found(archive[:512 + size] + b"x" + archive[513 + size:], "what follows its last byte")
+        self.found(archive[:512 + size] + b"x" + archive[513 + size:], "its padding is not zero")
 
     def test_files_that_every_bundle_has(self):
         for name, said in ((auditor.MANIFEST, "manifest.json is missing"),
@@ -344,7 +346,7 @@ class Archives(Bundles):
         for name, text, said in (
                 (auditor.MANIFEST, b"[]", "manifest.json cannot be read"),
                 (auditor.ENVELOPE, b"{}", "not a DSSE envelope"),
-                (auditor.PUBLIC_KEY, b"key\n", "no Ed25519 public key as OpenSSL writes it"),
+                (auditor.PUBLIC_KEY, b"key\n", "not an Ed25519 public key in OpenSSL's PEM format"),
                 ("chains.json", b"{}", "chains.json cannot be read"),
                 ("verdict.json", b"x", "verdict.json: Expecting value"),
                 ("events.ndjson", b"{}\n[]\n", "events.ndjson:2: not an object with a process"),
@@ -354,7 +356,7 @@ class Archives(Bundles):
             self.found(forger.tar(), said)
         forger = self.forger()
         forger.files[auditor.PUBLIC_KEY] += b"\n"
-        self.found(forger.tar(), "no Ed25519 public key as OpenSSL writes it")
+        self.found(forger.tar(), "not an Ed25519 public key in OpenSSL's PEM format")
 
     def test_processes_that_are_in_the_events_or_the_chains_alone(self):
         forger = self.forger()
@@ -362,26 +364,26 @@ class Archives(Bundles):
         forger.put("events.ndjson", [one for one in lines if one.get("process") != "ledger-1"])
         self.found(forger.tar(), "events.ndjson: the events of ledger-1 are missing")
         forger.put("events.ndjson", lines + [{"process": "ledger-7"}])
-        self.found(forger.tar(), "events.ndjson: events of ledger-7 that no chain has")
+        self.found(forger.tar(), "events.ndjson: the events of ledger-7 have no hash chain")
         forger = self.forger()
         forger.files["chains.json"] += b"\n"
-        self.found(forger.tar(), "chains.json is not what the events give")
+        self.found(forger.tar(), "chains.json does not match the events")
 
     def test_a_statement_in_another_spelling(self):
         forger = self.forger().remade()
         statement = auditor.statement_of(forger, json.loads(forger.files["verdict.json"]))
         forger.seal(json.dumps(statement).encode())
-        self.found(forger.tar(), "its statement is not written as the tool writes it")
+        self.found(forger.tar(), "its statement is not in the tool's canonical format")
         forger.seal(b"[]")
-        self.found(forger.tar(), "its statement cannot be read, or verdict.json")
+        self.found(forger.tar(), "its statement or verdict.json cannot be read")
 
     def test_a_manifest_or_envelope_in_another_spelling(self):
         forger = self.forger()
         forger.files[auditor.MANIFEST] = forger.files[auditor.MANIFEST].replace(b"  ", b" ")
-        self.found(forger.tar(), "manifest.json is not written as the tool writes it")
+        self.found(forger.tar(), "manifest.json is not in the tool's canonical format")
         forger = self.forger()
         forger.files[auditor.ENVELOPE] = forger.files[auditor.ENVELOPE].replace(b",", b", ")
-        self.found(forger.tar(), "not the one spelling of a DSSE envelope")
+        self.found(forger.tar(), "not a DSSE envelope in canonical form")
 
 
 class EditedFiles(Bundles):
@@ -392,8 +394,8 @@ class EditedFiles(Bundles):
         lines = forger.lines("events.ndjson")
         name = lines.pop(9)["process"]
         forger.put("events.ndjson", lines)
-        self.found(forger.tar(), "events.ndjson is not the file that the manifest lists",
-                   "the events of %s are not those of its chain" % name)
+        self.found(forger.tar(), "events.ndjson does not match its SHA-256 in the manifest",
+                   "the events of %s do not match their hash chain" % name)
 
     def test_a_deleted_event_alone_changes_one_chain(self):
         forger = self.forger()
@@ -404,37 +406,38 @@ class EditedFiles(Bundles):
         out = self.judged(forger.tar())[1]
         for other in names:
             self.assertEqual(other == name,
-                             "the events of %s are not those of its chain" % other in out)
+                             "the events of %s do not match their hash chain" % other in out)
 
     def test_two_events_in_another_order(self):
         forger = self.forger()
         lines = forger.files["events.ndjson"].splitlines(keepends=True)
         lines[4], lines[5] = lines[5], lines[4]
         forger.files["events.ndjson"] = b"".join(lines)
-        self.found(forger.tar(), "its lines do not give the Merkle root")
+        self.found(forger.tar(), "its lines do not match the Merkle root")
 
     def test_a_shortened_log(self):
         forger = self.forger()
         lines = forger.files["events.ndjson"].splitlines(keepends=True)
         forger.files["events.ndjson"] = b"".join(lines[:-1])
-        self.found(forger.tar(), "events.ndjson is not the file", "are not those of its chain")
+        self.found(forger.tar(), "events.ndjson does not match its "
+                   "SHA-256", "do not match their hash chain")
 
     def test_a_proof_that_was_removed(self):
         forger = self.forger().edit("faults.ndjson", lambda fault: fault.update(proof=None),
                                     fault_id=1)
-        self.found(forger.tar(), "faults.ndjson is not the file",
+        self.found(forger.tar(), "faults.ndjson does not match its SHA-256",
                    "faults.ndjson:2: fault 1 (SIGKILL to signer-1): it has no proof")
 
     def test_an_edited_verdict(self):
         forger = self.forger().json("verdict.json", lambda verdict: verdict.update(verdict="fail"))
-        self.found(forger.tar(), "verdict.json is not the file",
+        self.found(forger.tar(), "verdict.json does not match its SHA-256",
                    "it states other results than verdict.json",
                    "verdict.json: fail without a reason")
 
     def test_an_edited_view(self):
         forger = self.forger()
         forger.files["junit.xml"] += b"\n"
-        self.found(forger.tar(), "junit.xml is not the file that the manifest lists")
+        self.found(forger.tar(), "junit.xml does not match its SHA-256 in the manifest")
 
 
 class Forgeries(Bundles):
@@ -451,7 +454,7 @@ class Forgeries(Bundles):
         forger.files["operator.pub.pem"] = key
         self.assertEqual(forger.remade().files["operator.pub.pem"] == key, False)
         forger.files["operator.pub.pem"] = key
-        self.found(forger.tar(), "no signature of it by operator.pub.pem",
+        self.found(forger.tar(), "not validly signed by operator.pub.pem",
                    words=("--trust", self.trusted))
 
     def test_an_edited_amount(self):
@@ -487,7 +490,7 @@ class Forgeries(Bundles):
                 line["seq"] -= 1
         forger.put("events.ndjson", lines)
         self.found(forger.remade().tar(), "share-has-its-record: events.ndjson:",
-                   "1 shares were told and 2 journals know")
+                   "1 shares were logged and 2 journals have a record")
 
     def test_a_proof_that_was_removed_or_its_moment(self):
         forger = self.forger().edit("faults.ndjson", lambda fault: fault.update(proof=None),
@@ -499,7 +502,7 @@ class Forgeries(Bundles):
         self.found(forger.remade().tar(), "it does not prove SIGKILL")
         forger = self.forger().edit("faults.ndjson", lambda fault: fault["proof"].update(
             sent_us=fault["proof"]["sent_us"] + 10**6), fault_id=1)
-        self.found(forger.remade().tar(), "the tool's log tells no signal at that time")
+        self.found(forger.remade().tar(), "the tool's log has no signal at that time")
 
     def test_an_edited_verdict(self):
         def failed(verdict):
@@ -518,9 +521,10 @@ class Forgeries(Bundles):
         def without(verdict):
             del verdict["invariants"][0]
         for change, said in (
-                (without, "its invariants are not the fifteen"),
-                (lambda verdict: verdict["invariants"][0].update(status="good"), "has no status"),
-                (lambda verdict: verdict.update(verdict="good"), "no verdict: 'good'")):
+                (without, "it does not list the 15 invariants of the built-in cluster"),
+                (lambda verdict: verdict["invariants"][0].update(status="good"), "has an invalid "
+                 "status"),
+                (lambda verdict: verdict.update(verdict="good"), "'good' is not a valid verdict")):
             self.found(self.forger().json("verdict.json", change).remade(
                 lambda due: due["predicate"].update(result="PASSED")).tar(), said)
         forger = Forger(self.failed).json("verdict.json", lambda verdict: (
@@ -562,8 +566,8 @@ class Forgeries(Bundles):
 
     def test_the_tools_own_record_of_the_end(self):
         for change, said in ((dict(interrupted=True), "was interrupted"),
-                             (dict(unasked_exits=["signer-0"]), "has an exit that nobody asked"),
-                             (dict(problems=["no export"]), "has a step of its end that failed")):
+                             (dict(unasked_exits=["signer-0"]), "had an unexpected process exit"),
+                             (dict(problems=["no export"]), "had a shutdown step that failed")):
             forger = self.forger().json("journal.json", lambda journal: journal.update(change))
             self.found(forger.remade().tar(), "verdict.json: pass, but the run " + said)
 
@@ -591,14 +595,14 @@ class MoneyRules(Bundles):
             record["hex"] = record["hex"][:-20] + "00" + record["hex"][-18:]
         self.names(self.forger().edit("state/transactions.ndjson", other_witness,
                                       idempotency_key="key-2"),
-                   "no-partial-transaction: state/transactions.ndjson:4: transactions.ndjson: "
-                   "other bytes of", "signing-policy-respected: state/transactions.ndjson:4: the "
+                   "no-partial-transaction: state/transactions.ndjson:4: transactions.ndjson: the "
+                   "bytes of", "signing-policy-respected: state/transactions.ndjson:4: the "
                    "signature of input 0 of")
 
     def test_idempotency(self):
         self.names(self.forger().edit("history.ndjson", lambda answer: answer.update(id="ab" * 16),
                                       type="answer", op=2),
-                   "idempotency-key-respected: history.ndjson:", "told no such answer")
+                   "idempotency-key-respected: history.ndjson:", "logged no such response")
 
     def test_no_conflicting_signature(self):
         self.names(self.forger().edit("events.ndjson", lambda event: event.update(txid="ab" * 32),
@@ -616,18 +620,18 @@ class MoneyRules(Bundles):
     def test_books(self):
         self.names(self.each_ledger(lambda posting: posting.update(amount_sat=1), type="posting",
                                     reason="hold"),
-                   "books-balance: state/ledger-0.ndjson:", "is not held for exactly once",
+                   "books-balance: state/ledger-0.ndjson:", "does not have exactly one hold",
                    "its postings make")
 
     def test_chain_and_ledger(self):
         self.names(self.each_ledger(lambda row: row.update(height=row["height"] + 1),
                                     type="withdrawal", key="key-1"),
-                   "chain-matches-ledger: state/ledger-0.ndjson:", "its transaction at 5")
+                   "chain-matches-ledger: state/ledger-0.ndjson:", "its transaction is at 5")
 
     def test_a_journal_whose_chain_was_broken(self):
         self.names(self.forger().edit("state/signer-0.ndjson", lambda record: record.update(
             payload_digest="ab" * 32), kind="signing_record"),
-            "state/signer-0.ndjson:3: ValueError('head is not what the records up to here")
+            "state/signer-0.ndjson:3: ValueError('head does not match the preceding records")
 
     def test_blocks(self):
         def block(change):
@@ -672,15 +676,16 @@ class Records(Bundles):
         history, ledger, chain = "history.ndjson", "state/ledger-0.ndjson", "state/chain.ndjson"
         signer, events = "state/signer-0.ndjson", "events.ndjson"
         for name, change, said in (
-                (history, line(type="key"), "a line behind the end of the record"),
-                (history, lambda lines: lines.pop(), "its end does not count what stands in it"),
+                (history, line(type="key"), "a line after the end record"),
+                (history, lambda lines: lines.pop(), "the counts in its end record do not match "
+                 "its contents"),
                 (history, first(lambda one: one.update(type="x"), type="answer"), "unknown type x"),
                 (history, first(lambda one: one.update(intent="x"), type="invoke"),
                  "unknown intent x"),
                 (history, first(lambda one: one.update(amount_sat="1"), type="key"),
-                 "amount_sat is no integer"),
+                 "amount_sat is not an integer"),
                 (history, first(lambda one: one.update(account=1), type="key"),
-                 "account is no text"),
+                 "account is not a string"),
                 (history, first(lambda one: one.update(op=1), type="answer", op=2),
                  "op 1 was answered before"),
                 (history, first(lambda one: one.update(key="none"), type="invoke"), "op 1"),
@@ -693,7 +698,8 @@ class Records(Bundles):
                     one for one in lines if one.get("type") == "state")), "it has no `state` line"),
                 (ledger, lambda lines: lines.remove(next(
                     one for one in lines if one.get("index") == 5)), "index 6"),
-                (ledger, lambda lines: lines.insert(1, dict(type="base", index=0.5)), "no integer"),
+                (ledger, lambda lines: lines.insert(1, dict(type="base", index=0.5)), "not an "
+                 "integer"),
                 (signer, first(lambda one: one.update(sequence=7), sequence=2), "sequence 7"),
                 (signer, first(lambda one: one.update(kind="x"), sequence=2), "unknown kind x"),
                 (signer, first(lambda one: one.update(signer="signer-1"), sequence=1),
@@ -703,7 +709,7 @@ class Records(Bundles):
                 (events, first(lambda one: one.update(event="x"), event="limits"),
                  "unknown event x"),
                 (events, lambda lines: lines.append(dict(lines[-1], seq=lines[-1]["seq"] + 1,
-                                                         t_us=1)), "not in the order of time"),
+                                                         t_us=1)), "not in chronological order"),
                 (events, line(process="signer-7", boot="ab", seq=1, t_us=10**16, event="ready"),
                  "signer-7 wrote events, but never `started`"),
                 (events, line(process="tool-0", boot="ab", seq=1, t_us=10**16, event="spawned",
@@ -744,7 +750,7 @@ class Records(Bundles):
         forger = self.forger()
         forger.files["README-verified.html"] = b"<p>verified</p>"
         self.found(forger.remade(identity=True).tar(),
-                   "README-verified.html is no file of a bundle")
+                   "README-verified.html does not belong in a bundle")
 
     def test_what_is_no_json(self):
         for word in (b"NaN", b"-Infinity", b"1e400"):
@@ -757,7 +763,7 @@ class Records(Bundles):
     def test_another_schedule(self):
         forger = self.forger().json("verdict.json",
                                     lambda one: one.update(schedule_hash="00" * 32))
-        self.found(forger.remade().tar(), "verdict.json: its schedule_hash is not the one of")
+        self.found(forger.remade().tar(), "verdict.json: its schedule_hash differs from")
 
     def test_the_clusters_signature_taken_away(self):
         self.found(self.forger().remade().tar(), "identity.dsse.json: missing")
@@ -770,7 +776,7 @@ class Records(Bundles):
         self.assertEqual(code, 0, out)
         self.assertIn("not checked here: statement.tsr", out)
         forger.files[auditor.TIME_STAMP] = b"any text"
-        self.found(forger.tar(), "statement.tsr: no time stamp of statement.dsse.json")
+        self.found(forger.tar(), "statement.tsr: not a time stamp of statement.dsse.json")
 
     def test_views_are_known_by_number_only(self):
         code, out = self.judged(self.forger().remade(identity=True, views=7).tar())
@@ -801,16 +807,16 @@ class Records(Bundles):
         block = auditor.Block(bytes(raw))
         block.transactions.append(block.transactions[-1])
         self.assertEqual(block.defect(), "holds a transaction twice")
-        with self.assertRaisesRegex(ValueError, "not a block of transactions and nothing else"):
+        with self.assertRaisesRegex(ValueError, "the block is empty or has extra bytes"):
             auditor.Block(bytes(raw) + b"x")
 
     def test_transactions_in_another_spelling(self):
         hex_ = self.forger().lines("state/transactions.ndjson")[1]["hex"]
         self.assertEqual(auditor.parse_transaction(hex_).raw.hex(), hex_)
-        for other, said in ((hex_ + "00", "bytes behind the transaction"),
-                            (hex_[:-2], "bytes end too early"),
+        for other, said in ((hex_ + "00", "extra bytes after the transaction"),
+                            (hex_[:-2], "the data is truncated"),
                             (hex_[:8] + "0002" + hex_[12:], "unknown transaction flag"),
-                            (hex_[:12] + "fd0100" + hex_[14:], "not written in the shortest way"),
+                            (hex_[:12] + "fd0100" + hex_[14:], "not minimally encoded"),
                             (hex_[:12] + "00" + "00" + "00000000", "marker without a witness")):
             with self.assertRaisesRegex(ValueError, said):
                 auditor.parse_transaction(other)

@@ -84,7 +84,7 @@ class Rules(Verifiers):
         forger = edit_verdict(self.made("system.tar"), lambda told: told.update(rules=99)).remade()
         self.both(forger, 2, "not verified: its verdict names rules 99")
         forger.files["history.ndjson"] += b"\n"
-        self.both(forger, 1, "history.ndjson is not the file")
+        self.both(forger, 1, "history.ndjson does not match its SHA-256")
 
     def test_older_views_cannot_be_claimed_for_a_new_verdict(self):
         forger = self.made("twice.tar")
@@ -105,7 +105,7 @@ class Rules(Verifiers):
         self.both(forger.remade(views=1), 0, "covered by the signature only")
         self.assertNotIn("harmless", self.tool(forger)[1])
         forger.files["summary.txt"] = b"all is well\n"
-        self.both(forger.remade(views=1), 1, "summary.txt is no file of a bundle")
+        self.both(forger.remade(views=1), 1, "summary.txt does not belong in a bundle")
 
     def test_a_doctored_result_status_or_count_is_not_authentic_under_any_rules(self):
         changes = (lambda told: told.update(verdict="pass", reasons=[]),
@@ -223,7 +223,7 @@ class KeyOfNobody(Verifiers):
         with unittest.mock.patch.object(verify_bundle_test, "sign",
                                         lambda *_: (Ed25519.IDENTITY, signature)):
             forger = self.made("system.tar").remade()
-        self.both(forger, 1, "no signature of it by operator.pub.pem")
+        self.both(forger, 1, "not validly signed by operator.pub.pem")
 
 
 if __name__ == "__main__":

@@ -41,7 +41,7 @@ class Accepts(Forgeries):
     def test_a_run_that_passed(self):
         code, out = verified(pathlib.Path(self.folder.name) / "system.tar")
         self.assertEqual(code, 0, out)
-        self.assertIn("checked: payments of somebody's own system: 3\n", out)
+        self.assertIn("checked: payments of the system under test: 3\n", out)
         self.assertIn("checked: faults with a proof: 1\n", out)
         self.assertNotIn("quorum", out)
         self.assertTrue(out.endswith("verdict stated: pass; money rules violated: 0\n"), out)
@@ -88,7 +88,7 @@ class WhoWasPaid(Forgeries):
 
     def test_a_request_that_is_not_its_orders(self):
         self.passed.edit("history.ndjson", lambda line: line.update(amount_sat=1), type="invoke")
-        self.refused("asks for another payment than its order")
+        self.refused("the request does not match its order")
 
     def test_who_was_refused_was_paid(self):
         self.answer(0, status=409)
@@ -136,14 +136,14 @@ class Faults(Forgeries):
 
     def test_each_part_of_a_proof(self):
         self.changed("did not fire", fired=False)
-        self.changed("nothing was sent", proof={"send_result": -3})
-        self.changed("was not seen to be gone", proof={"reaped_us": None})
-        self.changed("was not seen to be gone", proof={"reaped_us": 7_000_000})
-        self.changed("does not tell that it was sent", proof={"sent_us": 5_000_000})
-        self.changed("does not tell that it was restarted", restarted_us=9_000_000)
-        self.changed("does not tell that it was ready", ready_us=9_500_000)
+        self.changed("no signal was sent", proof={"send_result": -3})
+        self.changed("was not seen to exit", proof={"reaped_us": None})
+        self.changed("was not seen to exit", proof={"reaped_us": 7_000_000})
+        self.changed("does not show that it was sent", proof={"sent_us": 5_000_000})
+        self.changed("does not show that it was restarted", restarted_us=9_000_000)
+        self.changed("does not show that it was ready", ready_us=9_500_000)
         self.changed("no tap recorded the message", hit=None)
-        self.changed("does not call it proven", proven=False)
+        self.changed("did not record it as proven", proven=False)
 
     def test_the_message_that_was_held(self):
         self.passed.edit("state/taps.ndjson", lambda line: line.update(fate="passed"), fate="held")
@@ -198,9 +198,10 @@ class Verdicts(Forgeries):
         self.refused(said)
 
     def test_what_a_verdict_may_say(self):
-        self.wrong("no verdict", lambda told: told.update(verdict="green"))
+        self.wrong("is not a valid verdict", lambda told: told.update(verdict="green"))
         self.wrong("with 1 reasons", lambda told: told.update(reasons=["floor"]))
-        self.wrong("are not the five", lambda told: told["invariants"].pop())
+        self.wrong("does not list the invariants of its "
+                   "workload", lambda told: told["invariants"].pop())
         self.wrong("compared 2 of 3", lambda told: told["invariants"][0].update(checked=2))
         self.wrong("pass, though no-duplicate-payment is inconclusive",
                    lambda told: told["invariants"][0].update(status="inconclusive"))
@@ -215,19 +216,20 @@ class Verdicts(Forgeries):
         for changed in ({"interrupted": True}, {"problems": ["x"]}, {"unasked_exits": ["x"]}):
             self.setUp()
             self.passed.json("journal.json", lambda told, what=changed: told.update(what))
-            self.refused("did not end as it should")
+            self.refused("did not end normally")
 
     def test_records_of_another_kind_of_run(self):
         self.passed.files["state/signer-0.ndjson"] = b"{}\n"
         self.passed.json("journal.json", lambda told: told["records"].update(
             {"state/signer-0.ndjson": ""}))
-        self.refused("is a record of nobody")
+        self.refused("is not a known record")
         self.setUp()
         self.passed.files["experiment.yaml"] = b"title: no such thing\n"
-        self.refused("experiment.yaml of none")
+        self.refused("but experiment.yaml does not")
         self.setUp()
         self.passed.files[auditor.IDENTITY] = b"{}\n"
-        self.found(self.passed.remade(identity=True).tar(), "no cluster signed")
+        self.found(self.passed.remade(identity=True).tar(), "only runs on the built-in cluster "
+                   "have this file")
 
 
 def bech32m(address):

@@ -36,7 +36,7 @@ std::string seal(const Envelope& envelope) {
 }
 
 Result<Envelope> open_envelope(std::string_view text) {
-  const Error wrong{ErrorKind::Corrupt, "not a DSSE envelope as this tool writes them"};
+  const Error wrong{ErrorKind::Corrupt, "not a DSSE envelope in canonical form"};
   const json read = json::parse(text, nullptr, false);
   Envelope envelope;
   try {

@@ -38,18 +38,18 @@ std::string text_of(BIO* bio) {
 Result<std::string> key_file(const fs::path& path) {
   struct stat facts {};
   if (::stat(path.c_str(), &facts) != 0)
-    return Error{ErrorKind::Preflight, "no operator key at " + path.string() +
-                                           "; `roulette key new` makes one"};
+    return Error{ErrorKind::Preflight,
+                 "no operator key at " + path.string() + "; create one with `roulette key new`"};
   if ((facts.st_mode & 077U) != 0)
     return Error{ErrorKind::Usage,
-                 path.string() + ": others may read or write this key; chmod 600"};
+                 path.string() + ": other users can read or write this key; run chmod 600 on it"};
   const Result<Bytes> content = runtime::read_whole_file(path, kMaxKeyFile);
   if (!content) return content.error();
   return std::string(content->begin(), content->end());
 }
 
 Error taken(const fs::path& path) {
-  return Error{ErrorKind::Usage, path.string() + " exists; a key is never written over"};
+  return Error{ErrorKind::Usage, path.string() + " already exists; a key is never overwritten"};
 }
 
 // Whole or not at all, and never over another one: who comes second, however close, finds the name
@@ -62,7 +62,7 @@ Status place_new_file(const fs::path& path, const fs::path& own, ByteSpan conten
   ::unlink(own.c_str());
   if (!placed && why == EEXIST) return taken(path);
   if (!placed)
-    return Error{ErrorKind::Io, path.string() + ": cannot be placed: " + std::strerror(why) +
+    return Error{ErrorKind::Io, path.string() + ": cannot be created: " + std::strerror(why) +
                                     "; name another file with --key"};
   return runtime::sync_folder(path.parent_path());
 }
@@ -123,7 +123,7 @@ Result<PublicKey> public_key_from_pem(std::string_view pem) {
   std::size_t size = out.size();
   if (!key || EVP_PKEY_get_id(key.get()) != EVP_PKEY_ED25519 ||
       EVP_PKEY_get_raw_public_key(key.get(), out.data(), &size) != 1 || size != out.size())
-    return Error{ErrorKind::Corrupt, "no Ed25519 public key in PEM"};
+    return Error{ErrorKind::Corrupt, "not an Ed25519 public key in PEM format"};
   return out;
 }
 
@@ -132,7 +132,8 @@ Result<std::string> trusted_fingerprint(const std::string& trust) {
   if (trust.starts_with(kPrefix)) {
     const auto digest = array_from_hex<32>(std::string_view(trust).substr(kPrefix.size()));
     if (digest) return std::string(kPrefix) + to_hex(*digest);
-    return Error{ErrorKind::Usage, "--trust " + trust + ": no fingerprint (SHA256: and 64 digits)"};
+    return Error{ErrorKind::Usage,
+                 "--trust " + trust + ": not a valid fingerprint (SHA256: and 64 hex digits)"};
   }
   const Result<Bytes> content = runtime::read_whole_file(trust, kMaxKeyFile);
   if (!content)
@@ -140,7 +141,8 @@ Result<std::string> trusted_fingerprint(const std::string& trust) {
   const std::string pem(content->begin(), content->end());
   if (const auto key = public_key_from_pem(pem); key.ok()) return fingerprint(*key);
   const Result<OperatorKey> own = read_operator_key(trust);
-  if (!own) return Error{ErrorKind::Usage, "--trust " + trust + ": no Ed25519 key in PEM"};
+  if (!own)
+    return Error{ErrorKind::Usage, "--trust " + trust + ": not an Ed25519 key in PEM format"};
   return fingerprint(own->public_key());
 }
 
