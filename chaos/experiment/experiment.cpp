@@ -12,6 +12,7 @@
 #include "chaos/experiment/run_rules.h"
 #include "chaos/experiment/schema.h"
 #include "chaos/experiment/fault_rules.h"
+#include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/system_sense.h"
 #include "chaos/experiment/variables.h"
@@ -57,10 +58,6 @@ Role role_of(const std::string& name) {
 
 Target read_target(const json& object) {
   Target target;
-  if (object == "sender") target.part = kSender;
-  read_key(object, "part", target.part);
-  read_key(object, "tap", target.tap);
-  if (!object.contains("role")) return target;
   target.role = role_of(object.at("role").get<std::string>());
   read_key(object, "value", target.value);
   read_key(object, "index", target.index);
@@ -102,9 +99,8 @@ Trigger read_trigger(const json& object) {
   return trigger;
 }
 
-FaultRule read_fault(const json& object) {
+FaultRule read_fault(const json& object, const SystemPlan* system) {
   FaultRule rule;
-  rule.target = read_target(object.at("target"));
   rule.trigger = read_trigger(object.at("trigger"));
   if (const std::string name = object.value("do", object.value("signal", "")); !name.empty())
     rule.fault = Fault(name);  // the schemas admit only names of the table
@@ -118,13 +114,18 @@ FaultRule read_fault(const json& object) {
   rule.recover.how = rule.fault->recoveries.front();
   if (object.contains("recover")) {
     const json& recover = object.at("recover");
-    const auto how = std::ranges::find(kRecoverNames, recover.at("how").get<std::string>());
+    const std::string name = recover.value("how", recover_name(rule.recover.how));
+    const auto how = std::ranges::find(kRecoverNames, name);
     rule.recover.how = static_cast<RecoverHow>(how - kRecoverNames.begin());
     read_key(recover, "after_ms", rule.recover.after_ms);
     rule.gives_delay = recover.contains("after_ms");
   }
   read_key(object, "over_budget", rule.over_budget);
   read_key(object, "other_instance", rule.other_instance);
+  if (system != nullptr)
+    read_system_target(object, *system, rule);
+  else
+    rule.target = read_target(object.at("target"));
   return rule;
 }
 
@@ -172,11 +173,18 @@ void watch_for_power_loss(const FaultRule& rule, ClusterPlan& plan) {
     plan.lose_power.insert({target.role, i});
 }
 
-// `{part: sender}` means `sender`, unless a part has that name.
-void resolve_sender(const SystemPlan& system, Target& target) {
-  if (target.part == "sender" &&
-      std::ranges::count(system.parts, target.part, &PartPlan::name) == 0)
-    target.part = kSender;
+// What must hold before `system` and its faults can be read. The pointer starts at the extension.
+std::optional<PlanDefect> system_keys_defect(const json& extension) {
+  if (!extension.contains("system")) return std::nullopt;
+  if (const auto defect = workload_keys_defect(extension.at("system")))
+    return PlanDefect{"/system" + defect->pointer, defect->what};
+  const SystemPlan system = read_system(extension.at("system"));
+  const json faults = extension.value("faults", json::array());
+  for (std::size_t i = 0; i < faults.size(); ++i) {
+    if (const auto defect = fault_keys_defect(faults[i], system))
+      return PlanDefect{"/faults/" + std::to_string(i) + defect->pointer, defect->what};
+  }
+  return std::nullopt;
 }
 
 void read_extension(const json& object, Experiment& out) {
@@ -186,6 +194,8 @@ void read_extension(const json& object, Experiment& out) {
     out.system = system = std::make_shared<SystemPlan>(read_system(object.at("system")));
     out.cluster.client_signatures = false;
     out.workload.duplicate_share = out.workload.conflict_share = 0;
+    if (system->signing) out.workload.clients = 0;  // an open loop measures latency correctly
+    read_key(object.value("blast_radius", json::object()), "signers", system->most_members_down);
   } else {
     read_cluster(object.at("cluster"), out.cluster);
   }
@@ -207,14 +217,11 @@ void read_extension(const json& object, Experiment& out) {
   }
   if (const auto found = object.find("faults"); found != object.end()) {
     for (const json& fault : *found) {
-      FaultRule& rule = out.faults.emplace_back(read_fault(fault));
-      if (out.system) {
-        system->other_instance |= rule.other_instance;
-        resolve_sender(*out.system, rule.target);
-      }
+      FaultRule& rule = out.faults.emplace_back(read_fault(fault, system.get()));
+      if (system) system->other_instance |= rule.other_instance;
       rule.recover.after_ms = recovery_delay_ms(out, rule, rule.target.part);
       out.cluster.faulty_tokens |= rule.fault->applies_to(FaultTarget::Token);
-      watch_for_power_loss(rule, out.cluster);
+      if (!system) watch_for_power_loss(rule, out.cluster);
     }
   }
   if (const auto found = object.find("stop"); found != object.end()) {
@@ -482,10 +489,8 @@ Result<Experiment> parse_experiment(const std::string& written, const std::strin
   }
   if (const auto defect = run_rules_defect(document.at(json::json_pointer(kExtension))))
     return source.error(kExtension + defect->pointer, defect->what);
-  if (const json::json_pointer at(kExtension + std::string("/system")); document.contains(at)) {
-    if (const auto defect = workload_keys_defect(document.at(at)))
-      return source.error(at.to_string() + defect->pointer, defect->what);
-  }
+  if (const auto defect = system_keys_defect(document.at(json::json_pointer(kExtension))))
+    return source.error(kExtension + defect->pointer, defect->what);
   Experiment out;
   out.path = name;
   out.text = text;

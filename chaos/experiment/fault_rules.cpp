@@ -54,7 +54,7 @@ std::uint32_t recovery_delay_ms(const Experiment& experiment, const FaultRule& r
     return rule.recover.after_ms;
   const bool restarted_by_others =
       std::ranges::any_of(experiment.system->parts, [&](const PartPlan& part) {
-        return part.name == victim && part.command.empty() && part.start.empty();
+        return part.name == victim && is_restarted_by_others(part);
       });
   return restarted_by_others ? 0 : rule.recover.after_ms;
 }

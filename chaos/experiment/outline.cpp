@@ -3,6 +3,8 @@
 
 #include <filesystem>
 
+#include "chaos/experiment/signing_plan.h"
+#include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 
 namespace roulette::chaos {
@@ -21,6 +23,13 @@ Outline outline_of_system(const SystemPlan& plan) {
   for (const PartPlan& part : plan.parts) out.locations[part.name] = location_of(part);
   for (const TapPlan& tap : plan.taps)
     out.locations[tap.name] = "messages from " + tap.listen + " to " + tap.to;
+  if (plan.signing) {
+    const QuorumPlan& quorum = plan.signing->quorum;
+    out.operation = "signature";
+    out.operations = "signatures";
+    out.groups = {{"members", "members", static_cast<std::uint32_t>(quorum.parts.size()),
+                   quorum.threshold, quorum.parts}};
+  }
   out.approval_scope = "system";
   std::error_code unknown;
   out.base_folder = std::filesystem::current_path(unknown).string();
@@ -43,14 +52,18 @@ Outline outline_of_cluster(const ClusterPlan& plan) {
 }  // namespace
 
 Outline outline_of(const Experiment& experiment) {
-  return experiment.system ? outline_of_system(*experiment.system)
-                           : outline_of_cluster(experiment.cluster);
+  if (!experiment.system) return outline_of_cluster(experiment.cluster);
+  Outline out = outline_of_system(*experiment.system);
+  if (const MemberLimit limit = member_limit(experiment); !limit.members.empty())
+    out.shared_limits["the quorum's members"] = limit.most;
+  return out;
 }
 
 std::vector<Victim> possible_victims(const Experiment& experiment, const FaultInstance& fault) {
-  if (!experiment.system || fault.victims.front().name != kSender) return fault.victims;
+  if (!is_found_late(fault.victims.front().name)) return fault.victims;
   std::vector<Victim> all;
-  for (const PartPlan& part : experiment.system->parts) all.emplace_back(part.name, part.name);
+  for (const std::string& part : parts_hit_by(experiment.faults.at(fault.rule), *experiment.system))
+    all.emplace_back(part, part);
   return all;
 }
 

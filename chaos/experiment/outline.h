@@ -21,6 +21,7 @@ struct TargetGroup {
   std::string name, label;  // "ledger" (Victim::group), "ledger replicas"
   std::uint32_t members = 0;
   std::optional<std::uint32_t> needed;  // nothing: a majority
+  std::vector<std::string> targets = {};  // empty: those whose Victim::group is `name`
 };
 
 struct Outline {
@@ -29,12 +30,13 @@ struct Outline {
   std::vector<std::string> periodic_events;  // that the tool writes with or without load
   std::vector<TargetGroup> groups;
   std::map<std::string, std::string> locations;  // target -> "unit payout.service"
+  std::map<std::string, std::uint32_t> shared_limits;  // blast radii that span several groups
   std::string approval_scope;                    // as `approvals_for` of a people file names it
   std::string base_folder;  // where the file's relative paths start; empty if it has no paths
 };
 [[nodiscard]] Outline outline_of(const Experiment& experiment);
 
-// The fault's own victims; for `target: sender`, every part.
+// The fault's own victims; for a target that the run finds, every part that it can be.
 [[nodiscard]] std::vector<Victim> possible_victims(const Experiment& experiment,
                                                    const FaultInstance& fault);
 

@@ -6,6 +6,7 @@
 
 #include "chaos/experiment/cluster_shape.h"
 #include "chaos/experiment/prng.h"
+#include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/fault/fault_kind.h"
 #include "common/base/assert.h"
@@ -49,7 +50,7 @@ Cast cast_of(const SystemPlan& system, const std::vector<FaultRule>& faults) {
   Cast cast;
   for (const PartPlan& part : system.parts) cast.groups[part.name] = {{part.name, part.name}};
   for (const TapPlan& tap : system.taps) cast.groups[tap.name] = {{tap.name, tap.name}};
-  cast.groups[kSender] = {{kSender, kSender}};  // which part that is, only the run can see
+  for (const char* late : {kSender, kReceiver, kLeader}) cast.groups[late] = {{late, late}};
   for (const FaultRule& rule : faults) {
     if (const auto* trigger = std::get_if<PointTrigger>(&rule.trigger))
       cast.points.push_back({trigger->point, parse_tap_point(trigger->point)->tap});
@@ -129,11 +130,17 @@ class Drawer {
   }
 
  private:
+  std::vector<Victim> victims_of(const Target& target) {
+    if (target.parts.empty()) return draw_victims(target, cast_.groups.at(group_of(target)), prng_);
+    std::vector<Victim> listed;
+    for (const std::string& part : target.parts) listed.emplace_back(part, part);
+    return target.mode == TargetMode::All ? listed : draw_victims(target, listed, prng_);
+  }
+
   FaultInstance from_rule(std::size_t index, const FaultRule& rule) {
     FaultInstance instance;
     instance.rule = index;
-    const std::vector<Victim>& members = cast_.groups.at(group_of(rule.target));
-    instance.victims = draw_victims(rule.target, members, prng_);
+    instance.victims = victims_of(rule.target);
     instance.fault = rule.fault;
     instance.recover = rule.recover;
     instance.over_budget = rule.over_budget;
@@ -153,6 +160,7 @@ class Drawer {
   }
 
   void draw_rule(std::size_t index, const FaultRule& rule) {
+    if (!rule.probe.empty()) return add_probe(index, rule);
     if (const auto* point = std::get_if<PointTrigger>(&rule.trigger)) {  // at_ms: see spread_points
       FaultInstance instance = from_rule(index, rule);
       instance.point = point->point;
@@ -162,7 +170,9 @@ class Drawer {
     } else if (const auto* at = std::get_if<AtTrigger>(&rule.trigger)) {
       add_timed(index, rule, at->at_ms);
     } else if (const auto* every = std::get_if<EveryTrigger>(&rule.trigger)) {
-      for (const std::uint32_t at_ms : ticks(every->every_ms, every->jitter_ms))
+      // A user's system gets a full period to show that it has recovered from the last fault.
+      const std::uint32_t rest = e_.system ? every->every_ms : 0;
+      for (const std::uint32_t at_ms : ticks(every->every_ms, every->jitter_ms, rest))
         add_timed(index, rule, at_ms);
     } else if (const auto* roulette = std::get_if<RouletteTrigger>(&rule.trigger)) {
       for (const std::uint32_t at_ms :
@@ -189,14 +199,19 @@ class Drawer {
 
   // Point faults are armed one after the other, evenly over the first four fifths of the disturbed
   // phase: all at once they would meet in one moment, and what they exercise would be the budget,
-  // not the points.
+  // not the points. A probe waits for the faults before it, so that phase ends at the first probe.
   void spread_points() {
     std::vector<FaultInstance*> points;
     for (FaultInstance& instance : instances_) {
       if (!instance.at_ms) points.push_back(&instance);
     }
     const std::uint64_t begin = std::uint64_t{e_.workload.undisturbed_s} * 1000;
-    const std::uint64_t span = (std::uint64_t{e_.workload.duration_s} * 1000 - begin) * 4 / 5;
+    std::uint64_t end = std::uint64_t{e_.workload.duration_s} * 1000;
+    for (const FaultInstance& instance : instances_) {
+      if (!e_.faults[instance.rule].probe.empty() && instance.at_ms > begin)
+        end = std::min<std::uint64_t>(end, instance.at_ms.value_or(0));
+    }
+    const std::uint64_t span = (end - begin) * 4 / 5;
     for (std::size_t i = 0; i < points.size(); ++i) {
       points[i]->at_ms = static_cast<std::uint32_t>(begin + span * i / points.size());
     }
@@ -204,9 +219,18 @@ class Drawer {
 
   void add_timed(std::size_t index, const FaultRule& rule, std::uint32_t at_ms) {
     FaultInstance instance = from_rule(index, rule);
-    instance.point = group_of(rule.target) + ".process.at_time";
+    instance.point = instance.victims.front().group + ".process.at_time";
     instance.at_ms = at_ms;
     instances_.push_back(std::move(instance));
+  }
+
+  void add_probe(std::size_t index, FaultRule rule) {
+    std::uint32_t at_ms = std::get<AtTrigger>(rule.trigger).at_ms;
+    for (const std::vector<std::string>& victims : victim_sets(rule, *e_.system)) {
+      rule.target.parts = victims;
+      add_timed(index, rule, at_ms);
+      at_ms += rule.recover.after_ms;
+    }
   }
 
   void add_roulette(std::size_t index, const FaultRule& rule, const RouletteTrigger& trigger,
@@ -239,11 +263,16 @@ Schedule draw_schedule(const Experiment& experiment) {
 
 std::string fault_sentence(const FaultInstance& instance) {
   std::string victims;
-  for (const Victim& victim : instance.victims)
-    victims +=
-        (victims.empty() ? "" : ", ") + (victim.name == kSender ? "the sender" : victim.name);
+  for (const Victim& victim : instance.victims) {
+    const std::string& name = victim.name;
+    victims += (victims.empty() ? "" : ", ") +
+               (is_found_late(name) ? "the " + name.substr(1, name.size() - 2) : name);
+  }
   const std::string what =
-      instance.fault->verb + " " + victims + " (" + instance.fault.text() + ")";
+      instance.fault->verb + " " + victims + " (" + instance.fault.text() +
+      (instance.recover.how == RecoverHow::None && instance.fault->effect != FaultEffect::Message
+           ? ", for the rest of the run)"
+           : ")");
   const std::uint32_t at_ms = instance.at_ms.value_or(0);
   const std::string time = std::to_string(at_ms / 1000) + "." + std::to_string(at_ms % 1000 / 100) +
                            " s after the load begins";

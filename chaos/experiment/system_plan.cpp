@@ -1,6 +1,7 @@
 // `system:` read and looked through: see system_plan.h.
 #include "chaos/experiment/system_plan.h"
 
+#include <algorithm>
 #include <set>
 
 #include "chaos/experiment/read_key.h"
@@ -21,6 +22,29 @@ ChainPlan read_chain(const json& object) {
   read_key(object, "confirmations", out.confirmations);
   read_key(object, "hold_blocks_s", out.hold_blocks_s);
   return out;
+}
+
+LeaderPlan read_leader(const json& object) {
+  LeaderPlan out;
+  read_key(object, "command", out.command);
+  read_key(object, "field", out.field);
+  read_key(object, "names", out.names);
+  if (object.contains("url")) out.request = read_request(object);
+  out.request.method = "GET";
+  return out;
+}
+
+Found leader_defect(const LeaderPlan& leader, const std::vector<PartPlan>& parts) {
+  if (leader.command.empty() == leader.request.url.empty())
+    return PlanDefect{"/leader", "write exactly one of `url` and `command`"};
+  if (!leader.field.empty() && !leader.field.starts_with('/'))
+    return PlanDefect{"/leader/field", "write a JSON pointer, such as /leader"};
+  for (const auto& [said, part] : leader.names) {
+    if (std::ranges::count(parts, part, &PartPlan::name) == 0)
+      return PlanDefect{"/leader/names", "there is no part '" + part + "'"};
+  }
+  if (!leader.command.empty()) return std::nullopt;
+  return request_defect(leader.request, "/leader");
 }
 
 json payment_terms(const SystemPlan& plan) {
@@ -56,6 +80,7 @@ SystemPlan read_system(const json& object) {
     out.parts.push_back(read_part(name, part));
   const json taps = object.value("taps", json::object());
   for (const auto& [name, tap] : taps.items()) out.taps.push_back(read_tap(name, tap));
+  if (object.contains("leader")) out.leader = read_leader(object.at("leader"));
   if (object.contains("signing")) {
     out.signing = std::make_shared<SigningPlan>(read_signing(object.at("signing")));
     return out;
@@ -89,6 +114,9 @@ std::optional<PlanDefect> defect_of(const SystemPlan& plan) {
     if (!names.insert(tap.name).second)
       return PlanDefect{"/taps/" + tap.name, "a part has this name, too"};
     if (Found defect = tap_defect(tap)) return defect;
+  }
+  if (plan.leader) {
+    if (Found defect = leader_defect(*plan.leader, plan.parts)) return defect;
   }
   if (plan.signing) return signing_defect(plan);
   const std::string node = address_defect(plan.chain.rpc, plan.chain.tls,

@@ -49,7 +49,7 @@ struct SystemPlan {
   ChainPlan chain;
   PaymentPlan payment;
   std::optional<LeaderPlan> leader;
-  std::uint32_t most_members_down = 0;  // of the signing quorum, at once: the blast radius
+  std::uint32_t most_members_down = 0;  // `blast_radius.signers`; 0: the default
   bool other_instance = false;  // some fault may hit another instance than a message's sender
 };
 
@@ -57,6 +57,11 @@ struct SystemPlan {
 [[nodiscard]] std::optional<PlanDefect> workload_keys_defect(const nlohmann::json& object);
 // Of an object that the schema and workload_keys_defect() accepted.
 [[nodiscard]] SystemPlan read_system(const nlohmann::json& object);
+
+// By systemd, a container engine or a supervisor: the run cannot keep it down by killing it.
+[[nodiscard]] inline bool is_restarted_by_others(const PartPlan& part) {
+  return part.command.empty() && part.start.empty();
+}
 
 // What the judge needs to know of the file, as JSON in one line: for those who judge
 // without reading YAML.

@@ -2,8 +2,11 @@
 #include "chaos/experiment/system_sense.h"
 
 #include <algorithm>
+#include <set>
 
 #include "chaos/experiment/fault_rules.h"
+#include "chaos/experiment/signing_plan.h"
+#include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/fault/fault_kind.h"
 #include "common/base/strings.h"
@@ -12,6 +15,8 @@ namespace roulette::chaos {
 namespace {
 
 using Found = std::optional<PlanDefect>;
+
+constexpr std::uint64_t kMaxRepeats = 10'000;  // of one `every_ms` rule
 
 template <class Named>
 bool has(const std::vector<Named>& all, const std::string& name) {
@@ -27,14 +32,16 @@ Found workload_defect(const Experiment& e) {
   const WorkloadPlan& w = e.workload;
   if (Found defect = load_defect(w)) return defect;
   if (e.system->signing) return std::nullopt;
+  if (e.system->most_members_down > 0)
+    return PlanDefect{"/blast_radius", "it limits a signing quorum, and this file has none"};
   if (w.duplicate_share > 0 && !e.system->payment.request.names_payment())
     return PlanDefect{"/workload/duplicate_share",
-                      "the payment's request names no {id}: asked "
-                      "twice, a service would rightly pay twice"};
+                      "the payment request has no {id}, so the service cannot recognise a "
+                      "duplicate: add {id} to the request, or remove duplicate_share"};
   if (w.min_amount_sat <= 2 * e.system->payment.fee_from_amount_sat)
     return PlanDefect{"/workload/min_amount_sat",
-                      "of so little, fee_from_amount_sat may take half: one payment could not be "
-                      "told from two"};
+                      "it must be more than twice fee_from_amount_sat, or one payment cannot be "
+                      "distinguished from two"};
   return std::nullopt;
 }
 
@@ -48,99 +55,185 @@ std::string faults_of_taps() {
   return out;
 }
 
-// Who is struck, and whether that can be done to it.
-Found target_defect(const FaultRule& rule, const Experiment& e, const std::string& at) {
-  const Target& target = rule.target;
-  if (target.part.empty() == target.tap.empty())
-    return PlanDefect{at + "/target",
-                      "a fault strikes one part, or one tap: write {part: NAME} or "
-                      "{tap: NAME}, or `sender` for the part that sent the message"};
-  if (target.tap.empty() && !rule.fault->applies_to(FaultTarget::Part))
-    return PlanDefect{at + "/do",
+// Whether this kind of fault applies to its target. Pointers from here on start at the rule.
+Found target_defect(const FaultRule& rule, const SystemPlan& system) {
+  const std::string& tap = rule.target.tap;
+  if (tap.empty() && !rule.fault->applies_to(FaultTarget::Part))
+    return PlanDefect{"/do",
                       rule.fault->name + " is a fault of a tap: write `target: {tap: NAME}`"};
-  if (target.part.empty() && !rule.fault->applies_to(FaultTarget::Tap))
-    return PlanDefect{
-        at + "/signal",
-        "a tap is not ended, for your program would be cut off: write " + faults_of_taps()};
-  if (target.part.empty() && !has(e.system->taps, target.tap))
-    return PlanDefect{at + "/target/tap",
-                      "there is no tap '" + target.tap + "'; there are: " + listed(e.system->taps)};
-  if (rule.fault->effect == FaultEffect::Pauses && e.system->taps.empty())
-    return PlanDefect{at + "/signal",
-                      "a pause needs a tap, which lets the part go on if the run dies: "
-                      "add one under `taps`"};
-  if (Found defect = kind_defect(rule)) return PlanDefect{at + defect->pointer, defect->what};
-  return std::nullopt;
+  if (!tap.empty() && !rule.fault->applies_to(FaultTarget::Tap))
+    return PlanDefect{"/signal",
+                      "a tap cannot be killed or paused, because that would disconnect your "
+                      "program: write " +
+                          faults_of_taps()};
+  if (!tap.empty() && !has(system.taps, tap))
+    return PlanDefect{"/target/tap",
+                      "there is no tap '" + tap + "'; there are: " + listed(system.taps)};
+  return kind_defect(rule);
 }
 
 // A fault of a tap acts on the message that it waited for.
-Found message_defect(const FaultRule& rule, const std::string& at) {
+Found message_defect(const FaultRule& rule) {
   const auto* trigger = std::get_if<PointTrigger>(&rule.trigger);
   const std::string& side = rule.fault->message_side;
   const auto point = trigger == nullptr ? std::nullopt : parse_tap_point(trigger->point);
   if (point && point->tap == rule.target.tap &&
       (side.empty() || point->answer == (side == "answer")))
     return std::nullopt;
-  return PlanDefect{at + "/trigger",
-                    rule.fault->name +
-                        " takes the message that it waits for: write point: " + rule.target.tap +
-                        ".METHOD." + (side.empty() ? "answer" : side) + ".before"};
+  return PlanDefect{
+      "/trigger", rule.fault->name + " acts on the message that triggers it: write point: " +
+                      rule.target.tap + ".METHOD." + (side.empty() ? "answer" : side) + ".before"};
 }
 
-// An objective that the run's own waiting would miss.
-Found objective_defect(const FaultRule& rule, const Experiment& e, const std::string& at) {
-  for (const PartPlan& part : e.system->parts) {
-    if ((part.name != rule.target.part && rule.target.part != kSender) || !part.returns_within_ms ||
-        !rule.fault->ends_victim() ||
-        recovery_delay_ms(e, rule, part.name) < *part.returns_within_ms)
-      continue;
-    return PlanDefect{at + "/target/part",
-                      "the run itself waits " + std::to_string(rule.recover.after_ms) +
-                          " ms before it starts " + part.name + ", whose returns_within_ms is " +
-                          std::to_string(*part.returns_within_ms) +
-                          ": write a shorter `recover: {how: restart, after_ms: ...}`"};
+// Whether the rule can be carried out on one of the parts that it may hit.
+Found part_rule_defect(const FaultRule& rule, const Experiment& e, const PartPlan& part) {
+  const bool ends = rule.fault->ends_victim();
+  if (rule.fault->effect == FaultEffect::Pauses && part.command.empty() && e.system->taps.empty())
+    return PlanDefect{"/signal",
+                      "a pause needs a tap, which resumes the part if the run dies: add one under "
+                      "`taps`" +
+                          std::string(rule.probe.empty() ? "" : " (this probe pauses members)")};
+  if (ends && rule.recover.how == RecoverHow::None && is_restarted_by_others(part))
+    return PlanDefect{"/recover", "a killed " + part.name +
+                                      " may be restarted by its supervisor, so it would not stay "
+                                      "down: write `signal: SIGSTOP` to keep it paused"};
+  // The run's own waiting would miss the objective.
+  if (!ends || !part.returns_within_ms || rule.recover.how == RecoverHow::None ||
+      recovery_delay_ms(e, rule, part.name) < *part.returns_within_ms)
+    return std::nullopt;
+  return PlanDefect{"/target/part",
+                    "the run itself waits " + std::to_string(rule.recover.after_ms) +
+                        " ms before it starts " + part.name + ", whose returns_within_ms is " +
+                        std::to_string(*part.returns_within_ms) + ": write a shorter " +
+                        (rule.probe.empty() ? "`recover: {how: restart, after_ms: ...}`"
+                                            : "`hold_ms`, or `signal: SIGSTOP`")};
+}
+
+Found parts_defect(const FaultRule& rule, const Experiment& e) {
+  std::set<std::string> seen;
+  for (const std::string& name : parts_hit_by(rule, *e.system)) {
+    const auto part = std::ranges::find(e.system->parts, name, &PartPlan::name);
+    if (part == e.system->parts.end())
+      return PlanDefect{"/target/part",
+                        "there is no part '" + name + "'; there are: " + listed(e.system->parts)};
+    if (!seen.insert(name).second)
+      return PlanDefect{"/target/parts", "'" + name + "' is listed twice"};
+    if (Found defect = part_rule_defect(rule, e, *part)) return defect;
   }
   return std::nullopt;
 }
 
-Found sender_defect(const FaultRule& rule, const std::string& at) {
-  const bool at_message = std::holds_alternative<PointTrigger>(rule.trigger);
-  const bool targets_sender = rule.target.part == kSender;
-  if (targets_sender && !at_message)
-    return PlanDefect{at + "/target",
+// Whether the target can be found when the trigger fires.
+Found trigger_defect(const FaultRule& rule, const SystemPlan& system) {
+  const Target& target = rule.target;
+  const auto* trigger = std::get_if<PointTrigger>(&rule.trigger);
+  if (target.part == kLeader && !system.leader)
+    return PlanDefect{"/target", "say how the leader is found: add `leader` under `system`"};
+  if (target.part == kSender && trigger == nullptr)
+    return PlanDefect{"/target",
                       "only a message has a sender: trigger this fault by a `point`, or write "
                       "`target: {part: NAME}`"};
-  if (rule.other_instance && (!at_message || targets_sender || rule.target.part.empty()))
-    return PlanDefect{at + "/other_instance",
+  if (target.part == kReceiver && (trigger == nullptr || !parse_tap_point(trigger->point)))
+    return PlanDefect{"/target",
+                      "only a message at a tap has a receiver: trigger this fault by a `point` of "
+                      "a tap, or write `target: {part: NAME}`"};
+  if (trigger != nullptr && target.mode == TargetMode::All && target.parts.size() > 1)
+    return PlanDefect{"/trigger", "several parts at once can only be hit at a time: write `at_ms`"};
+  if (rule.other_instance &&
+      (trigger == nullptr || is_found_late(target.part) || !target.tap.empty()))
+    return PlanDefect{"/other_instance",
                       "other_instance applies only to a fault with `target: {part: NAME}` and a "
                       "`point`: leave it out"};
   return std::nullopt;
 }
 
-Found fault_defect(const FaultRule& rule, const Experiment& e, const std::string& at) {
-  if (Found defect = target_defect(rule, e, at)) return defect;
-  if (Found defect = sender_defect(rule, at)) return defect;
-  if (!rule.target.tap.empty()) return message_defect(rule, at);
-  if (rule.target.part != kSender && !has(e.system->parts, rule.target.part))
-    return PlanDefect{at + "/target/part", "there is no part '" + rule.target.part +
-                                               "'; there are: " + listed(e.system->parts)};
-  if (Found defect = time_defect(rule, e.workload))
-    return PlanDefect{at + defect->pointer, defect->what};
-  if (Found defect = objective_defect(rule, e, at)) return defect;
-  const auto* trigger = std::get_if<PointTrigger>(&rule.trigger);
-  if (trigger == nullptr) return std::nullopt;
-  const auto point = parse_tap_point(trigger->point);
+Found point_defect(const std::string& name, const SystemPlan& system) {
+  const auto point = parse_tap_point(name);
   if (!point)
-    return PlanDefect{at + "/trigger/point", "'" + trigger->point +
-                                                 "' is no message: write TAP.METHOD.request.before "
-                                                 "or TAP.METHOD.answer.before"};
-  if (!has(e.system->taps, point->tap))
-    return PlanDefect{at + "/trigger/point",
-                      "there is no tap '" + point->tap + "'; there are: " + listed(e.system->taps)};
-  const TapPlan& tap = *std::ranges::find(e.system->taps, point->tap, &TapPlan::name);
-  if (std::string why = tap_point_defect(tap, *point); !why.empty())
-    return PlanDefect{at + "/trigger/point", std::move(why)};
+    return PlanDefect{"/trigger/point",
+                      "'" + name +
+                          "' is not a valid point: write "
+                          "TAP.METHOD.request.before or TAP.METHOD.answer.before"};
+  const auto tap = std::ranges::find(system.taps, point->tap, &TapPlan::name);
+  if (tap == system.taps.end())
+    return PlanDefect{"/trigger/point",
+                      "there is no tap '" + point->tap + "'; there are: " + listed(system.taps)};
+  std::string why = tap_point_defect(*tap, *point);
+  if (why.empty()) return std::nullopt;
+  return PlanDefect{"/trigger/point", std::move(why)};
+}
+
+Found probe_defect(const FaultRule& rule, const SystemPlan& system) {
+  const QuorumPlan& quorum = system.signing->quorum;
+  const bool rejoin = rule.probe == kRejoinProbe;
+  const std::size_t needed = quorum.parts.size() - quorum.threshold + (rejoin ? 0 : 1);
+  if (needed == 0)
+    return PlanDefect{"/probe",
+                      "every signature needs all members, so each one shows that they have "
+                      "rejoined: remove this probe"};
+  for (const auto& victims : victim_sets(rule, system)) {
+    const bool are_members = std::ranges::all_of(
+        victims, [&](const std::string& one) { return std::ranges::count(quorum.parts, one) > 0; });
+    if (!are_members || victims.size() != needed)
+      return PlanDefect{"/target", "this probe must take down exactly " +
+                                       counted(needed, "member") + " of `quorum.parts`"};
+  }
+  if (rule.fault->effect != FaultEffect::Kills && rule.fault->effect != FaultEffect::Pauses)
+    return PlanDefect{"/signal", "a probe kills or pauses members: write SIGKILL or SIGSTOP"};
+  if (!rejoin || rule.recover.after_ms > system.signing->objectives.outage_ms) return std::nullopt;
+  return PlanDefect{"/hold_ms",
+                    "it must be longer than `objectives.outage_ms`, which is the time that the "
+                    "remaining members have to sign"};
+}
+
+// Whether the load leaves room for all faults of the rule.
+Found duration_defect(const FaultRule& rule, const Experiment& e) {
+  const std::uint64_t load_ms = std::uint64_t{e.workload.duration_s} * 1000;
+  if (const auto* every = std::get_if<EveryTrigger>(&rule.trigger)) {
+    const std::uint64_t span_ms = load_ms - std::uint64_t{e.workload.undisturbed_s} * 1000;
+    if (span_ms / every->every_ms > kMaxRepeats)
+      return PlanDefect{
+          "/trigger/every_ms",
+          "a rule may repeat at most " + std::to_string(kMaxRepeats) + " times: raise every_ms"};
+    if (2 * std::uint64_t{every->every_ms} + every->jitter_ms < span_ms) return std::nullopt;
+    return PlanDefect{"/trigger/every_ms",
+                      "the load after undisturbed_s must be longer than two periods, or no fault "
+                      "would be injected: lower every_ms, or raise duration_s"};
+  }
+  if (rule.probe.empty()) return time_defect(rule, e.workload);
+  const std::uint64_t end_ms = std::get<AtTrigger>(rule.trigger).at_ms +
+                               victim_sets(rule, *e.system).size() * rule.recover.after_ms;
+  if (end_ms < load_ms) return std::nullopt;
+  return PlanDefect{"/trigger/at_ms", "this probe lasts until at least " + std::to_string(end_ms) +
+                                          " ms, and the load ends before that: raise duration_s"};
+}
+
+Found blast_radius_defect(const FaultRule& rule, const Experiment& e) {
+  if (rule.target.mode != TargetMode::All) return std::nullopt;
+  const MemberLimit limit = member_limit(e);
+  for (const auto& victims : victim_sets(rule, *e.system)) {
+    const auto down = static_cast<std::uint32_t>(std::ranges::count_if(
+        victims, [&](const auto& one) { return std::ranges::count(limit.members, one) > 0; }));
+    if (down > (rule.probe.empty() ? limit.faults : limit.most))
+      return PlanDefect{"", "this fault takes " + counted(down, "member") +
+                                " down at once, which is more than the blast radius: write "
+                                "`blast_radius: {signers: " +
+                                std::to_string(down) + "}` beside `faults` to allow it"};
+  }
   return std::nullopt;
+}
+
+Found fault_defect(const FaultRule& rule, const Experiment& e) {
+  const SystemPlan& system = *e.system;
+  if (Found defect = target_defect(rule, system)) return defect;
+  if (Found defect = trigger_defect(rule, system)) return defect;
+  if (Found defect = rule.target.tap.empty() ? Found{} : message_defect(rule)) return defect;
+  if (Found defect = rule.probe.empty() ? Found{} : probe_defect(rule, system)) return defect;
+  if (Found defect = parts_defect(rule, e)) return defect;
+  if (Found defect = blast_radius_defect(rule, e)) return defect;
+  if (Found defect = duration_defect(rule, e)) return defect;
+  const auto* trigger = std::get_if<PointTrigger>(&rule.trigger);
+  return trigger == nullptr ? Found{} : point_defect(trigger->point, system);
 }
 
 }  // namespace
@@ -150,8 +243,8 @@ std::optional<PlanDefect> system_defect(const Experiment& experiment) {
     return PlanDefect{"/system" + defect->pointer, defect->what};
   if (Found defect = workload_defect(experiment)) return defect;
   for (std::size_t i = 0; i < experiment.faults.size(); ++i) {
-    const std::string at = "/faults/" + std::to_string(i);
-    if (Found defect = fault_defect(experiment.faults[i], experiment, at)) return defect;
+    if (Found defect = fault_defect(experiment.faults[i], experiment))
+      return PlanDefect{"/faults/" + std::to_string(i) + defect->pointer, defect->what};
   }
   return std::nullopt;
 }

@@ -2,6 +2,7 @@
 #include "chaos/fault/injection.h"
 
 #include <cerrno>
+#include <cstring>
 
 namespace roulette::chaos {
 
@@ -14,8 +15,8 @@ void Injection::sent(int result) {
 
 void Injection::failed(int result) {
   facts.send_result = result;
-  doubt(result == -EAGAIN ? "it was due before a first payment was in a block"
-                          : "the signal could not be sent: " + std::to_string(result));
+  doubt(result == -EAGAIN ? "it was due before a first operation had verifiably succeeded"
+                          : std::string("the signal could not be sent: ") + std::strerror(-result));
   over = true;
 }
 

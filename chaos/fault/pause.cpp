@@ -44,11 +44,9 @@ class Pause final : public FaultKind {
 
   [[nodiscard]] std::optional<ProofDefect> defect(const FaultFacts& facts,
                                                   const ProofTerms& terms) const override {
-    if (facts.stopped && facts.continued) return std::nullopt;
+    if (facts.stopped && (facts.continued || !terms.recovers)) return std::nullopt;
     if (!terms.exit_status) return ProofDefect{"victim-not-paused"};
-    if (!facts.stopped) return ProofDefect{"not-stopped"};
-    if (terms.recovers) return ProofDefect{"not-continued"};
-    return std::nullopt;
+    return ProofDefect{facts.stopped ? "not-continued" : "not-stopped"};
   }
 };
 

@@ -50,6 +50,7 @@ json plan_facts(const chaos::Experiment& experiment, const chaos::Schedule& sche
       blast_radius[victim.group] = chaos::most_down(experiment, victim.group);
     }
   }
+  for (const auto& [members, most] : outline.shared_limits) blast_radius[members] = most;
   for (const std::string& name : names) {
     const auto found = outline.locations.find(name);
     targets.push_back(found == outline.locations.end() ? name : name + " (" + found->second + ")");

@@ -90,6 +90,7 @@ std::optional<Finding> sender_defect(const RunRecords& records, const FaultRecor
   if (relation == "other-program" || (relation == "victim" && fault.sender == fault.victim))
     return std::nullopt;
   if (relation == "other-instance-intended") {
+    if (fault.role == chaos::kReceiver || fault.role == chaos::kLeader) return std::nullopt;
     const auto& rules = records.experiment.faults;
     if (fault.rule < rules.size() && rules[fault.rule].other_instance) return std::nullopt;
   }

@@ -54,8 +54,8 @@ void check_schedule(const RunRecords& records, Assessment& out) {
   }
   std::set<std::pair<std::uint64_t, std::string>> recorded;
   for (const FaultRecord& fault : records.faults) {
-    const bool to_sender = fault.role == chaos::kSender;  // the run chose the victim
-    const auto found = drawn.find({fault.fault_id, to_sender ? fault.role : fault.victim});
+    const bool chosen_by_run = chaos::is_found_late(fault.role);
+    const auto found = drawn.find({fault.fault_id, chosen_by_run ? fault.role : fault.victim});
     std::optional<Finding> defect;
     if (found == drawn.end())
       defect = Finding("not-drawn");

@@ -58,7 +58,7 @@ json line_of(const StruckFault& fault, const Victim& victim, const char* trigger
   json line{
       {"fault_id", plan.id},
       {"rule", plan.rule},
-      {"role", fault.targets_sender ? kSender : victim.group},
+      {"role", fault.late_target.empty() ? victim.group : fault.late_target},
       {"trigger", trigger},
       {"point", plan.point},
       {"occurrence", plan.occurrence},
@@ -76,6 +76,7 @@ json line_of(const StruckFault& fault, const Victim& victim, const char* trigger
       {"ready_us", nullptr},
       {"why_not", fault.why_not}};
   if (!plan.fault.parameters.empty()) line["parameters"] = plan.fault.parameters;
+  if (!fault.probe.empty()) line["probe"] = fault.probe;
   if (fault.hit)
     line["hit"] = {{"t_us", fault.hit->at.us},
                    {"sequence", fault.hit->sequence},

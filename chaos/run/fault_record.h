@@ -26,7 +26,8 @@ struct StruckFault {
   FaultInstance plan;
   std::optional<Hit> hit;
   std::optional<Sender> sender;  // of the message, where the hit is one
-  bool targets_sender = false;   // then plan.victims is the sender, once that is known
+  std::string late_target;  // kSender or the like; then plan.victims is that part, once known
+  std::string probe;        // FaultRule::probe
   std::vector<std::unique_ptr<Strike>> strikes;
   std::string why_not = "its time did not come before the load ended";
   [[nodiscard]] bool timed() const { return !plan.trigger_process.has_value(); }

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "chaos/experiment/fault_rules.h"
+#include "chaos/experiment/system_faults.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/run/fault_record.h"
 
@@ -26,6 +27,11 @@ struct Instance : StruckFault {
   Phase phase = Phase::Waiting;
   std::uint32_t deferrals = 0, unknown_senders = 0;
   std::unique_ptr<runtime::Timer> timer;
+
+  [[nodiscard]] bool is_over() const {
+    return phase == Phase::Over &&
+           std::ranges::all_of(strikes, [](const auto& one) { return one->over; });
+  }
 };
 
 bool strikes(const FaultInstance& plan, const Victim& victim) {
@@ -54,6 +60,7 @@ struct FaultEngine::State {
   std::vector<std::function<void()>> when_told = {};
   std::vector<FaultInstance> unscheduled = {};
   bool ended = false;
+  const MemberLimit member_limit = chaos::member_limit(experiment);
   const Senders* senders = dynamic_cast<const Senders*>(&points);  // none: points are no messages
 
   class LoggedStrike final : public Strike {
@@ -103,13 +110,83 @@ struct FaultEngine::State {
 
   void due(Instance& instance) {
     if (ended || instance.phase != Phase::Waiting) return;
+    if (waits_for_turn(instance)) return schedule(instance, loop.now() + kDeferral);
     if (instance.timed()) {
-      if (!within_budget(instance, std::nullopt)) return defer_timed(instance);
-      return strike_all(instance);
+      if (aim(instance, std::nullopt)) return strike_all(instance);
+      if (++instance.deferrals < kMaxDeferrals) schedule(instance, loop.now() + kDeferral);
+      return;
     }
     instance.phase = Phase::Armed;
     instance.why_not = "the point was not passed often enough before the load ended";
     arm(instance, instance.plan.occurrence);
+  }
+
+  // A probe needs a known number of members, so it runs alone, at its place in the schedule.
+  bool waits_for_turn(Instance& instance) const {
+    for (const Instance& earlier : instances) {
+      if (&earlier == &instance) break;
+      if (earlier.is_over() || (earlier.probe.empty() && instance.probe.empty())) continue;
+      instance.why_not = "fault " + std::to_string(earlier.plan.id) +
+                         " was not over when the load ended, and a probe never overlaps another "
+                         "fault: raise duration_s";
+      return true;
+    }
+    if (instance.probe.empty()) return false;
+    for (const Victim& one : victims.all()) {
+      if (victims.serving(one)) continue;
+      instance.why_not = "a probe needs every part up, and " + one.name + " was down";
+      return true;
+    }
+    return false;
+  }
+
+  // Finds a target that only the run can know, and checks the blast radius. If the fault cannot be
+  // injected now, `why_not` has the reason. `by`: who has reached the point.
+  bool aim(Instance& instance, const std::optional<Victim>& by) {
+    const std::string& late = instance.late_target;
+    if (!late.empty()) {
+      const Result<Victim> found = late == kLeader ? victims.leader() : party_to_message(late);
+      if (!found) instance.why_not = found.error().message;
+      if (!found) return false;
+      instance.plan.victims = {*found};
+    }
+    if (!within_budget(instance, by) || !within_member_limit(instance)) {
+      instance.why_not = by ? "the blast radius was used up whenever the point was passed"
+                            : "the blast radius was used up whenever it was due";
+      if (!late.empty()) instance.plan.victims = {{late, late}};
+      return false;
+    }
+    if (const FaultRule* rule = rule_of(instance); rule != nullptr && !late.empty()) {
+      instance.plan.recover.after_ms =  // as if the file had named the part
+          recovery_delay_ms(experiment, *rule, instance.plan.victims.front().name);
+    }
+    return true;
+  }
+
+  [[nodiscard]] Result<Victim> party_to_message(const std::string& which) const {
+    const Sender sender = senders == nullptr ? Sender{} : senders->sender(which);
+    const std::string& part = which == kSender ? sender.part : sender.receiver;
+    if (!part.empty()) return Victim{part, part};
+    if (which == kReceiver)
+      return Error{ErrorKind::Refused,
+                   "the last message at its point went to no single part: `target: receiver` needs "
+                   "a tap directly in front of one of the parts"};
+    return Error{ErrorKind::Refused,
+                 "the last message at its point came from " + sender.described +
+                     ": `target: sender` needs a sender that can be traced to one part"};
+  }
+
+  [[nodiscard]] bool within_member_limit(const Instance& instance) const {
+    std::uint32_t down = 0, hit = 0;
+    for (const std::string& name : member_limit.members) {
+      const Victim member{name, name};
+      if (strikes(instance.plan, member))
+        ++hit;
+      else if (!victims.serving(member))
+        ++down;
+    }
+    return hit == 0 ||
+           hit + down <= (instance.probe.empty() ? member_limit.faults : member_limit.most);
   }
 
   void arm(const Instance& instance, std::uint64_t passes) {
@@ -122,11 +199,10 @@ struct FaultEngine::State {
     const std::string& group = instance.plan.victims.front().group;
     std::uint32_t down = 0;
     for (const Victim& one : victims.all()) {
-      if (one.group != group) continue;
       const bool struck = strikes(instance.plan, one);
       const bool serving = victims.serving(one) || (one == standing_still && !being_struck(one));
       if (struck && !serving) return false;  // it is down already: killing it again proves nothing
-      if (struck || !serving) ++down;
+      if (one.group == group && (struck || !serving)) ++down;
     }
     return down <= most_down(experiment, group);
   }
@@ -157,11 +233,6 @@ struct FaultEngine::State {
     });
   }
 
-  void defer_timed(Instance& instance) {
-    instance.why_not = "the blast radius was used up whenever it was due";
-    if (++instance.deferrals < kMaxDeferrals) schedule(instance, loop.now() + kDeferral);
-  }
-
   void on_hit(const Victim& by, const Hit& hit) {
     Instance* instance = by_id(hit.arm_id);
     if (instance != nullptr && instance->phase == Phase::Armed && !ended) {
@@ -173,17 +244,14 @@ struct FaultEngine::State {
 
   // If not, `why_not` has the reason, and the fault waits for the next pass.
   bool takes_hit(Instance& instance, const Victim& by) {
-    if (instance.targets_sender && !aim_at_sender(instance)) return false;
-    if (!within_budget(instance, by)) {
-      instance.why_not = "the blast radius was used up whenever the point was passed";
-      if (instance.targets_sender) instance.plan.victims = {{kSender, kSender}};
-      return false;
-    }
+    if (!aim(instance, by)) return false;
     if (senders == nullptr) return true;
     const std::string& victim = instance.plan.victims.front().name;
     Sender sender = senders->sender(victim);
     const FaultRule* rule = rule_of(instance);
-    if (misses_sender(sender) && rule != nullptr && rule->other_instance)
+    const bool intended = instance.late_target == kReceiver || instance.late_target == kLeader ||
+                          (rule != nullptr && rule->other_instance);
+    if (misses_sender(sender) && intended)
       sender.relation = SenderRelation::OtherInstanceIntended;
     if (misses_sender(sender)) {
       instance.why_not = why_sender_is_missed(sender, victim);
@@ -192,19 +260,6 @@ struct FaultEngine::State {
         return false;
     }
     instance.sender = std::move(sender);
-    if (instance.targets_sender && rule != nullptr)  // as if the file had named the part
-      instance.plan.recover.after_ms = recovery_delay_ms(experiment, *rule, victim);
-    return true;
-  }
-
-  bool aim_at_sender(Instance& instance) const {
-    const Sender sender = senders == nullptr ? Sender{} : senders->sender(kSender);
-    if (sender.part.empty()) {
-      instance.why_not = "the last message at its point came from " + sender.described +
-                         ": `target: sender` needs a sender that can be traced to one part";
-      return false;
-    }
-    instance.plan.victims = {{sender.part, sender.part}};
     return true;
   }
 
@@ -286,7 +341,8 @@ FaultEngine::FaultEngine(runtime::EventLoop& loop, runtime::EventLog& log, Victi
   for (const FaultInstance& plan : schedule.instances) {
     Instance& instance = state_->instances.emplace_back();
     instance.plan = plan;
-    instance.targets_sender = strikes(plan, {kSender, kSender});
+    if (is_found_late(plan.victims.front().name)) instance.late_target = plan.victims.front().name;
+    if (const FaultRule* rule = state_->rule_of(instance)) instance.probe = rule->probe;
   }
 }
 
@@ -379,10 +435,7 @@ void FaultEngine::end() {
 }
 
 bool FaultEngine::settled() const {
-  return std::all_of(state_->instances.begin(), state_->instances.end(), [](const Instance& i) {
-    return i.phase == Phase::Over &&
-           std::all_of(i.strikes.begin(), i.strikes.end(), [](const auto& s) { return s->over; });
-  });
+  return std::ranges::all_of(state_->instances, &Instance::is_over);
 }
 
 std::size_t FaultEngine::fired() const {

@@ -22,6 +22,8 @@ struct Sender {
   std::string part;  // empty: no part, or not known
   SenderRelation relation = SenderRelation::OtherProgram;
   std::string described = {};  // "part payout-2", "process 4312 (worker.py), which is no part"
+  // If the victim that was asked about is `kReceiver`: the part that serves the request.
+  std::string receiver = {};
 };
 
 class Senders {

@@ -53,6 +53,10 @@ class Victims {
   [[nodiscard]] virtual std::vector<Victim> all() const = 0;
   [[nodiscard]] virtual std::optional<pid_t> pid(const Victim& victim) const = 0;
   [[nodiscard]] virtual bool serving(const Victim& victim) const = 0;
+  // Asks the system which of them leads now. Blocks for at most a second or two.
+  [[nodiscard]] virtual Result<Victim> leader() {
+    return Error{ErrorKind::Refused, "this system has no leader"};
+  }
 
   // Whether an End has the exit code or signal (rule fault-proof).
   [[nodiscard]] virtual bool reports_exit_status() const { return false; }

@@ -1,6 +1,7 @@
 # A user's own system as the system under test.
 add_library(roulette_chaos_system STATIC command_keeper.cpp container_keeper.cpp keeper.cpp
-  kill_hazard.cpp left_parts.cpp local_keeper.cpp part.cpp part_victims.cpp pid_file_keeper.cpp
+  kill_hazard.cpp leader.cpp
+  left_parts.cpp local_keeper.cpp part.cpp part_victims.cpp pid_file_keeper.cpp
   readiness.cpp restarter.cpp sender.cpp system_check.cpp system_subject.cpp tap_points.cpp
   unit_keeper.cpp)
 target_link_libraries(roulette_chaos_system PUBLIC roulette_chaos_experiment roulette_chaos_http

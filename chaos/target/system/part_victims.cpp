@@ -6,6 +6,7 @@
 #include <csignal>
 #include <utility>
 
+#include "chaos/target/system/leader.h"
 #include "chaos/target/system/tap_points.h"
 
 namespace roulette::system {
@@ -65,6 +66,14 @@ std::optional<pid_t> PartVictims::pid(const Victim& victim) const {
 
 bool PartVictims::serving(const Victim& victim) const {
   return members_.at(victim.name).up;
+}
+
+Result<Victim> PartVictims::leader() {
+  taps_.renew();
+  const Result<std::string> part = find_leader(system_.plan);
+  taps_.renew();
+  if (!part) return part.error();
+  return victim_named(*part);
 }
 
 int PartVictims::signal(const Victim& victim, int number) {

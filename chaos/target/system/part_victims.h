@@ -68,6 +68,7 @@ class PartVictims final : public chaos::Victims {
   [[nodiscard]] std::vector<chaos::Victim> all() const override;
   [[nodiscard]] std::optional<pid_t> pid(const chaos::Victim& victim) const override;
   [[nodiscard]] bool serving(const chaos::Victim& victim) const override;
+  [[nodiscard]] Result<chaos::Victim> leader() override;
   [[nodiscard]] int signal(const chaos::Victim& victim, int number) override;
   [[nodiscard]] Status bring_back(const chaos::Victim& victim) override;
   [[nodiscard]] Status resume(const chaos::Victim& victim) override;

@@ -7,6 +7,8 @@
 
 #include <unistd.h>
 
+#include "chaos/experiment/experiment.h"
+
 namespace roulette::system {
 namespace {
 
@@ -74,6 +76,16 @@ const ProgramIdentity& SenderTrace::program(pid_t pid) {
 pid_t SenderTrace::server() {
   const pid_t connected = machine_.owner(route_.server, route_.tap_out);
   return connected != 0 ? connected : machine_.listener(route_.server);
+}
+
+// Behind a proxy it is known only if all of the proxy's connections lead to one part.
+std::string SenderTrace::receiver() {
+  const pid_t serving = server();
+  if (serving == 0) return "";
+  if (!program(serving).proxy) return part_of(serving);
+  std::set<std::string> behind;
+  for (const pid_t pid : machine_.servers_of(serving)) behind.insert(part_of(pid));
+  return behind.size() == 1 ? *behind.begin() : "";
 }
 
 std::string SenderTrace::described() {
@@ -194,7 +206,7 @@ SenderRelation SenderTrace::relation(const RunningPart& victim) {
 chaos::Sender SenderTrace::relative_to(const std::string& victim) {
   const auto part = std::ranges::find(parts_, victim, &RunningPart::name);
   return {part_, part == parts_.end() ? SenderRelation::OtherProgram : relation(*part),
-          described()};
+          described(), victim == chaos::kReceiver ? receiver() : ""};
 }
 
 }  // namespace roulette::system

@@ -43,6 +43,7 @@ class SenderTrace {
   [[nodiscard]] std::string described();
   const ProgramIdentity& program(pid_t pid);
   pid_t server();
+  std::string receiver();
   bool is_other_instance(pid_t pid, const RunningPart& victim);
   std::set<pid_t> callers_of(pid_t origin, const RunningPart& victim);
   bool has_replica_part(const RunningPart& victim);

@@ -1,0 +1,159 @@
+// See system_faults.h.
+#include "chaos/experiment/system_faults.h"
+
+#include <algorithm>
+
+#include "chaos/experiment/read_key.h"
+#include "chaos/experiment/signing_plan.h"
+#include "chaos/experiment/system_plan.h"
+#include "chaos/fault/fault_kind.h"
+
+namespace roulette::chaos {
+namespace {
+
+using nlohmann::json;
+using Found = std::optional<PlanDefect>;
+using Names = std::vector<std::string>;
+
+// A probe outlasts the allowed outage, so a quorum that signs nothing during it has failed.
+constexpr std::uint32_t kProbeMarginMs = 1500;
+
+// The members that are left out when `threshold` members from position `first` on are kept.
+Names all_but(const QuorumPlan& quorum, std::size_t first) {
+  Names out;
+  for (std::size_t i = quorum.threshold; i < quorum.parts.size(); ++i)
+    out.push_back(quorum.parts[(first + i) % quorum.parts.size()]);
+  return out;
+}
+
+// The last members are chosen, because the first is often the one that receives the requests.
+Names probe_victims(const json& object, const QuorumPlan& quorum) {
+  if (object.at("probe") == kThresholdProbe) {
+    const std::size_t kept = std::min<std::size_t>(quorum.threshold - 1, quorum.parts.size());
+    return {quorum.parts.begin() + static_cast<std::ptrdiff_t>(kept), quorum.parts.end()};
+  }
+  if (!object.contains("member")) return quorum.parts;
+  const auto member = std::ranges::find(quorum.parts, object.at("member").get<std::string>());
+  return all_but(quorum, static_cast<std::size_t>(member - quorum.parts.begin()));
+}
+
+void read_probe(const json& object, const SystemPlan& system, FaultRule& rule) {
+  read_key(object, "probe", rule.probe);
+  if (rule.target.parts.empty()) rule.target.parts = probe_victims(object, system.signing->quorum);
+  // A supervisor would restart a killed member at once. It leaves a paused one alone.
+  const bool supervised = std::ranges::any_of(system.parts, [&](const PartPlan& part) {
+    return is_restarted_by_others(part) && std::ranges::count(rule.target.parts, part.name) > 0;
+  });
+  if (supervised && !object.contains("signal")) rule.fault = Fault("SIGSTOP");
+  rule.recover = {rule.fault->recoveries.front(),
+                  object.value("hold_ms", system.signing->objectives.outage_ms + kProbeMarginMs)};
+  rule.gives_delay = true;
+}
+
+Found probe_keys_defect(const json& object, const SystemPlan& system) {
+  if (!system.signing)
+    return PlanDefect{"/probe", "a probe tests a signing quorum, and this file has no `signing`"};
+  for (const char* key : {"do", "recover", "other_instance"}) {
+    if (object.contains(key))
+      return PlanDefect{std::string("/") + key,
+                        std::string("a probe has no `") + key +
+                            "`: remove it; `hold_ms` says how long the members stay down"};
+  }
+  if (!object.at("trigger").contains("at_ms"))
+    return PlanDefect{"/trigger", "a probe starts at a time: write `trigger: {at_ms: N}`"};
+  if (object.contains("target") && !object.at("target").contains("parts"))
+    return PlanDefect{
+        "/target", "remove `target`, or list the members to take down: `target: {parts: [...]}`"};
+  if (!object.contains("member")) return std::nullopt;
+  if (object.at("probe") != kRejoinProbe || object.contains("target"))
+    return PlanDefect{"/member", "only `probe: member-rejoins` without `target` has a `member`"};
+  const std::string member = object.at("member");
+  if (std::ranges::count(system.signing->quorum.parts, member) > 0) return std::nullopt;
+  return PlanDefect{"/member", "'" + member + "' is not listed under `quorum.parts`"};
+}
+
+Found target_keys_defect(const json& target, const SystemPlan& system) {
+  if (target == "member" && !system.signing)
+    return PlanDefect{"/target", "`target: member` needs a signing quorum: name a part instead"};
+  const bool known = target.is_object() ? target.size() == 1
+                                        : target == "sender" || target == "receiver" ||
+                                              target == "leader" || target == "member";
+  if (known) return std::nullopt;
+  return PlanDefect{"/target",
+                    "write one of {part: NAME}, {parts: [NAME, ...]}, {tap: NAME}, `sender`, "
+                    "`receiver`, `leader` or `member`"};
+}
+
+}  // namespace
+
+Found fault_keys_defect(const json& object, const SystemPlan& system) {
+  if (object.contains("probe")) return probe_keys_defect(object, system);
+  for (const char* key : {"member", "hold_ms"}) {
+    if (object.contains(key))
+      return PlanDefect{std::string("/") + key, std::string("only a `probe` has `") + key + "`"};
+  }
+  if (!object.contains("target")) return PlanDefect{"", "missing key 'target'"};
+  if (object.contains("signal") == object.contains("do"))
+    return PlanDefect{"",
+                      "write exactly one of `signal` (a fault of a part, such as SIGKILL) and `do` "
+                      "(a fault of a message at a tap, such as lose-answer)"};
+  return target_keys_defect(object.at("target"), system);
+}
+
+void read_system_target(const json& object, const SystemPlan& system, FaultRule& rule) {
+  const json written = object.value("target", json::object());
+  Target& target = rule.target;
+  target.mode = TargetMode::All;
+  read_key(written, "part", target.part);
+  read_key(written, "parts", target.parts);
+  read_key(written, "tap", target.tap);
+  // `{part: sender}` means `sender`, unless a part has that name.
+  const bool names_part = std::ranges::count(system.parts, target.part, &PartPlan::name) > 0;
+  const std::string word = written.is_string() ? written.get<std::string>()
+                           : names_part        ? ""
+                                               : target.part;
+  if (is_found_late("(" + word + ")")) target.part = "(" + word + ")";
+  if (written == "member") {
+    target.parts = system.signing->quorum.parts;
+    target.mode = TargetMode::One;
+  }
+  if (object.contains("probe")) read_probe(object, system, rule);
+}
+
+Names parts_hit_by(const FaultRule& rule, const SystemPlan& system) {
+  if (!is_found_late(rule.target.part))
+    return rule.target.part.empty() ? rule.target.parts : Names{rule.target.part};
+  Names out;
+  for (const PartPlan& part : system.parts) out.push_back(part.name);
+  if (rule.target.part == kLeader && system.leader && !system.leader->names.empty()) {
+    std::erase_if(out, [&](const std::string& part) {
+      return std::ranges::none_of(system.leader->names,
+                                  [&](const auto& named) { return named.second == part; });
+    });
+  }
+  return out;
+}
+
+std::vector<Names> victim_sets(const FaultRule& rule, const SystemPlan& system) {
+  if (rule.probe != kRejoinProbe || rule.target.parts != system.signing->quorum.parts)
+    return {rule.target.parts};
+  const QuorumPlan& quorum = system.signing->quorum;
+  std::vector<Names> out;
+  for (std::size_t first = 0; first < quorum.parts.size(); first += quorum.threshold)
+    out.push_back(all_but(quorum, first));
+  return out;
+}
+
+MemberLimit member_limit(const Experiment& experiment) {
+  if (!experiment.system || !experiment.system->signing) return {};
+  const SystemPlan& system = *experiment.system;
+  const QuorumPlan& quorum = system.signing->quorum;
+  if (system.most_members_down > 0)
+    return {quorum.parts, system.most_members_down, system.most_members_down};
+  // A single signer has none to spare, and is tested by killing it all the same.
+  const auto spare = static_cast<std::uint32_t>(quorum.parts.size()) - quorum.threshold;
+  const bool probes = std::ranges::count(experiment.faults, kThresholdProbe, &FaultRule::probe) > 0;
+  return {quorum.parts, std::max(spare, 1U), std::max(spare + (probes ? 1 : 0), 1U)};
+}
+
+}  // namespace roulette::chaos

@@ -1,0 +1,44 @@
+// The targets that a rule under `faults` can have on a user's system, and the probes.
+//
+// A probe is a fault that takes members of a signing quorum down so that an invariant can be
+// checked. Invariant: it is an ordinary rule with several victims, so schedules, approvals and
+// records show it like any other fault.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <nlohmann/json_fwd.hpp>
+
+#include "chaos/experiment/experiment.h"
+
+namespace roulette::chaos {
+
+inline constexpr char kThresholdProbe[] = "threshold-enforced";
+inline constexpr char kRejoinProbe[] = "member-rejoins";
+
+// Keys of a rule that are missing or exclude each other. The pointer starts at the rule.
+[[nodiscard]] std::optional<PlanDefect> fault_keys_defect(const nlohmann::json& object,
+                                                          const SystemPlan& system);
+// Completes a rule that has no such defect with its target and, for a probe, its defaults.
+void read_system_target(const nlohmann::json& object, const SystemPlan& system, FaultRule& rule);
+
+// The parts that a rule can hit.
+[[nodiscard]] std::vector<std::string> parts_hit_by(const FaultRule& rule,
+                                                    const SystemPlan& system);
+// The victims of each fault of a rule with `Target::parts`. A rejoin probe that names no member
+// takes turns, until each member has once been needed for the quorum.
+[[nodiscard]] std::vector<std::vector<std::string>> victim_sets(const FaultRule& rule,
+                                                                const SystemPlan& system);
+
+// The blast radius of a signing quorum. Without a quorum it has no members.
+struct MemberLimit {
+  std::vector<std::string> members;
+  std::uint32_t faults = 0;  // members that may be down when an ordinary fault has been injected
+  std::uint32_t most = 0;    // the same during a probe
+};
+[[nodiscard]] MemberLimit member_limit(const Experiment& experiment);
+
+}  // namespace roulette::chaos
