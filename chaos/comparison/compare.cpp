@@ -165,7 +165,8 @@ class Deriver {
       out.push_back(std::move(rule));
     }
     for (const Role role : absent)
-      notes.push_back(std::string("it has no ") + role_name(role) + ": those faults are left out");
+      notes.push_back(std::string("this variant has no ") + role_name(role) +
+                      ", so the faults for that role are skipped");
     return out;
   }
 
@@ -259,8 +260,8 @@ Result<std::vector<Wanted>> wanted_variants(const json& compare, const Experimen
     const auto [first, fresh] = seen.emplace(wanted.name, line);
     if (!fresh) {
       return error_at(e.path, line,
-                      "variant '" + wanted.name + "' is named on line " +
-                          std::to_string(first->second) + " already");
+                      "variant '" + wanted.name + "' is already defined on line " +
+                          std::to_string(first->second) + ": give each variant its own name");
     }
     out.push_back(std::move(wanted));
   }
@@ -289,8 +290,9 @@ Status apply(const CompareChoice& choice, Experiment& e) {
   if (choice.seed) e.seed = *choice.seed;
   if (choice.duration_s) e.workload.duration_s = *choice.duration_s;
   if (e.workload.duration_s > e.workload.undisturbed_s) return {};
-  return Error{ErrorKind::Usage, "--duration " + std::to_string(e.workload.duration_s) +
-                                     " leaves no time for faults after undisturbed_s"};
+  return Error{ErrorKind::Usage,
+               "--duration " + std::to_string(e.workload.duration_s) +
+                   " leaves no time for faults after undisturbed_s: use a longer duration"};
 }
 
 }  // namespace

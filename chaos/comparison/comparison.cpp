@@ -69,7 +69,7 @@ void measure_cpu(const History& history, RunFigures& out) {
     if (!signs_or_coordinates(e.name)) continue;
     ++lives;
     if (!e.cpu_us) {
-      out.no_cpu = "the end of a life of " + e.name + " says nothing of its CPU";
+      out.no_cpu = "the exit record of " + e.name + " does not contain its CPU time";
       return;
     }
     spent_us += *e.cpu_us;
@@ -77,8 +77,8 @@ void measure_cpu(const History& history, RunFigures& out) {
   std::uint64_t begun = 0;
   for (const Spawned& e : history.events.spawned) begun += signs_or_coordinates(e.name) ? 1 : 0;
   if (begun != lives)
-    out.no_cpu =
-        std::to_string(begun) + " lives began, " + std::to_string(lives) + " ends are told";
+    out.no_cpu = std::to_string(begun) + " process starts were recorded, but " +
+                 std::to_string(lives) + " exits";
   else if (out.signatures == 0)
     out.no_cpu = "nothing was signed";
   else
@@ -104,7 +104,7 @@ void measure_traffic(const History& history, RunFigures& out) {
   }
   for (const std::string& name : wanted) {
     if (told.contains(name)) continue;
-    out.no_traffic = "the records do not hold what " + name + " received";
+    out.no_traffic = "the records do not show what " + name + " received";
     return;
   }
   if (wanted.empty()) {

@@ -275,7 +275,7 @@ std::string latency_words(const VariantFigures& variant) {
   if (!ratio) return "";
   return "; median " + text(over_repeats(variant, "p50_undisturbed_ms"), 1) + " ms, " +
          text(over_repeats(variant, "p50_disturbed_ms"), 1) + " ms under faults; p99 " +
-         text(over_repeats(variant, "p99_undisturbed_ms"), 1) + " ms undisturbed, " +
+         text(over_repeats(variant, "p99_undisturbed_ms"), 1) + " ms without faults, " +
          text(over_repeats(variant, "p99_disturbed_ms"), 1) + " ms under faults (ratio " +
          text(*ratio, 2) + ")";
 }
@@ -292,7 +292,8 @@ std::string against(const VariantFigures& variant, const VariantFigures& referen
   if (own->half_width && other->half_width) {
     const bool apart = own->low() > other->high() || own->high() < other->low();
     if (!apart)
-      return times + ", which these repeats cannot tell from chance: " + reference.name +
+      return times +
+             ", which is not statistically significant with this many repeats: " + reference.name +
              " is not shown to have helped";
   } else {
     const std::string once = " (one run each, no interval)";
@@ -434,7 +435,7 @@ std::optional<Interval95> interval95(const std::vector<double>& values) {
 std::string sentence_of(const Comparison& comparison, const VariantFigures& variant) {
   const VariantFigures* reference = reference_of(comparison);
   std::string out = variant.name + ": ";
-  if (variant.repeats.empty()) return out + "no run of it ended with records.";
+  if (variant.repeats.empty()) return out + "none of its runs produced records.";
   out += outcome_words(comparison, variant) + "; " + stall_words(variant);
   if (reference != nullptr && reference != &variant && !reference->repeats.empty())
     out += ", " + against(variant, *reference);
@@ -526,7 +527,7 @@ std::string comparison_table(const Comparison& comparison) {
   }
   Rows rows{{"scheme", "verdict", "settled", "failed", "late", "outage ms", "median ms", "p99 ms"}};
   for (const VariantFigures& variant : comparison.variants) rows.push_back(row_of(variant));
-  out += "\n" + aligned(rows) + "(ms: undisturbed/under faults)\n";
+  out += "\n" + aligned(rows) + "(ms: without faults/under faults)\n";
   for (const UnrunVariant& one : comparison.not_run)
     out += wrapped("not run: " + one.name + ": " + one.why);
   const Rows blows = blow_rows(comparison);

@@ -40,8 +40,8 @@ Result<Budget> budget_of(const Experiment& experiment) {
   const chaos::Schedule schedule = chaos::draw_schedule(experiment);
   if (schedule.instances.empty())
     return refused(experiment, 1,
-                   "no fault is injected during the load: add one, because a search never goes "
-                   "beyond the file's own faults");
+                   "no fault is injected during the load: add one, because a search only uses the "
+                   "faults in the file");
   for (const chaos::FaultInstance& instance : schedule.instances) {
     const int line = experiment.faults.at(instance.rule).line;
     const auto level = level_of(instance.fault.text(), chaos::recover_name(instance.recover.how));

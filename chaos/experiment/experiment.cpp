@@ -284,13 +284,17 @@ Status check_trigger(const FaultRule& rule, const Experiment& e, const Source& s
                           "unknown point '" + point->point + "': see `roulette killpoints`");
     }
     if (found->when == runtime::PointWhen::AtTime) {
-      return source.error(at + "/trigger/point",
-                          "'" + point->point + "' names timed faults: use at_ms or every_ms");
+      return source.error(
+          at + "/trigger/point",
+          "'" + point->point +
+              "' is the name recorded for timed faults, not a kill point: use at_ms or every_ms");
     }
     if (point->process && (point->process->role != found->role ||
                            point->process->index >= instances_of(e.cluster, found->role))) {
-      return source.error(at + "/trigger/process",
-                          "'" + point->process->text() + "' is no process that passes this point");
+      return source.error(
+          at + "/trigger/process",
+          "'" + point->process->text() +
+              "' is not a process that reaches this point: see `roulette killpoints`");
     }
   }
   if (const auto* roulette = std::get_if<RouletteTrigger>(&rule.trigger)) {
@@ -312,8 +316,8 @@ Status check_trigger(const FaultRule& rule, const Experiment& e, const Source& s
 }
 
 constexpr char kNotOurEtcd[] =
-    "this fault strikes etcd, whose members you run: the tool signals only what it started. Leave "
-    "the fault out, or run without --etcd URL";
+    "this fault targets etcd, but the tool did not start these etcd members and cannot signal "
+    "them. Remove the fault, or run without --etcd URL";
 
 bool has_token(const ClusterPlan& cluster) {
   return key_in_token(cluster) || cluster.vault == "token";
@@ -328,38 +332,42 @@ Status check_renewal(const FaultRule& rule, std::uint32_t victims, const Experim
     return other.recover.how == RecoverHow::Renewed;
   });
   if (rule.target.role != Role::Signer || victims != 1 || !once || others != 1)
-    return source.error(at, "one signer a run comes back `renewed`, struck once: at a point or "
-                            "at_ms");
+    return source.error(at,
+                        "only one signer per run can recover as `renewed`, and only once: use one "
+                        "victim, with a point or at_ms");
   for (const FaultRule& other : e.faults) {
     const bool signs = other.target.role == Role::Signer || other.target.role == Role::Coordinator;
     const RecoverHow how = other.recover.how;
     const bool stays_away = how == RecoverHow::None || how == RecoverHow::Wiped ||
                             how == RecoverHow::RolledBack;
     if (signs && stays_away)
-      return source.error(at + "/recover", "a signer comes back `renewed` by all others: no signer "
-                                           "and no coordinator may stay away for good");
+      return source.error(at + "/recover",
+                          "recovering a signer as `renewed` needs all other signers and "
+                          "coordinators: remove the faults after which one does not restart");
   }
   if (e.cluster.scheme == "frost" && e.cluster.vault == "file") return {};
-  return source.error(at + "/recover", "signers make new shares of scheme frost only, with "
-                                       "`vault: file`");
+  return source.error(at + "/recover", "`renewed` requires scheme frost with `vault: file`");
 }
 
 // By what signers keep who made their key together, and by what they remember of it.
 Status check_backup(const FaultRule& rule, const Experiment& e, const Source& source,
                     const std::string& at) {
   if (rule.target.role != Role::Signer)
-    return source.error(at + "/target", "only a signer has a share that comes back `restored`");
+    return source.error(
+        at + "/target",
+        "only a signer can recover as `restored`: change the target or `recover.how`");
   if (e.cluster.keys != "dkg")
     return source.error(at + "/recover",
-                        "a share comes back `restored` by its signer's host key and recovery data, "
-                        "which a dealer does not make: say `cluster: {keys: dkg}`");
+                        "`restored` needs the signer's host key and recovery data, which a dealer "
+                        "does not create: set `cluster: {keys: dkg}`");
   for (const FaultRule& other : e.faults) {
     const RecoverHow how = other.recover.how;
     if (other.target.role == Role::Signer && takes_records(how) && how != RecoverHow::Restored)
       return source.error(at + "/recover",
-                          "a signer comes back `restored` to its journal and to the first shares: "
-                          "no signer of this run may come back `" +
-                              std::string(recover_name(how)) + "`");
+                          "`restored` needs the signer's journal and the original key shares, so "
+                          "no signer in the same run can recover as `" +
+                              std::string(recover_name(how)) +
+                              "`: put the two faults in separate files");
   }
   return {};
 }
@@ -382,19 +390,19 @@ Status check_fault(const FaultRule& rule, const Experiment& e, const Source& sou
     return source.error(at + "/target", std::to_string(victims) + " victims of role " + role +
                                             ", but the cluster has " + std::to_string(count));
   }
-  if (victims == 0) return source.error(at + "/target", "this target selects nobody");
+  if (victims == 0) return source.error(at + "/target", "this target selects no process");
   const std::uint32_t budget = e.blast_radius.at(rule.target.role);
   if (victims > budget && !rule.over_budget) {
     return source.error(at + "/target", std::to_string(victims) +
-                                            " victims at once go over the blast radius (" + role +
+                                            " victims at once exceed the blast radius (" + role +
                                             ": " + std::to_string(budget) +
-                                            "): declare it with `over_budget: true`");
+                                            "): use fewer, or allow it with `over_budget: true`");
   }
   if (rule.fault->applies_to(FaultTarget::Token) &&
       (rule.target.role != Role::Signer || !has_token(e.cluster)))
     return source.error(at + "/signal", rule.fault->name +
-                                            " is of a signer with a token: scheme hsm, or vault "
-                                            "token (which is asked at a start only)");
+                                            " requires a signer with a token: use scheme hsm, or "
+                                            "vault token (which uses the token only at startup)");
   if (const auto defect = kind_defect(rule))
     return source.error(at + defect->pointer, defect->what);
   if (rule.recover.how == RecoverHow::Renewed)
@@ -403,9 +411,10 @@ Status check_fault(const FaultRule& rule, const Experiment& e, const Source& sou
     if (const Status backup = check_backup(rule, e, source, at); !backup) return backup;
   const bool has_records = rule.target.role == Role::Signer || rule.target.role == Role::Ledger;
   if (takes_records(rule.recover.how) && !has_records) {
-    return source.error(at, "only a signer or a ledger that is ended (SIGKILL, SIGTERM, "
-                            "power-loss) comes back `wiped` or `rolled-back`, only a "
-                            "signer `renewed` or `restored`");
+    return source.error(
+        at,
+        "`wiped` and `rolled-back` apply only to a signer or ledger that is killed (SIGKILL, "
+        "SIGTERM, power-loss); `renewed` and `restored` apply only to a killed signer");
   }
   return check_trigger(rule, e, source, at);
 }
@@ -422,13 +431,13 @@ Status check_sense(const Experiment& e, const Source& source) {
     return source.error(cluster + "/log", log.error().message);
   if (e.cluster.token_patience_ms != ClusterPlan().token_patience_ms && !has_token(e.cluster))
     return source.error(cluster + "/token_patience_ms",
-                        "no signer of this cluster has a token: scheme hsm, or vault token");
+                        "no signer of this cluster has a token: use scheme hsm, or vault token");
   const WorkloadPlan& w = e.workload;
   if (const auto defect = load_defect(w))
     return source.error(kExtension + defect->pointer, defect->what);
   if (e.expect == Expectation::Duplicate && w.idempotency) {
     return source.error(std::string(kExtension) + "/expect",
-                        "duplicate is what `workload: {idempotency: off}` brings out");
+                        "`duplicate` can only be expected with `workload: {idempotency: off}`");
   }
   for (std::size_t i = 0; i < e.faults.size(); ++i) {
     const Status status = check_fault(e.faults[i], e, source,
@@ -513,7 +522,8 @@ Result<Experiment> load_experiment(const std::string& path, const Variables& var
     return Error{ErrorKind::Usage, path + ": cannot be read: no such file, or not readable"};
   std::ostringstream text;
   text << file.rdbuf();
-  if (!file.good() && !file.eof()) return Error{ErrorKind::Usage, path + ": reading it failed"};
+  if (!file.good() && !file.eof())
+    return Error{ErrorKind::Usage, path + ": the file could not be read"};
   return parse_experiment(text.str(), path, variables);
 }
 
@@ -523,7 +533,8 @@ Result<Experiment> on_remote_etcd(const Experiment& experiment) {
     return error_at(experiment.path, line, what);
   };
   if (experiment.cluster.log != "etcd")
-    return refuse(1, "log: " + experiment.cluster.log + " uses no etcd: run it without --etcd URL");
+    return refuse(
+        1, "log: " + experiment.cluster.log + " does not use etcd: run it without --etcd URL");
   for (const FaultRule& rule : experiment.faults)
     if (rule.target.role == Role::Etcd) return refuse(rule.line, kNotOurEtcd);
   json document;

@@ -139,7 +139,7 @@ std::string where_it_belongs(const json& schema, const Path& here, const std::st
     if (shared < most || (shared == 0 && !here.empty())) continue;  // in another part of the file
     if (shared > most) names.clear();
     most = shared;
-    const std::string name = place.empty() ? "the file's first level" : "`" + place.back() + "`";
+    const std::string name = place.empty() ? "the top level of the file" : "`" + place.back() + "`";
     if (std::find(names.begin(), names.end(), name) == names.end()) names.push_back(name);
   }
   if (names.size() > 3) return "";
@@ -160,10 +160,10 @@ std::string unknown_key(const json& schema, const std::string& pointer, const st
     for (const auto& [name, inner] : node->at("properties").items()) known.push_back(name);
   }
   if (const std::string belongs = where_it_belongs(schema, keys_of(pointer), key); !belongs.empty())
-    return what + " here: it belongs into " + belongs;
+    return what + " here: it belongs in " + belongs;
   if (const std::string meant = nearest(key, known); !meant.empty())
     return what + ": did you mean '" + meant + "'?";
-  return known.empty() ? what : what + "; known here: " + joined(known, ", ");
+  return known.empty() ? what : what + "; valid keys here: " + joined(known, ", ");
 }
 
 // What to write for a value that is of no use as it stands; empty when nothing is known.
@@ -172,7 +172,7 @@ std::string remedy(const json* wanted, const json& value) {
   if (!value.is_string())
     return !value.is_null() && wanted->value("type", json()) == "string" ? "put it in quotes" : "";
   const std::string text = value.get<std::string>();
-  if (const std::string odd = odd_character(text); !odd.empty()) return "it has " + odd;
+  if (const std::string odd = odd_character(text); !odd.empty()) return "it contains " + odd;
   if (wanted->contains("enum")) {
     std::vector<std::string> known;
     for (const json& one : wanted->at("enum")) {
@@ -190,7 +190,7 @@ std::string remedy(const json* wanted, const json& value) {
   std::erase_if(digits, [](char c) { return c == '_' || c == ' ' || c == '\''; });
   const bool plain_number =
       !digits.empty() && digits.find_first_not_of("0123456789") == std::string::npos;
-  if (!plain_number) return "write digits alone";
+  if (!plain_number) return "use digits only";
   return digits.size() > 18 ? "" : "write " + digits + ", without quotes or separators";
 }
 
@@ -224,8 +224,8 @@ SchemaViolation in_plain_words(const std::string& pointer, const std::string& de
     const std::string value = may_be_secret(pointer, document.at(place))
                                   ? "this value (not shown, it may hold a secret)"
                                   : document.at(place).dump();
-    return {pointer, name_of_place + " may not be " + value + ": " +
-                         (wanted.empty() ? description : wanted + " is wanted") +
+    return {pointer, name_of_place + " cannot be " + value + ": " +
+                         (wanted.empty() ? description : "expected " + wanted) +
                          (write.empty() ? "" : "; " + write)};
   }
   if (pointer.ends_with("/trigger")) {
@@ -234,7 +234,7 @@ SchemaViolation in_plain_words(const std::string& pointer, const std::string& de
             "jitter_ms), roulette"};
   }
   if (description.find("'type' constraint") != std::string::npos && !wanted.empty())
-    return {pointer, name_of_place + " has the wrong type: " + wanted + " is wanted"};
+    return {pointer, name_of_place + " has the wrong type: expected " + wanted};
   return {pointer, name_of_place + ": " + description};
 }
 

@@ -54,7 +54,7 @@ Status opens(const std::string& bundle, Level level, const Experiment& experimen
   if (run->verdict.verdict != check::VerdictKind::Pass)
     return refuse(bundle + " has the verdict " + check::verdict_name(run->verdict.verdict));
   if (run->plan.subject != programme::plan_of(experiment).subject)
-    return refuse(bundle + " is of another system");
+    return refuse(bundle + " is a run of a different system");
   const auto shown = level_of(run->plan.faults);
   if (!shown || *shown != below(level))
     return refuse(bundle + " shows " + (shown ? level_name(*shown) : "other faults"));
@@ -119,7 +119,7 @@ class Escalation final : public Strategy {
       return end(kExitInconclusive,
                  "a second seed gave a result more than one step away: increase duration_s");
     const auto point = search_.breaking_point();
-    if (!point) return end(kExitFail, "not even the mildest step held");
+    if (!point) return end(kExitFail, "the system failed even at the mildest step");
     return end(kExitPass, (search_.reached_top() ? "not reached; held to the end of the budget: "
                                                  : "breaking point: held up to ") +
                               describe(stairs_.steps[*point]));
@@ -143,7 +143,8 @@ class Escalation final : public Strategy {
                                              "bundle with --below, or begin without --from"};
     if (const Status may = opens(bundle, level, e_); !may) return may;
     open_.insert(level);
-    std::cerr << "next level, " << level_name(level) << ": " << bundle << " shows the one below\n";
+    std::cerr << "next level, " << level_name(level) << ": " << bundle
+              << " verifies the level below\n";
     return {};
   }
 

@@ -51,7 +51,7 @@ class SimulatedMatrix {
     hooks.done = [this](std::uint64_t piece, const std::string& text) { take(piece, text); };
     hooks.broke = [&](std::uint64_t piece, const std::string& why) {
       by_piece_[piece] = {whole_point(piece, CellStatus::Failed,
-                                      "the process of this point's cells ended: " + why)};
+                                      "the worker process for this point exited: " + why)};
       grid.line().say(tally());
     };
     hooks.go_on = [&] {
@@ -65,7 +65,8 @@ class SimulatedMatrix {
     std::vector<CellResult>& cells = grid.report().cells;
     for (std::size_t i = 0; i < firsts_.size(); ++i) {
       if (!by_piece_.contains(i))
-        by_piece_[i] = {whole_point(i, CellStatus::NotRun, "the matrix ended before its turn")};
+        by_piece_[i] = {
+            whole_point(i, CellStatus::NotRun, "the matrix ended before this cell ran")};
       cells.insert(cells.end(), by_piece_[i].begin(), by_piece_[i].end());
     }
     return grid.conclude();
@@ -85,7 +86,7 @@ class SimulatedMatrix {
     if (cells.is_array())
       by_piece_[piece] = cells.get<std::vector<CellResult>>();
     else
-      bad_record_ = "the record of " + firsts_[piece].name + " does not parse";
+      bad_record_ = "the record of " + firsts_[piece].name + " cannot be parsed";
   }
 
   // One cell that stands for all those of a point without results.

@@ -79,7 +79,7 @@ Result<EvidenceRun> read_one(const std::string& path, const std::string& trusted
   if (!run) return run;
   if (run->verdict.verdict == check::VerdictKind::Pass) return run;
   const std::vector<std::string> both = check::other_result_lines(run->verdict);
-  return Error{ErrorKind::Preflight, path + ": no baseline: its own verdict is " +
+  return Error{ErrorKind::Preflight, path + " cannot be a baseline: its verdict is " +
                                          check::verdict_name(run->verdict.verdict) +
                                          (both.empty() ? "" : "; " + both.front())};
 }
@@ -141,7 +141,7 @@ Status check_covered(const Baselines& baselines, const Experiment& experiment) {
   for (const EvidenceRun& run : baselines) {
     const std::string difference = programme::difference(run.plan, plan);
     if (difference.empty()) return {};
-    differs += "\n  " + run.source + ": another test by " + difference;
+    differs += "\n  " + run.source + ": a different test; it differs in " + difference;
   }
   return Error{ErrorKind::Preflight,
                experiment.path +

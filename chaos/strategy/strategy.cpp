@@ -35,7 +35,7 @@ int run_series(Strategy& strategy, const RunOptions& options,
   const Result<int> code = strategy.conclude();
   if (!code) return report_error(code.error());
   if (*code != kExitPass) return *code;
-  const char* incomplete = stopped        ? "the series was stopped before its end"
+  const char* incomplete = stopped        ? "the series was stopped before it finished"
                            : runs.empty() ? "nothing was run"
                                           : nullptr;
   for (const Status& one : runs)
