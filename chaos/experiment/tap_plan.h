@@ -1,9 +1,12 @@
 // `system.taps` of an experiment file, and the names of the points at a tap.
 #pragma once
 
+#include <cstdint>
+#include <limits>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <nlohmann/json_fwd.hpp>
 
@@ -11,8 +14,18 @@
 
 namespace roulette::chaos {
 
+inline constexpr std::size_t kMaxPointNameBytes = 256;
+
+// An entry of `taps.NAME.points`: the messages that pass all its tests get its name.
+struct OwnPoint {
+  std::string name, of;  // of: empty for any message
+  std::int64_t min_bytes = 0, max_bytes = std::numeric_limits<std::int64_t>::max();
+  std::vector<std::string> contains = {};  // bytes
+};
+
 struct TapPlan {
   std::string name, listen, to;  // "127.0.0.1:18500"
+  std::vector<OwnPoint> points = {};
 };
 
 // "node-rpc.sendrawtransaction.answer.before": a message that passes a tap.
@@ -21,6 +34,9 @@ struct TapPoint {
   bool answer = false;  // held when the other side has done it; else before it has seen it
 };
 [[nodiscard]] std::optional<TapPoint> parse_tap_point(std::string_view text);
+
+// Whether a name is one of raw TCP: "tcp", "tcp.3".
+[[nodiscard]] bool names_burst(std::string_view name);
 
 // Of an object that the schema accepted.
 [[nodiscard]] TapPlan read_tap(const std::string& name, const nlohmann::json& object);

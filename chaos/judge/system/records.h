@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 namespace roulette::system {
 
@@ -23,13 +24,16 @@ inline constexpr const char* kDoor = "service";
 
 // One message that a tap passed, held back or lost.
 struct TapMessage {
-  std::string tap, method;
+  std::string tap, method;  // method: its names, with commas between them
   bool answer = false;
   std::string fate;         // "passed", "held", "lost"
   std::int64_t status = 0;  // of an answer over HTTP
   std::int64_t bytes = 0, at_us = 0;
   std::string txid;         // where the answer names one
   std::string sender = {};  // of a held message: the part that sent it, if that is known
+  // Of a request: the transactions that it broadcasts, in lower-case hex. They may be malformed.
+  std::vector<std::string> transactions = {};
+  bool transactions_omitted = false;  // it broadcasts more than fit into a record
 };
 
 }  // namespace roulette::system
