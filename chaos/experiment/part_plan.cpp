@@ -8,16 +8,20 @@
 
 #include "chaos/experiment/experiment.h"
 #include "chaos/experiment/request_template.h"
+#include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/web_address.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/text/words.h"
 #include "common/base/strings.h"
+#include "common/base/whole_number.h"
 
 namespace roulette::chaos {
 namespace {
 
 using nlohmann::json;
+
+constexpr std::size_t kMaxFilePatternBytes = 200;
 
 // systemd.unit(5)
 constexpr std::array<std::string_view, 10> kOtherUnitTypes = {
@@ -108,6 +112,92 @@ std::optional<PlanDefect> ready_defect(const PartPlan& part, const std::string& 
   return std::nullopt;
 }
 
+const PartPlan* part_named(const SystemPlan& system, const std::string& name) {
+  const auto found = std::ranges::find(system.parts, name, &PartPlan::name);
+  return found == system.parts.end() ? nullptr : &*found;
+}
+
+std::optional<CallPoint> call_point_of(const FaultRule& rule) {
+  const auto* trigger = std::get_if<PointTrigger>(&rule.trigger);
+  return trigger == nullptr ? std::nullopt : parse_call_point(trigger->point);
+}
+
+std::vector<const PartPlan*> possible_victims(const SystemPlan& system, const FaultRule& rule) {
+  const std::optional<CallPoint> point = call_point_of(rule);
+  const bool is_caller = point && rule.target.part == kSender;
+  std::vector<const PartPlan*> out;
+  for (const std::string& name :
+       is_caller ? std::vector{point->part} : parts_hit_by(rule, system)) {
+    if (const PartPlan* part = part_named(system, name)) out.push_back(part);
+  }
+  return out;
+}
+
+bool has_disposable_data(const PartPlan& part) {
+  return !part.command.empty() && part.data.disposable;
+}
+
+std::string call_point_defect(const SystemPlan& system, const CallPoint& point) {
+  const PartPlan* part = part_named(system, point.part);
+  if (part == nullptr)
+    return "there is no part '" + point.part +
+           "'; there are: " + joined(system.parts, ", ", &PartPlan::name);
+  if (part->command.empty())
+    return "system calls can be intercepted only in a part that the run starts: give " +
+           point.part + " a `command`, or use a point of a tap";
+  if (point.call == "send" && !point.filter.empty() &&
+      !read_whole_number<std::uint16_t>(point.filter, 1))
+    return "'" + point.filter + "' is not a valid port: write a number from 1 to 65535, as in " +
+           point.part + ".send(8080).before";
+  if (point.filter.size() > kMaxFilePatternBytes)
+    return "the file pattern is longer than " + std::to_string(kMaxFilePatternBytes) + " bytes";
+  return "";
+}
+
+std::optional<PlanDefect> disk_fault_defect(const SystemPlan& system, const FaultRule& rule) {
+  const bool power = rule.fault->watches_writes;
+  if (!power && !takes_records(rule.recover.how)) return std::nullopt;
+  const std::string at = power ? "/signal" : "/recover/how";
+  const std::string name = power ? rule.fault->name : recover_name(rule.recover.how);
+  const std::string remedy = "`data: {dir: PATH, disposable: true}`";
+  const std::vector<const PartPlan*> victims = possible_victims(system, rule);
+  // Where the run chooses the victim, a fault that finds one without such data is not proven.
+  const auto is_fit = [](const PartPlan* part) { return has_disposable_data(*part); };
+  if (is_found_late(rule.target.part) && std::ranges::any_of(victims, is_fit)) return std::nullopt;
+  for (const PartPlan* part : victims) {
+    if (part->command.empty())
+      return PlanDefect{at, name + " applies only to a part that the run starts: give " +
+                                part->name + " a `command` and " + remedy};
+    if (!part->data.disposable)
+      return PlanDefect{at, name + " destroys data of " + part->name +
+                                ": name its data directory and allow that with " + remedy};
+  }
+  return std::nullopt;
+}
+
+// Something must resume the part if the tool dies: a tap, or for a `command` part its standby.
+std::optional<PlanDefect> pause_defect(const SystemPlan& system, const FaultRule& rule) {
+  if (rule.fault->effect != FaultEffect::Pauses || !system.taps.empty()) return std::nullopt;
+  for (const PartPlan* part : possible_victims(system, rule)) {
+    if (part->command.empty())
+      return PlanDefect{"/signal", "a pause needs a tap, which resumes " + part->name +
+                                       " if the run dies: add one under `taps`, or let the run "
+                                       "start the part with `command`"};
+  }
+  return std::nullopt;
+}
+
+void allow(PartPlan& part, const FaultRule& rule) {
+  part.signals.kill |= rule.fault->effect == FaultEffect::Kills;
+  part.signals.term |= rule.fault->effect == FaultEffect::Stops;
+  part.signals.pause |= rule.fault->effect == FaultEffect::Pauses;
+  if (!has_disposable_data(part)) return;
+  part.needs.power_loss |= rule.fault->watches_writes;
+  part.needs.wipe |= rule.recover.how == RecoverHow::Wiped;
+  part.needs.rollback |= rule.recover.how == RecoverHow::RolledBack;
+  part.signals.pause |= part.needs.rollback;  // while its data is copied
+}
+
 }  // namespace
 
 std::optional<HostPort> split_address(std::string_view address) {
@@ -142,6 +232,8 @@ PartPlan read_part(const std::string& name, const json& object) {
   out.engine = socket_path(object.value("engine", out.engine));
   out.command = object.value("command", out.command);
   out.disposable = object.value("disposable", false);
+  if (const auto data = object.find("data"); data != object.end())
+    out.data = {data->at("dir"), data->value("disposable", false)};
   if (const auto ready = object.find("ready"); ready != object.end()) {
     out.probe = read_probe(*ready);
     out.ready = ready->value("tcp", address_of_url(out.probe.url));
@@ -157,11 +249,11 @@ std::optional<PlanDefect> part_defect(const PartPlan& part, const std::string& a
   if (kinds != 1)
     return PlanDefect{at, "a part has exactly one of pid_file, systemd, container and command"};
   if (part.pid_file.empty() && !(part.executable.empty() && part.start.empty()))
-    return PlanDefect{at, "executable and start belong to a pid_file; others say both"};
+    return PlanDefect{at, "`executable` and `start` apply only to a part with a `pid_file`"};
   if (!part.pid_file.empty() && part.executable.empty())
     return PlanDefect{at,
-                      "a pid_file needs the executable that its process runs: a number that "
-                      "was given out again would be somebody else's"};
+                      "a pid_file needs the executable that its process runs, because a stale pid "
+                      "may belong to another process: add `executable: PATH`"};
   if (is_other_unit_type(part.unit))
     return PlanDefect{at + "/systemd",
                       part.unit + " has no main process to kill: name the .service unit"};
@@ -175,20 +267,46 @@ std::optional<PlanDefect> part_defect(const PartPlan& part, const std::string& a
   return ready_defect(part, at + "/ready");
 }
 
+std::optional<CallPoint> parse_call_point(std::string_view text) {
+  CallPoint out;
+  out.after = text.ends_with(".after");
+  if (!out.after && !text.ends_with(".before")) return std::nullopt;
+  text = text.substr(0, text.rfind('.'));
+  const std::size_t dot = text.find('.');
+  if (dot == 0 || dot == std::string_view::npos) return std::nullopt;
+  out.part = text.substr(0, dot);
+  text.remove_prefix(dot + 1);
+  const std::size_t open = text.find('(');
+  out.call = text.substr(0, open);
+  if (out.call != "fsync" && out.call != "rename" && out.call != "send") return std::nullopt;
+  if (open == std::string_view::npos) return out;
+  if (!text.ends_with(')') || open + 2 == text.size()) return std::nullopt;
+  out.filter = text.substr(open + 1, text.size() - open - 2);
+  return out;
+}
+
+std::optional<PlanDefect> part_fault_defect(const SystemPlan& system, const FaultRule& rule) {
+  if (const std::optional<CallPoint> point = call_point_of(rule)) {
+    if (std::string why = call_point_defect(system, *point); !why.empty())
+      return PlanDefect{"/trigger/point", std::move(why)};
+    if (rule.target.part == kReceiver && point->call != "send")
+      return PlanDefect{"/target",
+                        "only a `send` has a receiver: write `target: sender` for the "
+                        "part that makes the call, or name a part"};
+  }
+  if (auto defect = disk_fault_defect(system, rule)) return defect;
+  return pause_defect(system, rule);
+}
+
 SystemPlan with_part_signals(const Experiment& experiment) {
   SystemPlan out = experiment.system ? *experiment.system : SystemPlan{};
   for (PartPlan& part : out.parts) {
     part.signals = {false, false, false};
+    part.data.experiment_file = experiment.path;
     for (const FaultRule& rule : experiment.faults) {
-      // A target that is chosen during the run may be any part.
-      const bool names_another =
-          std::any_of(out.parts.begin(), out.parts.end(), [&](const PartPlan& other) {
-            return other.name == rule.target.part && other.name != part.name;
-          });
-      if (names_another) continue;
-      part.signals.kill = part.signals.kill || rule.fault->effect == FaultEffect::Kills;
-      part.signals.term = part.signals.term || rule.fault->effect == FaultEffect::Stops;
-      part.signals.pause = part.signals.pause || rule.fault->effect == FaultEffect::Pauses;
+      if (std::ranges::count(possible_victims(out, rule), &part) > 0) allow(part, rule);
+      if (const auto point = call_point_of(rule); point && point->part == part.name)
+        (point->call == "send" ? part.needs.send_points : part.needs.file_points) = true;
     }
   }
   return out;

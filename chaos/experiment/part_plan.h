@@ -19,6 +19,7 @@
 namespace roulette::chaos {
 
 struct Experiment;
+struct FaultRule;
 struct PlanDefect;
 struct SystemPlan;
 
@@ -39,6 +40,22 @@ struct PartSignals {
   bool kill = true, term = true, pause = true;
 };
 
+// What else the faults may do to a part that the run starts.
+struct PartNeeds {
+  bool power_loss = false, wipe = false, rollback = false;  // to its data directory
+  bool file_points = false, send_points = false;            // at its system calls
+
+  [[nodiscard]] bool changes_data() const { return power_loss || wipe || rollback; }
+  [[nodiscard]] bool intercepts_calls() const { return power_loss || file_points || send_points; }
+};
+
+// `data:` of a part: the only directory that a disk fault may change.
+struct DataPlan {
+  std::string dir;  // empty: the part has none
+  bool disposable = false;
+  std::string experiment_file = {};  // set by with_part_signals(); it must not be inside `dir`
+};
+
 struct PartPlan {
   std::string name;
   // Either a process that others keep, and how it is started where nobody else brings it back;
@@ -54,6 +71,8 @@ struct PartPlan {
   std::optional<std::uint32_t> returns_within_ms;
   bool disposable = false;  // it may be killed although that removes its container or unit
   PartSignals signals;      // all, unless with_part_signals() has narrowed them
+  DataPlan data;
+  PartNeeds needs;  // none, unless with_part_signals() has set them
 
   // An open port proves nothing: a proxy or systemd may hold it while the service is down.
   [[nodiscard]] bool proves_readiness() const {
@@ -77,7 +96,23 @@ struct HostPort {
 // `at`: the part's JSON pointer.
 [[nodiscard]] std::optional<PlanDefect> part_defect(const PartPlan& part, const std::string& at);
 
-// The experiment's system, with PartPlan::signals set from its faults.
+// "signer-1.fsync.before", "signer-1.rename(*.json).after", "signer-1.send(7000).before": a system
+// call of a part (docs/SYSTEM_CALLS.md).
+struct CallPoint {
+  std::string part;
+  std::string call;    // "fsync", "rename" or "send"
+  std::string filter;  // a file pattern, or for "send" a port; empty: every such call
+  bool after = false;
+};
+// Nothing for any other text, which includes every point of a tap.
+[[nodiscard]] std::optional<CallPoint> parse_call_point(std::string_view text);
+
+// Why the parts cannot have this rule's disk fault, pause or system-call point. Call it for a rule
+// whose target exists. The pointer starts at the rule ("/trigger/point").
+[[nodiscard]] std::optional<PlanDefect> part_fault_defect(const SystemPlan& system,
+                                                          const FaultRule& rule);
+
+// The experiment's system, with PartPlan::signals and PartPlan::needs set from its faults.
 [[nodiscard]] SystemPlan with_part_signals(const Experiment& experiment);
 
 }  // namespace roulette::chaos
