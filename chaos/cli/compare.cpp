@@ -7,12 +7,15 @@ namespace roulette::chaos {
 namespace {
 
 const Registration kCompareCommand(Task::Run, "compare", [](Command& c) {
-  c.summary = "Compare signing schemes or variants under the same load and faults";
+  c.summary = "Compare signing schemes, or your own systems, under the same load and faults";
   c.example = "roulette compare chaos/experiments/compare-signer-kill.yaml --schemes frost,single";
   c.exit_codes = "1: a run failed.";
   c.reads_planted_bug = true;
   auto& o = c.runs(compare_command);
-  c.text("FILE", o.path, "Experiment file").required();
+  c.text("FILE", o.paths,
+         "One experiment file of the built-in cluster, or several of your own systems, which all "
+         "get the load and the faults of the first")
+      .required();
   c.text("--schemes NAME", o.schemes,
          "Run only these, with the first as the reference: " + crypto::scheme_names() +
              ", or variants in the file")

@@ -303,8 +303,8 @@ Result<ComparePlan> plan_compare(const std::string& text, const std::string& nam
   if (!experiment) return experiment.error();
   if (experiment->system)
     return Error{ErrorKind::Usage,
-                 name + ": `compare` runs variants of the built-in cluster, and this file tests "
-                        "your own system: use `roulette run`"};
+                 name + " tests your own system: name a second such file to compare it with, or "
+                        "use `roulette run`"};
   if (const Status status = apply(choice, *experiment); !status) return status.error();
   json document;
   const Result<LineMap> lines = parse_yaml(text, name, document);

@@ -6,6 +6,7 @@
 
 #include "chaos/judge/cluster/checkers.h"
 #include "chaos/judge/cluster/timelines.h"
+#include "chaos/judge/run_journal.h"
 
 namespace roulette::check {
 namespace {
@@ -14,12 +15,14 @@ double ms(std::int64_t us) {
   return static_cast<double>(us) / 1000.0;
 }
 
-// By what was struck and how it came back: of each stall, what lies between the blow and the next.
-std::map<std::string, BlowStall> by_blow(const History& history,
+using FaultName = std::string (*)(const FaultRecord&);
+
+// By kind of fault: of each stall, what lies between that fault and the next.
+std::map<std::string, BlowStall> by_blow(const RunRecords& records, FaultName name_of,
                                          const std::vector<Interval>& stalls, Interval within) {
   std::vector<std::pair<std::int64_t, std::string>> blows;
-  for (const FaultRecord& fault : history.faults) {
-    if (fault.fired) blows.emplace_back(fault.sent_us, fault.role + " " + fault.recover);
+  for (const FaultRecord& fault : records.faults) {
+    if (fault.fired) blows.emplace_back(fault.sent_us, name_of(fault));
   }
   std::sort(blows.begin(), blows.end());
   std::map<std::string, BlowStall> out;
@@ -35,17 +38,27 @@ std::map<std::string, BlowStall> by_blow(const History& history,
   return out;
 }
 
-void measure_stalls(const History& history, RunFigures& out) {
-  const Phases phases = phases_of(history.events);
-  if (!phases.undisturbed || !phases.drain) return;
-  const Interval load{*phases.undisturbed, *phases.drain};
-  const std::vector<Interval> found = signing_stalls(history, load);
-  for (const Interval& stall : found) {
+std::optional<Interval> load_of(const RunRecords& records) {
+  const Phases phases = phases_of(records.log());
+  if (!phases.undisturbed || !phases.drain) return std::nullopt;
+  return Interval{*phases.undisturbed, *phases.drain};
+}
+
+void note_longest(const std::vector<Interval>& stalls, Interval load, RunFigures& out) {
+  for (const Interval& stall : stalls) {
     if (ms(stall.to - stall.from) <= out.longest_stall_ms) continue;
     out.longest_stall_ms = ms(stall.to - stall.from);
     out.stalled_to_the_end = stall.to == load.to;
   }
-  out.stall_by_blow = by_blow(history, found, load);
+}
+
+void measure_stalls(const History& history, RunFigures& out) {
+  const auto load = load_of(history);
+  if (!load) return;
+  const std::vector<Interval> found = signing_stalls(history, *load);
+  note_longest(found, *load, out);
+  out.stall_by_blow = by_blow(
+      history, [](const FaultRecord& one) { return one.role + " " + one.recover; }, found, *load);
 }
 
 void measure_txids(const History& history, RunFigures& out) {
@@ -132,12 +145,31 @@ void measure_figures(const History& history, std::uint32_t late_ms, RunFigures& 
   measure_traffic(history, out);
 }
 
+void measure_waits(const RunRecords& records, const std::vector<Wait>& waits, std::uint32_t late_ms,
+                   RunFigures& out) {
+  out.no_cpu = out.no_traffic = "it is measured only in the built-in cluster";
+  out.signatures = out.settled;
+  const auto load = load_of(records);
+  if (!load) return;
+  std::vector<Interval> waiting;
+  std::vector<std::int64_t> successes_us;
+  for (const Wait& wait : waits) {
+    out.late += !wait.unanswered && wait.ms() > late_ms ? 1 : 0;
+    if (wait.start_us >= load->to) continue;
+    waiting.push_back({wait.start_us, std::min(wait.end_us, load->to)});
+    if (!wait.unanswered && wait.end_us < load->to) successes_us.push_back(wait.end_us);
+  }
+  const std::vector<Interval> found = stalls_between(waiting, successes_us);
+  note_longest(found, *load, out);
+  // Parts have different names in each system, so the signal names the fault.
+  out.stall_by_blow = by_blow(
+      records, [](const FaultRecord& one) { return one.signal + " " + one.recover; }, found, *load);
+}
+
 Result<RunFigures> run_figures(const std::string& run_dir, const Verdict& verdict,
                                std::uint32_t late_ms) {
-  Result<chaos::Experiment> experiment = chaos::load_experiment(run_dir + "/experiment.yaml");
-  if (!experiment) return Error{ErrorKind::Preflight, experiment.error().message};
-  const Result<History> history = load_history(run_dir, *experiment);
-  if (!history) return history.error();
+  const Result<JudgedRun> judged = judge_folder_records(run_dir);
+  if (!judged) return judged.error();
   RunFigures out;
   out.folder = run_dir;
   out.verdict = verdict.verdict;
@@ -155,7 +187,10 @@ Result<RunFigures> run_figures(const std::string& run_dir, const Verdict& verdic
   if (calm.n > 0) out.p50_ms.undisturbed = calm.p50, out.p99_ms.undisturbed = calm.p99;
   if (storm.n > 0) out.p50_ms.disturbed = storm.p50, out.p99_ms.disturbed = storm.p99;
   out.recovery_ms = verdict.recovery_ms;
-  measure_figures(*history, late_ms, out);
+  if (const auto* cluster = dynamic_cast<const History*>(judged->records.get()))
+    measure_figures(*cluster, late_ms, out);
+  else
+    measure_waits(*judged->records, judged->details().waits, late_ms, out);
   return out;
 }
 

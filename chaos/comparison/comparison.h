@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "chaos/judge/cluster/history.h"
+#include "chaos/judge/latency.h"
 #include "chaos/judge/verdict.h"
 
 namespace roulette::check {
@@ -53,6 +54,9 @@ struct RunFigures {
                                              std::uint32_t late_ms);
 // Of the records alone, for tests.
 void measure_figures(const History& history, std::uint32_t late_ms, RunFigures& out);
+// The same from what every workload has: the waits of its operations.
+void measure_waits(const RunRecords& records, const std::vector<Wait>& waits, std::uint32_t late_ms,
+                   RunFigures& out);
 
 // The mean of n values with the interval that holds it with 95 % (Student's t, n - 1 degrees);
 // nothing of no values, and no interval of one.
@@ -80,6 +84,7 @@ struct Comparison {
   std::uint64_t seed = 0;
   std::string schedule_hash;
   std::uint32_t late_ms = 0;
+  std::string operations = "withdrawals", completion = "signature";  // for the sentences
   std::string reference;  // a variant's name
   std::string machine_json;  // an object
   std::string token;         // what the key of `hsm` lies in, for people; empty: nobody asked it

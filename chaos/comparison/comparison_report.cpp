@@ -247,10 +247,11 @@ std::uint64_t requested(const VariantFigures& variant) {
 }
 
 // "its longest time without a signature was 812 ms": the mean of the repeats where there are some.
-std::string stall_words(const VariantFigures& variant) {
+std::string stall_words(const Comparison& comparison, const VariantFigures& variant) {
   const auto interval = interval_of(variant, "longest_stall_ms");
   if (!interval) return "no outage was measured";
-  std::string out = "longest time without a signature " + text(interval->mean, 0) + " ms";
+  std::string out =
+      "longest time without a " + comparison.completion + " " + text(interval->mean, 0) + " ms";
   if (interval->half_width)
     out += " (95 %: " + text(std::max(0.0, interval->low()), 0) + " to " +
            text(interval->high(), 0) + ", n=" + std::to_string(interval->n) + ")";
@@ -263,7 +264,7 @@ std::string outcome_words(const Comparison& comparison, const VariantFigures& va
     return text(over_repeats(variant, name).value_or(0), 0);
   };
   std::string out = count("failed") == "0" ? "nothing" : count("failed");
-  out += " of " + std::to_string(requested(variant)) + " withdrawals failed";
+  out += " of " + std::to_string(requested(variant)) + " " + comparison.operations + " failed";
   if (count("late") != "0")
     out += ", " + count("late") + " were signed later than " + std::to_string(comparison.late_ms) +
            " ms";
@@ -394,7 +395,9 @@ Rows blow_rows(const Comparison& comparison) {
   return out;
 }
 
-std::string csv_cell(const std::string& cell) {
+std::string csv_cell(std::string cell) {
+  // A name comes from a file name, and a spreadsheet would run one that looks like a formula.
+  if (cell.find_first_of("=+-@\t\r") == 0) cell.insert(0, "'");
   if (cell.find_first_of(",\"\n") == std::string::npos) return cell;
   std::string out = "\"";
   for (const char c : cell) out += c == '"' ? std::string("\"\"") : std::string(1, c);
@@ -436,7 +439,7 @@ std::string sentence_of(const Comparison& comparison, const VariantFigures& vari
   const VariantFigures* reference = reference_of(comparison);
   std::string out = variant.name + ": ";
   if (variant.repeats.empty()) return out + "none of its runs produced records.";
-  out += outcome_words(comparison, variant) + "; " + stall_words(variant);
+  out += outcome_words(comparison, variant) + "; " + stall_words(comparison, variant);
   if (reference != nullptr && reference != &variant && !reference->repeats.empty())
     out += ", " + against(variant, *reference);
   return out + latency_words(variant) + ".";

@@ -35,9 +35,17 @@ struct Budget {
   std::uint32_t strikes = 0, victims = 0;
 };
 
+// What a rule's `target` names. Members of a quorum that it draws or lists are one group.
+std::string group_of(const Experiment& experiment, const chaos::FaultInstance& fault) {
+  const std::vector<std::string>& listed = experiment.faults.at(fault.rule).target.parts;
+  return listed.empty() ? fault.victims.front().group : joined(listed, ", ");
+}
+
 Result<Budget> budget_of(const Experiment& experiment) {
   Budget out;
-  const chaos::Schedule schedule = chaos::draw_schedule(experiment);
+  chaos::Schedule schedule = chaos::draw_schedule(experiment);
+  std::erase_if(schedule.instances,  // a probe is not a disturbance whose strength can vary
+                [&](const auto& one) { return !experiment.faults.at(one.rule).probe.empty(); });
   if (schedule.instances.empty())
     return refused(experiment, 1,
                    "no fault is injected during the load: add one, because a search only uses the "
@@ -57,7 +65,7 @@ Result<Budget> budget_of(const Experiment& experiment) {
       return refused(experiment, line,
                      "a search stays within the blast radius: leave out "
                      "over_budget");
-    const std::string& group = instance.victims.front().group;
+    const std::string group = group_of(experiment, instance);
     if (!out.group.empty() && out.group != group)
       return refused(experiment, line,
                      "a search targets one role or part, here " + out.group + ": put " + group +
@@ -71,7 +79,15 @@ Result<Budget> budget_of(const Experiment& experiment) {
 }
 
 json target_of(const Experiment& experiment, const std::string& group, std::uint32_t victims) {
-  if (experiment.system) return {{"part", group}};
+  if (experiment.system) {
+    const auto rule = std::ranges::find(experiment.faults, "", &chaos::FaultRule::probe);
+    std::vector<std::string> parts = rule->target.parts;
+    if (group == chaos::kLeader) return "leader";
+    if (parts.empty()) return {{"part", group}};
+    if (rule->target.mode == chaos::TargetMode::One) return "member";
+    parts.resize(victims);
+    return {{"parts", parts}};
+  }
   if (victims == 1) return {{"role", group}, {"mode", "one"}};
   return {{"role", group}, {"mode", "fixed"}, {"value", victims}};
 }
@@ -79,7 +95,7 @@ json target_of(const Experiment& experiment, const std::string& group, std::uint
 std::uint32_t away_ms(const Experiment& experiment) {
   std::uint32_t longest = 0;
   for (const chaos::FaultRule& rule : experiment.faults)
-    longest = std::max(longest, rule.recover.after_ms);
+    if (rule.probe.empty()) longest = std::max(longest, rule.recover.after_ms);
   return longest;
 }
 
@@ -160,6 +176,7 @@ std::optional<Level> level_of(const std::string& faults) {
   std::optional<Level> out;
   for (const json& rule : rules) {
     if (!rule.is_object()) return std::nullopt;
+    if (rule.contains("probe")) continue;
     const json recover = rule.value("recover", json::object());
     const auto level =
         level_of(rule.value("signal", std::string()),

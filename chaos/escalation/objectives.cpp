@@ -10,7 +10,8 @@ namespace {
 
 // These say that a service was slow to go on, not that money moved wrongly.
 bool of_progress(const std::string& invariant) {
-  return invariant == "parts-return" || invariant == "quorum-continuity";
+  return invariant == "parts-return" || invariant == "quorum-continuity" ||
+         invariant == "member-rejoins";
 }
 
 struct Used {
@@ -42,7 +43,8 @@ StepResult judge_step(const check::Verdict& verdict, const Objectives& objective
   const std::string reason = verdict.reasons.empty() ? "" : verdict.reasons.front();
   if (verdict.verdict == check::VerdictKind::Fail) return Violated{reason};
   if (verdict.verdict != check::VerdictKind::Pass) return Unknown{reason};
-  if (verdict.withdrawal_disturbed.n == 0) return Unknown{"no payment was made under faults"};
+  if (verdict.withdrawal_disturbed.n == 0)
+    return Unknown{"no " + verdict.labels.operation + " was made under faults"};
 
   Used most{share_of(1 - verdict.availability, 1 - objectives.availability),
             told("availability", 100 * verdict.availability, 100 * objectives.availability, "%")};
@@ -54,6 +56,13 @@ StepResult judge_step(const check::Verdict& verdict, const Objectives& objective
     weigh(share_of(p99, *objectives.p99_ms), told("p99", p99, *objectives.p99_ms, "ms"));
   }
   if (objectives.recovery_ms) {
+    // A part whose return was not shown has no recovery time, but its fault has an outage.
+    for (const check::Outage& outage : verdict.outages) {
+      if (verdict.recovery_ms.contains(outage.part) || !outage.service_outage_ms) continue;
+      const auto ms = static_cast<double>(*outage.service_outage_ms);
+      weigh(share_of(ms, *objectives.recovery_ms),
+            told(("outage after " + outage.part).c_str(), ms, *objectives.recovery_ms, "ms"));
+    }
     for (const auto& [who, returns] : verdict.recovery_ms)
       weigh(share_of(returns.max, *objectives.recovery_ms),
             told(("recovery of " + who).c_str(), returns.max, *objectives.recovery_ms, "ms"));

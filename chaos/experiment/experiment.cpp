@@ -179,6 +179,10 @@ std::optional<PlanDefect> system_keys_defect(const json& extension) {
   if (const auto defect = workload_keys_defect(extension.at("system")))
     return PlanDefect{"/system" + defect->pointer, defect->what};
   const SystemPlan system = read_system(extension.at("system"));
+  for (const char* key : {"min_amount_sat", "max_amount_sat"}) {
+    if (system.signing && extension.at("workload").contains(key))
+      return PlanDefect{std::string("/workload/") + key, "a signature has no amount: remove this key"};
+  }
   const json faults = extension.value("faults", json::array());
   for (std::size_t i = 0; i < faults.size(); ++i) {
     if (const auto defect = fault_keys_defect(faults[i], system))

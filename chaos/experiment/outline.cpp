@@ -27,7 +27,7 @@ Outline outline_of_system(const SystemPlan& plan) {
     const QuorumPlan& quorum = plan.signing->quorum;
     out.operation = "signature";
     out.operations = "signatures";
-    out.groups = {{"members", "members", static_cast<std::uint32_t>(quorum.parts.size()),
+    out.groups = {{"signer", "signers", static_cast<std::uint32_t>(quorum.parts.size()),
                    quorum.threshold, quorum.parts}};
   }
   out.approval_scope = "system";

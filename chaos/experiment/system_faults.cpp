@@ -40,9 +40,9 @@ Names probe_victims(const json& object, const QuorumPlan& quorum) {
 void read_probe(const json& object, const SystemPlan& system, FaultRule& rule) {
   read_key(object, "probe", rule.probe);
   if (rule.target.parts.empty()) rule.target.parts = probe_victims(object, system.signing->quorum);
-  // A supervisor would restart a killed member at once. It leaves a paused one alone.
+  // A supervisor may restart a killed member unseen. It leaves a paused one alone.
   const bool supervised = std::ranges::any_of(system.parts, [&](const PartPlan& part) {
-    return is_restarted_by_others(part) && std::ranges::count(rule.target.parts, part.name) > 0;
+    return part.command.empty() && std::ranges::count(rule.target.parts, part.name) > 0;
   });
   if (supervised && !object.contains("signal")) rule.fault = Fault("SIGSTOP");
   rule.recover = {rule.fault->recoveries.front(),
@@ -80,7 +80,7 @@ Found target_keys_defect(const json& target, const SystemPlan& system) {
                                               target == "leader" || target == "member";
   if (known) return std::nullopt;
   return PlanDefect{"/target",
-                    "write one of {part: NAME}, {parts: [NAME, ...]}, {tap: NAME}, `sender`, "
+                    "write {part: NAME}, {parts: [NAME, ...]}, {tap: NAME}, `sender`, "
                     "`receiver`, `leader` or `member`"};
 }
 

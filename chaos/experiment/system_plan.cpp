@@ -99,6 +99,7 @@ std::string terms_json(const SystemPlan& plan) {
   for (const PartPlan& part : plan.parts) {
     if (part.returns_within_ms)
       out["returns_within_us"][part.name] = std::int64_t{*part.returns_within_ms} * 1000;
+    if (plan.signing && !part.command.empty()) out["started_by_run"].push_back(part.name);
     if (part.proves_readiness()) out["proven_ready"].push_back(part.name);
   }
   return out.dump();

@@ -88,11 +88,10 @@ Found message_defect(const FaultRule& rule) {
 // Whether the rule can be carried out on one of the parts that it may hit.
 Found part_rule_defect(const FaultRule& rule, const Experiment& e, const PartPlan& part) {
   const bool ends = rule.fault->ends_victim();
-  if (rule.fault->effect == FaultEffect::Pauses && part.command.empty() && e.system->taps.empty())
-    return PlanDefect{"/signal",
-                      "a pause needs a tap, which resumes the part if the run dies: add one under "
-                      "`taps`" +
-                          std::string(rule.probe.empty() ? "" : " (this probe pauses members)")};
+  if (ends && !rule.probe.empty() && part.command.empty())
+    return PlanDefect{"/signal", "the run does not start " + part.name +
+                                     ", so it cannot prove that it stays dead: remove `signal`, "
+                                     "and the probe will pause it"};
   if (ends && rule.recover.how == RecoverHow::None && is_restarted_by_others(part))
     return PlanDefect{"/recover", "a killed " + part.name +
                                       " may be restarted by its supervisor, so it would not stay "

@@ -32,9 +32,17 @@ class Pause final : public FaultKind {
     run.over = run.recover.how == RecoverHow::None;
     if (run.over) return;
     run.when_recovery_is_due([&run] {
-      if (!run.over) run.report("restart_failed", run.victims.resume(run.victim));
+      if (run.over) return;
+      // No kernel report says when a part runs again, so the time before the signal is recorded.
+      if (!run.victims.reports_exit_status()) {
+        run.facts.restarted_us = run.now().us;
+        run.log("restarted");
+      }
+      run.report("restart_failed", run.victims.resume(run.victim));
     });
   }
+
+  void serves(Injection& /*run*/) const override {}
 
   // Another fault ended the paused victim.
   bool ended(Injection& run, const End& /*end*/) const override {

@@ -126,6 +126,7 @@ Json WatchedRun::plan_json() const {
                              {"label", group.label},
                              {"members", or_null(group.members > 0, group.members)},
                              {"needed", or_null(group.needed)}});
+    if (!group.targets.empty()) out["groups"].back()["targets"] = group.targets;
     if (group.name != kQuorumGroup) continue;
     out["signers"] = now.threshold > 0 ? now.signers : group.members;
     out["threshold"] = now.threshold > 0 ? Json(now.threshold) : or_null(group.needed);

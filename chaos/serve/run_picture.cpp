@@ -281,7 +281,8 @@ void RunPicture::take_client_record(std::string_view line) {
 
 void RunPicture::take_answer(std::string_view line, std::int64_t at) {
   const std::int64_t status = number_field(line, "status");  // 0: no answer came
-  const bool unknown = status == 0 || status >= 500;
+  const std::string_view told = text_field(line, "told");  // where the status does not say it
+  const bool unknown = told.empty() ? status == 0 || status >= 500 : told == "unknown";
   note_outcome(at, unknown);
   const auto create = creates_.find(static_cast<std::uint64_t>(number_field(line, "op")));
   if (create == creates_.end()) return;
@@ -290,7 +291,8 @@ void RunPicture::take_answer(std::string_view line, std::int64_t at) {
   const auto asked = asked_.find(key);
   if (asked == asked_.end()) return;  // a duplicate's answer
   if (unknown) return count(status == 0 ? Step::NoAnswer : Step::TurnedAway, at);
-  if (status < 300) return accepted(key, text_field(line, "id"), at);
+  if (told.empty() ? status < 300 : told == "accepted")
+    return accepted(key, text_field(line, "id"), at);
   count(Step::Refused, at);
   asked_.erase(asked);
 }

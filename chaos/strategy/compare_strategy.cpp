@@ -10,7 +10,9 @@
 
 #include "chaos/comparison/compare.h"
 #include "chaos/comparison/comparison.h"
+#include "chaos/comparison/system_variants.h"
 #include "chaos/experiment/experiment_input.h"
+#include "chaos/experiment/outline.h"
 #include "chaos/judge/requirements.h"
 #include "chaos/strategy/dry_run.h"
 #include "chaos/strategy/progress.h"
@@ -29,14 +31,17 @@ class Compare final : public Strategy {
   Compare(ComparePlan plan, const CompareOptions& options)
       : plan_(std::move(plan)), options_(options) {
     out_.title = plan_.experiment.title;
-    out_.experiment = fs::path(options.path).filename().string();
+    out_.experiment = fs::path(options.paths.front()).filename().string();
+    out_.reference = plan_.reference;
     out_.seed = plan_.experiment.seed;
     out_.schedule_hash = to_hex(plan_.schedule_hash);
     out_.late_ms = plan_.late_ms;
   }
 
   Status prepare() {
-    if (Status found = leave_out_what_cannot_run(); !found) return found;
+    if (Status found = plan_.experiment.system ? list_systems() : leave_out_what_cannot_run();
+        !found)
+      return found;
     const Result<std::string> runs = runs_folder(options_.runs_dir);
     if (!runs) return runs.error();
     const auto folder = make_series_folder(*runs, options_.out_dir, "compare-" + stem());
@@ -82,7 +87,16 @@ class Compare final : public Strategy {
   }
 
  private:
-  [[nodiscard]] std::string stem() const { return fs::path(options_.path).stem().string(); }
+  [[nodiscard]] std::string stem() const { return fs::path(options_.paths.front()).stem().string(); }
+
+  Status list_systems() {
+    const Outline outline = outline_of(plan_.experiment);
+    out_.operations = outline.operations;
+    out_.completion = outline.operation;
+    for (const Variant& variant : plan_.variants)
+      out_.variants.push_back({variant.name, variant.scheme, variant.shape, variant.notes, {}});
+    return {};
+  }
 
   // Named as not run; an error where nothing is left, or what was asked for by name is missing.
   Status leave_out_what_cannot_run() {
@@ -147,13 +161,25 @@ void print_plan(const ComparePlan& plan) {
   }
 }
 
-}  // namespace
+Result<ComparePlan> plan_systems(const CompareOptions& options) {
+  if (!options.schemes.empty())
+    return Error{ErrorKind::Usage, "--schemes applies to one file of the built-in cluster: with "
+                                   "several files, name only those that you want to compare"};
+  std::vector<Experiment> files;
+  for (const std::string& path : options.paths) {
+    Result<Experiment> file = experiment_of(path, files.empty() ? RunOptions(options) : RunOptions{});
+    if (!file) return file.error();
+    files.push_back(std::move(file).value());
+  }
+  return plan_system_compare(files);
+}
 
-Result<int> compare_command(const CompareOptions& options) {
-  const Result<std::string> text = read_experiment_input(options.path);
+Result<ComparePlan> plan_cluster(const CompareOptions& options) {
+  const std::string& path = options.paths.front();
+  const Result<std::string> text = read_experiment_input(path);
   if (!text) return text.error();
   Result<ComparePlan> plan =
-      plan_compare(*text, options.path, {options.schemes, options.seed, options.duration_s});
+      plan_compare(*text, path, {options.schemes, options.seed, options.duration_s});
   if (!plan) return plan.error();
   // A variant's file names what the comparison's does; where that is nothing, what its own shape
   // lets the blows trigger.
@@ -163,9 +189,24 @@ Result<int> compare_command(const CompareOptions& options) {
     if (!complete) return complete.error();
     variant.experiment = std::move(complete).value();
   }
+  return plan;
+}
+
+}  // namespace
+
+Result<int> compare_command(const CompareOptions& options) {
+  const bool systems = options.paths.size() > 1;
+  Result<ComparePlan> plan = systems ? plan_systems(options) : plan_cluster(options);
+  if (!plan) return plan.error();
   if (options.dry_run) {
     print_plan(*plan);
-    const Status found = dry_run_subject(plan->experiment, options.binaries, options.runs_dir);
+    const auto check = [&](const Experiment& one) {
+      return dry_run_subject(one, options.binaries, options.runs_dir);
+    };
+    Status found = systems ? Status{} : check(plan->experiment);
+    for (const Variant& variant : plan->variants) {
+      if (systems) found = both(found, check(variant.experiment));
+    }
     return found ? Result<int>(kExitPass) : found.error();
   }
   Compare compare(std::move(plan).value(), options);

@@ -9,7 +9,6 @@
 namespace roulette::chaos {
 
 struct CompareOptions : RunOptions {
-  std::string path;
   std::vector<std::string> schemes;  // or variants of the file; empty: all
   std::string out_dir;               // empty: a new folder in runs_dir
   bool csv = false;

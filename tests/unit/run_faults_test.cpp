@@ -9,6 +9,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/experiment/signing_plan.h"
+#include "chaos/experiment/system_plan.h"
 #include "chaos/run/faults.h"
 #include "chaos/target/senders.h"
 
@@ -32,7 +34,11 @@ class System final : public Victims, public Points, public Senders {
   std::set<Victim> down;
   std::vector<std::string> done;  // in order
 
-  std::vector<Victim> all() const override { return {kPayout, kBooks}; }
+  std::vector<Victim> parts = {kPayout, kBooks};
+  Result<Victim> leads = Error{ErrorKind::Preflight, "an election is under way"};
+
+  std::vector<Victim> all() const override { return parts; }
+  Result<Victim> leader() override { return leads; }
   std::optional<pid_t> pid(const Victim&) const override { return 4711; }
   bool serving(const Victim& victim) const override { return !down.contains(victim); }
   int signal(const Victim& victim, int number) override {
@@ -92,8 +98,9 @@ class System final : public Victims, public Points, public Senders {
 };
 
 struct Faults {
-  explicit Faults(std::vector<FaultInstance> instances)
-      : schedule{std::move(instances), {}},
+  explicit Faults(std::vector<FaultInstance> instances, Experiment file = {})
+      : experiment(std::move(file)),
+        schedule{std::move(instances), {}},
         engine(loop, *log, system, system, experiment, schedule) {
     system.engine = &engine;
     engine.begin(loop.now());
@@ -298,4 +305,94 @@ TEST_CASE("a victim's name leads back to its process") {
     CHECK(process_of(process) == process);
     CHECK(Victim(process).group == role_name(role));
   }
+}
+
+namespace {
+
+// A quorum of 2 of the members a, b and c, with one timed fault for each list of victims.
+struct Quorum : Faults {
+  Quorum(const std::vector<std::string>& victims, std::size_t probe)
+      : Faults(timed(victims), file(victims.size(), probe)) {
+    system.parts = {{"a", "a"}, {"b", "b"}, {"c", "c"}, {"relay", "relay"}};
+  }
+  static std::vector<FaultInstance> timed(const std::vector<std::string>& victims) {
+    std::vector<FaultInstance> out(victims.size());
+    for (std::uint32_t i = 0; i < out.size(); ++i) {
+      out[i].id = i + 1;
+      out[i].rule = i;
+      out[i].at_ms = i;
+      out[i].recover.after_ms = 20;
+      if (victims[i] == "relay") out[i].victims = {{"relay", "relay"}};
+      for (const char name : victims[i] == "relay" ? "" : victims[i])
+        out[i].victims.emplace_back(std::string(1, name), std::string(1, name));
+    }
+    return out;
+  }
+  static Experiment file(std::size_t rules, std::size_t probe) {
+    SigningPlan signing;
+    signing.quorum = {{"a", "b", "c"}, 2};
+    SystemPlan plan;
+    plan.signing = std::make_shared<SigningPlan>(signing);
+    Experiment out;
+    out.system = std::make_shared<SystemPlan>(plan);
+    out.faults.resize(rules);
+    if (probe < rules) out.faults[probe].probe = "threshold-enforced";
+    return out;
+  }
+};
+
+}  // namespace
+
+TEST_CASE("no more members are down at once than the quorum can spare") {
+  Quorum run({"a", "b"}, 2);
+  REQUIRE(run.settled());
+  CHECK(run.system.done ==
+        std::vector<std::string>{"SIGKILL a", "start a", "SIGKILL b", "start b"});
+}
+
+TEST_CASE("a probe waits for the fault before it, and the fault after it waits for the probe") {
+  Quorum run({"relay", "bc", "relay"}, 1);
+  REQUIRE(run.settled());
+  CHECK(run.system.done == std::vector<std::string>{"SIGKILL relay", "start relay", "SIGKILL b",
+                                                    "SIGKILL c", "start b", "start c",
+                                                    "SIGKILL relay", "start relay"});
+  CHECK(run.record(3)["probe"] == "threshold-enforced");
+}
+
+TEST_CASE("a probe is not injected while a part is down") {
+  Quorum run({"bc"}, 0);
+  run.system.down = {{"a", "a"}};
+  REQUIRE(run.loop.run_until([&] { return run.record()["why_not"].dump().ends_with("down\""); },
+                             kPatience));
+  CHECK(run.system.done.empty());
+}
+
+TEST_CASE("a fault for the leader waits until there is one, and records which part it was") {
+  FaultInstance fault;
+  fault.id = 1;
+  fault.victims = {{kLeader, kLeader}};
+  fault.recover.after_ms = 1;
+  Faults run({fault});
+  REQUIRE(run.loop.run_until([&] { return run.record()["why_not"] == "an election is under way"; },
+                             kPatience));
+  CHECK(run.system.done.empty());
+  run.system.leads = kBooks;
+  REQUIRE(run.settled());
+  CHECK(run.record()["victim"] == "books");
+  CHECK(run.record()["role"] == kLeader);
+}
+
+TEST_CASE("a fault for the receiver hits it, although it runs the sender's program") {
+  FaultInstance fault = kill_at_message(1);
+  fault.victims = {{kReceiver, kReceiver}};
+  Faults run({fault});
+  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kPatience));
+  run.system.sent_by = {"payout-2", SenderRelation::OtherInstance};
+  run.system.message(1);
+  CHECK_THAT(run.record()["why_not"], Catch::Contains("went to no single part"));
+  run.system.sent_by.receiver = "payout";
+  run.system.message(2);
+  REQUIRE(run.settled());
+  CHECK(run.record()["victim"] == "payout");
+  CHECK(run.record()["proven"] == true);
 }

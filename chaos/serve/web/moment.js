@@ -70,8 +70,10 @@ function totalsAt(run, ms) {
 
 // Groups that work only while enough of them are up, as docs/ARCHITECTURE.md has it.
 function groupsAt(run, processes, health) {
-  return run.plan.groups.flatMap(({name, label, members, needed}) => {
-    const seen = processes.filter((one) => role(one.name) === name);
+  return run.plan.groups.flatMap(({name, label, members, needed, targets}) => {
+    // A part appears in the records only once a fault has hit it.
+    const named = (target) => processes.find((one) => one.name === target) ?? {standing: "up"};
+    const seen = targets?.map(named) ?? processes.filter((one) => role(one.name) === name);
     if (seen.length === 0) return [];
     const renewed = name === "signer" ? health : null;
     const all = Math.max(seen.length, renewed?.signers ?? members ?? 0);

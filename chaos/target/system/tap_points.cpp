@@ -11,6 +11,7 @@
 #include "chaos/tap/tap_address.h"
 #include "chaos/target/system/system_check.h"
 #include "common/base/assert.h"
+#include "common/runtime/ports.h"
 
 namespace roulette::system {
 namespace {
@@ -53,19 +54,39 @@ TapHolder::Hooks TapPoints::hooks() {
 
 Status TapPoints::start(const std::string& program, const chaos::Say& say) {
   for (const chaos::TapPlan& tap : system_.plan.taps) {
-    const Result<std::string> control = tap_control(tap.listen);
-    const Result<bool> started =
-        !control ? control.error()
-                 : ensure_tap(program, tap.listen, tap.to, system_.log_of(tap.name));
-    if (!started) return started.error().with_context("tap " + tap.name);
-    if (*started) started_.insert(tap.listen);
-    auto held = TapHolder::hold(system_.loop, tap.name, *control, hooks());
-    if (!held) return held.error();
-    taps_[tap.name] = std::move(held).value();
+    if (Status started = start_tap(program, tap); !started) return started;
     say("tap " + tap.name + ": " + tap.listen + " to " + tap.to +
-        (*started ? "" : ", from an earlier run"));
+        (started_.contains(tap.listen) ? "" : ", from an earlier run"));
   }
+  return start_guard(program);
+}
+
+Status TapPoints::start_tap(const std::string& program, const chaos::TapPlan& tap) {
+  const Result<std::string> control = tap_control(tap.listen);
+  const Result<bool> started =
+      !control ? control.error() : ensure_tap(program, tap.listen, tap.to, system_.log_of(tap.name));
+  if (!started) return started.error().with_context("tap " + tap.name);
+  if (*started) started_.insert(tap.listen);
+  auto held = TapHolder::hold(system_.loop, tap.name, *control, hooks());
+  if (!held) return held.error();
+  taps_[tap.name] = std::move(held).value();
   return {};
+}
+
+// A paused part that outlives the run must be resumed if the run dies. Where the file has no tap to
+// do that, one is started that carries no traffic.
+Status TapPoints::start_guard(const std::string& program) {
+  const auto needs_guard = [](const chaos::PartPlan& part) {
+    return part.signals.pause && part.command.empty();
+  };
+  if (can_guard() || std::ranges::none_of(system_.plan.parts, needs_guard)) return {};
+  const auto ports = runtime::free_ports(2);
+  if (!ports) return ports.error();
+  chaos::TapPlan tap;
+  tap.name = "pause_guard";  // not a valid name in a file
+  tap.listen = guard_ = "127.0.0.1:" + std::to_string(ports->front());
+  tap.to = "127.0.0.1:" + std::to_string(ports->back());
+  return start_tap(program, tap);
 }
 
 void TapPoints::renew() {
@@ -196,6 +217,7 @@ Status TapPoints::lose(const chaos::Victim& by, const chaos::Hit& hit) {
 }
 
 void TapPoints::report_blind_spots(const chaos::Say& say) const {
+  if (!guard_.empty()) return;
   for (const auto& [name, tap] : taps_) {
     if (const std::string unseen = tap->blind_spots(); !unseen.empty()) say(unseen);
   }
@@ -203,6 +225,7 @@ void TapPoints::report_blind_spots(const chaos::Say& say) const {
 
 // Other taps stay: one of the user's programs may talk through them.
 void TapPoints::stop_own() {
+  if (started_.erase(guard_) != 0) system_.check(stop_tap(guard_));
   for (const chaos::TapPlan& tap : system_.plan.taps) {
     if (is_started_by_run(system_.plan, tap.to) && started_.erase(tap.listen) != 0)
       system_.check(stop_tap(tap.listen));

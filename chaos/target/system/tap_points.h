@@ -65,6 +65,8 @@ class TapPoints final : public chaos::Points, public chaos::Senders {
     bool lost, killed;
   };
   [[nodiscard]] TapHolder::Hooks hooks();
+  [[nodiscard]] Status start_tap(const std::string& program, const chaos::TapPlan& tap);
+  [[nodiscard]] Status start_guard(const std::string& program);
   void send(std::int64_t number);
   void on_hit(std::int64_t number, TapMessage message);
   void trace_sender(TapMessage& message);
@@ -78,6 +80,7 @@ class TapPoints final : public chaos::Points, public chaos::Senders {
   std::map<std::int64_t, TapRoute> taken_;  // held messages that a fault acts on
   std::set<std::string> untraceable_;       // parts without a local process
   std::set<std::string> started_;           // addresses of taps that no earlier run left
+  std::string guard_;                       // address of a tap that only guards paused parts
   std::map<std::int64_t, Armed> armed_;
   std::int64_t last_number_ = 0;
   std::vector<Released> released_;  // for release_waiting()
