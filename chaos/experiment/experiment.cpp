@@ -181,7 +181,8 @@ std::optional<PlanDefect> system_keys_defect(const json& extension) {
   const SystemPlan system = read_system(extension.at("system"));
   for (const char* key : {"min_amount_sat", "max_amount_sat"}) {
     if (system.signing && extension.at("workload").contains(key))
-      return PlanDefect{std::string("/workload/") + key, "a signature has no amount: remove this key"};
+      return PlanDefect{std::string("/workload/") + key,
+                        "a signature has no amount: remove this key"};
   }
   const json faults = extension.value("faults", json::array());
   for (std::size_t i = 0; i < faults.size(); ++i) {

@@ -175,18 +175,6 @@ std::optional<PlanDefect> disk_fault_defect(const SystemPlan& system, const Faul
   return std::nullopt;
 }
 
-// Something must resume the part if the tool dies: a tap, or for a `command` part its standby.
-std::optional<PlanDefect> pause_defect(const SystemPlan& system, const FaultRule& rule) {
-  if (rule.fault->effect != FaultEffect::Pauses || !system.taps.empty()) return std::nullopt;
-  for (const PartPlan* part : possible_victims(system, rule)) {
-    if (part->command.empty())
-      return PlanDefect{"/signal", "a pause needs a tap, which resumes " + part->name +
-                                       " if the run dies: add one under `taps`, or let the run "
-                                       "start the part with `command`"};
-  }
-  return std::nullopt;
-}
-
 void allow(PartPlan& part, const FaultRule& rule) {
   part.signals.kill |= rule.fault->effect == FaultEffect::Kills;
   part.signals.term |= rule.fault->effect == FaultEffect::Stops;
@@ -294,8 +282,7 @@ std::optional<PlanDefect> part_fault_defect(const SystemPlan& system, const Faul
                         "only a `send` has a receiver: write `target: sender` for the "
                         "part that makes the call, or name a part"};
   }
-  if (auto defect = disk_fault_defect(system, rule)) return defect;
-  return pause_defect(system, rule);
+  return disk_fault_defect(system, rule);
 }
 
 SystemPlan with_part_signals(const Experiment& experiment) {

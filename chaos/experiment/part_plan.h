@@ -107,7 +107,7 @@ struct CallPoint {
 // Nothing for any other text, which includes every point of a tap.
 [[nodiscard]] std::optional<CallPoint> parse_call_point(std::string_view text);
 
-// Why the parts cannot have this rule's disk fault, pause or system-call point. Call it for a rule
+// Why the parts cannot have this rule's disk fault or system-call point. Call it for a rule
 // whose target exists. The pointer starts at the rule ("/trigger/point").
 [[nodiscard]] std::optional<PlanDefect> part_fault_defect(const SystemPlan& system,
                                                           const FaultRule& rule);

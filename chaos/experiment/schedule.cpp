@@ -52,8 +52,8 @@ Cast cast_of(const SystemPlan& system, const std::vector<FaultRule>& faults) {
   for (const TapPlan& tap : system.taps) cast.groups[tap.name] = {{tap.name, tap.name}};
   for (const char* late : {kSender, kReceiver, kLeader}) cast.groups[late] = {{late, late}};
   for (const FaultRule& rule : faults) {
-    if (const auto* trigger = std::get_if<PointTrigger>(&rule.trigger))
-      cast.points.push_back({trigger->point, parse_tap_point(trigger->point)->tap});
+    if (const auto* trigger = std::get_if<PointTrigger>(&rule.trigger))  // "TAP..." or "PART..."
+      cast.points.push_back({trigger->point, trigger->point.substr(0, trigger->point.find('.'))});
   }
   return cast;
 }

@@ -132,10 +132,10 @@ Found trigger_defect(const FaultRule& rule, const SystemPlan& system) {
     return PlanDefect{"/target",
                       "only a message has a sender: trigger this fault by a `point`, or write "
                       "`target: {part: NAME}`"};
-  if (target.part == kReceiver && (trigger == nullptr || !parse_tap_point(trigger->point)))
+  if (target.part == kReceiver && trigger == nullptr)
     return PlanDefect{"/target",
-                      "only a message at a tap has a receiver: trigger this fault by a `point` of "
-                      "a tap, or write `target: {part: NAME}`"};
+                      "only a message has a receiver: trigger this fault by a `point`, or write "
+                      "`target: {part: NAME}`"};
   if (trigger != nullptr && target.mode == TargetMode::All && target.parts.size() > 1)
     return PlanDefect{"/trigger", "several parts at once can only be hit at a time: write `at_ms`"};
   if (rule.other_instance &&
@@ -147,12 +147,13 @@ Found trigger_defect(const FaultRule& rule, const SystemPlan& system) {
 }
 
 Found point_defect(const std::string& name, const SystemPlan& system) {
+  if (parse_call_point(name)) return std::nullopt;  // see part_fault_defect()
   const auto point = parse_tap_point(name);
   if (!point)
     return PlanDefect{"/trigger/point",
                       "'" + name +
-                          "' is not a valid point: write "
-                          "TAP.METHOD.request.before or TAP.METHOD.answer.before"};
+                          "' is not a valid point: write TAP.METHOD.request.before or "
+                          "TAP.METHOD.answer.before, or a system call such as PART.fsync.before"};
   const auto tap = std::ranges::find(system.taps, point->tap, &TapPlan::name);
   if (tap == system.taps.end())
     return PlanDefect{"/trigger/point",
@@ -229,6 +230,7 @@ Found fault_defect(const FaultRule& rule, const Experiment& e) {
   if (Found defect = rule.target.tap.empty() ? Found{} : message_defect(rule)) return defect;
   if (Found defect = rule.probe.empty() ? Found{} : probe_defect(rule, system)) return defect;
   if (Found defect = parts_defect(rule, e)) return defect;
+  if (Found defect = part_fault_defect(system, rule)) return defect;
   if (Found defect = blast_radius_defect(rule, e)) return defect;
   if (Found defect = duration_defect(rule, e)) return defect;
   const auto* trigger = std::get_if<PointTrigger>(&rule.trigger);

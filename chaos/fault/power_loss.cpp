@@ -16,15 +16,16 @@ class LosePower final : public FaultKind {
                    .verb = "Cut the power of",
                    .noun = "kill",
                    .effect = FaultEffect::Kills,
-                   .targets = {FaultTarget::Process},
+                   .targets = {FaultTarget::Process, FaultTarget::Part},
                    .recoveries = restarts(),
                    .watches_writes = true}) {}
 
   void inject(Injection& run) const override { run.sent(run.victims.cut_power(run.victim)); }
 
   [[nodiscard]] std::optional<ProofDefect> defect(const FaultFacts& facts,
-                                                  const ProofTerms& /*terms*/) const override {
-    if (facts.wtermsig != SIGKILL) return ProofDefect{"not-killed"};
+                                                  const ProofTerms& terms) const override {
+    if (auto alive = terms.exit_status ? std::nullopt : not_gone(facts)) return alive;
+    if (terms.exit_status && facts.wtermsig != SIGKILL) return ProofDefect{"not-killed"};
     if (!facts.dropped) return ProofDefect{"power-loss-undescribed"};
     const PowerLoss& loss = *facts.dropped;
     if (!loss.doubt.empty()) return ProofDefect{"power-loss-in-doubt", loss.doubt};

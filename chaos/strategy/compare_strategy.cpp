@@ -87,7 +87,9 @@ class Compare final : public Strategy {
   }
 
  private:
-  [[nodiscard]] std::string stem() const { return fs::path(options_.paths.front()).stem().string(); }
+  [[nodiscard]] std::string stem() const {
+    return fs::path(options_.paths.front()).stem().string();
+  }
 
   Status list_systems() {
     const Outline outline = outline_of(plan_.experiment);
@@ -167,7 +169,8 @@ Result<ComparePlan> plan_systems(const CompareOptions& options) {
                                    "several files, name only those that you want to compare"};
   std::vector<Experiment> files;
   for (const std::string& path : options.paths) {
-    Result<Experiment> file = experiment_of(path, files.empty() ? RunOptions(options) : RunOptions{});
+    Result<Experiment> file =
+        experiment_of(path, files.empty() ? RunOptions(options) : RunOptions{});
     if (!file) return file.error();
     files.push_back(std::move(file).value());
   }

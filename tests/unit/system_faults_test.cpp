@@ -113,7 +113,7 @@ TEST_CASE("a fault that cannot be carried out on a quorum is refused with its re
       {kill(R"({"parts": ["m1", "m2"]})"), "more than the blast radius"},
       {kill(R"({"parts": ["m1", "relay"]})", point), "only be hit at a time"},
       {kill(R"({"parts": ["m1", "m1"]})"), "listed twice"},
-      {kill(R"("receiver")"), "only a message at a tap has a receiver"},
+      {kill(R"("receiver")"), "only a message has a receiver"},
       {kill(R"("leader")"), "add `leader`"},
       {kill(R"({"part": "relay"})", point, R"(, "recover": {"how": "none"})"), "signal: SIGSTOP"},
       {kill(R"("member")", R"({"every_ms": 20000})"), "no fault would be injected"},

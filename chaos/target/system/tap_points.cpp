@@ -64,7 +64,8 @@ Status TapPoints::start(const std::string& program, const chaos::Say& say) {
 Status TapPoints::start_tap(const std::string& program, const chaos::TapPlan& tap) {
   const Result<std::string> control = tap_control(tap.listen);
   const Result<bool> started =
-      !control ? control.error() : ensure_tap(program, tap.listen, tap.to, system_.log_of(tap.name));
+      !control ? control.error()
+               : ensure_tap(program, tap.listen, tap.to, system_.log_of(tap.name));
   if (!started) return started.error().with_context("tap " + tap.name);
   if (*started) started_.insert(tap.listen);
   auto held = TapHolder::hold(system_.loop, tap.name, *control, hooks());
