@@ -10,6 +10,7 @@
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 namespace roulette::stats {
@@ -41,6 +42,15 @@ class Histogram {
       if (static_cast<double>(seen) >= rank) return std::min(max_, highest_in(bucket));
     }
     return max_;
+  }
+
+  // The buckets that are not empty, in rising order: the highest value of each, and its count.
+  [[nodiscard]] std::vector<std::pair<std::int64_t, std::uint64_t>> buckets() const {
+    std::vector<std::pair<std::int64_t, std::uint64_t>> out;
+    for (std::size_t bucket = 0; bucket < counts_.size(); ++bucket) {
+      if (counts_[bucket] > 0) out.emplace_back(highest_in(bucket), counts_[bucket]);
+    }
+    return out;
   }
 
  private:
