@@ -10,14 +10,15 @@ namespace {
 
 struct DiscoverOptions {
   std::string file = "experiment.yaml", proc = "/proc", engine;
+  bool signing = false;
 };
 
 int discover_command(const DiscoverOptions& options) {
-  const Result<Discovery> found = discover_draft(options.proc, options.engine);
+  const Result<Discovery> found =
+      (options.signing ? discover_signers : discover_payouts)(options.proc, options.engine);
   if (!found) return report_error(found.error());
   for (const std::string& line : found->warnings) std::cerr << line << "\n";
-  return write_draft(options.file, system_file(found->draft),
-                     found->summary + "; edit it to describe the payment request");
+  return write_draft(options.file, found->file, found->summary);
 }
 
 const Registration kDiscoverCommand(Task::Write, "discover", [](Command& c) {
@@ -26,6 +27,7 @@ const Registration kDiscoverCommand(Task::Write, "discover", [](Command& c) {
   c.example = "roulette discover payout.yaml";
   auto& o = c.runs(discover_command);
   c.text("FILE", o.file, "Experiment file to create; it must not exist");
+  c.toggle("--signing", o.signing, "Look for the members of a signer, not for a payout service");
   c.text("--proc FOLDER", o.proc, "Read processes from this mount of /proc");
   c.text("--engine SOCKET", o.engine, "Ask this Docker or Podman socket for container names")
       .by_default("the standard sockets");

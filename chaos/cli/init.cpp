@@ -1,7 +1,7 @@
 // `roulette init`: an experiment file to begin with.
 //
-// Invariant: what it writes is valid as it stands (tests/live), and a file that exists is never
-// written over.
+// Invariant: what it writes is valid, except that a signer's file lacks `test_key` (tests/live).
+// An existing file is never overwritten.
 #include <cerrno>
 #include <cstring>
 #include <iostream>
@@ -19,7 +19,7 @@ namespace {
 
 struct InitOptions {
   std::string file = "experiment.yaml";
-  bool system = false;
+  bool system = false, signing = false;
 };
 
 constexpr std::string_view kTemplate =
@@ -84,6 +84,13 @@ extensions:
 )";
 
 int init_command(const InitOptions& options) {
+  if (options.system && options.signing)
+    return report_error({ErrorKind::Usage,
+                         "--system and --signing cannot be combined: use --system for a payout "
+                         "service, or --signing for a signer"});
+  if (options.signing)
+    return write_draft(options.file, signing_file({}),
+                       "a starter experiment; " + std::string(kSigningEdits));
   return write_draft(options.file, options.system ? system_file({}) : std::string(kTemplate),
                      "a starter experiment; its comments explain every key");
 }
@@ -94,6 +101,7 @@ const Registration kInitCommand(Task::Write, "init", [](Command& c) {
   auto& o = c.runs(init_command);
   c.text("FILE", o.file, "Experiment file to create; it must not exist");
   c.toggle("--system", o.system, "Target your own payout service, not the built-in cluster");
+  c.toggle("--signing", o.signing, "Target your own signer, not the built-in cluster");
 });
 
 }  // namespace

@@ -2,6 +2,7 @@
 #include "chaos/discover/discovered_draft.h"
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <map>
 #include <sstream>
@@ -9,8 +10,10 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/discover/running_here.h"
+#include "chaos/discover/system_draft.h"
 #include "chaos/http/curl_client.h"
 #include "chaos/process/program_answer.h"
+#include "chaos/process/program_identity.h"
 #include "common/base/strings.h"
 #include "common/runtime/environment.h"
 
@@ -21,6 +24,7 @@ namespace fs = std::filesystem;
 using nlohmann::json;
 
 constexpr std::size_t kMostUnits = 200;
+constexpr std::size_t kMostMembers = 64;  // the URLs of one request
 constexpr std::size_t kMaxAnswer = 8 << 20;
 
 // Container id -> name, by the Docker Engine API, which Podman serves too.
@@ -102,7 +106,9 @@ std::string described(const RunningProcess& process, const std::string& containe
   return out;
 }
 
-DraftPart part_of(const RunningProcess& process, const std::string& container) {
+// `name` is for a process that has neither a container nor a unit to be named after.
+DraftPart part_of(const RunningProcess& process, const std::string& container,
+                  const std::string& name) {
   DraftPart out;
   out.notes = {described(process, container)};
   if (!container.empty()) {
@@ -112,7 +118,7 @@ DraftPart part_of(const RunningProcess& process, const std::string& container) {
     out.name = part_name(process.unit.substr(0, process.unit.rfind('.')));
     out.lines = {"systemd: " + yaml_text(process.unit)};
   } else {
-    out.name = part_name(fs::path(program_of(process)).filename().string());
+    out.name = part_name(name);
     const SafeCommand command = safe_command(process);
     const std::string start = joined(command.words, ", ", yaml_text);
     out.notes.push_back("not in a systemd unit: make it write a pid file, and name that file here");
@@ -145,16 +151,17 @@ void add_node(const std::vector<BitcoinNode>& nodes, SystemDraft& draft,
     }
     if (!node.regtest)
       draft.chain_notes.push_back(process +
-                                  (node.doubt.empty() ? " is a node on another network than regtest"
-                                                      : " is not known to be on regtest") +
-                                  ": never used");
+                                  (node.doubt.empty()
+                                       ? " is a node on another network, not on regtest"
+                                       : " is not known to be on regtest") +
+                                  ", so it is not used");
     else if (chosen == nullptr)
       chosen = &node;
     else
-      draft.chain_notes.push_back("another one: " + node.rpc + ", " + node.cookie);
+      draft.chain_notes.push_back("another regtest node: " + node.rpc + ", " + node.cookie);
   }
   if (chosen == nullptr) {
-    draft.chain_notes.push_back("none was found here: `roulette node FOLDER` starts one");
+    draft.chain_notes.push_back("no regtest node was found: `roulette node FOLDER` starts one");
     return;
   }
   draft.rpc = chosen->rpc;
@@ -166,61 +173,127 @@ void add_node(const std::vector<BitcoinNode>& nodes, SystemDraft& draft,
   draft.chain_notes.push_back(told.back());
 }
 
-// Who talks to the node is likely to be who pays.
+// The listeners that can be the user's own service: neither a Bitcoin node nor one of our taps.
+std::vector<const RunningProcess*> services(const RunningHere& here,
+                                            const std::vector<BitcoinNode>& nodes) {
+  std::vector<const RunningProcess*> out;
+  for (const RunningProcess& process : here.listeners)
+    if (std::ranges::count(nodes, process.pid, &BitcoinNode::pid) == 0 &&
+        fs::path(program_of(process)).filename() != "roulette")
+      out.push_back(&process);
+  return out;
+}
+
+// A process that is connected to the node is probably the one that pays.
 std::vector<const RunningProcess*> likeliest(const RunningHere& here, const SystemDraft& draft,
                                              const std::vector<BitcoinNode>& nodes) {
-  std::vector<const RunningProcess*> others, talking;
+  std::vector<const RunningProcess*> others = services(here, nodes), talking;
   const std::string port = draft.rpc.substr(draft.rpc.rfind(':') + 1);
-  for (const RunningProcess& process : here.listeners) {
-    // A tap stands before somebody's service, and is none.
-    if (std::ranges::count(nodes, process.pid, &BitcoinNode::pid) > 0 ||
-        fs::path(program_of(process)).filename() == "roulette")
-      continue;
-    others.push_back(&process);
-    if (std::any_of(process.talks_to.begin(), process.talks_to.end(),
+  for (const RunningProcess* process : others) {
+    if (std::any_of(process->talks_to.begin(), process->talks_to.end(),
                     [&](std::uint16_t one) { return std::to_string(one) == port; }))
-      talking.push_back(&process);
+      talking.push_back(process);
   }
   if (!talking.empty()) return talking;
   if (others.size() > 1) others.resize(1);
   return others;
 }
 
+// The members of a signer run one program at different addresses. Prefers a program whose name
+// suggests signing, and then the one with the most instances.
+std::vector<const RunningProcess*> likeliest_members(const RunningHere& here) {
+  std::map<std::string, std::map<std::string, const RunningProcess*>> by_program_and_address;
+  for (const RunningProcess* process : services(here, bitcoin_nodes(here))) {
+    const std::string program = system::identify_program(process->executable, process->words).name;
+    by_program_and_address[program].emplace(process->listens.front(), process);
+  }
+  std::vector<const RunningProcess*> best;
+  std::pair<bool, std::size_t> best_rank;
+  for (const auto& [name, instances] : by_program_and_address) {
+    const bool signs =
+        std::ranges::any_of(std::array{"sign", "frost", "musig", "mpc", "tss", "hsm", "horcrux"},
+                            [folded = lower_case(name)](const char* word) {
+                              return folded.find(word) != std::string::npos;
+                            });
+    const std::pair rank{signs, instances.size()};
+    if (rank <= best_rank) continue;
+    best_rank = rank;
+    best.clear();
+    for (const auto& instance : instances) best.push_back(instance.second);
+  }
+  return best;
+}
+
+// The comments that list everything that was found, so that the user can choose other parts.
+std::vector<std::string> inventory(const RunningHere& here,
+                                   const std::map<std::string, std::string>& names,
+                                   const std::vector<std::string>& warnings) {
+  std::vector<std::string> out{"", "What listens here, as `roulette discover` found it:"};
+  for (const RunningProcess& process : here.listeners)
+    out.push_back("  " + described(process, container_of(process, names)));
+  if (!here.nobodys.empty())
+    out.push_back("  " + joined(here.nobodys, ", ") +
+                  "  belong to other users' processes: run as root to identify them");
+  if (const auto running = units(); !running.empty()) {
+    out.emplace_back("Running units:");
+    for (const std::string& unit : running) out.push_back("  " + unit);
+  }
+  if (!names.empty()) out.emplace_back("Running containers:");
+  for (const auto& [id, name] : names) out.push_back("  " + name);
+  out.insert(out.end(), warnings.begin(), warnings.end());
+  return out;
+}
+
 }  // namespace
 
-Result<Discovery> discover_draft(const std::string& proc, const std::string& engine) {
+Result<Discovery> discover_payouts(const std::string& proc, const std::string& engine) {
   const Result<RunningHere> here = look_around(proc);
   if (!here) return here.error();
+  std::vector<std::string> warnings;
+  const auto names = containers(engine, warnings);
   SystemDraft draft;
-  draft.notes = {"", "What listens here, as `roulette discover` found it:"};
-  std::vector<std::string> told;
-  const auto names = containers(engine, told);
-  for (const RunningProcess& process : here->listeners)
-    draft.notes.push_back("  " + described(process, container_of(process, names)));
-  if (!here->nobodys.empty())
-    draft.notes.push_back("  " + joined(here->nobodys, ", ") +
-                          "  belong to other users' processes: run as root to identify them");
-  if (const auto running = units(); !running.empty()) {
-    draft.notes.push_back("Running units:");
-    for (const std::string& unit : running) draft.notes.push_back("  " + unit);
-  }
-  if (!names.empty()) draft.notes.push_back("Running containers:");
-  for (const auto& [id, name] : names) draft.notes.push_back("  " + name);
-  for (const std::string& line : told) draft.notes.push_back(line);
-
+  draft.notes = inventory(*here, names, warnings);
   const std::vector<BitcoinNode> nodes = bitcoin_nodes(*here);
-  add_node(nodes, draft, told);
+  add_node(nodes, draft, warnings);
   for (const RunningProcess* process : likeliest(*here, draft, nodes)) {
-    DraftPart part = part_of(*process, container_of(*process, names));
+    DraftPart part = part_of(*process, container_of(*process, names),
+                             fs::path(program_of(*process)).filename().string());
     // A second process of one unit or container is the same part.
     if (std::ranges::count(draft.parts, part.name, &DraftPart::name) > 0) continue;
     if (draft.parts.empty()) draft.service = process->listens.front();
     draft.parts.push_back(std::move(part));
   }
-  return Discovery{std::move(draft), std::move(told),
+  if (nodes.empty())
+    warnings.emplace_back("no Bitcoin node was found; to test a signer instead, add --signing");
+  return Discovery{system_file(draft), std::move(warnings),
                    counted(here->listeners.size(), "listening program") + ", " +
                        counted(nodes.size(), "Bitcoin node") + ", " +
-                       counted(names.size(), "container")};
+                       counted(names.size(), "container") +
+                       "; edit it to describe the payment request"};
+}
+
+Result<Discovery> discover_signers(const std::string& proc, const std::string& engine) {
+  const Result<RunningHere> here = look_around(proc);
+  if (!here) return here.error();
+  std::vector<std::string> warnings;
+  const auto names = containers(engine, warnings);
+  SigningDraft draft;
+  draft.notes = inventory(*here, names, warnings);
+  for (const RunningProcess* process : likeliest_members(*here)) {
+    const std::string name = "signer-" + std::to_string(draft.members.size() + 1);
+    DraftPart part = part_of(*process, container_of(*process, names), name);
+    if (std::ranges::count(draft.members, part.name, &DraftPart::name) > 0) continue;
+    if (draft.members.size() == kMostMembers) {
+      warnings.push_back("only the first " + counted(kMostMembers, "member") + " are listed");
+      break;
+    }
+    draft.members.push_back(std::move(part));
+    draft.addresses.push_back(process->listens.front());
+  }
+  std::string summary = counted(here->listeners.size(), "listening program") + ", " +
+                        counted(draft.members.size(), "possible signer") + "; " +
+                        std::string(kSigningEdits);
+  return Discovery{signing_file(std::move(draft)), std::move(warnings), std::move(summary)};
 }
 
 }  // namespace roulette::chaos

@@ -25,8 +25,8 @@ constexpr std::string_view kHead =
 
 constexpr std::string_view kPartNotes =
     R"(      # The processes that may be killed, under your own names. Identify each by one of:
-      #   systemd: payout.service    a unit
-      #   container: payout          a container of Docker or Podman, by its name
+      #   systemd: NAME.service      a unit
+      #   container: NAME            a container of Docker or Podman, by its name
       #   pid_file, executable       you keep it running; add `start` if nothing else restarts it
       #   command: [words]           the run starts and stops it
 )";
@@ -51,8 +51,10 @@ constexpr std::string_view kPaymentNotes =
 )";
 
 constexpr std::string_view kPaymentRest =
-    R"(        accepted: [200, 202]        # HTTP statuses with which your service promises to pay
-        refused: [400, 409, 422]    # with which it declines for good
+    R"(        # Any other status is an unknown outcome, and the request is retried. Most services
+        # return 409 for an id that they already have: add it to `accepted` if that order is paid.
+        accepted: [200, 202]        # HTTP statuses with which your service promises to pay
+        refused: [400, 422]         # statuses with which it promises never to pay
         paid_within_s: 30           # an accepted payment not made by then is lost
 )";
 
@@ -64,6 +66,41 @@ constexpr std::string_view kExampleFault =
         signal: SIGKILL
 )";
 
+constexpr std::string_view kSigningHead =
+    R"(# Your own signer under faults. The run asks it for signatures and verifies each one.
+#   roulette run FILE --dry-run      check this file, and make and verify one signature
+#   roulette run FILE                exit 0 pass, 1 fail, 2 inconclusive, 64 this file is wrong
+# Tutorial: docs/GETTING_STARTED_SIGNER.md. Every key: docs/SIGNING.md.
+)";
+
+constexpr std::string_view kSigningKey = R"(      signing:
+        scheme: bip340              # or ecdsa-secp256k1, ecdsa-p256, ed25519
+        # The run is refused until you name the public key here. By naming it you declare that it
+        # guards nothing of value: the run kills its signers and makes them sign test digests.
+        # test_key: "THE PUBLIC KEY IN HEX OR BASE64"
+        # Whether nonce reuse shows in signatures depends on the protocol.
+)";
+
+constexpr std::string_view kSigningRest = R"(          body: {digest: "{digest_hex}"}
+          signature: /signature     # JSON pointer to the signature in the response
+        # For gRPC, a signed request or an SDK, replace `request` (docs/DRIVERS.md):
+        # driver: {command: [python3, my_driver.py]}
+        objectives:
+          outage_ms: 3000           # the longest time without a signature while a quorum is up
+          # p99_ms: 500
+    workload: {rate_per_s: 10, duration_s: 60, undisturbed_s: 5}
+    faults:
+      - {target: {part: PART}, trigger: {at_ms: 6000}, signal: SIGKILL}
+)";
+
+constexpr std::string_view kProbes =
+    R"(      # Each probe kills several members at once, and restarts them after a few seconds.
+      # Leaves exactly `threshold` members up, so every signature needs the restarted one.
+      - {probe: member-rejoins, member: PART, trigger: {at_ms: 15000}}
+      # Leaves one member too few, so nothing may be signed. This is a full outage.
+      - {probe: threshold-enforced, trigger: {at_ms: 35000}}
+)";
+
 std::string comments(const std::vector<std::string>& notes, const std::string& indent) {
   std::string out;
   for (const std::string& note : notes)
@@ -71,10 +108,22 @@ std::string comments(const std::vector<std::string>& notes, const std::string& i
   return out;
 }
 
-std::string parts_text(const SystemDraft& draft) {
-  std::string out = "      parts:\n";
-  if (draft.parts.empty()) return out + std::string(kExamplePart);
-  for (const DraftPart& part : draft.parts) {
+// From the title to the key `system`.
+std::string opening(const std::string& title) {
+  return "title: " + yaml_text(title) +
+         "\ndescription: >-\n  Say here what you expect, in words that an auditor understands.\n"
+         "extensions:\n  - name: quorum-roulette\n    version: 1\n    seed: 1\n    system:\n";
+}
+
+std::string with_part(std::string_view text, const std::string& part) {
+  std::string out(text);
+  return out.replace(out.find("PART"), 4, part);
+}
+
+std::string parts_text(const std::vector<DraftPart>& parts) {
+  std::string out = std::string(kPartNotes) + "      parts:\n";
+  if (parts.empty()) return out + std::string(kExamplePart);
+  for (const DraftPart& part : parts) {
     out += comments(part.notes, "        ") + "        " + part.name + ":\n";
     for (const std::string& line : part.lines) out += "          " + line + "\n";
   }
@@ -85,9 +134,18 @@ std::string faults_text(const SystemDraft& draft) {
   std::string out = "    faults:\n";
   for (const std::string& fault : draft.faults) out += "      - " + fault + "\n";
   if (!draft.faults.empty()) return out;
-  std::string example(kExampleFault);
-  const std::string part = draft.parts.empty() ? "payout" : draft.parts.front().name;
-  return out + example.replace(example.find("PART"), 4, part);
+  return out + with_part(kExampleFault, draft.parts.empty() ? "payout" : draft.parts.front().name);
+}
+
+void add_example_members(SigningDraft& draft) {
+  for (const std::string number : {"1", "2", "3"}) {
+    draft.addresses.push_back("127.0.0.1:700" + number);
+    draft.members.push_back(
+        {"signer-" + number,
+         {},
+         {"systemd: signer@" + number + ".service",
+          "ready: {http: " + yaml_text("http://" + draft.addresses.back() + "/health") + "}"}});
+  }
 }
 
 }  // namespace
@@ -95,15 +153,13 @@ std::string faults_text(const SystemDraft& draft) {
 std::string system_file(const SystemDraft& draft) {
   const std::string service = "http://" + draft.service;
   std::string out = std::string(kHead) + comments(draft.notes, "");
-  out += "title: " + yaml_text(draft.title) + "\n";
-  out += "description: >-\n  Say here what you expect, in words that an auditor understands.\n";
-  out += "extensions:\n  - name: quorum-roulette\n    version: 1\n    seed: 1\n    system:\n";
+  out += opening(draft.title);
   out += "      # A node on regtest; any other is refused. Blocks are mined by the run.\n";
   out += comments(draft.chain_notes, "      ");
   out += "      chain:\n        rpc: " + yaml_text("http://" + draft.rpc) +
          "\n        cookie: " + yaml_text(draft.cookie) +
          "\n        mine_every_ms: 500\n        confirmations: 1\n";
-  out += std::string(kPartNotes) + parts_text(draft);
+  out += parts_text(draft.parts);
   out += std::string(kTapNotes) + "      taps:\n        node-rpc: {listen: \"" + std::string(kTap) +
          "\", to: " + yaml_text(draft.rpc) + "}\n";
   out += std::string(kPaymentNotes) + "      payment:\n        request:\n          method: POST\n";
@@ -119,6 +175,26 @@ std::string system_file(const SystemDraft& draft) {
   return out +
          "    # With fewer payments or kills than this, the verdict is inconclusive.\n"
          "    floor: {settled: 5, kills: 1}\n";
+}
+
+std::string signing_file(SigningDraft draft) {
+  if (draft.members.empty()) add_example_members(draft);
+  const bool group = draft.members.size() > 1;
+  std::string out = std::string(kSigningHead) + comments(draft.notes, "");
+  out += opening("Signing continues while a signer is killed and restarted");
+  out += parts_text(draft.members) + std::string(kSigningKey);
+  out += group ? "        protocol: frost             # or musig2, threshold-ecdsa, single\n"
+               : "        protocol: single            # or frost, musig2, threshold-ecdsa\n";
+  out += "        quorum:\n          parts: [" +
+         joined(draft.members, ", ", [](const DraftPart& part) { return part.name; }) + "]\n";
+  out += "          threshold: " + std::to_string(draft.members.size() / 2 + 1) +
+         "              # a guess: set the number of members that a signature needs\n";
+  out += "        # Secrets are named, never written: headers: {Authorization: {env: TOKEN}}.\n";
+  out += "        request:\n          urls:                     # a retry goes to the next one\n";
+  for (const std::string& address : draft.addresses)
+    out += "            - " + yaml_text("http://" + address + "/sign") + "\n";
+  out += with_part(kSigningRest, draft.members.front().name);
+  return group ? out + with_part(kProbes, draft.members.front().name) : out;
 }
 
 std::string part_name(std::string_view text) {

@@ -1,7 +1,8 @@
-// An experiment file on somebody's own system to begin with, out of what is known of that system.
+// A first experiment file for a user's own payout service or signer, from what is known about it.
 //
-// Invariant: whatever is given, the text is a valid file (docs/schemas/system.schema.json): what is
-// not known stands there as an example, and `roulette run --dry-run` says that it is not found.
+// Invariant: whatever is given, the text fits docs/schemas/system.schema.json. What is not known
+// appears as an example, which `roulette run --dry-run` reports as missing. A signer's file never
+// has a `test_key`: only the user can declare that a key guards nothing of value.
 #pragma once
 
 #include <cstdint>
@@ -29,6 +30,18 @@ struct SystemDraft {
 };
 
 [[nodiscard]] std::string system_file(const SystemDraft& draft);
+
+struct SigningDraft {
+  std::vector<std::string> notes;      // comments at the head of the file
+  std::vector<DraftPart> members;      // none: three examples
+  std::vector<std::string> addresses;  // "127.0.0.1:7001", one for each member
+};
+
+[[nodiscard]] std::string signing_file(SigningDraft draft);
+
+// What the user must edit in that file before it can run.
+inline constexpr std::string_view kSigningEdits =
+    "edit the parts, the quorum and the request, and set `test_key`";
 
 // What a part may be called, nearest to `text`: "payout_db.1" is payout-db-1.
 [[nodiscard]] std::string part_name(std::string_view text);
