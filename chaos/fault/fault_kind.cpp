@@ -39,7 +39,10 @@ bool FaultKind::ended(Injection& run, const End& end) const {
   if (!ends_victim()) return false;
   run.record_end(end);
   run.over = run.recover.how == RecoverHow::None;
-  if (run.over) return true;
+  if (run.over) {
+    run.victims.leave_down(run.victim);
+    return true;
+  }
   // At once, so that all victims of the fault are without shares before the first has its own back.
   const bool at_once = run.recover.how == RecoverHow::Restored;
   if (at_once) run.take_records();

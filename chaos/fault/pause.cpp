@@ -30,7 +30,7 @@ class Pause final : public FaultKind {
     run.log("stopped");
     run.facts.stopped = true;
     run.over = run.recover.how == RecoverHow::None;
-    if (run.over) return;
+    if (run.over) return run.victims.leave_down(run.victim);
     run.when_recovery_is_due([&run] {
       if (run.over) return;
       // No kernel report says when a part runs again, so the time before the signal is recorded.

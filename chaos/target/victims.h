@@ -79,6 +79,8 @@ class Victims {
   // ---- restore ----
   // Starts it again, or sees to it that whoever restarts it does. serves() tells when it is back.
   [[nodiscard]] virtual Status bring_back(const Victim& victim) = 0;
+  // A fault leaves it killed or paused for the rest of the run.
+  virtual void leave_down(const Victim& /*victim*/) {}
   [[nodiscard]] virtual Status resume(const Victim& victim) = 0;  // after SIGSTOP
   [[nodiscard]] virtual Status restore_token(const Victim& victim) {
     return Error{ErrorKind::Refused, victim.name + " has no token"};
