@@ -224,6 +224,8 @@ void read_faults(const std::string& run_dir, RunRecords& records) {
         fault.stays_away = fields.text_or_empty("stays_away");
         fault.sender = fields.text_or_empty("sender");
         fault.sender_relation = fields.text_or_empty("sender_relation");
+        fault.probe = fields.text_or_empty("probe");
+        fault.absent_until_us = fields.maybe_integer("absent_until_us");
         fault.fired = fields.boolean("fired");
         fault.proven = fields.boolean("proven");
         fault.over_budget = fields.boolean_or_false("over_budget");

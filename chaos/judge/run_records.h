@@ -42,6 +42,9 @@ struct FaultRecord : chaos::FaultFacts {
   std::string role, point, victim, trigger_process, signal, recover, why_not, stays_away;
   // The part that sent the message it was injected at, and what that part is to the victim.
   std::string sender, sender_relation;
+  std::string probe;  // the invariant that the fault was declared to exercise; usually empty
+  // Until when the tool saw that the victim had no process, where a supervisor may restart it.
+  std::optional<std::int64_t> absent_until_us;
   bool fired = false, proven = false, has_hit = false, has_proof = false, over_budget = false;
   std::optional<Finding> defect;  // set by the judge: why a fault that fired is not proven
   // `proven` is only what the record claims.
@@ -56,6 +59,8 @@ struct TapSeen {  // a message that its parts sent each other
   std::string fate, txid;   // "passed", "held", "lost"; where an answer names a transaction
   bool answer = false;
   std::string sender = {};  // the part that sent the request; empty where that is not known
+  std::vector<std::string> transactions = {};  // in hex: those that a request broadcasts
+  std::uint64_t transactions_omitted = 0;      // too large to be recorded
 };
 
 // ---- events.ndjson ----

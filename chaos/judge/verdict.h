@@ -9,6 +9,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "chaos/experiment/experiment.h"
@@ -55,6 +56,15 @@ struct Quantiles {
   // Of `n`: requests that never got their answer. Each counts with the time until the run ended.
   std::uint64_t unanswered = 0;
 };
+
+// Of the proven faults of one kind, in ms.
+struct SignalFigures {
+  Quantiles outage;  // of the service
+  Quantiles rejoin;  // until the victim was shown to work again, of those that were
+};
+
+// The buckets of an HDR histogram that are not empty: the highest value in us, and the count.
+using Buckets = std::vector<std::pair<std::int64_t, std::uint64_t>>;
 
 // What the same records give under another version of the rules.
 struct OtherResult {
@@ -112,6 +122,9 @@ struct Verdict {
       steady_state;  // metric of the file's hypothesis -> what was measured
   Coverage coverage;
   std::vector<Outage> outages;
+  // Where a workload measures them; otherwise empty, and not in verdict.json.
+  std::map<std::string, SignalFigures> by_signal;
+  std::map<std::string, Buckets> histograms;  // of `withdrawal_*`: "undisturbed", "disturbed"
   // Of a run under older rules, where those and today's give different results. Not in
   // verdict.json.
   std::optional<OtherResult> other;

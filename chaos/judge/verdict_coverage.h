@@ -20,6 +20,7 @@ struct ChainConditions {
   std::uint64_t holds = 0;                        // periods in which no block was mined on purpose
   std::int64_t held_ms = 0;                       // their total
   std::uint32_t hold_blocks_s = 0;
+  bool used = true;  // false: the workload needs no chain
 };
 
 struct Coverage {
@@ -38,6 +39,9 @@ struct Outage {
   bool return_proven = false;               // by more than an open port
   // No operation succeeded for so long while clients waited; nothing: not measured.
   std::optional<std::int64_t> service_outage_ms;
+  // The rest is set only where the workload can show that the part itself works again.
+  std::string signal = {};
+  std::optional<std::int64_t> rejoined_ms = {};  // an upper bound; nothing: it was not shown
 };
 
 }  // namespace roulette::check

@@ -67,20 +67,23 @@ Json findings_json(const Verdict& verdict) {
   return out;
 }
 
+Json json_of(const ChainConditions& chain) {
+  if (!chain.used) return nullptr;
+  return {{"block_interval_ms", json_of(chain.block_interval_ms)},
+          {"confirmations", chain.confirmations},
+          {"holds", chain.holds},
+          {"held_ms", chain.held_ms},
+          {"hold_blocks_s", chain.hold_blocks_s}};
+}
+
 Json json_of(const Coverage& coverage) {
   Json limits = Json::array();
   for (const Finding& limit : coverage.limits)
     limits.push_back(with_finding(Json{{"text", text_of(limit)}}, limit));
-  const ChainConditions& chain = coverage.chain;
   return {{"points_observed", coverage.points_observed},
           {"points_tested", coverage.points_tested},
           {"watched_after_last_fault_ms", json_of(coverage.watched_ms)},
-          {"chain",
-           {{"block_interval_ms", json_of(chain.block_interval_ms)},
-            {"confirmations", chain.confirmations},
-            {"holds", chain.holds},
-            {"held_ms", chain.held_ms},
-            {"hold_blocks_s", chain.hold_blocks_s}}},
+          {"chain", json_of(coverage.chain)},
           {"limits", std::move(limits)}};
 }
 
@@ -101,7 +104,15 @@ void add_versioned_keys(const Verdict& v, Json& out) {
                               {"returned_ms", json_of(outage.returned_ms)},
                               {"return_proven", outage.return_proven},
                               {"service_outage_ms", json_of(outage.service_outage_ms)}});
+    if (outage.signal.empty()) continue;
+    out["outages"].back()["signal"] = outage.signal;
+    out["outages"].back()["rejoined_ms"] = json_of(outage.rejoined_ms);
   }
+  for (const auto& [signal, figures] : v.by_signal) {
+    out["by_signal"][signal] = {{"outage_ms", json_of(figures.outage, false)},
+                                {"rejoin_ms", json_of(figures.rejoin, false)}};
+  }
+  for (const auto& [phase, buckets] : v.histograms) out["latency_histogram_us"][phase] = buckets;
   out["unanswered"]["signing"] = {{"undisturbed", v.signing_undisturbed.unanswered},
                                   {"disturbed", v.signing_disturbed.unanswered}};
   out["unanswered"]["withdrawal"] = {{"undisturbed", v.withdrawal_undisturbed.unanswered},
