@@ -5,6 +5,7 @@
 #include <functional>
 
 #include "chaos/run/preflight.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos {
 namespace {
@@ -57,7 +58,7 @@ Status Run::prepare() {
   return preflight(e_, rules->preflight, settings_.runs_dir, say_);
 }
 
-Result<RunEnd> Run::carry_out(const MakeUnderTest& make) {
+Status Run::set_up(const MakeUnderTest& make) {
   const std::string label = std::filesystem::path(e_.path).stem().string();
   auto folder = RunFolder::create(settings_.runs_dir, label);
   if (!folder) return folder.error();
@@ -75,11 +76,27 @@ Result<RunEnd> Run::carry_out(const MakeUnderTest& make) {
   workload_ = std::move(made->workload);
   watcher_.began(e_, folder_->path());
   if (governed_) watch_rules();
-  if (const Status started = start(); !started) return abandoned(started.error());
-  if (const Status driven = drive(); !driven) return abandoned(driven.error());
+  if (const Status started = start(); !started) return not_started(started.error());
+  const Status first = workload_->first_operation(*load_, say_, [this] { return stopped_; });
+  if (!first) return abandoned(first.error(), "stopped before any fault");
+  return {};
+}
+
+Status Run::try_first_operation() {
+  const Result<MakeUnderTest> make = find_subject(e_, settings_.binaries, false);
+  if (!make) return make.error();
+  if (Status ready = set_up(*make); !ready) return ready;
+  load_->close();
+  subject_->abandon();
+  return {};
+}
+
+Result<RunEnd> Run::carry_out(const MakeUnderTest& make) {
+  if (const Status ready = set_up(make); !ready) return ready.error();
+  if (const Status driven = drive(); !driven) return not_started(driven.error());
   if (governed_ && facts_.interrupted)
     if (const Status told = governed_->stopped(facts_.interruption); !told)
-      facts_.problems.push_back("the audit log does not say that it was stopped: " +
+      facts_.problems.push_back("the interruption could not be written to the audit log: " +
                                 told.error().message);
   heal();
   finish();
@@ -90,7 +107,7 @@ Result<RunEnd> Run::carry_out(const MakeUnderTest& make) {
 
 // From the first process on to the last record.
 void Run::watch_rules() {
-  watcher_.say("under rules: " + governed_->told());
+  watcher_.say("governance: " + governed_->told());
   rules_ = std::make_unique<runtime::Timer>(folder_->loop(), [this] {
     const auto why = governed_->must_stop(!load_over_);
     emergency_stopped_ = why.has_value();
@@ -143,7 +160,12 @@ Status Run::look_at_kpis() {
   return kpis_->all_there();
 }
 
-Error Run::abandoned(const Error& error) {
+Error Run::not_started(const Error& error) {
+  return abandoned(error, std::string(subject_->name()) + " did not start");
+}
+
+Error Run::abandoned(const Error& error, const std::string& context) {
+  if (load_) load_->close();  // stopping the subject runs the loop, and nothing more may be sent
   subject_->abandon();
   // No verdict will say it.
   runtime::EventFields why;
@@ -151,8 +173,8 @@ Error Run::abandoned(const Error& error) {
   folder_->log().write("not_started", why);
   if (facts_.interrupted) return Error{ErrorKind::Preflight, facts_.interruption};
   if (error.kind == ErrorKind::Usage) return error;
-  return Error{ErrorKind::Preflight, std::string(subject_->name()) + " did not start: " +
-                                         error.message + " (logs: " + folder_->path() + "/work)"};
+  return Error{ErrorKind::Preflight,
+               context + ": " + error.message + " (logs: " + folder_->path() + "/work)"};
 }
 
 Status Run::drive() {
@@ -166,7 +188,15 @@ Status Run::drive() {
   load_->stop();
   faults_->end();
   load_over_ = true;
+  report_schedule();
   return driven;
+}
+
+void Run::report_schedule() {
+  const LoadCounts counts = load_->counts();
+  if (counts.late + counts.skipped == 0) return;
+  watcher_.say("the load fell behind its schedule: " + counted(counts.late, "request") +
+               " sent late, " + std::to_string(counts.skipped) + " never sent");
 }
 
 void Run::load_phase() {
@@ -215,6 +245,7 @@ void Run::show(Instant now) {
   LoadProgress facts;
   facts.elapsed_s = static_cast<double>(load_time(now).us) / 1e6;
   facts.load = load_->counts();
+  facts.accepted = workload_->labels().accepted;
   facts.fired = faults_->fired();
   for (const FaultInstance& planned : schedule_.instances)
     facts.scheduled += planned.victims.size();  // a fault a victim, as fired() counts

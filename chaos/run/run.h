@@ -67,6 +67,7 @@ struct RunEnd {
 struct LoadProgress {
   double elapsed_s = 0;
   LoadCounts load;
+  const char* accepted = "acknowledged";  // the workload's word for `load.acknowledged`
   std::size_t fired = 0, scheduled = 0;  // faults, one a victim
   Standing standing;
 };
@@ -87,6 +88,9 @@ class Run {
   // An experiment without `text` has no file to be judged again from, so it gets no journal.
   Run(Experiment experiment, const RunSettings& settings, RunWatcher& watcher);
   [[nodiscard]] Result<RunEnd> execute();
+  // In place of execute(), for a dry run: starts the subject, carries out the workload's first
+  // operation, and stops. No load, no fault, no verdict, and no governance.
+  [[nodiscard]] Status try_first_operation();
   // Why it was stopped, also where execute() returned an error.
   [[nodiscard]] bool signalled() const { return signalled_; }
   [[nodiscard]] bool emergency_stopped() const { return emergency_stopped_; }
@@ -94,17 +98,20 @@ class Run {
  private:
   [[nodiscard]] Status prepare();
   [[nodiscard]] Result<RunEnd> carry_out(const MakeUnderTest& make);
+  [[nodiscard]] Status set_up(const MakeUnderTest& make);
   void watch_rules();
   void phase(const std::string& name, const runtime::EventFields& fields = {});
   void interrupt(const std::string& why);
   [[nodiscard]] Status start();
   [[nodiscard]] Status look_at_kpis();
-  [[nodiscard]] Error abandoned(const Error& error);
+  [[nodiscard]] Error abandoned(const Error& error, const std::string& context);
+  [[nodiscard]] Error not_started(const Error& error);
 
   [[nodiscard]] Status drive();
   void load_phase();
   void tick();
   [[nodiscard]] Duration load_time(Instant now) const;
+  void report_schedule();
   void stop_if_hopeless();
   void show(Instant now);
 

@@ -20,7 +20,7 @@ constexpr Duration kResolveLimit = seconds(30);
 void Run::heal() {
   if (facts_.interrupted) return;
   phase("drain");
-  watcher_.say("load ended; waiting for victims to return and for clients to be answered");
+  watcher_.say("load ended; waiting for targets to recover and for the last responses");
   const auto over = [this] {
     return stopped_ || (faults_->settled() && (load_->drained() || quorum_is_gone()));
   };
@@ -35,7 +35,7 @@ void Run::heal() {
   if (stopped_) return;
   if (!drained) {
     facts_.problems.push_back("after " + std::to_string(limit.us / 1000000) +
-                              " s not every victim was back or not every client was answered");
+                              " s a target had not recovered or a request had no response");
   }
   quorum_is_gone() ? heal_without_quorum() : await_completion();
 }
@@ -89,6 +89,9 @@ void Run::heal_without_quorum() {
 }
 
 void Run::finish() {
+  // The subject now restores members that a fault left down, and no record shows when. A late
+  // result would look as if it had been made without them.
+  if (workload_->lifetime() == Lifetime::Immediate) load_->close();
   phase("settle");
   const auto last_questions = [this] {
     const Status resolved = resolve();
@@ -111,7 +114,7 @@ void Run::close_log() {
   const auto log = governed_->ended(folder_->path(), facts_.interruption);
   const Status written = log ? folder_->write(govern::kLogFile, *log) : log.error();
   if (!written)
-    facts_.problems.push_back("the audit log does not have this run's end: " +
+    facts_.problems.push_back("the end of the run could not be written to the audit log: " +
                               written.error().message);
 }
 
@@ -119,7 +122,7 @@ Status Run::resolve() {
   const auto done = std::make_shared<bool>(false);  // as above
   load_->resolve([done] { *done = true; });
   if (folder_->loop().run_until([done] { return *done; }, kResolveLimit)) return {};
-  return Error{ErrorKind::Network, "clients could not resolve all they did not know"};
+  return Error{ErrorKind::Network, "timed out while asking for the outcome of unanswered requests"};
 }
 
 Result<check::Verdict> Run::judge() {

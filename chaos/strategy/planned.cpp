@@ -84,7 +84,7 @@ Result<std::string> checked_plan(const fs::path& folder, const json& plan) {
        {"kind", "schedule", "targets", "blast_radius", "strikes", govern::kSearch}) {
     if (plan.contains(key) && drawn->at(key) != plan.at(key))
       return Error{ErrorKind::Preflight,
-                   path.string() + " gives another " + key + " than the plan says"};
+                   path.string() + " does not match the plan: its `" + key + "` differs"};
   }
   std::string out = "  Experiment file: " + path.string() + "\n";
   if (search) {

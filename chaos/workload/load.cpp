@@ -5,6 +5,7 @@
 #include <cstring>
 #include <deque>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -13,8 +14,10 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/stats/quantile.h"
+#include "chaos/workload/open_loop.h"
 #include "common/base/assert.h"
 #include "common/base/bytes.h"
+#include "common/base/json_text.h"
 #include "common/runtime/descriptor.h"
 
 namespace roulette::chaos {
@@ -31,11 +34,16 @@ constexpr Duration kAdmitAgain = milliseconds(50);
 constexpr std::uint32_t kMaxResolveAttempts = 10;
 constexpr std::size_t kLatencyWindow = 1000;
 constexpr double kPollShare = 0.05;  // of acknowledged operations; read back at the next endpoint
+constexpr std::size_t kMostTurnsAtOnce = 64;  // then the loop reads responses again
+// Each success lets so many waiting retries go. After an outage the backlog is then sent as fast as
+// the service can take it, and no latency includes a long pause of our own.
+constexpr std::size_t kRetriesPerSuccess = 2;
 
 constexpr int kOpenLoop = -1;
 
 // One operation, over all its attempts.
 struct Tracked {
+  std::size_t number = 0;
   std::string key;
   int client = kOpenLoop;
   RecordFields payload;
@@ -46,6 +54,8 @@ struct Tracked {
   std::uint32_t attempts = 0;
   std::size_t in_flight = 0;
   bool polling = false;
+  bool overtaken = false;
+  std::uint64_t pause = 0;  // its place in State::paused
   std::string state;
   int status = 0;  // of the last answer to a create
   std::string problem;
@@ -82,14 +92,20 @@ struct Load::State {
   Client& service = workload.client();
   const std::size_t endpoints = service.endpoints().size();
   const Duration longest_retry = workload.longest_retry();
+  const bool immediate = workload.lifetime() == Lifetime::Immediate;
   Prng prng{workload.seed() ^ 0x6c6f6164ULL};
   runtime::Descriptor history;
   std::string history_path, broken;
-  std::deque<Tracked> operations;  // stable addresses
+  std::map<std::size_t, Tracked> operations;  // by number; of Immediate ones only the open
+  std::size_t keys = 0;
+  std::deque<std::function<void()>> ready;   // retries and turns of clients that are due
+  std::map<std::uint64_t, Tracked*> paused;  // Immediate ones before a retry, longest wait first
+  std::uint64_t pauses = 0;
+  bool preparing = false;  // Workload::before_requests() has not called back yet
   std::vector<std::unique_ptr<runtime::Timer>> client_timers;
   std::unique_ptr<runtime::Timer> open_timer;
-  Instant began{};
-  std::uint64_t open_sent = 0;
+  std::optional<OpenLoop> turns;
+  std::optional<Instant> drained_at;  // of Immediate operations, once the load has stopped
   std::uint64_t next_op = 0;
   std::set<std::uint64_t> open_ops;  // sent, without an outcome so far
   bool stopping = false;
@@ -105,7 +121,7 @@ struct Load::State {
 
   // One line, one write(2), before what it tells of is done.
   void record(const json& line) {
-    const std::string text = line.dump() + "\n";
+    const std::string text = json_line(line) + "\n";
     if (!history) return;
     errno = 0;
     const ssize_t written = write(history.get(), text.data(), text.size());
@@ -113,32 +129,48 @@ struct Load::State {
     // A client record with holes would make every later judgement void: nothing is written behind
     // the hole, so the record has no end, and nothing new is asked.
     broken = history_path + " cannot be written: " +
-             (written >= 0 ? "the disk took a part of a line" : strerror(errno));
+             (written >= 0 ? "only a part of a line was written" : strerror(errno));
     history = runtime::Descriptor();
     stopping = true;
   }
 
   // ---- making operations ----
 
-  Tracked& make(int client, Instant intended, const Tracked* instead_of = nullptr) {
-    Tracked& w = operations.emplace_back();
-    ++counts.requested;
-    ++counts.open;
+  Tracked& track(int client, Instant intended) {
+    Tracked& w = operations[keys];
+    w.number = keys++;
     ByteArray<16> key{};
     for (auto& byte : key) byte = static_cast<std::uint8_t>(prng.below(256));
     w.key = to_hex(key);
     w.client = client;
     w.intended = intended;
+    return w;
+  }
+
+  void record_key(const Tracked& w, const Tracked* instead_of) {
+    json line{{"type", "key"}, {"t_us", loop.now().us}, {"key", w.key}, {"client", w.client}};
+    if (instead_of != nullptr) line["replaces"] = instead_of->key;
+    record(with_fields(std::move(line), w.payload));
+  }
+
+  Tracked& make(int client, Instant intended, const Tracked* instead_of = nullptr) {
+    Tracked& w = track(client, intended);
+    ++counts.requested;
+    ++counts.open;
     if (instead_of == nullptr) {
       w.payload = generator.next(counts.requested, prng);
     } else {
       w.payload = generator.repeated(counts.requested, instead_of->payload);
       w.attempts = instead_of->attempts;
     }
-    json line{{"type", "key"}, {"t_us", loop.now().us}, {"key", w.key}, {"client", client}};
-    if (instead_of != nullptr) line["replaces"] = instead_of->key;
-    record(with_fields(std::move(line), w.payload));
+    record_key(w, instead_of);
     return w;
+  }
+
+  // `w` may be gone afterwards.
+  void forget_if_done(const Tracked& w) {
+    const std::size_t number = w.number;
+    if (immediate && w.final_answer && w.in_flight == 0) operations.erase(number);
   }
 
   void start_operation(int client, Instant intended) {
@@ -201,6 +233,8 @@ struct Load::State {
       open_ops.erase(op);
       note_answer(op, answer);
       done(answer);
+      forget_if_done(w);
+      if (immediate) send_soon();  // there is room again
     };
   }
 
@@ -208,6 +242,7 @@ struct Load::State {
     const Instant now = loop.now();
     const bool error = !answer.ok() || answer->told == Told::Unknown;
     recent.emplace_back(now, error);
+    while (recent.front().first < now - seconds(1)) recent.pop_front();
     if (error) ++counts.errors;
     counts.last_status = answer.ok() ? answer->status : 0;
     if (!answer.ok()) {
@@ -235,8 +270,9 @@ struct Load::State {
     if (w.final_answer) return;  // the duplicate's answer; the record has it
     w.status = answer.ok() ? answer->status : 0;
     w.problem = answer.ok() ? answer->problem : "";
-    if (!answer.ok() || answer->told == Told::Unknown) return retry_later(w);
-    if (answer->told == Told::Accepted) return acknowledged(w, *answer);
+    if (answer.ok() && answer->told == Told::Accepted) return acknowledged(w, *answer);
+    w.overtaken = answer.ok() && generator.is_overtaken(w.payload, *answer);
+    if (!answer.ok() || answer->told == Told::Unknown || w.overtaken) return retry_later(w);
     w.final_answer = true;  // a business refusal, or a bug that the checkers will see
     --counts.open;
     ++counts.rejected;
@@ -251,41 +287,78 @@ struct Load::State {
     ++counts.acknowledged;
     latencies_ms.push_back(static_cast<double>((loop.now() - w.intended).us) / 1000.0);
     if (latencies_ms.size() > kLatencyWindow) latencies_ms.pop_front();
-    if (!stopping && prng.unit() < plan.conflict_share) {
-      submit(w, other_than(w.endpoint), "conflict", generator.conflicting(w.payload),
-             [](const auto&) {});
-    }
-    if (!stopping && prng.unit() < kPollShare) {
-      ask(w, other_than(w.endpoint), "poll", [](const auto&) {});
-    }
+    if (immediate)
+      release_retries();
+    else if (!stopping)
+      follow_up(w);
     next_of_client(w.client);
   }
 
-  void retry_later(Tracked& w) {
-    if (w.in_flight > 0 || closed) return;   // its duplicate may still be answered
-    if (longest_retry * w.attempts >=
-        kLongestRetry * kMaxAttempts + workload.suspended_since(w.intended))
-      return;  // stays open, so it stays indeterminate
-    const Duration longest =
-        std::max(longest_retry, kRetryShare * static_cast<std::int64_t>(counts.open));
+  void follow_up(Tracked& w) {
+    if (prng.unit() < plan.conflict_share) {
+      submit(w, other_than(w.endpoint), "conflict", generator.conflicting(w.payload),
+             [](const auto&) {});
+    }
+    if (prng.unit() < kPollShare) ask(w, other_than(w.endpoint), "poll", [](const auto&) {});
+  }
+
+  // ---- retries ----
+
+  Duration pause_before_retry(const Tracked& w) const {
+    const Duration share = kRetryShare * static_cast<std::int64_t>(counts.open);
+    const Duration longest = std::max(longest_retry, share);
     Duration delay = kFirstRetry;
     for (std::uint32_t i = 1; i < w.attempts && delay < longest; ++i)
       delay = delay * 2;
     delay = std::min(delay, longest);
-    w.retry = std::make_unique<runtime::Timer>(loop, [this, &w] {
-      if (closed || w.final_answer) return;
-      if (plan.idempotency) return send(w, other_than(w.endpoint), "retry");
-      ask_anew(w);
-    });
-    w.retry->arm(loop.now() + delay);
+    if (!immediate) return delay;
+    // Once every endpoint has failed, new operations show when the outage ends.
+    if (w.attempts >= endpoints) delay = std::max(delay, share);
+    return std::min(delay, abandon_at(w) - loop.now());
   }
 
-  // The same request under a new key: whether the old one is carried out, its client never learns.
-  void ask_anew(Tracked& old) {
-    old.final_answer = true;
+  Instant abandon_at(const Tracked& w) const {
+    return w.intended + std::max(kRetryLimit, workload.answer_limit());
+  }
+
+  void retry_later(Tracked& w) {
+    if (w.in_flight > 0 || closed) return;   // its duplicate may still be answered
+    if (!immediate && longest_retry * w.attempts >=
+                          kLongestRetry * kMaxAttempts + workload.suspended_since(w.intended))
+      return;  // stays open, so it stays indeterminate
+    w.retry = std::make_unique<runtime::Timer>(loop, [this, &w] {
+      end_pause(w);
+      send_soon();
+    });
+    w.retry->arm(loop.now() + pause_before_retry(w));
+    w.pause = ++pauses;
+    if (immediate) paused.emplace(w.pause, &w);
+  }
+
+  void end_pause(Tracked& w) {
+    w.retry->cancel();
+    paused.erase(w.pause);
+    ready.emplace_back([this, &w] { retry(w); });
+  }
+
+  void release_retries() {
+    for (std::size_t i = 0; i < kRetriesPerSuccess && !paused.empty(); ++i)
+      end_pause(*paused.begin()->second);
+  }
+
+  void retry(Tracked& w) {
+    if (w.final_answer) return;
+    const bool too_late = immediate && loop.now() >= abandon_at(w);
+    if (!too_late && plan.idempotency && !w.overtaken)
+      return send(w, other_than(w.endpoint), "retry");
+    // Whether it is carried out, its client never learns.
+    w.final_answer = true;
     --counts.open;
-    Tracked& w = make(old.client, old.intended, &old);
-    send(w, other_than(old.endpoint), "new");
+    if (too_late)
+      next_of_client(w.client);
+    else
+      send(make(w.client, w.intended, &w), other_than(w.endpoint), "new");
+    forget_if_done(w);
   }
 
   // ---- loops ----
@@ -303,23 +376,88 @@ struct Load::State {
     // Waiting for admission is the run's doing, and no part of the operation's latency.
     timer = std::make_unique<runtime::Timer>(loop, [this, client, due = intended]() mutable {
       if (stopping) return;
-      if (workload.admit()) return start_operation(client, due);
+      if (workload.admit()) {
+        ready.emplace_back([this, client, due] {
+          if (!stopping) start_operation(client, due);
+        });
+        return send_soon();
+      }
       due = loop.now() + kAdmitAgain;
       client_timers[static_cast<std::size_t>(client)]->arm(due);
     });
     timer->arm(intended);
   }
 
-  Instant open_instant(std::uint64_t number) const {
-    return began + microseconds(static_cast<std::int64_t>(static_cast<double>(number) * 1e6 /
-                                                          plan.rate_per_s));
+  bool has_room() const { return !immediate || open_ops.size() < kMostInFlight; }
+  bool has_room_for_new() const { return !immediate || (has_room() && counts.open < kMostOpen); }
+  bool is_turn_due() const { return turns && !stopping && turns->next_due() <= loop.now(); }
+
+  // Called whenever a request may have become due, or possible.
+  void send_soon() {
+    if (preparing || closed) return;
+    if (is_turn_due() && !has_room_for_new()) turns->block();
+    const bool can_send = (!ready.empty() && has_room()) || (is_turn_due() && has_room_for_new());
+    if (!can_send) return watch_schedule();
+    preparing = true;
+    workload.before_requests([this] {
+      preparing = false;
+      if (!closed) send_due();
+    });
   }
 
-  void open_tick() {
-    for (; !stopping && open_instant(open_sent) <= loop.now(); ++open_sent) {
-      if (workload.admit()) start_operation(kOpenLoop, open_instant(open_sent));
+  void send_due() {
+    while (!ready.empty() && has_room()) {
+      const std::function<void()> task = std::move(ready.front());
+      ready.pop_front();
+      task();
     }
-    if (!stopping) open_timer->arm(open_instant(open_sent));
+    for (std::size_t i = 0; i < kMostTurnsAtOnce && is_turn_due() && has_room_for_new(); ++i) {
+      const Instant intended = turns->take(loop.now());
+      if (workload.admit()) start_operation(kOpenLoop, intended);
+    }
+    watch_schedule();
+  }
+
+  void watch_schedule() {
+    if (!turns || stopping) return;
+    const Instant now = loop.now();
+    const bool blocked = is_turn_due() && !has_room_for_new();
+    if (blocked) turns->block();
+    if (immediate) {
+      record_late(turns->report(now));
+      // A second's turns at a time, so that their lines stay few.
+      if (turns->next_due() < now - kLongestWaitForRoom)
+        record_skipped(turns->skip(now - kLongestWaitForRoom + seconds(1)));
+    }
+    open_timer->arm(turns->next_due() + (blocked ? kLongestWaitForRoom : Duration{}));
+  }
+
+  void record_late(const std::optional<LateTurns>& late) {
+    if (!late) return;
+    counts.late += late->turns;
+    record({{"type", "behind"},
+            {"t_us", loop.now().us},
+            {"turns", late->turns},
+            {"longest_us", late->longest.us},
+            {"cause", late->blocked ? "in-flight" : "generator"}});
+  }
+
+  void record_skipped(const SkippedTurns& skipped) {
+    if (skipped.turns == 0) return;
+    counts.skipped += skipped.turns;
+    record({{"type", "skipped"},
+            {"t_us", loop.now().us},
+            {"turns", skipped.turns},
+            {"first_intended_us", skipped.first.us},
+            {"last_intended_us", skipped.last.us}});
+  }
+
+  // Turns of the last moments are not missing: the load may as well have ended before them.
+  void end_schedule() {
+    const Instant now = loop.now();
+    record_late(turns->report(now, true));
+    if (!has_room_for_new() || turns->next_due() < now - seconds(1))
+      record_skipped(turns->skip(now));
   }
 
   // ---- resolving ----
@@ -359,7 +497,6 @@ Result<std::unique_ptr<Load>> Load::create(runtime::EventLoop& loop, const Workl
 
 void Load::begin(Instant began) {
   State& s = *state_;
-  s.began = began;
   s.client_timers.resize(s.plan.clients);
   for (std::uint32_t i = 0; i < s.plan.clients; ++i) {
     const std::int64_t spread_us =
@@ -367,26 +504,34 @@ void Load::begin(Instant began) {
     s.arm_client(static_cast<int>(i), began + microseconds(spread_us));
   }
   if (s.plan.rate_per_s > 0) {
-    s.open_timer = std::make_unique<runtime::Timer>(s.loop, [&s] { s.open_tick(); });
+    s.turns.emplace(began, s.plan.rate_per_s);
+    s.open_timer = std::make_unique<runtime::Timer>(s.loop, [&s] { s.send_soon(); });
     s.open_timer->arm(began);
   }
 }
 
 void Load::stop() {
-  state_->stopping = true;
-  state_->open_timer.reset();
+  State& s = *state_;
+  s.stopping = true;
+  s.open_timer.reset();
+  if (!s.immediate || s.drained_at) return;
+  s.drained_at = s.loop.now() + std::min(s.workload.answer_limit(), kRetryLimit);
+  if (s.turns) s.end_schedule();
 }
 
 bool Load::drained() const {
-  return std::all_of(state_->operations.begin(), state_->operations.end(),
-                     [](const Tracked& w) { return w.final_answer && w.in_flight == 0; });
+  const State& s = *state_;
+  if (s.immediate) return s.counts.open == 0 || (s.drained_at && s.loop.now() >= *s.drained_at);
+  return std::ranges::all_of(s.operations, [](const auto& one) {
+    return one.second.final_answer && one.second.in_flight == 0;
+  });
 }
 
 void Load::close() {
   State& s = *state_;
   if (s.closed) return;
   s.closed = true;
-  for (Tracked& w : s.operations) w.retry.reset();
+  for (auto& [number, w] : s.operations) w.retry.reset();
   for (const std::uint64_t op : s.open_ops) {
     s.record({{"type", "no_answer"},
               {"t_us", s.loop.now().us},
@@ -396,13 +541,28 @@ void Load::close() {
   s.open_ops.clear();
   s.record({{"type", "end"},
             {"t_us", s.loop.now().us},
-            {"keys", s.operations.size()},
+            {"keys", s.keys},
             {"ops", s.next_op}});
+}
+
+void Load::send_once(std::size_t endpoint, RecordFields payload, Client::Answered done) {
+  State& s = *state_;
+  if (s.closed || !s.broken.empty()) return;
+  Tracked& w = s.track(kOpenLoop, s.loop.now());
+  w.payload = std::move(payload);
+  w.attempts = 1;
+  w.final_answer = true;
+  s.record_key(w, nullptr);
+  s.submit(w, endpoint, "new", w.payload,
+           [&s, done = std::move(done)](const Result<Answer>& answer) {
+             if (answer.ok() && answer->told == Told::Accepted) s.release_retries();
+             done(answer);
+           });
 }
 
 std::size_t Load::request(std::size_t endpoint) {
   State& s = *state_;
-  const std::size_t number = s.operations.size();
+  const std::size_t number = s.keys;
   s.start_operation(kOpenLoop, s.loop.now(), endpoint);
   return number;
 }
@@ -435,8 +595,8 @@ void Load::resolve(std::function<void()> done) {
   State& s = *state_;
   s.resolved = std::move(done);
   std::vector<Tracked*> open;
-  for (Tracked& w : s.operations) {
-    if (!w.final_answer) open.push_back(&w);
+  for (auto& [number, w] : s.operations) {
+    if (!w.final_answer && !s.immediate) open.push_back(&w);
   }
   s.resolving = open.size();
   if (open.empty()) return s.loop.post(s.resolved);
@@ -449,9 +609,15 @@ const std::string& Load::broken() const {
 
 LoadCounts Load::counts() const {
   LoadCounts out = state_->counts;
-  const std::deque<double>& latencies = state_->latencies_ms;
-  out.p99_ms =
-      stats::quantile<double>({latencies.begin(), latencies.end()}, 0.99, stats::Tie::Upper);
+  std::vector<double> latencies(state_->latencies_ms.begin(), state_->latencies_ms.end());
+  if (state_->immediate) {  // otherwise a service that has stopped would keep its good figure
+    for (const auto& [number, w] : state_->operations) {
+      if (latencies.size() == 2 * kLatencyWindow) break;
+      if (!w.final_answer)
+        latencies.push_back(static_cast<double>((state_->loop.now() - w.intended).us) / 1000.0);
+    }
+  }
+  out.p99_ms = stats::quantile(std::move(latencies), 0.99, stats::Tie::Upper);
   return out;
 }
 

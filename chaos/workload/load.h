@@ -39,11 +39,19 @@ struct LoadCounts {
   std::uint64_t open = 0;          // neither yet
   std::uint64_t answers = 0;       // requests that got any HTTP answer
   std::uint64_t errors = 0;        // no answer or 5xx
+  std::uint64_t late = 0;          // turns of the open loop that were sent late,
+  std::uint64_t skipped = 0;       // or never; both only of Immediate operations
   int last_status = 0;             // HTTP status of the newest answer; 0: none came
   double p99_ms = 0;               // of the last acknowledgements, from the intended start
 };
 
-class Load {
+// Limits for Immediate operations. Further turns of the open loop wait until there is room.
+inline constexpr std::size_t kMostInFlight = 512;
+inline constexpr std::size_t kMostOpen = 50'000;
+inline constexpr Duration kLongestWaitForRoom = seconds(10);  // then the turn is skipped
+inline constexpr Duration kRetryLimit = seconds(30);          // from the intended start
+
+class Load final : public ExtraOperations {
  public:
   // `history_path` is history.ndjson (docs/RECORDS.md, section 2). `workload` has started. While it
   // admits no new operation, a closed-loop client waits and the open loop skips its turn.
@@ -59,7 +67,7 @@ class Load {
   // Why the client's record could not be written any more; empty while it is whole. Nothing is
   // asked after that, and no verdict can rest on it.
   [[nodiscard]] const std::string& broken() const;
-  // Every key has a final answer.
+  // Every key has a final answer, or the wait for those of Immediate operations is over.
   [[nodiscard]] bool drained() const;
   // Gives up on what is still open (it stays indeterminate) and closes the record.
   void close();
@@ -67,7 +75,9 @@ class Load {
   // called once.
   void resolve(std::function<void()> done);
 
-  // One operation now, by hand, at this endpoint first; repeated like any other. Its number.
+  void send_once(std::size_t endpoint, RecordFields payload, Client::Answered done) override;
+  // One operation now, by hand, at this endpoint first; repeated like any other. Its number, by
+  // which poll() and seen() find a Lasting operation.
   std::size_t request(std::size_t endpoint);
   // Asks there for its state (`poll`), unless a question is still open. seen() follows.
   void poll(std::size_t number, std::size_t endpoint);

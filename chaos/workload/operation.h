@@ -43,11 +43,17 @@ class Generator {
   virtual ~Generator() = default;
   // The payload of operation `number`, counted from 1. All randomness comes from `prng`.
   [[nodiscard]] virtual RecordFields next(std::uint64_t number, Prng& prng) = 0;
-  // The payload with which a client without idempotency keys repeats an unanswered operation.
+  // The payload of an operation that replaces an unanswered or overtaken one, under a new key.
   [[nodiscard]] virtual RecordFields repeated(std::uint64_t number,
                                               const RecordFields& payload) = 0;
   // A different payload, which the service must refuse under the key of `payload`.
   [[nodiscard]] virtual RecordFields conflicting(const RecordFields& payload) = 0;
+  // Whether the service may have given this negative answer only because a later operation reached
+  // it first. The operation is then replaced instead of retried.
+  [[nodiscard]] virtual bool is_overtaken(const RecordFields& /*payload*/,
+                                          const Answer& /*answer*/) const {
+    return false;
+  }
   // The states that an accepted operation passes, in order. They have static storage.
   [[nodiscard]] virtual std::span<const std::string_view> states() const { return {}; }
 };
@@ -65,6 +71,17 @@ class Client {
   // Asks for the state of an operation by its id or, while `id` is empty, by its key.
   virtual void query(std::size_t endpoint, const std::string& key, const std::string& id,
                      Answered done) = 0;
+};
+
+// For operations that a workload sends itself, outside the load's schedule and counts. They are in
+// the history like any other, and are never retried.
+class ExtraOperations {
+ public:
+  // Once the history is closed, nothing is sent and `done` is not called.
+  virtual void send_once(std::size_t endpoint, RecordFields payload, Client::Answered done) = 0;
+
+ protected:
+  ~ExtraOperations() = default;
 };
 
 }  // namespace roulette::chaos

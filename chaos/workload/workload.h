@@ -1,8 +1,8 @@
 // What the clients of a run ask of the system under test, and when that work is complete.
 //
-// Invariant: the engine calls start(), begin(), ask_complete(), last_questions() and
-// export_records() in this order, on the subject's loop. A workload's checkers and display labels
-// are in chaos/judge, because a finished run is judged from its folder alone. A workload is
+// Invariant: the engine calls start(), first_operation(), begin(), ask_complete(), last_questions()
+// and export_records() in this order, on the subject's loop. A workload's checkers and display
+// labels are in chaos/judge, because a finished run is judged from its folder alone. A workload is
 // registered in chaos/run/subjects.cpp.
 #pragma once
 
@@ -20,11 +20,21 @@ namespace roulette::chaos {
 
 inline constexpr Duration kLongestRetry = seconds(1);
 
-// What the engine reports at the end of the load.
+// The words with which the engine reports on the load.
 struct WorkloadLabels {
   const char* waiting;      // while it waits for ask_complete()
   const char* incomplete;   // the problem when that wait times out
   const char* quorum_lost;  // instead of both, when too few members remain
+  const char* accepted = "acknowledged";  // in the progress line
+};
+
+enum class Lifetime : std::uint8_t {
+  // Continues after its response, like a payment. The load remembers it, polls its state, tries
+  // another payload under its key, and asks about it at the end.
+  Lasting,
+  // Ends with its response, like a signature. The load keeps only a bounded number of open ones,
+  // abandons them after a time, and records when it falls behind its schedule.
+  Immediate,
 };
 
 class Workload {
@@ -33,18 +43,29 @@ class Workload {
 
   // The subject has started. Runs the loop until operations can be sent.
   [[nodiscard]] virtual Status start(const Say& say) = 0;
+  // The history is open, and `extra` stays valid while the loop runs. May run the loop. After an
+  // error, the run ends without load, faults or verdict.
+  [[nodiscard]] virtual Status first_operation(ExtraOperations& /*extra*/, const Say& /*say*/,
+                                               const std::function<bool()>& /*cancelled*/) {
+    return {};
+  }
   // The load begins.
   virtual void begin() {}
 
   // ---- the load, after start() ----
   [[nodiscard]] virtual Generator& generator() = 0;
   [[nodiscard]] virtual Client& client() = 0;
+  [[nodiscard]] virtual Lifetime lifetime() const { return Lifetime::Lasting; }
+  // How long an Immediate operation is worth waiting for once the load has ended.
+  [[nodiscard]] virtual Duration answer_limit() const { return seconds(10); }
   // Of keys, payloads and think times.
   [[nodiscard]] virtual std::uint64_t seed() const = 0;
   // The longest pause of a client between two attempts.
   [[nodiscard]] virtual Duration longest_retry() const { return kLongestRetry; }
   // Whether a new operation may be sent now. Retries are never held back.
   [[nodiscard]] virtual bool admit() { return true; }
+  // Requests are due. They are sent when `go` is called, which must be within a few milliseconds.
+  virtual void before_requests(const std::function<void()>& go) { go(); }
   // How long the workload itself has kept operations from completing since then. That time counts
   // towards no limit of the run.
   [[nodiscard]] virtual Duration suspended_since(Instant /*since*/) const { return {}; }

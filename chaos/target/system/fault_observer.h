@@ -5,6 +5,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
 
 #include "chaos/judge/system/records.h"
@@ -14,18 +15,22 @@ namespace roulette::system {
 class Part;
 
 // The witness is the service from which the workload reads what really happened: for payments, the
-// Bitcoin node. It can be a part, and so be killed.
+// Bitcoin node. It can be a part, and so be killed. Signatures need none.
 class FaultObserver {
  public:
-  [[nodiscard]] virtual bool is_witness_address(const std::string& address) const = 0;
-  [[nodiscard]] virtual bool is_witness(const Part& part) const = 0;
+  [[nodiscard]] virtual bool is_witness_address(const std::string& /*address*/) const {
+    return false;
+  }
+  [[nodiscard]] virtual bool is_witness(const Part& /*part*/) const { return false; }
+  // The workload's own entries in environment.json.
+  [[nodiscard]] virtual std::map<std::string, std::string> environment() const { return {}; }
   // The problem of a run in which the observer never called SystemSubject::allow_faults().
   [[nodiscard]] virtual std::string why_no_faults() const = 0;
 
   // Before every fault, of whatever kind.
   virtual void before_fault() = 0;
   // After that, if the fault ends the witness.
-  virtual void before_witness_ends(const std::string& part) = 0;
+  virtual void before_witness_ends(const std::string& /*part*/) {}
   // After every attempt to end a part, successful or not.
   virtual void after_signal() = 0;
   // A part serves again, or a fault of a message is over.
@@ -34,11 +39,13 @@ class FaultObserver {
   // Every message that a tap passed, held or lost.
   virtual void record(const TapMessage& message) = 0;
   // Before record(), of a message that passed.
-  virtual void delivered(const TapMessage& message) = 0;
+  virtual void delivered(const TapMessage& /*message*/) {}
   // A tap holds this message. Calls `handle` once, which may inject a fault.
-  virtual void while_held(const TapMessage& message, const std::function<void()>& handle) = 0;
+  virtual void while_held(const TapMessage& /*message*/, const std::function<void()>& handle) {
+    handle();
+  }
   // From within `handle`. False: a fault here would test nothing, so the point is armed again.
-  [[nodiscard]] virtual bool is_worth_a_fault(const TapMessage& message) = 0;
+  [[nodiscard]] virtual bool is_worth_a_fault(const TapMessage& /*message*/) { return true; }
 
  protected:
   ~FaultObserver() = default;

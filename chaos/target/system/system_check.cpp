@@ -5,6 +5,7 @@
 
 #include "chaos/tap/standing_taps.h"
 #include "chaos/tap/tap_address.h"
+#include "chaos/target/system/leader.h"
 #include "chaos/target/system/part.h"
 #include "chaos/target/system/readiness.h"
 #include "chaos/text/quoted_output.h"
@@ -53,6 +54,12 @@ Checked check_tap(const chaos::SystemPlan& plan, const chaos::TapPlan& tap) {
   return describe_tap(tap.listen, tap.to);
 }
 
+Checked check_leader(const chaos::SystemPlan& plan) {
+  if (!plan.leader->command.empty()) return std::string("its command was not executed");
+  const Checked leader = find_leader(plan);
+  return leader ? leader : unless_started(plan, {ErrorKind::Preflight, leader.error().message});
+}
+
 }  // namespace
 
 Checked unless_started(const chaos::SystemPlan& plan, const Error& error) {
@@ -81,9 +88,10 @@ Status check_system(const chaos::SystemPlan& plan, const std::vector<WorkloadChe
   for (const chaos::PartPlan& part : plan.parts)
     report("part " + part.name, check_part(loop, plan, part));
   for (const chaos::TapPlan& tap : plan.taps) report("tap " + tap.name, check_tap(plan, tap));
+  if (plan.leader) report("leader", check_leader(plan));
   for (const WorkloadCheck& one : workload) report(one.name, one.check(loop, plan));
   if (missing.empty()) return {};
-  return Error{ErrorKind::Preflight, "not all is there: " + missing};
+  return Error{ErrorKind::Preflight, "the system is not ready for a run: " + missing};
 }
 
 }  // namespace roulette::system

@@ -10,6 +10,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/experiment/signing_plan.h"
 #include "chaos/target/system/left_parts.h"
 #include "chaos/text/secret_text.h"
 #include "common/base/json_text.h"
@@ -37,9 +38,21 @@ void SystemSubject::allow_faults() {
 }
 
 chaos::Standing SystemSubject::standing() const {
+  if (const auto& signing = system_.plan.signing) {
+    const chaos::QuorumPlan& quorum = signing->quorum;
+    const auto members_up = std::ranges::count_if(
+        quorum.parts, [this](const std::string& name) { return parts_.members().at(name).up; });
+    return {"signers", static_cast<std::uint32_t>(members_up),
+            static_cast<std::uint32_t>(quorum.parts.size()), quorum.threshold};
+  }
   const auto all = static_cast<std::uint32_t>(parts_.members().size());
   const auto up = std::ranges::count_if(parts_.members(), [](auto& one) { return one.second.up; });
   return {"parts", static_cast<std::uint32_t>(up), all, all};
+}
+
+bool SystemSubject::is_disturbed() const {
+  return taps_.holds_for_fault() ||
+         std::ranges::any_of(parts_.members(), [](const auto& one) { return !one.second.up; });
 }
 
 std::string SystemSubject::environment_json() const {
@@ -47,11 +60,12 @@ std::string SystemSubject::environment_json() const {
   const chaos::SystemPlan& plan = system_.plan;
   json out{{"format", "roulette-environment"},
            {"version", 1},
-           {"chain", chaos::without_secrets(plan.chain.rpc)},
            {"parts", json::object()},
            {"taps", json::object()}};
+  if (!plan.signing) out["chain"] = chaos::without_secrets(plan.chain.rpc);
+  for (const auto& [name, value] : system_.observer->environment()) out[name] = value;
   utsname kernel{};
-  ::uname(&kernel);  // latencies of another machine are others
+  ::uname(&kernel);  // latencies are comparable only on the same kind of machine
   out["kernel"] = std::string(kernel.sysname) + " " + kernel.release;
   out["machine"] = kernel.machine;
   out["cores"] = std::thread::hardware_concurrency();

@@ -26,9 +26,7 @@ class SystemSubject final : public chaos::Subject {
   [[nodiscard]] chaos::Points& points() override { return taps_; }
   [[nodiscard]] chaos::Standing standing() const override;
   // A part is down, or a fault holds a message.
-  [[nodiscard]] bool is_disturbed() const {
-    return standing().up < standing().all || taps_.holds_for_fault();
-  }
+  [[nodiscard]] bool is_disturbed() const;
   [[nodiscard]] Duration return_limit() const override { return parts_.return_limit(); }
   [[nodiscard]] Status finish(const chaos::LastSteps& steps, const chaos::Say& say) override;
   void abandon() override;
@@ -36,6 +34,7 @@ class SystemSubject final : public chaos::Subject {
 
   // ---- for the workload ----
   void observe(FaultObserver& observer) { system_.observer = &observer; }  // before start()
+  [[nodiscard]] const chaos::SystemPlan& plan() const { return system_.plan; }
   void allow_faults();
   void renew_taps() { taps_.renew(); }
   // The run cannot pass any more.
