@@ -136,7 +136,7 @@ TEST_CASE("a file means the same however its lines end, or is refused with the l
   check_refusal(replaced("    seed: 7\n", "    # chosen\r    seed: 7\n"), "8", "carriage return");
   for (const std::string separator : {"\xc2\x85", "\xe2\x80\xa8", "\xe2\x80\xa9"})
     check_refusal(replaced("    seed: 7\n", "    # chosen" + separator + "    seed: 7\n"), "8",
-                  "looks like a line's end");
+                  "a Unicode line separator");
   std::string utf16;
   for (const char c : std::string(kGood)) utf16 += std::string(1, c) + '\0';
   check_refusal(utf16, "1", "UTF-16");
@@ -144,13 +144,13 @@ TEST_CASE("a file means the same however its lines end, or is refused with the l
 
 TEST_CASE("a character that looks like another one is named where it changes the meaning",
           "[plan]") {
-  check_refusal("\xc2\xa0seed: 7\n" + std::string(kGood), "1", "non-breaking blank");
-  check_refusal(replaced("seed: 7", "seed:\xc2\xa0" "7"), "8", "non-breaking blank");
-  check_refusal(replaced("seed: 7", "seed: \xc2\xa0" "7"), "8", "non-breaking blank");
+  check_refusal("\xc2\xa0seed: 7\n" + std::string(kGood), "1", "non-breaking space");
+  check_refusal(replaced("seed: 7", "seed:\xc2\xa0" "7"), "8", "non-breaking space");
+  check_refusal(replaced("seed: 7", "seed: \xc2\xa0" "7"), "8", "non-breaking space");
   check_refusal(replaced("    seed: 7\n", "\tseed: 7\n"), "8", "tab");
   check_refusal(replaced("SIGKILL", "\xe2\x80\x9cSIGKILL\xe2\x80\x9d"), "14",
                 "typographic quote");
-  check_refusal("```yaml\n" + std::string(kGood) + "```\n", "1", "Markdown's: leave it out");
+  check_refusal("```yaml\n" + std::string(kGood) + "```\n", "1", "Markdown code fence: remove it");
   // In free text it is what it is.
   const std::string title = "\xe2\x80\x9eTest\xe2\x80\x9c \xe2\x80\x93 10\xc2\xa0s";
   CHECK(parse_experiment(replaced("A test", title), "f.yaml").ok());
@@ -158,22 +158,22 @@ TEST_CASE("a character that looks like another one is named where it changes the
 
 TEST_CASE("a slip of a newcomer is answered with what was likely meant", "[plan]") {
   check_refusal(replaced("occurrence: 5}", "occurrence: 5, after_ms: 200}"), "13",
-                "unknown key 'after_ms' here: it belongs into `recover`");
+                "unknown key 'after_ms' here: it belongs in `recover`");
   check_refusal(replaced("    seed: 7\n", "    seed: 7\n    duration_s: 60\n"), "9",
-                "it belongs into `workload`");
-  check_refusal("seed: 7\n" + std::string(kGood), "1", "it belongs into `extensions`");
+                "it belongs in `workload`");
+  check_refusal("seed: 7\n" + std::string(kGood), "1", "it belongs in `extensions`");
   check_refusal(replaced("duration_s: 60", "duration: 60"), "10", "did you mean 'duration_s'?");
   check_refusal(replaced("clients: 8", "cleints: 8"), "10", "did you mean 'clients'?");
-  check_refusal(replaced("clients: 8", "colour: 8"), "10", "known here: clients");
+  check_refusal(replaced("clients: 8", "colour: 8"), "10", "valid keys here: clients");
   check_refusal(replaced("signal: SIGKILL", "signal: kill"), "14", "did you mean 'SIGKILL'?");
   check_refusal(replaced("duration_s: 60", "duration_s: 1_000"), "10", "write 1000, without");
   check_refusal(replaced("duration_s: 60", "duration_s: '60'"), "10", "write 60, without quotes");
-  check_refusal(replaced("duration_s: 60", "duration_s: 60s"), "10", "write digits alone");
+  check_refusal(replaced("duration_s: 60", "duration_s: 60s"), "10", "use digits only");
   check_refusal(replaced("rate_per_s: 20", "rate_per_s: 1,000"), "10", "a comma ends a value");
   check_refusal(replaced("signers: 5", "client_signatures: yes, signers: 5"), "9",
                 "write true or false");
   const std::string from_environment = "configuration:\n  seconds: {type: env, key: SECONDS}\n";
-  const std::string remedy = "{type: env} is not read here: write the value itself";
+  const std::string remedy = "{type: env} is not supported: write the value itself";
   check_refusal(from_environment + kGood, "2", remedy);
   check_refusal(from_environment + replaced("duration_s: 60", "duration_s: \"${seconds}\""), "2",
                 remedy);
@@ -210,7 +210,7 @@ TEST_CASE("a variable of the configuration has its value wherever the file uses 
 
 TEST_CASE("a variable that is unknown, unused or no word is refused by name", "[plan]") {
   const std::string uses = replaced("every_ms: 4000", "every_ms: \"${every}\"");
-  check_refusal(uses, "17", "'every' is no variable");
+  check_refusal(uses, "17", "'every' is not a variable");
   check_refusal("configuration: {every: [1]}\n" + uses, "1", "configuration/every");
   check_refusal("configuration: 7\n" + uses, "1", "{name: value, ...}");
   const std::string file = "configuration: {every: 4000, idle: 1}\n" + uses;
@@ -221,7 +221,7 @@ TEST_CASE("a variable that is unknown, unused or no word is refused by name", "[
     return result.error().message;
   };
   CHECK(told({{"evry", "1"}}) ==
-        "f.yaml: no variable 'evry' in its configuration; it has every, idle");
+        "f.yaml: no variable 'evry' in its configuration; it defines every, idle");
   CHECK(told({{"idle", "2"}}) == "f.yaml: nothing in the file uses the variable 'idle'");
   CHECK(told({{"every", "soon"}}).find("every_ms") != std::string::npos);
   for (const char* wrong : {"duration_s", "=1", "a b=1", "a=", "a=1}", "a=1\nb: 2", "a=${a}"}) {
@@ -243,8 +243,8 @@ TEST_CASE("a control character is refused with its line", "[plan]") {
 }
 
 TEST_CASE("a byte that is no UTF-8 is refused with its line", "[plan]") {
-  check_refusal(replaced("    seed: 7\n", "    seed: \xe9\n"), "8", "no UTF-8");
-  check_refusal(replaced("    seed: 7\n", "    s\xc3\x28: 7\n"), "8", "no UTF-8");
+  check_refusal(replaced("    seed: 7\n", "    seed: \xe9\n"), "8", "not valid UTF-8");
+  check_refusal(replaced("    seed: 7\n", "    s\xc3\x28: 7\n"), "8", "not valid UTF-8");
 }
 
 TEST_CASE("an unknown key is refused with its line", "[plan]") {
@@ -292,10 +292,10 @@ TEST_CASE("a wrong type, a missing key and two triggers at once name the place",
 
 TEST_CASE("a value that is not allowed is named with what is wanted instead", "[plan]") {
   check_refusal(replaced("duration_s: 60", "duration_s: 12.5"), "10",
-                "'duration_s' may not be 12.5: integer from 1 to 86400 is wanted");
+                "'duration_s' cannot be 12.5: expected integer from 1 to 86400");
   check_refusal(replaced("signal: SIGKILL", "signal: SIGHUP"), "14", "SIGTERM");
   check_refusal(replaced("clients: 8", "clients: [8]"), "10", "'clients' has the wrong type");
-  check_refusal("[1, 2]", "1", "the file has the wrong type: object is wanted");
+  check_refusal("[1, 2]", "1", "the file has the wrong type: expected object");
 }
 
 TEST_CASE("only a signer that is ended may come back without its journal", "[plan]") {
@@ -306,11 +306,12 @@ TEST_CASE("only a signer that is ended may come back without its journal", "[pla
     REQUIRE(read.ok());
     CHECK(takes_records(read->faults[0].recover.how));
     const std::string trigger = "        trigger: {every_ms: 4000, jitter_ms: 1000}\n";
-    check_refusal(replaced(trigger, trigger + "        " + recover + "\n"), "16", "only a signer");
+    check_refusal(replaced(trigger, trigger + "        " + recover + "\n"), "16",
+                  "only to a signer");
   }
 }
 
-TEST_CASE("one signer a run comes back renewed, by others that all come back", "[plan]") {
+TEST_CASE("one signer per run comes back renewed, by others that all come back", "[plan]") {
   const std::string renewed = "{how: renewed, after_ms: 200}";
   const auto with = [&](const std::string& from, const std::string& to) {
     std::string text = replaced("{how: restart, after_ms: 200}", renewed);
@@ -328,9 +329,9 @@ TEST_CASE("one signer a run comes back renewed, by others that all come back", "
     CHECK(message.find(why) != std::string::npos);
   };
   refused("{point: signer.persist.signing_record.after, occurrence: 5}", "{every_ms: 4000}",
-          "one signer a run");
-  refused(last, last + "        recover: {how: none}\n", "stay away for good");
-  refused("signers: 5,", "scheme: frost-tr, signers: 5,", "scheme frost only");
+          "one signer per run");
+  refused(last, last + "        recover: {how: none}\n", "does not restart");
+  refused("signers: 5,", "scheme: frost-tr, signers: 5,", "requires scheme frost");
 }
 
 TEST_CASE("shares come back from backups where signers made their key, of any number", "[plan]") {
@@ -346,11 +347,11 @@ TEST_CASE("shares come back from backups where signers made their key, of any nu
   const auto read = parse_experiment(with("keys: dkg, ", "restored"), "f.yaml");
   REQUIRE(read.ok());
   CHECK(read->faults[0].recover.how == RecoverHow::Restored);
-  check_refusal(with("", "restart"), "15", "say `cluster: {keys: dkg}`");
+  check_refusal(with("", "restart"), "15", "set `cluster: {keys: dkg}`");
   for (const std::string other : {"wiped", "rolled-back", "renewed"}) {
     const std::string message = refusal(with("keys: dkg, ", other));
     INFO(message);
-    CHECK(message.find("no signer of this run may come back `" + other + "`") !=
+    CHECK(message.find("no signer in the same run can recover as `" + other + "`") !=
           std::string::npos);
   }
 }
