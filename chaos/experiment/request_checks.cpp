@@ -24,34 +24,10 @@ int line_at(const LineMap& lines, std::string pointer) {
   return pointer.empty() ? 1 : lines.at(pointer);
 }
 
-Found condition_defect(const std::map<std::string, std::string>& values, const std::string& at) {
-  for (const auto& [pointer, value] : values) {
-    if (has_payment_placeholder(pointer + value))
-      return PlanDefect{at, "placeholders are filled in requests only: " + pointer +
-                                " of a response is compared with the value as it is written"};
-  }
-  return std::nullopt;
-}
-
-Found payment_sending_defect(const PaymentPlan& plan) {
-  const std::string at = "/system/payment/";
-  if (Found defect = sending_defect(plan.request, at + "request")) return defect;
-  for (const AnswerRule& rule : plan.answer_rules) {
-    if (Found defect = condition_defect(rule.body, at + (rule.accepts ? "accepted" : "refused")))
-      return defect;
-  }
-  if (!plan.status) return std::nullopt;
-  if (Found defect = sending_defect(plan.status->request, at + "status")) return defect;
-  if (Found defect = condition_defect(plan.status->paid, at + "status/paid")) return defect;
-  return condition_defect(plan.status->failed, at + "status/failed");
-}
-
 // Of the node or of a stop rule. `object` has the request's `headers`, if there are any.
 Found other_sending_defect(const std::string& url, const json& object, const std::string& at) {
   RequestTemplate request = read_request(object);
   request.url = url;
-  if (has_payment_placeholder(url + object.value("headers", json()).dump()))
-    return PlanDefect{at, "this request is for no payment: only {env:NAME} and {file:PATH} fit"};
   return sending_defect(request, at);
 }
 
@@ -74,7 +50,10 @@ std::string joined_words(const json& words) {
 }
 
 Found secret_under(const std::string& key, const json& value, const std::string& at) {
-  const bool in_body = at.find("/request/body") != std::string::npos;
+  const std::size_t request = at.find("/request/");  // its body, or that of a later step
+  const bool in_body =
+      request != std::string::npos && at.find("/body", request) != std::string::npos;
+  if (!in_body && key == "save" && request != std::string::npos) return std::nullopt;  // pointers
   if (!in_body && key == "headers" && value.is_object() && !at.ends_with("/parts/headers") &&
       !at.ends_with("/taps/headers")) {
     for (const auto& [name, inner] : value.items()) {
@@ -111,7 +90,8 @@ Status check_requests(const Experiment& experiment) {
   const Result<LineMap> lines = parse_yaml(experiment.text, experiment.path, document);
   if (!lines) return lines.error();
   const bool pays = experiment.system && !experiment.system->signing;
-  Found defect = pays ? payment_sending_defect(experiment.system->payment) : Found{};
+  Found defect =
+      pays ? client_sending_defect(experiment.system->payment, "/system/payment") : Found{};
   if (pays && !defect)
     defect =
         other_sending_defect(experiment.system->chain.rpc, json::object(), "/system/chain/rpc");

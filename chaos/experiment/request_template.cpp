@@ -2,11 +2,10 @@
 #include "chaos/experiment/request_template.h"
 
 #include <algorithm>
-#include <array>
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/experiment/system_plan.h"
+#include "chaos/experiment/plan_defect.h"
 #include "chaos/experiment/web_address.h"
 #include "chaos/text/secret_text.h"
 #include "chaos/text/words.h"
@@ -18,87 +17,84 @@ namespace {
 using nlohmann::json;
 using Found = std::optional<PlanDefect>;
 
-constexpr std::array<std::string_view, 6> kPlaceholders = {
-    "{id}",         "{address}",           "{amount_btc}",
-    "{amount_sat}", "{amount_btc|number}", "{amount_sat|number}"};
-
-bool is_placeholder(std::string_view text) {
-  return std::ranges::find(kPlaceholders, text) != kPlaceholders.end();
-}
-
 bool has_control(std::string_view text) {
   return std::ranges::any_of(text,
                              [](unsigned char c) { return (c < 0x20 && c != '\t') || c == 0x7f; });
 }
 
-PlanDefect unknown_placeholder(const std::string& found, const std::string& at) {
-  return {at, found +
-                  " means nothing here; there are {id}, {address}, {amount_btc} and {amount_sat}, "
-                  "{amount_sat|number} for a JSON number, and {env:NAME} and {file:PATH}"};
+PlanDefect unknown_placeholder(const std::string& found, const std::string& at,
+                               const Placeholders& known) {
+  std::string choices;
+  for (const std::string& name : known.names) choices += "{" + name + "}, ";
+  if (!known.numbers.empty())
+    choices += "{" + known.numbers.front() + "|number} for a JSON number, ";
+  return {at, found + " means nothing here; there are " + choices + "{env:NAME} and {file:PATH}"};
 }
 
-// "{adress}" would be sent as it stands, and every payment fail for a reason hard to see.
+// "{adress}" would be sent as it is, and every request would fail for an obscure reason.
 // `others`: what a name in braces can contain besides letters and digits.
-Found placeholder_defect(const std::string& text, const std::string& at,
+Found placeholder_defect(const std::string& text, const std::string& at, const Placeholders& known,
                          std::string_view others = "_|") {
   for (std::size_t from = 0; (from = text.find('{', from)) != std::string::npos; ++from) {
     const std::size_t end = text.find('}', from);
     if (end == std::string::npos) break;
     const std::string found = text.substr(from, end - from + 1);
-    if (is_word_of(found.substr(1, found.size() - 2), others) && !is_placeholder(found))
-      return unknown_placeholder(found, at);
+    if (is_word_of(found.substr(1, found.size() - 2), others) && !known.has(found))
+      return unknown_placeholder(found, at, known);
   }
   return std::nullopt;
 }
 
-Found text_defect(const json& value, const std::string& at) {
+Found text_defect(const json& value, const std::string& at, const Placeholders& known) {
   if (value.is_string()) {
     const std::string text = value.get<std::string>();
     const bool alone = text.starts_with('{') && text.find('}') == text.size() - 1;
     if (text.find("|number}") != std::string::npos && !alone)
-      return PlanDefect{at, "a number stands alone, without text around it"};
-    return placeholder_defect(text, at);
+      return PlanDefect{
+          at, "a placeholder with |number must be alone in its quotes: remove the text around it"};
+    return placeholder_defect(text, at, known);
   }
   if (!value.is_structured()) return std::nullopt;
   for (const auto& [key, inner] : value.items()) {
     // YAML takes {address} without quotes for a map.
     const std::string meant = "{" + key + "}";
-    if (inner.is_null() && is_placeholder(meant))
+    if (inner.is_null() && known.has(meant))
       return PlanDefect{at, "write \"" + meant + "\" in quotes"};
-    if (Found defect = text_defect(inner, at + "/" + key)) return defect;
+    if (Found defect = text_defect(inner, at + "/" + key, known)) return defect;
   }
   return std::nullopt;
 }
 
 // Placeholders in the style of other tools: {amount-btc}, {order.id}, {{id}}, ${id}, { id }, {id.
-Found misspelling_defect(const std::string& text, const std::string& at) {
-  if (Found defect = placeholder_defect(text, at, "_|.-")) return defect;
+Found misspelling_defect(const std::string& text, const std::string& at,
+                         const Placeholders& known) {
+  if (Found defect = placeholder_defect(text, at, known, "_|.-")) return defect;
   const bool graphql = text.find('(') != std::string::npos;  // where { id } selects a field
   for (std::size_t from = 0; (from = text.find('{', from)) != std::string::npos; ++from) {
     const std::size_t end = text.find('}', from);
     const std::string found = text.substr(from, end == std::string::npos ? end : end - from + 1);
-    const bool valid = is_placeholder(found) || secret_placeholder(found);
+    const bool valid = known.has(found) || secret_placeholder(found);
     if (valid && from > 0 && (text[from - 1] == '{' || text[from - 1] == '$'))
       return PlanDefect{at, "write " + found + " in single braces, without '$'"};
     std::string meant = end == std::string::npos ? found + "}" : found;
     std::erase(meant, ' ');
-    if (!valid && !graphql && (is_placeholder(meant) || secret_placeholder(meant)))
+    if (!valid && !graphql && (known.has(meant) || secret_placeholder(meant)))
       return PlanDefect{at, "write " + meant + " with both braces and without spaces"};
   }
   return std::nullopt;
 }
 
-Found body_defect(const json& value, const std::string& at) {
-  if (value.is_string()) return misspelling_defect(value.get<std::string>(), at);
+Found body_defect(const json& value, const std::string& at, const Placeholders& known) {
+  if (value.is_string()) return misspelling_defect(value.get<std::string>(), at, known);
   if (!value.is_structured()) return std::nullopt;
   for (const auto& [key, inner] : value.items()) {
-    if (Found defect = misspelling_defect(key, at)) return defect;
+    if (Found defect = misspelling_defect(key, at, known)) return defect;
     if (key.find("|number}") != std::string::npos)
-      return PlanDefect{at, "a key is a text: leave out |number"};
+      return PlanDefect{at, "a JSON key cannot be a number: remove |number"};
     const std::string place = at + "/" + key;
     if (is_secret_name(key) && (inner.contains("env") || inner.contains("file")))
       return PlanDefect{place, R"(in a body, write "{env:NAME}" or "{file:PATH}" in quotes)"};
-    if (Found defect = body_defect(inner, place)) return defect;
+    if (Found defect = body_defect(inner, place, known)) return defect;
   }
   return std::nullopt;
 }
@@ -117,7 +113,8 @@ Found encoding_defect(const json& body, const std::string& content_type, const s
                     R"(your service names it, such as {"to[address]": "{address}"})"};
 }
 
-Found header_defect(const std::string& name, const HeaderValue& value, const std::string& at) {
+Found header_defect(const std::string& name, const HeaderValue& value, const std::string& at,
+                    const Placeholders& known) {
   if (!is_word_of(name, "!#$%&'*+-.^_`|~"))  // RFC 9110, 5.6.2
     return PlanDefect{at, "a header's name has a character that HTTP does not allow"};
   const std::string place = at + "/" + name, lowered = lower_case(name);
@@ -126,15 +123,33 @@ Found header_defect(const std::string& name, const HeaderValue& value, const std
   if (value.from != HeaderValue::From::Text) return std::nullopt;
   if (has_control(value.value))
     return PlanDefect{place, "the value has a line break or a control character: write one line"};
-  return misspelling_defect(value.value, place);
+  return misspelling_defect(value.value, place, known);
 }
 
 }  // namespace
 
-bool RequestTemplate::names_payment() const {
-  const auto has = [](const std::string& text) { return text.find("{id}") != std::string::npos; };
-  return has(url) || has(body) || std::any_of(headers.begin(), headers.end(), [&](const auto& h) {
-           return h.second.from == HeaderValue::From::Text && has(h.second.value);
+bool Placeholders::has(std::string_view in_braces) const {
+  const auto is_in = [&](const std::vector<std::string>& list, const char* ending) {
+    return std::ranges::any_of(list,
+                               [&](const auto& name) { return in_braces == "{" + name + ending; });
+  };
+  return is_in(names, "}") || is_in(numbers, "|number}");
+}
+
+bool Placeholders::occur_in(std::string_view text) const {
+  return std::ranges::any_of(names, [&](const auto& name) { return has_placeholder(text, name); });
+}
+
+bool has_placeholder(std::string_view text, const std::string& name) {
+  return text.find("{" + name + "}") != std::string_view::npos ||
+         text.find("{" + name + "|number}") != std::string_view::npos;
+}
+
+bool RequestTemplate::uses(const std::string& placeholder) const {
+  return has_placeholder(url, placeholder) || has_placeholder(body, placeholder) ||
+         std::ranges::any_of(headers, [&](const auto& header) {
+           return header.second.from == HeaderValue::From::Text &&
+                  has_placeholder(header.second.value, placeholder);
          });
 }
 
@@ -146,11 +161,6 @@ std::optional<HeaderValue> secret_placeholder(std::string_view text) {
   if (!is_word_of(text, file ? "_./~@+-" : "_")) return std::nullopt;
   return HeaderValue{file ? HeaderValue::From::File : HeaderValue::From::Environment,
                      std::string(text)};
-}
-
-bool has_payment_placeholder(std::string_view text) {
-  return std::ranges::any_of(
-      kPlaceholders, [&](std::string_view one) { return text.find(one) != std::string::npos; });
 }
 
 bool is_form_type(std::string_view content_type) {
@@ -181,6 +191,9 @@ RequestTemplate read_request(const json& object) {
   }
   if (object.contains("body")) out.body = object.at("body").dump();
   out.tls = read_tls(object);
+  out.unix_socket = object.value("unix_socket", "");
+  out.http2 = object.value("http2", false);
+  out.timeout_ms = object.value("timeout_ms", out.timeout_ms);
   return out;
 }
 
@@ -194,33 +207,37 @@ std::string address_defect(const std::string& url, const TlsFiles& tls,
   return tls.cert.empty() && !tls.key.empty() ? "`tls` has a `key` but no `cert`" : "";
 }
 
-std::optional<PlanDefect> request_defect(const RequestTemplate& request, const std::string& at) {
+std::optional<PlanDefect> request_defect(const RequestTemplate& request, const std::string& at,
+                                         const Placeholders& known) {
   if (const std::string defect = address_defect(request.url, request.tls); !defect.empty())
     return PlanDefect{at + "/url", defect};
-  if (Found defect = placeholder_defect(request.url, at + "/url")) return defect;
+  if (Found defect = placeholder_defect(request.url, at + "/url", known)) return defect;
   for (const auto& [name, value] : request.headers) {
     if (value.from != HeaderValue::From::Text) continue;
-    if (Found defect = placeholder_defect(value.value, at + "/headers/" + name)) return defect;
+    if (Found defect = placeholder_defect(value.value, at + "/headers/" + name, known))
+      return defect;
   }
-  return request.body.empty() ? std::nullopt : text_defect(json::parse(request.body), at + "/body");
+  return request.body.empty() ? std::nullopt
+                              : text_defect(json::parse(request.body), at + "/body", known);
 }
 
-std::optional<PlanDefect> sending_defect(const RequestTemplate& request, const std::string& at) {
+std::optional<PlanDefect> sending_defect(const RequestTemplate& request, const std::string& at,
+                                         const Placeholders& known) {
   if (request.url.find('#') != std::string::npos)
     return PlanDefect{at + "/url", "what follows '#' in a URL is never sent: write %23"};
   if (has_control(request.url))
     return PlanDefect{at + "/url", "the URL has a line break or a control character"};
-  if (Found defect = misspelling_defect(request.url, at + "/url")) return defect;
+  if (Found defect = misspelling_defect(request.url, at + "/url", known)) return defect;
   std::string content_type;
   for (const auto& [name, value] : request.headers) {
-    if (Found defect = header_defect(name, value, at + "/headers")) return defect;
+    if (Found defect = header_defect(name, value, at + "/headers", known)) return defect;
     if (lower_case(name) != "content-type") continue;
     if (value.from == HeaderValue::From::Text) content_type = value.value;
   }
   if (request.body.empty()) return std::nullopt;
   const json body = json::parse(request.body);
   if (Found defect = encoding_defect(body, content_type, at + "/body")) return defect;
-  return body_defect(body, at + "/body");
+  return body_defect(body, at + "/body", known);
 }
 
 }  // namespace roulette::chaos

@@ -102,7 +102,6 @@ struct Options {
 
 void set_fixed_options(Options& options) {
   options.set(CURLOPT_PROTOCOLS_STR, "http,https");
-  options.set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
   options.set(CURLOPT_PROXY, "");  // also overrides http_proxy and its relatives
   options.set(CURLOPT_NETRC, long{CURL_NETRC_IGNORED});
   options.set(CURLOPT_FOLLOWLOCATION, 0L);
@@ -142,9 +141,16 @@ void set_headers(Options& options, Transfer& transfer) {
   options.set(CURLOPT_HTTPHEADER, transfer.header_lines.get());
 }
 
+long http_version(const CurlRequest& request) {
+  if (!request.http2) return CURL_HTTP_VERSION_1_1;
+  return lower_case(request.url.substr(0, 6)) == "https:" ? CURL_HTTP_VERSION_2TLS
+                                                          : CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE;
+}
+
 void set_request(Options& options, Transfer& transfer) {
   const CurlRequest& request = transfer.request;
   options.set(CURLOPT_URL, request.url.c_str());
+  options.set(CURLOPT_HTTP_VERSION, http_version(request));
   if (!request.unix_socket.empty())
     options.set(CURLOPT_UNIX_SOCKET_PATH, request.unix_socket.c_str());
   if (request.method == "HEAD") {
@@ -330,7 +336,7 @@ struct CurlClient::State : std::enable_shared_from_this<CurlClient::State> {
     options.set(CURLOPT_CLOSESOCKETFUNCTION, close_socket);
     options.set(CURLOPT_CLOSESOCKETDATA, this);
     if (!options.accepted || curl_multi_add_handle(multi, options.easy) != CURLM_OK)
-      return "libcurl refuses an option: it must be 7.87 or later, with TLS";
+      return "libcurl refuses an option: it must be 7.87 or later, with TLS and HTTP/2";
     transfer.deadline.emplace(loop, [this, &transfer] {
       const std::string waited_ms = std::to_string(transfer.request.timeout.us / 1000);
       const char* const what = transfer.sent ? "no response within " : "no connection within ";

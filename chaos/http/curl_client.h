@@ -36,6 +36,7 @@ struct CurlRequest {
   std::size_t max_response_bytes = kMaxCurlResponseBytes;
   bool own_connection = false;   // opened for this request and closed after it
   std::string unix_socket = {};  // connect to this path, whatever host the URL names
+  bool http2 = false;            // https://: if the server offers it. http://: without asking
 };
 
 class CurlClient {

@@ -24,12 +24,8 @@ using nlohmann::json;
 using Encoder = std::string (*)(std::string_view);
 
 constexpr std::size_t kMaxSecretBytes = 16 * 1024;
+constexpr std::string_view kAsNumber = "|number}";
 constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
-
-std::string bitcoin_text(std::int64_t sat) {
-  return formatted("%lld.%08lld", static_cast<long long>(sat / 100'000'000),
-                   static_cast<long long>(sat % 100'000'000));
-}
 
 void replace_all(std::string& text, std::string_view what, const std::string& by) {
   for (std::size_t at = 0; (at = text.find(what, at)) != std::string::npos; at += by.size())
@@ -49,7 +45,7 @@ std::string as_written(std::string_view text) {
   return std::string(text);
 }
 
-// No value has a control character: read_secret() refuses them.
+// No value has a control character: read_secret() and the callers refuse them.
 std::string json_escaped(std::string_view text) {
   std::string out(text);
   replace_all(out, "\\", "\\\\");
@@ -95,14 +91,14 @@ Result<std::string> read_secret(const HeaderValue& source) {
   if (cookie && text.find(':') == std::string::npos)
     return unreadable(source.value + " does not begin with a line user:password");
   if (text.empty() || std::ranges::any_of(text, [](unsigned char c) { return std::iscntrl(c); }))
-    return unreadable("what " + source.value + " holds is empty or more than one line");
+    return unreadable(source.value + " is empty or has more than one line");
   return text;
 }
 
 // Fills the texts of one request. After an error it goes on with empty values.
 class Filler {
  public:
-  explicit Filler(const PaymentValues& payment) : payment_(payment) {}
+  explicit Filler(const RequestValues& values) : values_(values) {}
 
   // In one pass: a value is never searched for placeholders.
   std::string fill(std::string_view text, Encoder encode, const std::string& place) {
@@ -121,7 +117,7 @@ class Filler {
     const bool cookie = value.from == HeaderValue::From::Cookie;
     const std::string place = cookie ? "the node's cookie cannot be read" : "header " + name;
     if (value.from == HeaderValue::From::Text) {
-      if (!chaos::has_payment_placeholder(value.value) && !is_public(name)) keep(value.value);
+      if (!has_value(value.value) && !is_public(name)) keep(value.value);
       return fill(value.value, as_written, place);
     }
     std::string text = secret(value, place);
@@ -132,8 +128,12 @@ class Filler {
   }
 
   std::string json_body(std::string text) {
-    replace_all(text, "\"{amount_btc|number}\"", "{amount_btc}");
-    replace_all(text, "\"{amount_sat|number}\"", "{amount_sat}");
+    if (text.find(kAsNumber) != std::string::npos) {
+      for (const auto& [name, value] : values_) {
+        const std::string number = "{" + name + std::string(kAsNumber);
+        replace_all(text, "\"" + number + "\"", number);
+      }
+    }
     return fill(text, json_escaped, "body");
   }
 
@@ -182,18 +182,27 @@ class Filler {
     return text ? *text : "";
   }
 
-  std::optional<std::string> value_of(std::string_view name, const std::string& place) {
-    if (name == "{id}") return payment_.id;
-    if (name == "{address}") return payment_.address;
-    if (name == "{amount_btc}" || name == "{amount_btc|number}")
-      return bitcoin_text(payment_.amount_sat);
-    if (name == "{amount_sat}" || name == "{amount_sat|number}")
-      return std::to_string(payment_.amount_sat);
-    if (const auto source = chaos::secret_placeholder(name)) return secret(*source, place);
-    return std::nullopt;
+  bool has_value(const std::string& text) const {
+    return std::ranges::any_of(
+        values_, [&](const auto& value) { return chaos::has_placeholder(text, value.first); });
   }
 
-  const PaymentValues& payment_;
+  std::optional<std::string> value_of(std::string_view in_braces, const std::string& place) {
+    if (!in_braces.starts_with('{')) return std::nullopt;
+    const bool number = in_braces.ends_with(kAsNumber);
+    const auto found =
+        values_.find(in_braces.substr(1, in_braces.size() - 1 - (number ? kAsNumber.size() : 1)));
+    if (found == values_.end()) {
+      const auto source = chaos::secret_placeholder(in_braces);
+      return source ? std::optional(secret(*source, place)) : std::nullopt;
+    }
+    if (number && !error &&
+        !(consists_of(found->second, "-.0123456789") && json::accept(found->second)))
+      error = unreadable(place + ": the value of " + std::string(in_braces) + " is not a number");
+    return found->second;
+  }
+
+  const RequestValues& values_;
 };
 
 Result<chaos::TlsFiles> readable_tls(const chaos::TlsFiles& written) {
@@ -214,13 +223,16 @@ std::string percent_encoded(std::string_view text) {
   });
 }
 
-Result<FilledRequest> render(const chaos::RequestTemplate& request, const PaymentValues& payment) {
+Result<FilledRequest> render(const chaos::RequestTemplate& request, const RequestValues& values) {
   const Result<chaos::TlsFiles> tls = readable_tls(request.tls);
   if (!tls) return tls.error();
-  Filler filler(payment);
+  Filler filler(values);
   CurlRequest out;
   out.method = request.method;
   out.tls = *tls;
+  out.unix_socket = with_home(request.unix_socket);
+  out.http2 = request.http2;
+  out.timeout = milliseconds(request.timeout_ms);
   out.url = percent_encoded_unless(filler.fill(request.url, percent_encoded, "url"),
                                    [](unsigned char c) { return c > 0x20 && c < 0x7f; });
   for (const auto& [name, value] : request.headers) {

@@ -1,11 +1,12 @@
 // A request made of the experiment file's template: placeholders filled in, secrets read, and each
 // value encoded for the place where it goes.
 //
-// Invariant: a secret is read when its request is made, and no error quotes it. Who asks again, and
-// when, is decided elsewhere (chaos/workload/load.h).
+// Invariant: a secret is read when its request is made, and no error quotes it. Retries are
+// decided elsewhere (chaos/workload/load.h).
 #pragma once
 
-#include <cstdint>
+#include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,20 +16,18 @@
 
 namespace roulette::system {
 
-// What {id}, {address} and the amounts stand for.
-struct PaymentValues {
-  std::string id, address;
-  std::int64_t amount_sat = 0;
-};
+// What each placeholder stands for, by its name without braces. No value has a control character.
+using RequestValues = std::map<std::string, std::string, std::less<>>;
 
 struct FilledRequest {
   CurlRequest request;
   std::vector<std::string> secrets;  // in each form in which a server might quote them
 };
 
-// Preflight where a secret or a file of `tls` cannot be read.
+// Preflight where a secret or a file of `tls` cannot be read, or where {NAME|number} is given a
+// value that is not a number.
 [[nodiscard]] Result<FilledRequest> render(const chaos::RequestTemplate& request,
-                                           const PaymentValues& payment);
+                                           const RequestValues& values);
 
 // Everything but the unreserved characters of RFC 3986, 2.3.
 [[nodiscard]] std::string percent_encoded(std::string_view text);

@@ -5,6 +5,8 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
+#include "chaos/client/response_meaning.h"
+#include "chaos/experiment/system_plan.h"
 #include "chaos/text/secret_text.h"
 #include "common/base/utf8.h"
 
@@ -22,10 +24,11 @@ chaos::SystemPlan plan_with(const std::string& more) {
   return chaos::read_system(file);
 }
 
-Outcome outcome(const std::string& more, int status, const std::string& body) {
+chaos::Told outcome(const std::string& more, int status, const std::string& body) {
   const chaos::SystemPlan plan = plan_with(more);
   REQUIRE_FALSE(chaos::defect_of(plan).has_value());
-  return read_answer(plan.payment, {.status = status, .body = body});
+  return response_meaning(plan.payment, 0, {.status = status, .body = body},
+                          json::parse(body, nullptr, false));
 }
 
 std::string text_of(const std::string& body, const std::vector<std::string>& secrets = {}) {
@@ -36,10 +39,10 @@ std::string text_of(const std::string& body, const std::vector<std::string>& sec
 
 TEST_CASE("an answer that is neither accepted nor refused says nothing") {
   const std::string refused = R"("refused": [409])";
-  CHECK(outcome(refused, 202, "") == Outcome::Accepted);
-  CHECK(outcome(refused, 409, "") == Outcome::Refused);
+  CHECK(outcome(refused, 202, "") == chaos::Told::Accepted);
+  CHECK(outcome(refused, 409, "") == chaos::Told::Refused);
   for (const int status : {201, 301, 400, 401, 500, 503})
-    CHECK(outcome(refused, status, "") == Outcome::Unanswered);
+    CHECK(outcome(refused, status, "") == chaos::Told::Unknown);
 }
 
 TEST_CASE("an error under an accepted HTTP status is neither a promise nor a refusal") {
@@ -65,7 +68,7 @@ TEST_CASE("an error under an accepted HTTP status is neither a promise nor a ref
         R"({"error":"cut o)",
         "Error: no funds"}) {
     CAPTURE(body);
-    CHECK(outcome("", 200, body) == Outcome::Unanswered);
+    CHECK(outcome("", 200, body) == chaos::Told::Unknown);
   }
 }
 
@@ -77,34 +80,34 @@ TEST_CASE("a success that has fields for errors is accepted") {
         R"({"error":{"code":0,"message":"OK"}})", R"({"code":200,"status":"pending"})",
         R"({"status":1,"paid":false})", R"({"id":"a","history":[{"error":"timeout"}]})"}) {
     CAPTURE(body);
-    CHECK(outcome("", 200, body) == Outcome::Accepted);
+    CHECK(outcome("", 200, body) == chaos::Told::Accepted);
   }
-  CHECK(outcome(R"("accepted": [409])", 409, R"({"error":"exists"})") == Outcome::Accepted);
+  CHECK(outcome(R"("accepted": [409])", 409, R"({"error":"exists"})") == chaos::Told::Accepted);
   CHECK(outcome(R"("status": {"url": "http://pay/{id}", "paid": {"/state": "done"},
                               "failed": {"/state": "failed"}})",
-                200, R"({"state":"failed"})") == Outcome::Accepted);
+                200, R"({"state":"failed"})") == chaos::Told::Accepted);
 }
 
 TEST_CASE("a JSON-RPC call is accepted only with a result") {
   const std::string call = R"("request": {"body": {"jsonrpc": "2.0", "id": "{id}"}})";
-  CHECK(outcome(call, 200, R"({"result":null})") == Outcome::Accepted);
-  CHECK(outcome(call, 200, "<html>Sign in</html>") == Outcome::Unanswered);
+  CHECK(outcome(call, 200, R"({"result":null})") == chaos::Told::Accepted);
+  CHECK(outcome(call, 200, "<html>Sign in</html>") == chaos::Told::Unknown);
   CHECK(outcome(R"("accepted": [500])", 500, R"({"result":null,"error":{"code":-6},"id":1})") ==
-        Outcome::Unanswered);
+        chaos::Told::Unknown);
 }
 
 TEST_CASE("accepted and refused can test the body") {
   const std::string rules = R"(
     "accepted": [{"status": 200, "has": ["/result"]}, {"status": 200, "body": {"/error/code": 9}}],
     "refused": [400, {"status": 200, "body": {"/error/code": -6}}])";
-  CHECK(outcome(rules, 200, R"({"result":"ab"})") == Outcome::Accepted);
-  CHECK(outcome(rules, 200, R"({"error":{"code":9}})") == Outcome::Accepted);
-  CHECK(outcome(rules, 200, R"({"result":null,"error":{"code":-6}})") == Outcome::Refused);
-  CHECK(outcome(rules, 400, "") == Outcome::Refused);
+  CHECK(outcome(rules, 200, R"({"result":"ab"})") == chaos::Told::Accepted);
+  CHECK(outcome(rules, 200, R"({"error":{"code":9}})") == chaos::Told::Accepted);
+  CHECK(outcome(rules, 200, R"({"result":null,"error":{"code":-6}})") == chaos::Told::Refused);
+  CHECK(outcome(rules, 400, "") == chaos::Told::Refused);
   for (const char* body : {R"({"error":{"code":-4}})", R"({"error":{"code":"-6"}})", "{}", "",
                            R"({"result":"ab","error":{"code":-6}})"})
-    CHECK(outcome(rules, 200, body) == Outcome::Unanswered);
-  CHECK(outcome(rules, 201, R"({"result":"ab"})") == Outcome::Unanswered);
+    CHECK(outcome(rules, 200, body) == chaos::Told::Unknown);
+  CHECK(outcome(rules, 201, R"({"result":"ab"})") == chaos::Told::Unknown);
   const json terms = json::parse(chaos::terms_json(plan_with(rules)));
   CHECK(terms.at("accepted").dump() + terms.at("refused").dump() == "[200][200,400]");
 }
@@ -124,8 +127,11 @@ TEST_CASE("a service's own state is read by its JSON pointers, all of which must
     "paid": {"/state": "done", "/depth": 1}, "failed": {"/state": "failed"}})")
                                       .payment;
   const auto told = [&](int code, const std::string& body) {
-    return read_status(plan.status.value_or(chaos::StatusTemplate{}),
-                       {.status = code, .body = body});
+    Reply reply;
+    reply.told = code == 200 ? chaos::Told::Accepted : chaos::Told::Unknown;
+    reply.result = json::parse(body, nullptr, false);
+    reply.is_json = !reply.result.is_discarded();
+    return read_status(plan.status.value_or(chaos::StatusTemplate{}), reply);
   };
   CHECK(told(200, R"({"state":"done","depth":1})") == Told::Paid);
   CHECK(told(200, R"({"state":"done","depth":0})") == Told::Open);
@@ -159,7 +165,7 @@ TEST_CASE("the error text is one short line of UTF-8, whatever the service sends
     CHECK(text.ends_with("..."));
     CHECK(first_not_utf8(text) == text.size());
   }
-  CHECK(outcome("", 200, nested) == Outcome::Accepted);
+  CHECK(outcome("", 200, nested) == chaos::Told::Accepted);
 }
 
 TEST_CASE("the error text has no secret") {

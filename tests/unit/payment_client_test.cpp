@@ -42,7 +42,9 @@ chaos::SystemPlan plan_of(const Result<chaos::Experiment>& experiment) {
 }
 
 CurlRequest filled_in(const std::string& request) {
-  const auto filled = render(plan_of(experiment_with(request)).payment.request, {"1", "bc", 1500});
+  const RequestValues order{
+      {"id", "1"}, {"address", "bc"}, {"amount_sat", "1500"}, {"amount_btc", "0.00001500"}};
+  const auto filled = render(plan_of(experiment_with(request)).payment.request, order);
   REQUIRE(filled.ok());
   return filled->request;
 }
@@ -53,7 +55,7 @@ ScriptedServer::Script always(int status, const std::string& body) {
 
 struct Client {
   explicit Client(const Result<chaos::Experiment>& experiment)
-      : payer(HttpPayer::create(loop, plan_of(experiment).payment).value()) {}
+      : payer(ServicePayer::create(loop, plan_of(experiment).payment).value()) {}
 
   Result<chaos::Answer> wait(const std::function<void(const chaos::Client::Answered&)>& ask) {
     std::vector<Result<chaos::Answer>> answers;
@@ -67,7 +69,7 @@ struct Client {
   }
 
   runtime::EventLoop loop;
-  std::unique_ptr<HttpPayer> payer;
+  std::unique_ptr<ServicePayer> payer;
 };
 
 }  // namespace
@@ -183,7 +185,7 @@ TEST_CASE("the payer reports an error under HTTP 200 as unknown, without the fil
   Client client(experiment_with(
       "{url: '" + server.url() +
           "/{id}/{address}?apikey=UrlSesame', headers: {A: {env: PAYMENT_TEST_SECRET}}}",
-      "      status: {url: '" + server.url() + "/{id}/{address}/{amount_sat}', paid: {/a: 1}}",
+      "      status: {url: '" + server.url() + "/{id}/{address}/{amount_btc}', paid: {/a: 1}}",
       "rpc: 'http://n', cookie: " + cookie));
   const auto paid = client.pay();
   const auto state = client.wait([&](const auto& done) { client.payer->query(0, "1", "", done); });
@@ -194,7 +196,7 @@ TEST_CASE("the payer reports an error under HTTP 200 as unknown, without the fil
     CHECK(answer->problem == "tried ***, *** and ***");
   }
   CHECK(client.payer->accepted().empty());
-  CHECK(server.requests().at(1).starts_with("GET /1/bc/1500 "));
+  CHECK(server.requests().at(1).starts_with("GET /1/bc/0.00001500 "));
 }
 
 TEST_CASE("a payment without {id} that may have left is not sent again") {

@@ -18,7 +18,10 @@ using nlohmann::json;
 
 namespace {
 
-const PaymentValues kOrder{"0f1e", "bcrt1qaddress", 123'456'789};
+const RequestValues kOrder{{"id", "0f1e"},
+                           {"address", "bcrt1qaddress"},
+                           {"amount_sat", "123456789"},
+                           {"amount_btc", "1.23456789"}};
 
 // `system:` as a file has it.
 json file() {
@@ -58,7 +61,7 @@ TEST_CASE("a payment request is the file's template with this payment in it") {
   CHECK(call->headers == runtime::HttpFields{{"Idempotency-Key", "key-0f1e"}});
   CHECK(call->body ==
         R"({"btc":"1.23456789","exact":1.23456789,"n":123456789,"to":"bcrt1qaddress"})");
-  CHECK(plan.payment.request.names_payment());
+  CHECK(plan.payment.can_duplicate());
   CHECK(render(plan.payment.status->request, kOrder)->request.url ==
         "http://127.0.0.1:8080/payouts/0f1e");
   CHECK(render(plan.payment.status->request, kOrder)->request.method == "GET");
@@ -99,18 +102,19 @@ TEST_CASE("a system that cannot work as it is written is refused with what to wr
         }).starts_with("/payment/request/body/to: {adress} means nothing here; there are {id}"));
   CHECK(defect([&](json& f) {
           request(f)["body"]["n"] = "{amount_sat|number} sat";
-        }).find("a number stands alone") != std::string::npos);
+        }).find("must be alone in its quotes") != std::string::npos);
   CHECK(defect([&](json& f) {
           request(f)["url"] = "http://127.0.0.1:8080/";
           request(f)["body"].erase("to");
-        }) == "/payment/request: it names no {address}: nobody could be paid");
+        }).starts_with("/payment/request: the request has no {address}"));
   CHECK(defect([](json& f) { f["payment"]["refused"] = {200}; }) ==
         "/payment/refused: HTTP 200 is both accepted and refused");
   CHECK(defect([](json& f) {
           f["payment"]["status"]["paid"] = {{"state", 1}};
-        }).find("'state' is no JSON pointer: write /state") != std::string::npos);
-  CHECK(defect([](json& f) { f["payment"]["status"]["url"] = "http://127.0.0.1:1/x"; }) ==
-        "/payment/status: it names no {id}: whose status would that be?");
+        }).find("'state' is not a JSON pointer: write /state") != std::string::npos);
+  CHECK(defect([](json& f) {
+          f["payment"]["status"]["url"] = "http://127.0.0.1:1/x";
+        }).starts_with("/payment/status: the URL does not identify the order"));
   CHECK(defect([](json& f) { f["parts"]["payout"]["command"] = {"payout"}; }) ==
         "/parts/payout: a part has exactly one of pid_file, systemd, container and command");
   CHECK(defect([](json& f) {

@@ -2,9 +2,10 @@
 add_library(roulette_chaos_payments STATIC api_payer.cpp cluster_payments.cpp payer.cpp)
 target_link_libraries(roulette_chaos_payments PUBLIC roulette_chaos_workload roulette_chaos_cluster
   PRIVATE roulette_crypto roulette_bitcoin roulette_wire nlohmann_json::nlohmann_json)
-add_library(roulette_chaos_system_payments STATIC block_hold.cpp http_payer.cpp node_rpc.cpp
+add_library(roulette_chaos_system_payments STATIC block_hold.cpp node_rpc.cpp
   open_orders.cpp payment_answer.cpp recorder.cpp regtest_chain.cpp
-  system_payments.cpp which_node.cpp)
+  http_payer.cpp system_payments.cpp which_node.cpp)
 target_link_libraries(roulette_chaos_system_payments PUBLIC roulette_chaos_payments
-  roulette_chaos_system roulette_chaos_http roulette_chaos_judge roulette_chaos_text
+  roulette_chaos_system roulette_chaos_client roulette_chaos_http roulette_chaos_judge
+  roulette_chaos_text
   PRIVATE roulette_crypto roulette_bitcoin roulette_wire nlohmann_json::nlohmann_json)

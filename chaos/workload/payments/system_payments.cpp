@@ -3,11 +3,12 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <map>
 #include <optional>
 #include <set>
 #include <utility>
 
-#include "chaos/target/system/readiness.h"
+#include "chaos/judge/system/records.h"
 #include "chaos/target/system/system_check.h"
 #include "chaos/target/system/system_subject.h"
 #include "chaos/text/quoted_output.h"
@@ -30,7 +31,6 @@ constexpr Duration kAskAgain = seconds(1);             // about orders that are 
 constexpr Duration kLongestPause = milliseconds(250);  // the resolution of a measured outage
 constexpr Duration kSeenLimit = seconds(8);            // for the node to report what it holds
 constexpr Duration kTransactionLimit = seconds(2);
-constexpr Duration kConnectLimit = seconds(2);
 
 class SystemPayments final : public chaos::Workload, public FaultObserver {
  public:
@@ -42,6 +42,7 @@ class SystemPayments final : public chaos::Workload, public FaultObserver {
         system_(system),
         experiment_(experiment),
         seed_(experiment.seed ^ std::hash<std::string>()(run_dir)),
+        driver_log_(run_dir + kDriverLog),
         recorder_(std::move(recorder)) {}
 
   // ---- Workload
@@ -57,6 +58,7 @@ class SystemPayments final : public chaos::Workload, public FaultObserver {
   bool admit() override { return hold_->admit_order(); }
   Duration suspended_since(Instant since) const override { return hold_->held_since(since); }
   std::optional<std::string> hopeless(bool rejecting) override {
+    if (payer_->service().broken()) return payer_->service().problem();
     return orders_->hopeless(rejecting);
   }
   chaos::WorkloadLabels labels() const override { return chaos::kPaymentLabels; }
@@ -71,6 +73,9 @@ class SystemPayments final : public chaos::Workload, public FaultObserver {
   }
   bool is_witness(const Part& part) const override;
   std::string why_no_faults() const override { return "no payment reached this chain"; }
+  std::map<std::string, std::string> environment() const override {
+    return {{"chain", chaos::without_secrets(plan_.chain.rpc)}};
+  }
   void before_fault() override;
   void before_witness_ends(const std::string& part) override;
   void after_signal() override { chain_->mine_on(); }
@@ -92,10 +97,11 @@ class SystemPayments final : public chaos::Workload, public FaultObserver {
   const chaos::Experiment experiment_;
   const chaos::SystemPlan& plan_ = *experiment_.system;
   const std::uint64_t seed_;
+  const std::string driver_log_;
   const std::function<void()> renew_taps_ = [this] { system_.renew_taps(); };
   std::unique_ptr<Recorder> recorder_;
   std::unique_ptr<RegtestChain> chain_;  // these five exist once it has started
-  std::unique_ptr<HttpPayer> payer_;
+  std::unique_ptr<ServicePayer> payer_;
   std::optional<chaos::PaymentGenerator> generator_;
   std::optional<BlockHold> hold_;
   std::optional<OpenOrders> orders_;
@@ -114,7 +120,8 @@ Status SystemPayments::start(const chaos::Say& say) {
   say("chain: regtest at " + chaos::without_secrets(plan_.chain.rpc) + ", block " +
       std::to_string(chain_->start().height));
   // Only now: a request may need the node's cookie, which it writes after it has opened its port.
-  Result<std::unique_ptr<HttpPayer>> payer = HttpPayer::create(loop_, plan_.payment);
+  Result<std::unique_ptr<ServicePayer>> payer =
+      ServicePayer::create(loop_, plan_.payment, driver_log_);
   if (!payer) return payer.error();
   payer_ = std::move(payer).value();
   generator_.emplace(experiment_.workload, seed_, std::vector<std::string>{kDoor});
@@ -162,7 +169,7 @@ void SystemPayments::before_fault() {
 void SystemPayments::before_witness_ends(const std::string& part) {
   if (chain_->see_all(kSeenLimit, renew_taps_)) return;
   const std::string why = chain_->trouble();
-  system_.trouble("part " + part + " did not tell which payments it held when it was struck" +
+  system_.trouble("part " + part + " did not list its unconfirmed transactions before the fault" +
                   (why.empty() ? "" : ": " + why));
 }
 
@@ -203,7 +210,7 @@ void SystemPayments::ask_complete(std::function<void(Result<bool>)> done) {
   if (!look.gave_up.empty()) system_.trouble(look.gave_up);
   // The first round asks about every order: one without an answer may be open at the service.
   if (!look.over && ask_open(asked_all_ ? look.open : payer_->asked())) asked_all_ = true;
-  const bool over = look.over && !hold_->active();
+  const bool over = (look.over || payer_->service().broken()) && !hold_->active();
   loop_.post([over, done = std::move(done)] { done(over); });
 }
 
@@ -224,7 +231,7 @@ bool SystemPayments::ask_open(const std::vector<Order>& open) {
 }
 
 Status SystemPayments::last_questions(const chaos::Say& say) {
-  say("asking the service how each payment stands");
+  say("asking the service for the state of each payment");
   const auto done = std::make_shared<bool>(false);  // answers may come when nobody waits any more
   payer_->ask_states(
       payer_->asked(),
@@ -233,7 +240,8 @@ Status SystemPayments::last_questions(const chaos::Say& say) {
       },
       [done] { *done = true; });
   if (loop_.run_until([done] { return *done; }, kStatesLimit)) return {};
-  return Error{ErrorKind::Network, "the service did not tell the state of every payment"};
+  return Error{ErrorKind::Network,
+               "the service did not report the state of every payment within 60 s"};
 }
 
 Status SystemPayments::export_records(const chaos::Say& say) {
@@ -243,6 +251,8 @@ Status SystemPayments::export_records(const chaos::Say& say) {
   recorded_ = true;
   gate_.cancel();
   recent_.cancel();
+  if (const std::string problem = payer_->service().problem(); !problem.empty())
+    system_.trouble(problem);
   if (chain_->lost_blocks()) {
     system_.trouble(
         "the node forgot blocks, so its wallet may hold payments that the chain lacks: if a "
@@ -253,14 +263,14 @@ Status SystemPayments::export_records(const chaos::Say& say) {
   return recorder_->close(*chain, loop_.now().us);
 }
 
-Checked check_payments(runtime::EventLoop& loop, const chaos::SystemPlan& plan) {
+Checked check_payments(runtime::EventLoop& /*loop*/, const chaos::SystemPlan& plan) {
   // A secret may be written by a part at its start.
-  if (const auto payer = HttpPayer::create(loop, plan.payment); !payer)
-    return unless_started(plan, payer.error());
-  const std::string& url = plan.payment.request.url;
-  const Status open = probe_tcp(chaos::address_of_url(url), kConnectLimit);
-  if (open || unless_started(plan, open.error())) return "asked for at " + quoted_command({url});
-  return open.error();
+  if (const Status usable = check_client(plan.payment); !usable)
+    return plan.payment.driver ? usable.error() : unless_started(plan, usable.error());
+  const Status open = probe_client(plan.payment);
+  if (!open && !unless_started(plan, open.error())) return open.error();
+  return (plan.payment.driver ? "the run would start " : "requested with ") +
+         chaos::client_in_words(plan.payment);
 }
 
 Checked check_chain(runtime::EventLoop& /*loop*/, const chaos::SystemPlan& plan) {

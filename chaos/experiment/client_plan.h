@@ -1,0 +1,107 @@
+// How a workload talks to a user's system: `request` or `driver`, `accepted`, `refused` and
+// `unknown`, under `system.payment` or `system.signing` (docs/REQUESTS.md, docs/DRIVERS.md).
+//
+// Invariant: a plan without a defect has either a request or a driver, and each placeholder in a
+// step is one of the workload's or was saved by an earlier step.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <nlohmann/json_fwd.hpp>
+
+#include "chaos/experiment/plan_defect.h"
+#include "chaos/experiment/request_template.h"
+
+namespace roulette::chaos {
+
+// JSON pointer -> the JSON text of the value there.
+using JsonTests = std::map<std::string, std::string>;
+
+// What a workload asks for.
+struct OperationKind {
+  std::string name;           // as a driver receives it: "pay", "sign"
+  Placeholders placeholders;  // "id", the operation's key, must be among them
+  // True: every attempt starts at the first step, and anything may be sent again. False: a step
+  // is sent again only if the service can recognise the repetition.
+  bool harmless_to_repeat = false;
+};
+
+// One entry of `accepted`, `refused` or `unknown`.
+struct AnswerRule {
+  enum class List : std::uint8_t { Accepted, Refused, Unknown };
+  List list = List::Unknown;
+  int status = 0;                // HTTP
+  JsonTests body;                // all must hold
+  std::vector<std::string> has;  // JSON pointers to values that are there and not null
+  [[nodiscard]] bool tests_body() const { return !body.empty() || !has.empty(); }
+};
+
+// `request`, or an entry of its `then`.
+struct RequestStep : RequestTemplate {
+  std::vector<std::string> urls;            // `url` is the first; all have the same placeholders
+  std::map<std::string, std::string> save;  // a placeholder's name -> a JSON pointer
+  JsonTests until;                          // not empty: the step is polled until all hold
+  std::uint32_t every_ms = 50;              // between two polls
+  std::optional<bool> idempotent;           // as the file declares it
+  std::string url_defect;                   // of the keys `url` and `urls`
+  [[nodiscard]] const std::string& url_at(std::size_t endpoint) const {
+    return urls.at(endpoint % urls.size());
+  }
+};
+
+struct DriverPlan {
+  std::vector<std::string> command;
+  std::uint32_t timeout_ms = kDefaultRequestTimeoutMs;
+  bool idempotent = false;  // it may be given the same operation again
+};
+
+// How the state of an operation is requested and read.
+struct StatusTemplate {
+  RequestStep request;  // unused with a driver
+  JsonTests paid, failed;
+};
+
+struct ClientPlan {
+  OperationKind operation;
+  RequestStep request;  // unused with a driver
+  std::vector<RequestStep> then;
+  std::optional<DriverPlan> driver;
+  std::vector<AnswerRule> answer_rules;  // without one of `accepted`, every 2xx is accepted
+  std::set<int> accepted, refused;       // their HTTP statuses; with tests of the body they overlap
+  std::optional<StatusTemplate> status;
+  std::optional<PlanDefect> keys_defect;  // keys that are missing or exclude each other
+
+  [[nodiscard]] std::size_t steps() const { return 1 + then.size(); }
+  [[nodiscard]] const RequestStep& step(std::size_t index) const;  // 0 is `request`
+  // Whether some step has this placeholder ("slot"). A driver receives every value.
+  [[nodiscard]] bool uses(const std::string& placeholder) const;
+  // Whether the step has one of the workload's values other than {id}.
+  [[nodiscard]] bool describes_operation(std::size_t index) const;
+  // Whether the step may be sent again after it may have arrived.
+  [[nodiscard]] bool can_repeat(std::size_t index) const;
+  // Whether a whole operation may be sent twice at once.
+  [[nodiscard]] bool can_duplicate() const;
+};
+
+// `object`: `payment` or `signing`, as the schema accepted it.
+[[nodiscard]] ClientPlan read_client_plan(const nlohmann::json& object, OperationKind operation);
+
+// `at`: the JSON pointer of that object, such as "/signing".
+[[nodiscard]] std::optional<PlanDefect> client_defect(const ClientPlan& plan,
+                                                      const std::string& at);
+// Only keeps a run from starting: see sending_defect().
+[[nodiscard]] std::optional<PlanDefect> client_sending_defect(const ClientPlan& plan,
+                                                              const std::string& at);
+
+// As history.ndjson names them: "service", or "service-1", "service-2", ... for several `urls`.
+[[nodiscard]] std::vector<std::string> endpoint_names(const ClientPlan& plan);
+// "POST https://a/sign, https://b/sign" or "the driver node sign.js", without secrets.
+[[nodiscard]] std::string client_in_words(const ClientPlan& plan);
+
+}  // namespace roulette::chaos
