@@ -77,8 +77,9 @@ class Acts(unittest.TestCase):
         self.assertFalse(wrong.exists())
         wrong.mkdir()
         engage = ("lever", "engage", "--reason", "fire", "--govern")
-        self.assertIn("runs that obey another folder go on", people.call(0, *engage, wrong).stderr)
-        self.assertNotIn("another folder", people.call(0, *engage, folder / "rules").stderr)
+        self.assertIn("runs that use another governance folder continue",
+                      people.call(0, *engage, wrong).stderr)
+        self.assertNotIn("another governance", people.call(0, *engage, folder / "rules").stderr)
 
     def test_people_change(self):
         """Bob's key is replaced by those who could allow a run, and his new one counts at once."""

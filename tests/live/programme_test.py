@@ -84,7 +84,7 @@ class Programme(unittest.TestCase):
         refused(64, "--baseline", "--trust", "SHA256:" + "0" * 64)
         text = good.read_text()
         good.write_text(text.replace("occurrence: 2", "occurrence: 3"))
-        refused(2, "another test by its faults", "--baseline", baseline)
+        refused(2, "a different test; it differs in its faults", "--baseline", baseline)
         good.write_text(text)
 
     def test_year(self):

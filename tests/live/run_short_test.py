@@ -417,7 +417,7 @@ class ShortRun(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stdout[-2000:] + done.stderr)
         schedule = json.loads((out / "carried.json").read_text())
         fired = [r for r in records(run_folder(FOLDER) / "faults.ndjson") if r["fired"]]
-        left = [line for line in done.stderr.splitlines() if line.startswith("not carried: ")]
+        left = [line for line in done.stderr.splitlines() if line.startswith("not converted: ")]
         self.assertEqual(len(schedule["faults"]) + len(left), len(fired), done.stderr)
         self.assertGreaterEqual(len(schedule["faults"]), 4, done.stderr)
         self.assertTrue(any("point=persist.signing_record" in f for f in schedule["faults"]))

@@ -254,7 +254,7 @@ TEST_CASE("an operator's key is made once, kept from others, and named by its fi
   CHECK(read_operator_key(path).error().message.find("chmod 600") != std::string::npos);
   std::ofstream(folder.path / "other.pem") << "no key";
   fs::permissions(folder.path / "other.pem", fs::perms::owner_read);
-  CHECK(read_operator_key(folder.path / "other.pem").error().message.find("no Ed25519") !=
+  CHECK(read_operator_key(folder.path / "other.pem").error().message.find("not an Ed25519") !=
         std::string::npos);
 }
 
