@@ -139,11 +139,11 @@ void Progress::progress(const LoadProgress& facts) {
   last_shown_s_ = facts.elapsed_s;
   last_acknowledged_ = facts.load.acknowledged;
   const Standing& standing = facts.standing;
-  line_.progress(formatted("%6s  %5.1f/s  acknowledged %" PRIu64 " (%" PRIu64 " open)  "
+  line_.progress(formatted("%6s  %5.1f/s  %s %" PRIu64 " (%" PRIu64 " open)  "
                            "faults %zu/%zu  %s up %u/%u (quorum %u)  p99 %s  %s left",
-                           duration_text(facts.elapsed_s).c_str(), rate, facts.load.acknowledged,
-                           facts.load.open, facts.fired, facts.scheduled, standing.who.c_str(),
-                           standing.up, standing.all, standing.needed,
+                           duration_text(facts.elapsed_s).c_str(), rate, facts.accepted,
+                           facts.load.acknowledged, facts.load.open, facts.fired, facts.scheduled,
+                           standing.who.c_str(), standing.up, standing.all, standing.needed,
                            milliseconds_text(facts.load.p99_ms).c_str(),
                            duration_text(duration_s_ - facts.elapsed_s).c_str()));
 }
