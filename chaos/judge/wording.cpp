@@ -33,6 +33,14 @@ std::string placeholder_text(const Finding& finding, const std::string& name) {
   return joined(finding.causes, "; ", [](const Finding& cause) { return text_of(cause); });
 }
 
+// "name", or "name#noun" for a number with its noun.
+std::string placeholder_with_noun(const Finding& finding, std::string_view placeholder) {
+  const std::size_t mark = placeholder.find('#');
+  std::string value = placeholder_text(finding, std::string(placeholder.substr(0, mark)));
+  if (mark == std::string_view::npos || value.empty()) return value;
+  return value + " " + std::string(placeholder.substr(mark + 1)) + (value == "1" ? "" : "s");
+}
+
 // One pass over the template, so that braces in a user's text stay text.
 std::string filled_template(std::string_view form, const Finding& finding) {
   std::string out;
@@ -41,8 +49,7 @@ std::string filled_template(std::string_view form, const Finding& finding) {
   for (std::size_t i = 0; i < form.size(); ++i) {
     const std::size_t close = form[i] == '{' ? form.find('}', i) : std::string_view::npos;
     if (close != std::string_view::npos) {
-      const std::string value =
-          placeholder_text(finding, std::string(form.substr(i + 1, close - i - 1)));
+      const std::string value = placeholder_with_noun(finding, form.substr(i + 1, close - i - 1));
       complete = complete && !value.empty();
       out += value;
       i = close;

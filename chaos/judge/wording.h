@@ -2,6 +2,7 @@
 //
 // In a template, `{name}` is an argument or a record reference, `{causes}` and `{detail}` are those
 // members of the finding, and a part in `[brackets]` is left out when a placeholder in it is empty.
+// `{count#block}` is a number with its noun: "1 block", "2 blocks".
 // The reference "at" is put in front ("events.ndjson:12: ...") unless the template places it.
 // Invariant: no verdict depends on anything here.
 #pragma once
@@ -30,6 +31,7 @@ struct Wording {
 [[nodiscard]] std::span<const Wording> run_wording();      // records, faults, coverage: any run
 [[nodiscard]] std::span<const Wording> cluster_wording();  // the built-in cluster's invariants
 [[nodiscard]] std::span<const Wording> system_wording();   // a user's own system
+[[nodiscard]] std::span<const Wording> signing_wording();  // a user's own signer
 [[nodiscard]] std::vector<std::span<const Wording>> wording_tables();  // all of them
 
 [[nodiscard]] std::string text_of(const Finding& finding);

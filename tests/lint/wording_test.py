@@ -60,7 +60,7 @@ class Wording(unittest.TestCase):
         for file, code, names in made:
             with self.subTest(file=file, code=code):
                 self.assertTrue(code in known, "no template")
-                required = re.findall(r"\{(\w+)\}", re.sub(r"\[.*?\]", "", known[code][0]))
+                required = re.findall(r"\{(\w+)[}#]", re.sub(r"\[.*?\]", "", known[code][0]))
                 self.assertEqual(set(required) - MEMBERS - names, set())
 
     def test_each_template_is_used(self):

@@ -31,7 +31,7 @@ class BackupDrill(unittest.TestCase):
         events.write_text(events.read_text().replace('"moment":"share_gone"', '"moment":"sent"', 1))
         done = roulette("judge", run)
         self.assertEqual(done.returncode, 2, done.stdout + done.stderr)
-        self.assertIn("does not tell that its share was gone", done.stdout + done.stderr)
+        self.assertIn("does not show that its share was gone", done.stdout + done.stderr)
 
 
 if __name__ == "__main__":

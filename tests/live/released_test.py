@@ -136,7 +136,7 @@ class Released(unittest.TestCase):
                 (self.folder / "run/identity.dsse.json").unlink()
                 unsigned = roulette("judge", self.folder / "run")
                 self.assertEqual(unsigned.returncode, 2, unsigned.stderr)
-                self.assertIn("identity.dsse.json is missing", unsigned.stderr)
+                self.assertIn("signature of these records, is missing", unsigned.stderr)
                 bundle = self.folder / "bundle.tar"
                 with open(bundle, "wb") as out:
                     subprocess.run(["xz", "-dc", release / "bundle.tar.xz"], stdout=out, check=True,

@@ -50,7 +50,7 @@ class RestoreDrill(unittest.TestCase):
         (state / "signer-1.ndjson").write_bytes(before.read_bytes())
         done = roulette("judge", run)
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
-        self.assertIn("a journal that was not founded on those of others",
+        self.assertIn("a journal that was not rebuilt from those of other signers",
                       done.stdout + done.stderr)
 
 

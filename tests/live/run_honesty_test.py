@@ -48,7 +48,7 @@ class Honesty(unittest.TestCase):
         verdict = verdict_of(run)
         self.assertEqual((code, verdict["verdict"]), (1, "fail"), tool.errors())
         self.assertIn("signer-1", verdict["reasons"][0])
-        self.assertIn("unasked exit", verdict["reasons"][0])
+        self.assertIn("unexpected exit", verdict["reasons"][0])
         self.assertIn("signal 9", verdict["reasons"][0])
 
     def test_killed_tool(self):

@@ -92,9 +92,9 @@ class Container(Kept):
         done, verdict = self.run_it("careful")
         self.assertEqual((done.returncode, verdict["verdict"]), (1, "fail"), done.stderr)
         self.assertEqual(len(verdict["reasons"]), 1, verdict["reasons"])
-        self.assertRegex(verdict["reasons"][0], "^parts-return: not-back-in-time: payout is not "
-                         "back after .*; the engine leaves payout down: it is exited [(]0[)], with "
-                         "restart policy on-failure$")
+        self.assertRegex(verdict["reasons"][0], "^parts-return: not-back-in-time: payout had not "
+                         "recovered after .*; the engine leaves payout down: it is exited [(]0[)], "
+                         "with restart policy on-failure$")
 
 
 class UnsafeContainer(RealKeeper):

@@ -100,9 +100,9 @@ RestartSec=100ms
         done, verdict = self.run_it("careful")
         self.assertEqual((done.returncode, verdict["verdict"]), (1, "fail"), done.stderr)
         self.assertEqual(len(verdict["reasons"]), 1, verdict["reasons"])
-        self.assertRegex(verdict["reasons"][0], "^parts-return: not-back-in-time: payout is not "
-                         "back after .*, and Restart=on-failure starts it after others only; write "
-                         "Restart=always$")
+        self.assertRegex(verdict["reasons"][0], "^parts-return: not-back-in-time: payout had not "
+                         "recovered after .*, and Restart=on-failure starts it after others only; "
+                         "write Restart=always$")
         self.assertEqual(under_systemd.facts(UNIT.name)["ActiveState"], "active")
 
     def test_told_to_end_and_started_always(self):

@@ -110,7 +110,7 @@ class TokenRun(unittest.TestCase):
         folder = run_folder(runs)
         verdict = json.loads((folder / "verdict.json").read_text())
         self.assertEqual(verdict["verdict"], "inconclusive")
-        self.assertIn("no call of its token met the fault", " ".join(verdict["reasons"]))
+        self.assertIn("the fault affected no call to its token", " ".join(verdict["reasons"]))
         fault = records(folder / "faults.ndjson")[0]
         self.assertEqual((fault["fired"], fault["proven"]), (True, False))
 

@@ -2,84 +2,97 @@
 #include "chaos/judge/wording.h"
 
 namespace roulette::check {
+namespace {
+
+constexpr std::string_view kRunToEnd = "Run the experiment again and let it finish.";
+constexpr std::string_view kNeedSigner =
+    "Add faults that take other signers down afterwards, so that the quorum needs this one.";
+constexpr std::string_view kNewKey =
+    "The key share may be compromised. Use each nonce once, and destroy it before signing.";
+
+}  // namespace
 
 std::span<const Wording> cluster_wording() {
   static constexpr Wording kTable[] = {
       // books.cpp
       {"postings-out-of-order", "postings are not in the order of their entries"},
-      {"posting-not-positive", "a posting of {amount_sat} sat"},
-      {"posting-to-itself", "a posting from {account} to itself"},
+      {"posting-not-positive", "a posting has the amount {amount_sat} sat, which is not positive"},
+      {"posting-to-itself", "a posting moves money from {account} to itself"},
       {"account-overdrawn", "account {account} is at {amount_sat} sat after index {index}"},
       {"balance-differs",
-       "account {account} holds {amount_sat} sat, its postings make {posted_sat}"},
+       "account {account} holds {amount_sat} sat, but its postings sum to {posted_sat}"},
       {"balances-not-zero", "{replica}: the balances sum to {sum_sat} sat, not to zero"},
       {"balance-missing", "{replica}: account {account} has postings, but no balance"},
       {"deposit-credited-twice", "deposit {outpoint} is credited twice"},
-      {"posting-reason-unknown", "a posting for the unknown reason '{reason}'"},
+      {"posting-reason-unknown", "a posting has the unknown reason '{reason}'"},
       {"rejected-but-posted", "withdrawal {withdrawal} was rejected, but money moved for it"},
       {"accepted-without-hold", "withdrawal {withdrawal} was accepted, but nothing is held for it"},
-      {"posted-without-withdrawal", "money moved for {withdrawal}, which is no withdrawal"},
+      {"posted-without-withdrawal", "money moved for {withdrawal}, which is not a withdrawal"},
       {"hold-differs",
-       "withdrawal {withdrawal} holds {held_sat} sat in {postings} postings for {amount_sat} sat"},
+       "withdrawal {withdrawal} of {amount_sat} sat holds {held_sat} sat in {postings#posting}"},
       {"settled-without-posting",
-       "withdrawal {withdrawal} is settled, but its payment is not in the books"},
+       "withdrawal {withdrawal} is settled, but its payment has no posting"},
       {"payment-posted-wrongly",
        "withdrawal {withdrawal} of {amount_sat} sat and fee {fee_sat} is booked as {paid_sat} paid "
-       "in {postings} postings, {left_wallet_sat} out of the wallet, fees {posted_fee_sat} and "
+       "in {postings#posting}, {left_wallet_sat} out of the wallet, fees {posted_fee_sat} and "
        "{network_fee_sat}"},
-      {"deposit-not-on-chain", "deposit {outpoint} is not an output of the chain to the wallet"},
+      {"deposit-not-on-chain", "deposit {outpoint} is not an output on the chain to the wallet"},
       {"wallet-differs-from-chain",
-       "{replica}: the wallet's account holds {posted_sat} sat, the chain's unspent outputs at "
-       "height {height} make {unspent_sat} (and {unposted_sat} not yet booked)"},
-      {"deposit-not-credited", "{replica}: deposit {outpoint} is {depth} deep, but not credited"},
+       "{replica}: the wallet's account holds {posted_sat} sat, but the chain's unspent outputs at "
+       "height {height} sum to {unspent_sat} (and {unposted_sat} not yet booked)"},
+      {"deposit-not-credited",
+       "{replica}: deposit {outpoint} has {depth#confirmation}, but is not credited"},
       {"deposit-amount-differs",
-       "deposit {outpoint} is credited with {credited_sat} sat, the output holds {amount_sat}"},
+       "deposit {outpoint} is credited with {credited_sat} sat, but the output holds {amount_sat}"},
       {"no-postings", "{replica} exported no postings"},
       {"account-in-one-replica",
        "{replica} has {amount_sat} sat in {account}, {other} has no such account"},
       {"balances-disagree", "{replica} has {amount_sat} sat in {account}, {other} has {other_sat}"},
       // continuity.cpp
-      {"operations-timed", "{operations} operations in {intervals} intervals, bound {bound_ms} ms"},
-      {"machine-paused", "the machine stood still for {paused_ms} ms in {pauses} pauses"},
+      {"operations-timed", "{operations#operation} in {intervals#interval}, bound {bound_ms} ms"},
+      {"machine-paused", "the machine stalled for {paused_ms} ms in {pauses#pause}"},
       {"waited-for-coins", "{operations} waited for coins and were not timed"},
       {"signing-time-unknown",
-       "nothing was signed before the faults began, so how long that takes here is not known, and "
-       "key {key} took longer than the least bound: give the file a longer undisturbed_s"},
+       "key {key} took longer than the minimum bound, but nothing was signed before the faults "
+       "began, so the normal signing time is unknown",
+       "Use a longer `undisturbed_s`."},
       {"quorum-lost-with-quorum",
        "{coordinator} answered 503 quorum-lost to key {key}, though {signers} signers had been up "
        "for {up_ms} ms"},
       {"not-broadcast-in-time",
-       "withdrawal {withdrawal} was signed, a node and a quorum stood from {from_us} us on, and by "
-       "{until_us} us no node had it"},
+       "withdrawal {withdrawal} was signed, and a node and a quorum were up from {from_us} us, but "
+       "by {until_us} us no node had it"},
       {"load-start-unknown",
-       "the tool's log has no phase `undisturbed`: when the load began is unknown"},
+       "the tool's log has no phase `undisturbed`, so the start of the load is unknown"},
       {"request-sent", "was sent to {coordinator}"},
       {"request-acknowledged", "was acknowledged ({answer})"},
       {"signed-late",
-       "key {key} {causes}, a quorum stood from {from_us} us on, and by {until_us} us it was not "
+       "key {key} {causes} and a quorum was up from {from_us} us, but by {until_us} us it was not "
        "signed (signed at {signed_us})"},
       {"never-signed",
-       "key {key} {causes}, a quorum stood from {from_us} us on, and by {until_us} us it was not "
+       "key {key} {causes} and a quorum was up from {from_us} us, but by {until_us} us it was not "
        "signed (never signed)"},
       // keys.cpp
       {"key-values-disagree", "key {key} has {field} {value} here, but {other_value} at {other}"},
       {"conflict-not-refused",
        "key {key} was sent with another payload ({request}) and answered with {status}, not 422"},
       {"client-changed-payload", "key {key}: the client itself sent another payload as `{intent}`"},
-      {"answer-without-id", "key {key}: a {status} without an id"},
+      {"answer-without-id", "key {key}: a {status} response without an id"},
       {"retry-refused", "key {key} was sent again with the same payload and refused with 422"},
       {"accepted-with-other-status", "key {key} is answered with {status}, not 202"},
       {"statuses-disagree",
        "key {key} is answered with {status} here, but with {other_status} at {other}"},
       {"second-withdrawal", "key {key} has a second withdrawal (first at {first})"},
-      {"key-of-no-client", "key {key} was made by no client"},
-      {"payload-differs", "key {key} stands with another payload than the client's ({client})"},
-      {"payload-digest-wrong", "key {key} stands with a payload digest that is not its payload's"},
+      {"key-of-no-client", "key {key} was not created by any client"},
+      {"payload-differs", "key {key} has a payload that differs from the client's ({client})"},
+      {"payload-digest-wrong", "key {key} has a payload digest that does not match its payload"},
       {"new-key-not-recorded", "key {key} is new here, but the outcome is {outcome}"},
       {"repeated-key-outcome",
        "key {key} came again and was {outcome}, not {expected} (first at {first})"},
       // payments.cpp
-      {"key-paid-again", "key {key} is paid again by {txid}:{vout} (first at {first})"},
+      {"key-paid-again", "key {key} is paid again by {txid}:{vout} (first at {first})",
+       "Bind each idempotency key to one transaction before signing, and return that transaction "
+       "on every retry."},
       {"key-paid-other-amount",
        "key {key} is paid {paid_sat} sat by {txid}, but asked for {amount_sat} sat ({client})"},
       {"key-refused-and-paid",
@@ -87,9 +100,11 @@ std::span<const Wording> cluster_wording() {
       {"expected-duplicate-absent", "expect: duplicate, but no order was paid twice"},
       {"paid-to-stranger",
        "{txid}:{vout} pays {amount_sat} sat to script {script}, which no client asked for"},
-      {"no-time-to-settle", "the run was interrupted: accepted withdrawals had no time to settle"},
+      {"no-time-to-settle", "the run was interrupted: accepted withdrawals had no time to settle",
+       kRunToEnd},
       {"acknowledged-and-unknown",
-       "key {key} was acknowledged with {status}, but no replica knows it"},
+       "key {key} was acknowledged with {status}, but no replica knows it",
+       "Acknowledge a withdrawal only after the ledger has applied it."},
       {"acknowledged-and-rejected",
        "key {key} was acknowledged, but the ledger rejected it ({row})"},
       {"no-block-followed", "{replica} followed no block"},
@@ -98,35 +113,37 @@ std::span<const Wording> cluster_wording() {
       {"spend-without-withdrawal",
        "{txid} spends the wallet's coins, but {replica} has no such withdrawal"},
       {"height-differs-from-chain",
-       "withdrawal {withdrawal} stands at height {height}, its transaction {txid} at "
+       "withdrawal {withdrawal} is recorded at height {height}, but its transaction {txid} is at "
        "{chain_height} ({block})"},
       {"confirmed-not-in-chain",
        "withdrawal {withdrawal} is {state}, but {txid} is not in the active chain"},
       {"confirmed-outputs-differ",
-       "withdrawal {withdrawal} is {state}, but {txid} has {outputs} outputs of {amount_sat} sat "
-       "to its script ({block})"},
+       "withdrawal {withdrawal} is {state}, but {txid} has {outputs#output} of {amount_sat} sat to "
+       "its script ({block})"},
       {"settled-too-early",
-       "withdrawal {withdrawal} is settled, but its block is only {depth} deep"},
+       "withdrawal {withdrawal} is settled, but has only {depth#confirmation}"},
       {"paid-from-other-wallet", "key {key} is paid by {txid}, which spends no coin of the wallet"},
       {"order-paid-under-several-keys",
-       "the order of key {key} is paid {times} times, for its client asked again without its key: "
-       "{txids}"},
+       "the order of key {key} is paid {times} times, because its client retried under a new key: "
+       "{txids}",
+       "Store the idempotency key before the first request, and send the same key with every "
+       "retry."},
       {"no-output", "no output of the chain pays its address"},
-      {"payment-too-shallow", "its payment is only {depth} deep, or of another amount"},
+      {"payment-too-shallow", "its payment has only {depth#confirmation}, or has the wrong amount"},
       {"acknowledged-and-unpaid", "key {key} was acknowledged, but {causes}"},
-      {"recorded-and-unpaid", "key {key} stands in the ledger, but {causes}"},
+      {"recorded-and-unpaid", "key {key} is in the ledger, but {causes}"},
       {"unpaid-without-quorum",
-       "{count} accepted withdrawals left unpaid by the declared quorum loss: {keys}"},
+       "{count#accepted withdrawal} left unpaid by the declared quorum loss: {keys}"},
       {"expected-duplicates", "as expected: {causes}"},
       // trims.cpp
-      {"trim-not-ordered", "{process} told a trim that it never told to have ordered"},
-      {"snapshot-not-ordered", "{process} told a snapshot that it never told to have ordered"},
+      {"trim-not-ordered", "{process} logged a trim without logging its request"},
+      {"snapshot-not-ordered", "{process} logged a snapshot without logging its request"},
       {"snapshot-lacks-majority",
        "{process} completed snapshot {index}, whose digest no majority of replicas had reported"},
       {"trimmed-to-newest-snapshot", "{process} trimmed the log up to its newest snapshot"},
       {"trim-without-majority",
-       "{process} trimmed the log on the word of snapshot {index}, whose digest no majority of "
-       "replicas had reported"},
+       "{process} trimmed the log based on snapshot {index}, whose digest no majority of replicas "
+       "had reported"},
       // processes.cpp
       {"sigterm-ignored",
        "SIGTERM to {process} (fault {fault}) was never followed by shutdown_started"},
@@ -141,15 +158,15 @@ std::span<const Wording> cluster_wording() {
       {"stopped-without-answering",
        "{process} stopped without answering request {request}, which it had when the stop began"},
       {"stopped-while-signing",
-       "{process} stopped while signing withdrawal {withdrawal}, and nobody finished it"},
-      {"no-orderly-stop", "no process was asked to stop in order"},
+       "{process} stopped while signing withdrawal {withdrawal}, and no other process finished it"},
+      {"no-orderly-stop", "no process was asked to shut down gracefully"},
       {"no-limit-in-report", "{process} reports no limit at all"},
       {"limit-without-bound", "{process} reports {limit} without {limit}_bound"},
       {"limit-with-wrong-bound", "{process} reports {limit} with a bound of {bound}: {causes}"},
       {"limit-exceeded", "{process} had {limit} at {value}, its bound is {bound}"},
       {"limits-not-reported", "{process} never reported its limits"},
       {"too-many-ancestors",
-       "{replica}: a withdrawal was signed on top of {ancestors} unsettled transactions, the bound "
+       "{replica}: a withdrawal was signed on top of {ancestors} unsettled transactions; the bound "
        "is {bound}"},
       {"bound-is-other", "its bound is {bound}"},
       {"limit-unknown", "no such limit is known"},
@@ -170,17 +187,18 @@ std::span<const Wording> cluster_wording() {
       {"refused-with-other-status",
        "the new key {key} was answered {status} while the quorum was lost, not 503"},
       {"proposed-without-quorum", "key {key} was proposed {after_ms} ms after the quorum was lost"},
-      {"not-resumed",
-       "key {key} was accepted, the quorum was lost and came back, and it never was signed"},
-      {"quorum-never-lost", "the quorum was never lost for {least_ms} ms while clients asked"},
+      {"not-resumed", "key {key} was accepted, but was never signed after the quorum recovered"},
+      {"quorum-never-lost",
+       "the quorum was never lost for {least_ms} ms while clients sent requests"},
       {"no-refusal-seen",
        "the quorum was lost, but no new key was refused with 503 quorum-lost meanwhile"},
-      {"quorum-losses", "{losses} losses of the quorum, {refusals} refusals of new keys"},
+      {"quorum-losses", "{losses#quorum outage}, {refusals#refusal} of new keys"},
       // replicas.cpp
-      {"replica-not-closed", "{replica} did not apply EndOfRun, though nothing declares it lost"},
+      {"replica-not-closed",
+       "{replica} did not apply EndOfRun, although no fault removed it permanently"},
       {"replica-diverged", "{replica} diverged at index {index}"},
       {"entries-disagree",
-       "{replica} has another entry at index {index} than {other_replica} ({other})"},
+       "{replica} has a different entry at index {index} than {other_replica} ({other})"},
       {"tables-digest-missing", "{replica} exported no digest of its tables"},
       {"digests-disagree",
        "[the {source} of ]{replica} has digest {digest} at index {index}, but [the {other_source} "
@@ -189,12 +207,13 @@ std::span<const Wording> cluster_wording() {
       {"row-without-entry", "withdrawal {withdrawal} was accepted by no entry"},
       {"entry-without-row",
        "{replica}: withdrawal {withdrawal} was accepted, but the tables do not hold it"},
-      {"postings-disagree", "{replica} has another posting here than {other_replica} ({other})"},
+      {"postings-disagree",
+       "{replica} has a different posting here than {other_replica} ({other})"},
       {"posting-counts-disagree",
        "{replica} has {postings} postings up to index {index}, {other_replica} has "
        "{other_postings}"},
       {"kept-head-differs",
-       "{replica} keeps another journal head of {signer} than its entries lead to"},
+       "{replica} stores a journal head of {signer} that does not match its entries"},
       {"kept-head-missing", "{replica} keeps no journal head of {signer}"},
       {"row-differs-from-command", "withdrawal {withdrawal} differs from the command that made it"},
       {"row-state-differs",
@@ -203,10 +222,10 @@ std::span<const Wording> cluster_wording() {
        "withdrawal {withdrawal} is at height {height} in the tables, {replayed_height} by the "
        "entries"},
       {"row-signatures-differ",
-       "withdrawal {withdrawal} holds other signatures than the first applied Signed"},
-      {"closed-flag-differs", "{replica} says closed differently than its entries"},
+       "withdrawal {withdrawal} has signatures that differ from those of the first applied Signed"},
+      {"closed-flag-differs", "the `closed` flag of {replica} does not match its entries"},
       {"tip-differs",
-       "{replica} has tip {block} at height {height}, which its entries do not lead to"},
+       "{replica} has tip {block} at height {height}, which does not match its entries"},
       {"answer-without-state", "key {key} is answered without a state"},
       {"stale-answer",
        "key {key} is answered '{state}', though an earlier answer ({earlier}) said "
@@ -215,15 +234,16 @@ std::span<const Wording> cluster_wording() {
       {"answer-without-txid", "key {key} is answered '{state}' without a txid"},
       {"answer-with-early-txid", "key {key} is answered '{state}' with a txid"},
       // ledger_model.cpp
-      {"command-not-applied", "{command} of {kind} {id} was {outcome}, but it had to be applied"},
+      {"command-not-applied",
+       "{command} of {kind} {id} was {outcome}, but it should have been applied"},
       {"command-wrongly-applied",
-       "{command} of {kind} {id} was {outcome}, but it could not be applied"},
-      {"withdrawal-after-end", "a new withdrawal behind EndOfRun was {outcome}"},
+       "{command} of {kind} {id} was {outcome}, but it should not have been applied"},
+      {"withdrawal-after-end", "a new withdrawal after EndOfRun was {outcome}"},
       {"withdrawal-accepted-twice", "withdrawal {withdrawal} was accepted before"},
       {"key-accepted-twice", "key {key} was accepted before"},
       {"signed-applied-twice",
-       "signed of withdrawal {withdrawal}, which had its bytes, was applied, but it could not be "
-       "applied"},
+       "signed of withdrawal {withdrawal} was applied, but it should not have been applied: the "
+       "withdrawal was already signed"},
       // signatures.cpp
       {"bound-to-two-transactions",
        "{kind} {id} goes to {txid} here, but to {other_txid} at {other}"},
@@ -236,52 +256,59 @@ std::span<const Wording> cluster_wording() {
       {"share-after-rollback",
        "{signer} released a share after it came back without records whose head the ledger keeps"},
       {"head-of-unknown-signer",
-       "{signer} told a journal of {length} records with head {head}, but there is no such signer"},
+       "{signer} reported a journal of {length#record} with head {head}, but there is no such "
+       "signer"},
       {"head-beyond-journal",
-       "{signer} told a journal of {length} records with head {head}; it ends at {actual_length}"},
+       "{signer} reported a journal of {length#record} with head {head}, but it ends at "
+       "{actual_length}"},
       {"head-not-in-journal",
-       "{signer} told a journal of {length} records with head {head}; there it has {actual_head}"},
+       "{signer} reported a journal of {length#record} with head {head}, but the head there is "
+       "{actual_head}"},
       {"share-of-unopened-session",
-       "{process} received a share of {signer} for session {session}, which it never told to have "
-       "opened with it"},
+       "{process} received a share of {signer} for session {session}, but never logged opening it "
+       "with that signer"},
       {"aggregated-unopened-session",
        "{process} aggregated session {session} for withdrawal {withdrawal}, which it never opened "
-       "so"},
+       "with these parameters"},
       {"aggregated-too-few-shares",
-       "{process} aggregated session {session}, of which it told {shares} shares"},
+       "{process} aggregated session {session}, but logged only {shares#share}"},
       {"applied-without-aggregation",
-       "the signatures of {txid} were applied, but no coordinator told that it aggregated them"},
+       "the signatures of {txid} were applied, but no coordinator logged that it aggregated them"},
       {"share-counts-differ",
-       "a share of {signer} for session {session} was {action}[ by {coordinator}] with {nonces} "
-       "nonces and {shares} shares"},
+       "a share of {signer} for session {session} was {action}[ by {coordinator}] with "
+       "{nonces#nonce} and {shares#share}"},
       {"share-without-record",
        "a share of {signer} for session {session} was {action}[ by {coordinator}], but its journal "
-       "has no record of this session, nonces and transaction"},
+       "has no record of this session, nonces and transaction",
+       "Release a share only after its journal record is durable."},
       {"share-before-record",
-       "the share of {signer} left at journal length {length}, before its record {sequence} "
-       "({record})"},
+       "the share of {signer} was sent at journal length {length}, before its record {sequence} "
+       "({record})",
+       "Release a share only after its journal record is durable."},
       {"journal-shorter-than-share",
        "{signer} had {length} records here, its journal ends at {actual_length}"},
       {"share-never-released",
        "a share of {signer} for session {session} was received, but the signer's log has no "
        "release of these bytes"},
       {"aggregated-too-few-records",
-       "{process} aggregated session {session}, of which only {journals} journals know"},
+       "{process} aggregated session {session}, which is recorded in only {journals#journal}"},
       {"nonce-of-two-signers",
-       "nonce {nonce}.. is used by {signer} and by {other_signer} at {other}"},
+       "nonce {nonce}.. is used by {signer} and by {other_signer} at {other}", kNewKey},
       {"nonce-in-two-sessions",
        "nonce {nonce}.. of {signer} is used in session {session}, and in {other_session} at "
-       "{other}"},
+       "{other}",
+       kNewKey},
       {"nonce-for-two-inputs",
        "nonce {nonce}.. of {signer} is used for inputs {other_input} and {input} of session "
-       "{session}"},
+       "{session}",
+       kNewKey},
       {"nonce-with-two-shares",
-       "nonce {nonce}.. of {signer} has share {share}.. here and another one at {other}"},
+       "nonce {nonce}.. of {signer} has share {share}.. here and another one at {other}", kNewKey},
       {"scheme-without-nonces", "the scheme signs in one round, without nonces"},
       // transactions.cpp
       {"template-unparsable", "the template of withdrawal {withdrawal} does not parse: {detail}"},
       {"reserved-for-no-withdrawal",
-       "outpoint {outpoint} is reserved for {withdrawal}, which is no withdrawal"},
+       "outpoint {outpoint} is reserved for {withdrawal}, which is not a withdrawal"},
       {"reserved-and-unspent",
        "outpoint {outpoint} is reserved for withdrawal {withdrawal}, whose template does not spend "
        "it"},
@@ -293,22 +320,23 @@ std::span<const Wording> cluster_wording() {
       {"row-bytes-unparsable",
        "the signed bytes of withdrawal {withdrawal} do not parse: {detail}"},
       {"signed-other-than-template",
-       "withdrawal {withdrawal} is signed for other bytes than its template"},
+       "withdrawal {withdrawal} has a signed transaction that differs from its template"},
       {"export-of-no-withdrawal", "transactions.ndjson: withdrawal {withdrawal} is in no replica"},
-      {"exported-twice", "transactions.ndjson: withdrawal {withdrawal} stands twice"},
+      {"exported-twice", "transactions.ndjson: withdrawal {withdrawal} is listed twice"},
       {"export-differs", "transactions.ndjson: withdrawal {withdrawal} differs from {row}"},
-      {"not-exported", "withdrawal {withdrawal} is signed, but transactions.ndjson has it not"},
-      {"broadcast-not-logged", "no coordinator told that it sent {txid}"},
+      {"not-exported",
+       "withdrawal {withdrawal} is signed, but is missing from transactions.ndjson"},
+      {"broadcast-not-logged", "no coordinator logged that it sent {txid}"},
       {"export-unparsable", "transactions.ndjson: withdrawal {withdrawal} does not parse"},
       {"export-prevouts-differ",
-       "transactions.ndjson: withdrawal {withdrawal} has other prevouts than its transaction "
-       "spends"},
-      {"bytes-not-in-ledger", "{causes} transaction {txid}, of which the ledger holds no bytes"},
-      {"bytes-disagree", "{causes} other bytes of {txid} than {other}"},
+       "transactions.ndjson: withdrawal {withdrawal} lists prevouts that its transaction does not "
+       "spend"},
+      {"bytes-not-in-ledger", "{causes} transaction {txid}, whose bytes are not in the ledger"},
+      {"bytes-disagree", "{causes} different bytes of {txid} than {other}"},
       {"no-time-to-finish",
-       "the run was interrupted: what stands between states had no time to go on"},
+       "the run was interrupted: withdrawals in progress had no time to finish", kRunToEnd},
       {"genesis-other-form",
-       "{replica}'s genesis verifies signatures as {form}, the signers make {signers_form}"},
+       "{replica}'s genesis verifies signatures as {form}, but the signers make {signers_form}"},
       {"genesis-other-key",
        "{replica}'s genesis verifies signatures under {genesis_key}, the wallet's key is "
        "{wallet_key}"},
@@ -319,10 +347,10 @@ std::span<const Wording> cluster_wording() {
       {"signed-for-other-withdrawal",
        "{signer} signed {txid} for withdrawal {withdrawal}, but it belongs to {other_withdrawal}"},
       {"signed-other-payload",
-       "{signer} signed {txid} for another payload digest than the ledger's ({row})"},
+       "{signer} signed {txid} for a payload digest that differs from the ledger's ({row})"},
       {"signed-input-count",
-       "{signer} signed {txid} with {inputs} inputs, but it has {actual_inputs}"},
-      {"signed-nonce-count", "{signer} signed {txid} with {nonces} nonces for {inputs} inputs"},
+       "{signer} signed {txid} with {inputs#input}, but it has {actual_inputs}"},
+      {"signed-nonce-count", "{signer} signed {txid} with {nonces#nonce} for {inputs#input}"},
       {"signed-other-outpoint",
        "{signer} signed {txid} with input {input} at {outpoint}, but it spends {actual_outpoint}"},
       {"signed-other-prevout",
@@ -332,7 +360,7 @@ std::span<const Wording> cluster_wording() {
        "{signer} signed {txid} for key {key}, whose request bears no signature of client "
        "'{client}' ({row})"},
       {"signed-id-of-other-key",
-       "{signer} signed {txid} for withdrawal {withdrawal}, which is not that of key {key}"},
+       "{signer} signed {txid} for withdrawal {withdrawal}, which does not belong to key {key}"},
       {"signed-key-of-no-client", "{signer} signed {txid} for key {key}, which no client made"},
       {"signed-other-amount",
        "{signer} signed {txid} paying {paid_sat} sat where {amount_sat} were asked for ({client})"},
@@ -348,12 +376,12 @@ std::span<const Wording> cluster_wording() {
        "withdrawal {withdrawal} says fee {fee_sat} sat, its transaction pays {actual_sat}"},
       {"signed-foreign-coin", "{signer} signed {txid} spending a coin that is not the wallet's"},
       {"signed-again",
-       "{process} opened a session for withdrawal {withdrawal}, whose signed bytes it had already"},
+       "{process} opened a session for withdrawal {withdrawal}, which it knew to be signed"},
       {"signed-bytes-unparsable", "signed bytes do not parse: {detail}"},
       {"signed-bytes-other-txid", "these bytes are not transaction {txid}"},
       {"foreign-witness", "{txid} has a witness that is not the wallet's: {detail}"},
       {"signature-of-unplanned", "transaction {txid} is signed, but no replica planned it"},
-      {"signature-count", "{txid} has {inputs} inputs, but {signatures} signatures"},
+      {"signature-count", "{txid} has {inputs#input}, but {signatures#signature}"},
       {"signature-invalid",
        "the signature of input {input} of {txid} does not verify under the wallet's key "
        "({detail})"},
@@ -363,15 +391,14 @@ std::span<const Wording> cluster_wording() {
       {"in-replica", "this replica has"},
       // told.cpp
       {"checkpoint-skipped",
-       "{replica} told a digest at {index}, but none at its checkpoint {checkpoint}"},
+       "{replica} logged a digest at {index}, but none at its checkpoint {checkpoint}"},
       {"last-checkpoint-skipped",
-       "{replica} applied {index} and never told its digest at checkpoint {checkpoint}"},
+       "{replica} applied {index} and never logged its digest at checkpoint {checkpoint}"},
       {"answer-not-logged",
-       "op {op} was answered with {status}, but {coordinator} told no such answer"},
+       "op {op} was answered with {status}, but {coordinator} logged no such response"},
       {"answered-twice", "{process} answered request {request} twice"},
-      {"request-not-logged",
-       "{process} answered request {request}, which it never told to have got"},
-      {"checkpoint-of-no-replica", "no replica told its digest at checkpoint {checkpoint}"},
+      {"request-not-logged", "{process} answered request {request}, but never logged receiving it"},
+      {"checkpoint-of-no-replica", "no replica logged its digest at checkpoint {checkpoint}"},
       {"event-of-unplanned",
        "{process} logged {event} for withdrawal {withdrawal} with transaction {txid}, which the "
        "ledger did not plan"},
@@ -379,44 +406,42 @@ std::span<const Wording> cluster_wording() {
        "{replica} exports its state at {index}, its entries end at {last_index}"},
       {"tables-export-index",
        "{replica} exports its tables at {index}, its entries end at {last_index}"},
-      {"stop-start-not-logged", "{process} stopped and never told that it began to"},
+      {"stop-start-not-logged", "{process} stopped without logging the start of its shutdown"},
       // restores.cpp
       {"renewed-never-back", "restore: {signer} lost everything and never came back[: {why}]"},
       {"renewed-journal-unreadable",
        "restore: the journal of {signer}, which lost everything, cannot be read"},
       {"renewed-journal-not-derived",
-       "restore: {signer} lost everything and came back with a journal that was not founded on "
-       "those of others"},
+       "restore: {signer} lost everything and came back with a journal that was not rebuilt from "
+       "those of other signers"},
       {"renewed-with-old-epoch",
        "restore: {signer} lost everything and came back with shares of epoch {epoch}, which it had "
        "before"},
       {"renewed-does-not-sign",
-       "restore: {signer} lost everything and came back, was asked to sign, and is in no signature "
-       "since"},
+       "restore: {signer} lost everything and came back, was asked to sign, but took part in no "
+       "later signature"},
       {"renewed-not-asked",
-       "restore: {signer} lost everything and came back, and nobody asked it to sign: strike "
-       "others, so that it is needed"},
-      {"signer-kept-old-epoch", "restore: {signer} did not go over to share epoch {epoch}"},
+       "restore: {signer} lost everything and came back, but was never asked to sign", kNeedSigner},
+      {"signer-kept-old-epoch", "restore: {signer} did not switch to share epoch {epoch}"},
       {"signed-with-old-epoch",
        "restore: {signer} signed with a share of epoch {old_epoch} after {renewed} was back with "
        "epoch {epoch} ({share})"},
       // lost_shares.cpp
       {"share-loss-not-logged",
-       "the tool's log does not tell that its share was gone after its end"},
+       "the tool's log does not show that its share was gone after it exited"},
       {"share-restore-not-logged",
-       "the tool's log does not tell that its share was restored before it served again"},
+       "the tool's log does not show that its share was restored before it served again"},
       {"restored-never-back", "restore: {signer} lost its share and never came back[: {why}]"},
       {"signed-without-share", "restore: {signer} lost its share and signed without one ({share})"},
       {"restored-does-not-sign",
-       "restore: {signer} lost its share and came back, was asked to sign, and is in no signature "
-       "since"},
+       "restore: {signer} lost its share and came back, was asked to sign, but took part in no "
+       "later signature"},
       {"restored-journal-unreadable", "its journal cannot be read"},
-      {"restored-share-unused",
-       "no signature since has its share: strike others, so that it is needed"},
+      {"restored-share-unused", "no later signature uses its share", kNeedSigner},
       // findings.cpp
       {"threshold-keys-disagree", "the signers' journals do not agree on a threshold key"},
       {"no-replica-closed",
-       "no ledger replica applied EndOfRun: what the books say at the end is unknown"},
+       "no ledger replica applied EndOfRun, so the final ledger state is unknown"},
   };
   return kTable;
 }

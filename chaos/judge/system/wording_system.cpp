@@ -8,149 +8,161 @@ std::span<const Wording> system_wording() {
       // ---- violations
       {"paid-twice",
        "paid-twice: order {order}, {asked_sat} sat to {address}, was paid {times} times: {causes}",
-       "Store the signed transaction under the order's id before you broadcast it, and look that "
-       "id up before you pay. A retry then gets the same transaction."},
+       "Store the signed transaction under the order's id before you broadcast it, and look up "
+       "that id before you pay. A retry then gets the same transaction."},
       {"lost",
-       "lost: order {order}, {asked_sat} sat to {address}, was reported as {promise}, and nothing "
-       "arrived",
+       "lost: order {order}, {asked_sat} sat to {address}, was reported as {promise}, but was "
+       "never paid",
        "Accept an order only after it is stored, and after each start continue every stored order "
        "that is not in a block yet."},
       {"refused-and-paid",
-       "refused-and-paid: order {order}, {asked_sat} sat to {address}, was refused and paid: "
+       "refused-and-paid: order {order}, {asked_sat} sat to {address}, was refused but paid: "
        "{causes}",
-       "Refuse only an order that can never be paid. While a transaction may be under way, answer "
-       "with a 5xx status, so that the client retries."},
+       "Refuse an order only if it can never be paid. While a transaction may be in flight, return "
+       "a 5xx status, so that the client retries."},
       {"paid-but-told-failed",
-       "paid-but-told-failed: order {order}, {asked_sat} sat to {address}, was paid, and its "
-       "status said failed: {causes}",
-       "Report an order as failed only when its transaction can never reach a block, because the "
-       "customer then pays it by other means. After an error, ask the node for the transaction "
-       "first."},
+       "paid-but-told-failed: order {order}, {asked_sat} sat to {address}, was paid, but its "
+       "status was reported as failed: {causes}",
+       "Report an order as failed only when its transaction can never reach a block. Otherwise the "
+       "customer retries and is paid twice. After an error, first ask the node for the "
+       "transaction."},
       {"other-amount",
        "other-amount: order {order}, {asked_sat} sat to {address}, was paid {paid_sat} sat: "
        "{causes}",
        "Pay the amount that was ordered. If the fee is taken from it, set "
        "payment.fee_from_amount_sat."},
       {"not-back-in-time",
-       "not-back-in-time: {part}[ was back after {back_ms} ms][ is not back after {away_ms} ms]"
-       "[; its objective is {objective_ms} ms][; {stays_away}]",
-       "Have it restarted at once (systemd: Restart=always; a container: --restart always), check "
-       "in its log what its start waits for, or set a longer returns_within_ms."},
+       "not-back-in-time: {part}[ recovered after {back_ms} ms][ had not recovered after {away_ms} "
+       "ms][; its objective is {objective_ms} ms][; {stays_away}]",
+       "Restart it automatically (systemd: Restart=always; a container: --restart always), read "
+       "its log to see what delays its start, or set a longer returns_within_ms."},
       {"output", "{sat} sat in {txid}:{vout} (block {height}, {block})"},
 
       // ---- orders
-      {"no-order", "no payment was asked for"},
+      {"no-order", "no payment was requested"},
       {"order-address-invalid", "order {order}: {detail}"},
       {"order-recorded-twice", "order {order} is recorded twice"},
-      {"order-shares-address", "order {order} shares its address, {address}, with another one"},
+      {"order-shares-address", "order {order} has the same address as another order: {address}"},
       {"order-too-small",
-       "order {order}: of {asked_sat} sat, {fee_sat} may be kept back: one payment cannot be told "
-       "from two"},
+       "order {order} is too small to distinguish one payment from two: up to {fee_sat} of its "
+       "{asked_sat} sat may be deducted as a fee",
+       "Use larger amounts, or a smaller payment.fee_from_amount_sat."},
       {"order-not-recorded", "a {record} names order {order}, which is not recorded"},
-      {"request-differs", "it asks for another payment than its order"},
-      {"state-unknown", "no state of a payment"},
-      {"paid-after-refusal",
-       "order {order} was paid, and its client heard nothing but a refusal: if that status means "
-       "that the payment exists already, take it out of `refused`"},
-      {"paid-without-request", "order {order} was paid, and no request is recorded"},
-      {"too-few-confirmations", "order {order} has {depth} of {wanted} confirmations"},
+      {"request-differs", "the request does not match its order"},
+      {"state-unknown", "not a valid payment state"},
+      {"paid-after-refusal", "order {order} was paid, but its only response was a rejection",
+       "If that HTTP status means that the payment already exists, remove it from `refused`."},
+      {"paid-without-request", "order {order} was paid, but no request is recorded"},
+      {"too-few-confirmations", "order {order} has {depth} of {wanted} confirmations",
+       "Check that blocks are being mined, or lower chain.confirmations."},
       {"refused-after-no-answer",
-       "order {order} was refused after a request without an answer, and not paid: by that one it "
-       "still may be"},
+       "order {order} was refused and is not paid, but an earlier request got no response and may "
+       "still be paid",
+       "Add `status`, so that the tool can ask the service for the order's final state."},
       {"never-answered",
-       "order {order} was never answered and not paid: it still may be[; last error: {error}]",
-       "add `status`, or the HTTP statuses that are missing in `accepted` and `refused`"},
+       "order {order} got no definite response and is not paid; it may still be paid[; last error: "
+       "{error}]",
+       "Add `status`, or the HTTP statuses that are missing from `accepted` and `refused`."},
       {"unpaid-without-deadline",
-       "order {order} was accepted and not paid; without paid_within_s it still may be",
-       "say in the file by when a payment must be in a block: payment: {paid_within_s: 30}"},
+       "order {order} was accepted and is not paid; without paid_within_s, it may still be paid",
+       "Set a deadline for payments in the experiment file: `payment: {paid_within_s: 30}`."},
       {"unpaid-before-deadline",
-       "order {order} was accepted and not paid, and the run ended {left_ms} ms before its time "
-       "was over",
-       "the run ended before the service had to pay: run it again and let it end"},
+       "order {order} was accepted and is not paid, but the run ended {left_ms} ms before its "
+       "deadline",
+       "Run the experiment again and let it finish."},
       {"orders-still-open",
-       "orders that `status` reported as neither paid nor failed when the run ended: {count}, "
-       "{order} among them. The service may still pay them, or pay them again",
-       "raise payment.wait_for_open_s, or add the missing final state to `status.paid` or "
-       "`status.failed`"},
+       "`status` reported {count#order} as neither paid nor failed when the run ended, including "
+       "{order}. The service may still pay such an order, or pay it again",
+       "Raise payment.wait_for_open_s, or add the missing final state to `status.paid` or "
+       "`status.failed`."},
       {"status-never-final",
-       "status: it said neither paid nor failed of any of the {count} payments in blocks: are its "
-       "url, headers and JSON pointers right?"},
-      {"nothing-accepted",
-       "the service accepted no request (`accepted` says what counts): {causes}"},
-      {"answers-with-status", "HTTP {status}, {count} times[: \"{error}\"]"},
-      {"no-answers", "no answer, {count} times[: {error}]"},
+       "`status` never reported paid or failed for the {count#payment} in blocks",
+       "Check the url, headers and JSON pointers under `status`."},
+      {"nothing-accepted", "the service accepted no request: {causes}",
+       "Check the request in the experiment file, and that `accepted` lists the service's success "
+       "statuses."},
+      {"answers-with-status", "HTTP {status}, {count#time}[: \"{error}\"]"},
+      {"no-answers", "no response, {count#time}[: {error}]"},
       {"nothing-paid", "no payment reached this chain",
-       "check that the service pays on the node of chain.rpc and that its wallet has coins"},
+       "Check that the service pays through the node at chain.rpc and that its wallet has coins."},
       {"nothing-paid-after-fault",
-       "payments asked for and made after the last fault: {count}, wanted {wanted}",
-       "see in the service's log why it does not pay after the fault, or use a longer "
-       "`duration_s`"},
-      {"floor-paid", "floor: {count} payments in blocks, at least {wanted} wanted"},
+       "{count#payment} requested and made after the last fault, at least {wanted} required",
+       "Read the service's log to see why it does not pay after the fault, or use a longer "
+       "`duration_s`."},
+      {"floor-paid", "floor: {count#payment} in blocks, at least {wanted} required",
+       "Use a longer load (`duration_s`, --duration) or a higher `rate_per_s`."},
 
       // ---- the chain
       {"exported-block-damaged", "block {height} is damaged: {detail}"},
       {"exported-block-unlinked", "block {height} does not follow the one before it"},
       {"exported-chain-short", "the blocks do not reach the tip, block {height}"},
       {"transactions-unmined",
-       "{count} transactions still waited for a block at the end, {txid} among them: one may be a "
-       "second payment"},
+       "{count#transaction} still waited for a block at the end, including {txid}, so a second "
+       "payment cannot be ruled out",
+       "Check that blocks are being mined and that the transaction's fee is high enough."},
       {"hold-missing",
        "blocks were not held from fault {fault} until {hold_blocks_s} s after its recovery"},
       {"mined-during-hold",
-       "the chain grew by {count} blocks during a hold: another program mines on this node",
-       "stop the other miner, or set chain.hold_blocks_s to 0"},
+       "the chain grew by {count#block} during a hold: another program mines on this node",
+       "Stop the other miner, or set chain.hold_blocks_s to 0."},
       {"watch-too-short",
-       "the run watched for {watched_ms} ms after the last recovery, and a payment may take "
-       "{paid_within_ms} ms (paid_within_s)"},
+       "the run watched for {watched_ms} ms after the last recovery, but a payment may take "
+       "{paid_within_ms} ms (paid_within_s)",
+       "Run the experiment again and let it finish."},
 
       // ---- faults and parts
-      {"no-fault-injected", "no fault was injected"},
+      {"no-fault-injected", "no fault was injected",
+       "Add a fault under `faults` in the experiment file."},
       {"fault-did-not-happen", "{signal} to {victim} at {point} did not happen: {causes}"},
       {"reason-recorded", "{why}"},
       {"reason-not-recorded", "no reason is recorded"},
       {"point-never-occurred", "{point} never occurred[; these points did: {observed}]",
-       "name one of the points that occurred, or point the service at the tap's `listen` address"},
+       "Use one of the points that occurred, or point the service at the tap's `listen` address."},
       {"point-too-rare",
-       "{point} occurred {count} times in the run; fault {fault} waited for "
-       "occurrence {occurrence}, counted from its start",
-       "use a longer `duration_s` or a smaller `occurrence`"},
-      {"victim-not-paused", "its victim did not stand still and go on"},
-      {"victim-not-gone", "its victim was not seen to be gone"},
-      {"victim-gone-before", "its victim was gone before the signal was sent"},
-      {"moment-not-logged", "the tool's log does not tell that it was {moment} at that time"},
+       "{point} occurred {count#time} in the run; fault {fault} waited for occurrence "
+       "{occurrence}, counted from its start",
+       "Use a longer `duration_s` or a smaller `occurrence`."},
+      {"victim-not-paused", "its target did not pause and resume"},
+      {"victim-not-gone", "its target was not seen to exit"},
+      {"victim-gone-before", "its target exited before the signal was sent"},
+      {"moment-not-logged", "the tool's log does not show that it was {moment} at that time"},
       {"loss-not-recorded", "its tap has no record of the loss"},
-      {"message-not-recorded", "no tap recorded the message that it was injected at"},
+      {"message-not-recorded", "no tap recorded the message that triggered it"},
       {"hit-other-instance",
        "the message came from another instance of the same program[, {sender}], which was not hit",
-       "write `target: sender`, or `other_instance: true` if this is intended"},
-      {"sender-unknown", "it is not known whether the victim sent the message",
-       "list every instance of the service under `parts`, and write `target: sender`"},
-      {"part-not-back", "{part} has not come back, {away_ms} ms after it was gone"},
+       "Write `target: sender`, or `other_instance: true` if this is intended."},
+      {"sender-unknown", "it is not known whether the target sent the message",
+       "List every instance of the service under `parts`, and write `target: sender`."},
+      {"part-not-back", "{part} had not recovered {away_ms} ms after the fault",
+       "Read its log to see why it does not start. Set returns_within_ms to make this a failure."},
       {"return-not-shown",
        "{part} has no `http` or `command` readiness probe, and the service accepted no order "
-       "within its objective of {objective_ms} ms[; the first one was accepted after "
-       "{accepted_ms} ms]",
-       "give the part `ready: {http: URL}` or `ready: {command: [...]}`"},
+       "within its objective of {objective_ms} ms[; the first one was accepted after {accepted_ms} "
+       "ms]",
+       "Give the part `ready: {http: URL}` or `ready: {command: [...]}`."},
 
       // ---- the run
       {"run-not-ended", "events.ndjson ends before the run did"},
       {"schedule-not-recorded", "no record says which schedule was followed"},
-      {"terms-differ", "{file} does not tell the terms of the experiment"},
-      {"part-not-described", "{file} does not say which process {part} was"},
-      {"tap-not-described", "{file} does not say where {tap} stood"},
+      {"terms-differ", "the terms in {file} do not match the experiment"},
+      {"part-not-described", "{file} does not identify the process of {part}"},
+      {"tap-not-described", "{file} lacks the addresses of the tap {tap}"},
 
       // ---- limits of a verdict
       {"retries-not-observed",
        "later retries were not observed: without `status` the run cannot tell whether the service "
-       "still has open orders"},
+       "still has open orders",
+       "Add `status` under `payment`."},
       {"blocks-not-held",
        "blocks were not held around faults, so recovery with unconfirmed transactions was not "
-       "tested"},
+       "tested",
+       "Set chain.hold_blocks_s above 0."},
       {"readiness-unproven",
-       "the return of {parts} is unproven: an open port or a running process does not show that a "
-       "part works"},
+       "the recovery of {parts} is unproven: an open port or a running process does not show that "
+       "a part works",
+       "Give the part `ready: {http: URL}` or `ready: {command: [...]}`."},
       {"sender-not-recorded",
-       "these records do not say which part sent the message at which a part was hit"},
+       "these records do not say which part sent the message that triggered a fault"},
   };
   return kTable;
 }
