@@ -94,7 +94,8 @@ constexpr std::string_view kSigningRest = R"(          body: {digest: "{digest_h
 )";
 
 constexpr std::string_view kProbes =
-    R"(      # Each probe kills several members at once, and restarts them after a few seconds.
+    R"(      # A probe takes members down for a few seconds. It kills them if the run started
+      # them, and pauses them otherwise. Without its probe, an invariant is not tested.
       # Leaves exactly `threshold` members up, so every signature needs the restarted one.
       - {probe: member-rejoins, member: PART, trigger: {at_ms: 15000}}
       # Leaves one member too few, so nothing may be signed. This is a full outage.
