@@ -1,10 +1,10 @@
-# All signers lose their shares in one moment; each has its own back from a backup, and payments go on.
-title: Every share is lost, and comes back from backups
+# All signers lose their shares at once. Each restores its share from a backup, and payments continue.
+title: All key shares are lost and restored from backups
 description: >-
-  The signers of a 3-of-5 cluster made their key themselves. While it pays out, all five are killed at once and no share
-  is left on any disk. Each has its own again by its host key and the recovery data, from a backup that was made when
-  the key was, and nobody else's help. Until three are back nothing may be signed. Then two are killed, and two others:
-  no payment is signed without the shares that came back, and each of the five is needed.
+  The signers of a 3-of-5 cluster generated their key together. During payments, all five are killed
+  at once and their shares are deleted. Each restores its own share from its host key and the recovery
+  data, which were backed up at key generation. Nothing may be signed until three are back. Then two
+  are killed, and then two others, so that each of the five restored shares is needed for a payment.
 tags: [signer, backup, restore, drill]
 method: [{type: action, name: quorum-roulette, provider: {type: roulette}}]
 rollbacks: []
@@ -19,7 +19,7 @@ extensions:
       - {target: {role: signer, index: [0, 1]}, trigger: {at_ms: 19000}, signal: SIGKILL, recover: {how: restart, after_ms: 2000}}
       - {target: {role: signer, index: [2, 3]}, trigger: {at_ms: 31000}, signal: SIGKILL, recover: {how: restart, after_ms: 2000}}
     floor: {settled: 100, kills: 9}
-    # A violation of quorum-continuity fails the run, too; a slow machine leaves nothing to check in the time between.
+    # A violation of quorum-continuity also fails the run. It is not required here: on a slow machine it may have nothing to check.
     require: [no-duplicate-payment, no-lost-withdrawal, no-partial-transaction, idempotency-key-respected,
               no-conflicting-signature, share-has-its-record, nonce-never-reused, signing-policy-respected, safe-refusal,
               orderly-stop-finishes, ledger-replicas-agree, books-balance, chain-matches-ledger, limits-respected]

@@ -1,4 +1,4 @@
-# The node dies and forgets blocks: what was confirmed is un-mined and must be sent again, the same bytes.
+# The node is killed and loses blocks. Confirmed payments become unconfirmed and must be rebroadcast unchanged.
 title: The primary Bitcoin node is killed and restarted
 description: >-
   Hypothesis: if the primary node is killed and restarted the wallet still creates and signs transactions without

@@ -1,8 +1,8 @@
 # `roulette compare chaos/experiments/compare-signer-kill.yaml`: one signer dies every second and is started again.
 title: One signer is killed every second
 description: >-
-  A signer is killed with SIGKILL once a second and started again half a second later, under the same load and at the
-  same moments for every scheme. Threshold schemes have signers to spare; musig2 and single have none and stand still.
+  A signer is killed with SIGKILL once a second and restarted half a second later, under the same load and at the
+  same times for every scheme. Threshold schemes have spare signers; musig2 and single have none and stop signing.
 tags: [compare, sigkill]
 method: [{type: action, name: quorum-roulette, provider: {type: roulette}}]
 rollbacks: []

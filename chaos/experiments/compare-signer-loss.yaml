@@ -1,8 +1,8 @@
 # `roulette compare chaos/experiments/compare-signer-loss.yaml`: a signer dies and nobody starts it again.
-title: A signer is lost for good
+title: A signer is lost permanently
 description: >-
-  One signer is killed and stays away. A threshold scheme goes on with the others. Where every signer is needed nothing
-  is signed from then on: the run must refuse new payments, sign nothing, and lose none of what it knows of.
+  One signer is killed and stays down. A threshold scheme continues with the others. A scheme that
+  needs every signer must then refuse new payments, sign nothing, and lose no accepted payment.
 tags: [compare, refusal]
 method: [{type: action, name: quorum-roulette, provider: {type: roulette}}]
 rollbacks: []

@@ -1,11 +1,11 @@
-# `roulette compare chaos/experiments/compare-spof.yaml`: each single point of failure against what stands in its place.
-# Nothing is trimmed: of a lone replica with wiped tables and a trimmed log no record would hold the beginning.
+# `roulette compare chaos/experiments/compare-spof.yaml`: compares each single point of failure with its redundant version.
+# The log is not trimmed: a single replica with a wiped database needs the whole log for the run to be checked.
 title: Single points of failure one after the other
 description: >-
-  A signer, a coordinator and a ledger replica are killed in turn and started again three seconds later, the replica once
-  more with its tables wiped, and last a signer comes back on a wiped disk. The cluster of the file has a spare of each;
-  each variant takes one of them away, the last one all. A signer without its journal signs no more: where it was the only
-  one, the run must refuse from then on.
+  A signer, a coordinator and a ledger replica are killed in turn and restarted three seconds later.
+  Then the replica restarts with a wiped database, and a signer with a wiped disk. The cluster has a
+  spare of each role; each variant removes one spare, and the last removes all. A signer without its
+  journal stops signing: if it was the only one, the cluster must refuse requests from then on.
 tags: [compare, spof]
 method: [{type: action, name: quorum-roulette, provider: {type: roulette}}]
 rollbacks: []

@@ -1,8 +1,8 @@
-# The coordinator at work dies at every step between a client's request and the answer; the other one carries on.
-title: The coordinator dies everywhere between planning and answer
+# The active coordinator is killed at every step between a client's request and the response. The other one takes over.
+title: The coordinator is killed at every step from planning to response
 description: >-
-  Two coordinators; the one that passes the point is killed: while it plans, asks for nonces and shares, records the
-  signature, broadcasts, sees the block and answers. The other takes over; no key may pay twice.
+  Of two coordinators, the one that reaches the kill point is killed: while it plans, requests nonces and shares,
+  records the signature, broadcasts, sees the block and responds. The other takes over. No request may be paid twice.
 tags: [coordinator, sigkill]
 steady-state-hypothesis:
   title: Withdrawals settle

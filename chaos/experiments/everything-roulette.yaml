@@ -1,14 +1,14 @@
-# No script: a wheel decides who dies, at which step, for two minutes. The seed decides what the wheel shows.
-title: Everything, at random, within the budget
+# Random kills at random kill points for two minutes. The seed determines the schedule.
+title: Random faults within the blast radius
 description: >-
-  Every half second to two seconds a process of some role is killed, stopped or paused at a point that the wheel names,
-  never more of a role than the cluster promises to survive. Whatever it hits, money moves once.
+  Every half second to two seconds, a random process is killed, stopped or paused at a random kill point. No more
+  processes of a role are down than the cluster is designed to survive. Every payment must be made exactly once.
 tags: [roulette, sigkill, sigterm, pause]
 steady-state-hypothesis:
   title: Withdrawals settle
   probes:
     - {type: probe, name: settle-rate, tolerance: [3, 1000], provider: {type: roulette, metric: settled_per_second}}
-# Other values by `--var NAME=VALUE`: longer, or at another pace (tools/campaign does both).
+# Change the duration or the pace with `--var NAME=VALUE` (tools/campaign does both).
 configuration: {duration_s: 80, settled: 200, kills: 50, signer_ms: 1500, coordinator_ms: 4000, ledger_ms: 5000, pause_ms: 7000, stop_ms: 17000, etcd_ms: 19000, node_ms: 26000, jitter_ms: 1000, away_ms: 400}
 method: [{type: action, name: quorum-roulette, provider: {type: roulette}}]
 rollbacks: []

@@ -1,9 +1,9 @@
-# What indexer-loss.yaml shows with keys, without them: a client that got no answer asks again as if it had never asked.
-title: The watcher is lost, and clients use no idempotency keys
+# indexer-loss.yaml without idempotency keys: a client that gets no response retries with a new request.
+title: The indexer is lost, and clients do not reuse idempotency keys
 description: >-
-  The faults of indexer-loss.yaml, and a coordinator that dies with an answer on its lips. Clients make a new key for every
-  attempt, so an order whose answer was lost is paid twice: the duplicate of the case study, expected and named. All other
-  rules hold, for to the cluster these are two orders.
+  The faults of indexer-loss.yaml, and a coordinator that is killed just before it responds. Clients
+  use a new key for every attempt, so an order whose response was lost is paid twice. That duplicate
+  is expected and must be reported. All other invariants hold, because the cluster sees two orders.
 tags: [coordinator, indexer, sigkill, duplicate]
 steady-state-hypothesis:
   title: Withdrawals settle
@@ -22,7 +22,7 @@ extensions:
       - {target: {role: coordinator}, trigger: {point: coordinator.watch.block_connected.before, occurrence: 2, process: coordinator-0}, signal: SIGKILL, recover: {how: restart, after_ms: 500}}
       - {target: {role: coordinator}, trigger: {point: coordinator.watch.block_connected.after, occurrence: 2, process: coordinator-0}, signal: SIGKILL, recover: {how: restart, after_ms: 500}}
       - {target: {role: coordinator}, trigger: {point: coordinator.propose.block_connected.after, occurrence: 2, process: coordinator-0}, signal: SIGKILL, recover: {how: restart, after_ms: 500}}
-      # From 26 s on coordinator-0 stays away, and coordinator-1 watches.
+      # From 26 s on, coordinator-0 stays down and coordinator-1 watches the chain.
       - {target: {role: coordinator, index: [0]}, trigger: {at_ms: 26000}, signal: SIGKILL, recover: {how: restart, after_ms: 18000}}
       - {target: {role: coordinator}, trigger: {point: coordinator.watch.block_connected.before, occurrence: 1, process: coordinator-1}, signal: SIGKILL, recover: {how: restart, after_ms: 500}}
       - {target: {role: coordinator}, trigger: {point: coordinator.watch.block_connected.after, occurrence: 1, process: coordinator-1}, signal: SIGKILL, recover: {how: restart, after_ms: 500}}

@@ -1,9 +1,9 @@
-# The indexer of the case study: who watches the chain dies on seeing a block, and who stands in for it dies the same way.
-title: The chain's watcher is lost, and then its stand-in
+# The coordinator that watches the chain (the indexer) is killed when it sees a block, and so is its replacement.
+title: The indexer is lost, and then its replacement
 description: >-
-  Coordinators watch the chain, the lowest one that is up first. It is killed before and after a block's news reach the
-  ledger; then it stays away and its stand-in is killed at the same points, while withdrawals are requested. Whoever asks
-  again with its key gets the same payment: no create flow happens twice.
+  The running coordinator with the lowest number follows the chain. It is killed before and after it
+  reports a block to the ledger. Then it stays down, and its replacement is killed at the same points
+  while withdrawals are requested. A client that retries with its key must get the same payment.
 tags: [coordinator, indexer, sigkill]
 steady-state-hypothesis:
   title: Withdrawals settle
@@ -22,7 +22,7 @@ extensions:
       - {target: {role: coordinator}, trigger: {point: coordinator.watch.block_connected.before, occurrence: 2, process: coordinator-0}, signal: SIGKILL, recover: {how: restart, after_ms: 500}}
       - {target: {role: coordinator}, trigger: {point: coordinator.watch.block_connected.after, occurrence: 2, process: coordinator-0}, signal: SIGKILL, recover: {how: restart, after_ms: 500}}
       - {target: {role: coordinator}, trigger: {point: coordinator.propose.block_connected.after, occurrence: 2, process: coordinator-0}, signal: SIGKILL, recover: {how: restart, after_ms: 500}}
-      # From 26 s on coordinator-0 stays away, and coordinator-1 watches.
+      # From 26 s on, coordinator-0 stays down and coordinator-1 watches the chain.
       - {target: {role: coordinator, index: [0]}, trigger: {at_ms: 26000}, signal: SIGKILL, recover: {how: restart, after_ms: 18000}}
       - {target: {role: coordinator}, trigger: {point: coordinator.watch.block_connected.before, occurrence: 1, process: coordinator-1}, signal: SIGKILL, recover: {how: restart, after_ms: 500}}
       - {target: {role: coordinator}, trigger: {point: coordinator.watch.block_connected.after, occurrence: 1, process: coordinator-1}, signal: SIGKILL, recover: {how: restart, after_ms: 500}}

@@ -1,9 +1,9 @@
-# One signer is put back to an older state, another one loses its journal: both may sign nothing any more. Replicas lose their tables, too.
-title: Signers and replicas come back without their records
+# One signer is rolled back and another loses its journal: both must stop signing. Ledger replicas lose their databases too.
+title: Signers and replicas restart without their records
 description: >-
-  While a 3-of-5 cluster pays out, one signer's journal loses its newer half and another signer's is wiped. Both must be
-  quarantined by what the ledger keeps and count as down; the other three go on paying, with kills around them. One
-  replica's tables are wiped and another's are put back: both catch up from the log.
+  While a 3-of-5 cluster pays, one signer loses the newer half of its journal and another loses all of
+  it. The ledger must detect both, and they count as down. The other three continue to pay under further
+  kills. One replica's database is wiped and another's is rolled back: both catch up from the log.
 tags: [quarantine]
 method: [{type: action, name: quorum-roulette, provider: {type: roulette}}]
 rollbacks: []

@@ -1,8 +1,8 @@
-# 67 of 100 sign; 33 die at once and come back. All hundred signers are processes of this machine.
-title: A hundred signers, a third of which dies
+# 67 of 100 signers must sign; 33 are killed at once and restarted. All 100 run on this machine.
+title: A third of 100 signers is killed
 description: >-
-  A 67-of-100 cluster pays while 33 of its signers, as many as it can spare, are killed and restarted. Hundred processes
-  share the machine's cores, so latencies are not those of hundred machines.
+  A 67-of-100 cluster pays while 33 of its signers, as many as it can spare, are killed and restarted.
+  All processes share this machine's cores, so the latencies are not those of 100 machines.
 tags: [signer, sigkill, large]
 method: [{type: action, name: quorum-roulette, provider: {type: roulette}}]
 rollbacks: []

@@ -1,8 +1,8 @@
-# What orders and keeps the books dies: replicas around every step of an entry, then each member of etcd, so the leader too.
-title: Ledger replicas, and etcd's followers and leader, die
+# Kills ledger replicas around every step of a log entry, then each etcd member, including the leader.
+title: Ledger replicas and etcd members are killed
 description: >-
-  Replicas are killed while they append, apply, write and answer, and each of the three etcd members once: whichever of
-  them leads is among them. The log keeps its order, every replica the same books, and every key its one answer.
+  Replicas are killed while they append, apply, write and respond. Each of the three etcd members is killed once,
+  including the leader. The log must keep its order, all replicas the same state, and each idempotency key its response.
 tags: [ledger, etcd, sigkill]
 steady-state-hypothesis:
   title: Withdrawals settle

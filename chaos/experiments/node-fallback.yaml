@@ -1,9 +1,9 @@
-# Two nodes: the coordinators' own is paused, then killed, then the other one, and the payments go on over whichever is
-# left. quorum-continuity judges that each signed payment reaches a node in time while one of them is up.
-title: The primary Bitcoin node hangs and dies, and a second one takes over
+# Two Bitcoin nodes: the primary is paused, then killed, then the fallback is killed. Payments continue on the remaining
+# node. quorum-continuity checks that each signed payment reaches a node in time while one of them is up.
+title: The primary Bitcoin node hangs and is killed, and a second one takes over
 description: >-
-  Hypothesis: if the primary node hangs, is killed or is restarted, the wallet's payments go on over the fallback node, and
-  no payment is lost, doubled or left behind with the node that is away.
+  Hypothesis: if the primary node hangs, is killed or is restarted, payments continue through the
+  fallback node. No payment is lost, made twice or left on the node that is down.
 tags: [node, fallback]
 steady-state-hypothesis:
   title: while one of two nodes serves, every signed payment is broadcast in time

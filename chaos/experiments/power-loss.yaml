@@ -1,9 +1,9 @@
-# The plug is pulled: whoever dies here finds on its disk only what it had synced.
-title: Every kind of process loses its power
+# Simulated power loss: a killed process loses everything that it had not synced to disk.
+title: Every kind of process suffers a power loss
 description: >-
-  SIGKILL leaves the page cache alone, so a commit that was never synced survives it. Here nothing survives but what a
-  successful sync covered: a signer's record before its share leaves, an etcd member's entries, the leader's among them,
-  and last of all three members at once. Tables of replicas and the node's blocks may be older after it, and catch up.
+  SIGKILL leaves the page cache intact, so a commit that was never synced survives it. Here only synced data
+  survives. The victims are a signer before it sends its share, each etcd member including the leader, and finally
+  all three members at once. The replicas' databases and the node's blocks may lose recent data, and must catch up.
 tags: [power-loss, etcd, node]
 method: [{type: action, name: quorum-roulette, provider: {type: roulette}}]
 rollbacks: []

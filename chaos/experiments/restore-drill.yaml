@@ -1,9 +1,9 @@
-# A signer's disk is empty: the others make it a new share, found its journal from theirs, and it signs again, while they pay.
+# A signer's disk is wiped. The others create a new share and journal for it while payments continue, and it signs again.
 title: A signer that lost everything signs again
 description: >-
-  While a 3-of-5 cluster pays out, a signer is killed and all that it had is gone: share, journal, keys. The others renew
-  the shares of the same key together with it. Then two of them are killed at once, so that no payment can be signed
-  without the one that came back. Nobody may sign with a share from before.
+  While a 3-of-5 cluster pays, a signer is killed and loses its share, journal and keys. The others
+  renew the shares of the same key together with it. Then two of them are killed at once, so that
+  every payment needs the restored signer. No share from before the renewal may be used.
 tags: [signer, restore, drill]
 method: [{type: action, name: quorum-roulette, provider: {type: roulette}}]
 rollbacks: []

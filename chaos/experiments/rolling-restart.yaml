@@ -1,8 +1,8 @@
-# What an upgrade of ours does: every signer, coordinator and replica is asked to stop and started again, one after the other, while payments go out.
+# A rolling upgrade: each signer, coordinator and replica gets SIGTERM and is restarted in turn, while payments are being made.
 title: A rolling restart of signers, coordinators and replicas
 description: >-
-  SIGTERM to each signer, coordinator and replica in turn, each back before the next one goes. Every one must finish what
-  it promised and end in order; payments go on.
+  Each signer, coordinator and replica gets SIGTERM in turn, and is back before the next one stops.
+  Each must finish its accepted work and exit cleanly. Payments must continue.
 tags: [sigterm, upgrade]
 steady-state-hypothesis:
   title: Withdrawals settle

@@ -1,5 +1,5 @@
-# One signer after another: asked to stop, killed, killed for good. The last two stay dead: n - t, not one more.
-title: Signers stop, die, and stay dead, up to n - t
+# Signers get SIGTERM, then SIGKILL, then SIGKILL without a restart. Two stay down, exactly n - t.
+title: Up to n - t signers are stopped, killed and left down
 description: >-
   An operator's escalation on a 3-of-5 cluster: SIGTERM and a restart, SIGKILL at every step of the round and a restart,
   then SIGKILL without one until exactly the threshold is left. Payments go on throughout.

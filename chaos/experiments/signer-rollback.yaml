@@ -1,8 +1,8 @@
-# A signer's disk is put back to an older state while it is down. It may sign nothing any more, and counts as down.
+# A signer's disk is rolled back while it is down. It must stop signing, and counts as down.
 title: A signer's disk is rolled back
 description: >-
-  Twice a signer is killed behind its record and comes back with the older half of its journal. The ledger knows more
-  signatures of it than it does itself: it is quarantined before it signs, and the other three go on.
+  Twice, a signer is killed after it wrote a record, and restarts with the older half of its journal. The
+  ledger has newer signatures from it, so it is quarantined before it signs. The other three continue.
 tags: [signer, quarantine, disk]
 steady-state-hypothesis:
   title: Withdrawals settle

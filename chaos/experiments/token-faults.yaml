@@ -1,9 +1,9 @@
-# The token of the one signer that has the key is removed, loses its sessions, refuses and is slow. A module of ours stands
-# before SoftHSM's, does what the fault says, and writes down each call that met it: a fault that no call met is not proven.
+# The only signer's token is removed, loses its sessions, refuses calls and is slow. A PKCS#11 module in front of SoftHSM
+# injects each fault and records the calls that it affects. A fault that affects no call is not proven.
 title: The HSM fails while payments wait for it
 description: >-
-  One ECDSA key in a PKCS#11 token. While the token fails its signer says so and nothing is signed: new requests are refused with
-  503, what was accepted waits, and once the token answers again everything is paid, once.
+  One ECDSA key in a PKCS#11 token. While the token fails, nothing is signed, new requests are refused with
+  503 and accepted ones wait. When the token works again, every accepted request is paid exactly once.
 tags: [hsm, token]
 method: [{type: action, name: quorum-roulette, provider: {type: roulette}}]
 rollbacks: []

@@ -1,10 +1,10 @@
-# The token of the one signer that has the key stops answering, without a word: first for a moment, which the signer waits out,
-# then for longer than its patience, which ends the signer (exit 2). Its record stands before the call that hung; the tool starts
-# it again when the token answers, and what waited is paid by a new session of the same transaction.
+# The only signer's token stops responding: first briefly, which the signer waits out, then for longer than its timeout,
+# so the signer exits. Its journal record was written before the call that hung. The tool restarts the signer when the
+# token responds, and a new session signs the same transaction.
 title: The HSM hangs in the middle of a signature
 description: >-
-  One ECDSA key in a PKCS#11 token that does not come back from a call. Shorter than the signer's patience it costs time, longer
-  it costs the process: new requests are refused with 503 meanwhile, and everything accepted is paid, once.
+  One ECDSA key in a PKCS#11 token that hangs in a call. A hang shorter than the signer's timeout causes a delay, and a
+  longer one ends the signer. New requests are refused with 503 meanwhile, and every accepted one is paid exactly once.
 tags: [hsm, token]
 method: [{type: action, name: quorum-roulette, provider: {type: roulette}}]
 rollbacks: []

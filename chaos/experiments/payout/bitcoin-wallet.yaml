@@ -1,11 +1,11 @@
-# Bitcoin Core's own wallet as the payout service, as many pay from it: this run ends in `fail`.
+# Bitcoin Core's wallet as the payout service, a common setup: this run ends in `fail`.
 #   roulette run FILE        under a minute; needs nothing but the bitcoind that runs use
-# Its `sendtoaddress` knows no id, so whoever asks again after a lost answer pays again. Record what was signed before
-# it is broadcast (careful.yaml), or look the payment up by its comment before you ask again.
-title: The node's own wallet is asked for payments, dies before it answers, and pays twice
+# `sendtoaddress` has no idempotency key, so a retry after a lost response pays twice. Record the signed transaction before
+# it is broadcast (careful.yaml), or look the payment up by its comment before you retry.
+title: A node that pays from its own wallet is killed before it responds, and pays twice
 description: >-
-  The node is killed when its wallet has made a payment and the caller has not heard of it. It still knows the payment
-  when it is back, and sends it. The caller, who got no answer, asks again and gets another one.
+  The node is killed after its wallet has made a payment and before the client receives the response.
+  After the restart it broadcasts that payment. The client retries, and the wallet makes a second one.
 tags: [payout, double-payment, bitcoin-core]
 extensions:
   - name: quorum-roulette

@@ -1,10 +1,10 @@
-# A payout service that writes its books before it broadcasts: this run ends in `pass`.
+# A payout service that records a payment in its database before it broadcasts: this run ends in `pass`.
 #   roulette run FILE        under a minute; needs nothing but python3 and the bitcoind that runs use
-# What it writes lies below runs/payout. Every key: docs/YOUR_SYSTEM.md.
-title: A payout service dies between its broadcast and its books, and pays once
+# The service writes its files under runs/payout. docs/YOUR_SYSTEM.md describes every key.
+title: A payout service is killed just after a broadcast, and pays once
 description: >-
-  The service is killed while the node's answer to its broadcast is on its way. Its client asks again under the same
-  id; the books hold the signed transaction, the service sends those bytes again, and everybody is paid once.
+  The service is killed before it receives the node's response to its broadcast. The client retries with the same id.
+  The database has the signed transaction, so the service broadcasts the same bytes again and every order is paid once.
 tags: [payout, double-payment]
 extensions:
   - name: quorum-roulette
@@ -13,7 +13,7 @@ extensions:
     system:
       chain: {rpc: "http://127.0.0.1:28443", cookie: runs/payout/node/regtest/.cookie, mine_every_ms: 500}
       parts:
-        # $ROULETTE is the tool itself, $ROULETTE_EXPERIMENTS the folder of what is shipped with it.
+        # $ROULETTE is the tool's path, and $ROULETTE_EXPERIMENTS the folder of the shipped experiments.
         node:
           command: [sh, -c, 'exec "$ROULETTE" node runs/payout/node --port 28443']
           ready: {tcp: "127.0.0.1:28443"}
@@ -23,7 +23,7 @@ extensions:
           ready: {tcp: "127.0.0.1:28080"}
           returns_within_ms: 60000
       taps:
-        # The service is told that its node is here, so each of its calls can be waited for.
+        # The service uses this address as its node, so a fault can be triggered at any of its calls.
         node-rpc: {listen: "127.0.0.1:28500", to: "127.0.0.1:28443"}
       payment:
         request: {url: "http://127.0.0.1:28080/payouts", body: {id: "{id}", to: "{address}", btc: "{amount_btc}"}}
@@ -32,7 +32,7 @@ extensions:
         paid_within_s: 20
     workload: {clients: 2, rate_per_s: 0, duration_s: 15, undisturbed_s: 4, think_ms: 300}
     faults:
-      # The node has taken the payment, the service has not heard of it.
+      # The node has accepted the transaction, but the service has not received the response.
       - target: {part: payout}
         trigger: {point: node-rpc.sendrawtransaction.answer.before, occurrence: 2}
         signal: SIGKILL

@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
-"""A payout service as people write them, on a real node: careless or careful.
+"""An example payout service on a real node, in two versions: careless and careful.
 
   payout_service.py careless|careful --port P --node 127.0.0.1:P --cookie FILE --books FILE
                     [--pid-file FILE]
 
-POST /payouts {"id", "to", "btc"} pays once for each id; GET /payouts/ID tells its state. Careless,
-it broadcasts and then writes its books: killed between the two, it pays the retry again. Careful,
-it writes down the signed transaction first and only ever sends those bytes again.
+POST /payouts {"id", "to", "btc"} pays once for each id; GET /payouts/ID returns its state. The
+careless version broadcasts and then writes to its database: killed between the two, it pays the
+retry again. The careful one stores the signed transaction first and only rebroadcasts that.
 
 Invariant: the two differ in that order alone.
 """
