@@ -40,20 +40,7 @@ std::vector<std::string> members_of(std::string_view list) {
 }
 
 std::string other_protocol(std::string_view first) {
-  const std::string_view code = first.substr(std::min<std::size_t>(4, first.size()));
-  if (first.starts_with("\x16\x03")) return "TLS";
-  if (first.starts_with("PRI * HTTP/2")) return "HTTP/2";
-  if (first.starts_with("CONNECT ")) return "a CONNECT tunnel";
-  if (first.starts_with('*')) return "the Redis protocol";
-  // A start-up message of version 3, or a request for TLS or GSSAPI.
-  if (first.starts_with("\0\0"sv) &&
-      (code.starts_with("\0\x03\0"sv) || code.starts_with("\x04\xd2")))
-    return "the PostgreSQL protocol";
-  return "a protocol other than HTTP/1.x";
-}
-
-std::string body_too_large() {
-  return "a body of more than " + std::to_string(kMaxKeptBody >> 20) + " MiB";
+  return first.starts_with("CONNECT ") ? "a CONNECT tunnel" : "a protocol other than HTTP/1.x";
 }
 
 // Stops behind kMaxKeptBody.
@@ -76,7 +63,8 @@ bool inflate_all(std::string& packed, int format, std::string& out) {
   return result == Z_STREAM_END || out.size() > kMaxKeptBody;
 }
 
-// Why it cannot be undone; empty if it was.
+}  // namespace
+
 std::string undo_coding(const std::string& coding, std::string& body) {
   if (coding != "gzip" && coding != "x-gzip" && coding != "deflate")
     return "a body compressed with something other than gzip or deflate";
@@ -88,8 +76,6 @@ std::string undo_coding(const std::string& coding, std::string& body) {
   body = std::move(plain);
   return "";
 }
-
-}  // namespace
 
 std::size_t HttpFramer::feed(std::string_view data) {
   std::size_t taken = 0;
@@ -172,6 +158,7 @@ bool HttpFramer::read_start(std::string_view line) {
   if (space == 0 || space == std::string_view::npos) return false;
   if (!line.ends_with(" HTTP/1.1") && !line.ends_with(" HTTP/1.0")) return false;
   seen_.verb = std::string(line.substr(0, space));
+  seen_.target = line.substr(space + 1, line.rfind(' ') - space - 1);
   return seen_.verb != "CONNECT";
 }
 
@@ -190,6 +177,7 @@ bool HttpFramer::read_field(std::string_view line) {
     return sized_;
   }
   if (runtime::same_word(name, "expect")) seen_.waits = true;
+  if (runtime::same_word(name, "upgrade")) seen_.websocket = runtime::same_word(value, "websocket");
   const bool transfer = runtime::same_word(name, "transfer-encoding");
   if (!transfer && !runtime::same_word(name, "content-encoding")) return true;
   std::vector<std::string>& codings = transfer ? transfer_codings_ : content_codings_;
@@ -201,8 +189,8 @@ bool HttpFramer::read_field(std::string_view line) {
 void HttpFramer::choose_body() {
   const int status = seen_.status;
   const bool response = kind_ == Kind::Response, coded = !transfer_codings_.empty();
-  if (response && status == 101) {
-    lose("an upgrade to another protocol, such as WebSocket");
+  if (response && status == 101 && !seen_.websocket) {
+    lose("an upgrade to a protocol other than WebSocket");
   } else if (response && (head_ || status < 200 || status == 204 || status == 304)) {
     state_ = State::Complete;
   } else if (coded && sized_) {

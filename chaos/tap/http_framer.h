@@ -11,20 +11,26 @@
 #include <string_view>
 #include <vector>
 
+#include "chaos/tap/frame_reader.h"
+
 namespace roulette::system {
 
 inline constexpr std::size_t kMaxHead = 64 * 1024;
-// A full block in hex, as `getblock` returns it, has 8,000,000 bytes.
-inline constexpr std::size_t kMaxKeptBody = 16 * 1024 * 1024;
 
 struct HttpSeen {
-  std::string verb;         // of a request
-  int status = 0;           // of a response
-  std::string body;         // decoded and decompressed
-  std::string unread;       // why the body is not there, if it is not
-  bool waits = false;       // a request whose sender wants to hear "100 Continue" before its body
-  std::uint64_t bytes = 0;  // of the message as it was sent
+  std::string verb, target;  // of a request
+  int status = 0;            // of a response
+  std::string body;          // decoded and decompressed
+  std::string unread;        // why the body is not there, if it is not
+  bool waits = false;        // a request whose sender wants to hear "100 Continue" before its body
+  bool websocket = false;    // it has "Upgrade: websocket"
+  std::uint64_t bytes = 0;   // of the message as it was sent
+
+  [[nodiscard]] bool upgrades() const { return status == 101 && websocket; }
 };
+
+// Decompresses `body`. Returns why that failed, or an empty text.
+[[nodiscard]] std::string undo_coding(const std::string& coding, std::string& body);
 
 class HttpFramer {
  public:

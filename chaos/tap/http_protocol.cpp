@@ -1,5 +1,5 @@
-// HTTP/1.x in a tap. A request is a point for each JSON-RPC method that it calls, and a response
-// for each that it reports as carried out (rpc_message.h).
+// HTTP/1.x in a tap. A request is a point for its route and for each JSON-RPC method that it calls,
+// and a response for each that it reports as carried out (rpc_message.h).
 #include <deque>
 #include <utility>
 
@@ -49,23 +49,24 @@ class HttpProtocol final : public TapProtocol {
   };
 
   void on_request(Framed& out) {
-    const HttpSeen seen = requests_.take();
-    RpcRequest request = request_of(seen);
-    out.unread = request.unread;
-    out.message.emplace().method = request.methods_text();
-    out.message->bytes = static_cast<std::int64_t>(seen.bytes);
-    if (std::exchange(answered_early_, false)) return;  // it was refused already, so it is no point
-    out.points = request.methods();
+    HttpSeen seen = requests_.take();
+    const bool head = seen.verb == "HEAD";
+    RpcRequest request = frame_request(std::move(seen), out);
+    if (std::exchange(answered_early_, false)) {
+      out.names.points.clear();  // it was refused already
+      return;
+    }
     asked_calls_ += request.calls.size();
-    asked_.push_back({std::move(request), seen.verb == "HEAD"});
+    asked_.push_back({std::move(request), head});
     if (asked_.size() > kMaxPipelined)
       out.gave_up = "more than " + std::to_string(kMaxPipelined) + " pipelined requests";
   }
 
   void on_response(Framed& out) {
-    const HttpSeen seen = responses_.take();
-    out.urgent = seen.status < 200 || asked_.empty();
-    if (seen.status < 200) return;  // the answer itself follows
+    HttpSeen seen = responses_.take();
+    const bool interim = seen.status < 200 && !seen.upgrades();
+    out.urgent = interim || asked_.empty();
+    if (interim) return;  // the answer itself follows
     if (asked_.empty()) {
       // A server may refuse a request before its end, and close an idle connection with a 408.
       if (seen.status < 300) out.gave_up = "an answer before the end of its request";
@@ -75,14 +76,8 @@ class HttpProtocol final : public TapProtocol {
     const RpcRequest request = std::move(asked_.front().request);
     asked_.pop_front();
     asked_calls_ -= request.calls.size();
-    RpcAnswer answer = answer_of(request, seen);
-    out.unread = std::move(answer.unread);
-    out.points = std::move(answer.done);
-    TapMessage& message = out.message.emplace();
-    message.method = request.methods_text();
-    message.status = seen.status;
-    message.bytes = static_cast<std::int64_t>(seen.bytes);
-    message.txid = std::move(answer.txid);
+    if (seen.upgrades()) out.successor = kWebSocketProtocol.open();
+    frame_answer(request, std::move(seen), out);
   }
 
   HttpFramer requests_{HttpFramer::Kind::Request}, responses_{HttpFramer::Kind::Response};
@@ -91,12 +86,17 @@ class HttpProtocol final : public TapProtocol {
   bool answered_early_ = false;  // the request under way has its answer already
 };
 
-std::unique_ptr<TapProtocol> open_http(Direction /*direction*/, std::string_view /*first*/) {
-  return std::make_unique<HttpProtocol>();
+Recognised recognise_http(std::string_view client, std::string_view server) {
+  const std::string_view start = client.substr(0, client.find('\n', client.find(' ')));
+  HttpFramer framer(HttpFramer::Kind::Request);
+  static_cast<void>(framer.feed(client.substr(0, start.size() + 1)));
+  if (!server.empty() || framer.lost()) return Recognised::No;
+  const bool has_path = start.find(" /") != std::string_view::npos;
+  return has_path || !framer.in_first_line() ? Recognised::Yes : Recognised::NotYet;
 }
 
 }  // namespace
 
-extern const TapProtocolKind kHttpProtocol{"HTTP/1.x", open_http};
+extern const TapProtocolKind kHttpProtocol{"HTTP/1.x", recognise_http, open_protocol<HttpProtocol>};
 
 }  // namespace roulette::system

@@ -10,6 +10,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/text/words.h"
 #include "common/base/bytes.h"
 #include "common/base/strings.h"
 
@@ -21,10 +22,12 @@ using nlohmann::json;
 constexpr std::size_t kMaxIdBytes = 64;  // a longer one is kept as its hash
 constexpr std::size_t kMaxListedCalls = 100;
 constexpr std::size_t kMaxPlainMethodBytes = 64;
+constexpr std::size_t kMinTransactionHex = 120;
 
 // What is kept of one call or one answer.
 struct RpcEntry {
   std::string method, id, txid;
+  std::vector<std::string> hex_params;  // that are long enough for a transaction
   bool object = false, has_method = false, has_id = false, failed = false;
   bool version_2 = false, marked = false;  // marked: it has `jsonrpc` or `params`
 };
@@ -49,6 +52,9 @@ class RpcReader final : public json::json_sax_t {
   bool string(std::string& value) override {
     const bool in_result = depth_ == field_depth() + 1 && field_ == "result" && inner_ == "txid";
     if ((is_field("result") || in_result) && array_from_hex<32>(value)) entries.back().txid = value;
+    if (field_ == "params" && value.size() >= kMinTransactionHex && value.size() % 2 == 0 &&
+        consists_of(value, "0123456789abcdefABCDEF"))
+      entries.back().hex_params.push_back(lower_case(value));
     if (is_field("jsonrpc")) entries.back().version_2 = value == "2.0";
     if (is_field("method")) {
       entries.back().has_method = true;
@@ -137,7 +143,7 @@ bool is_blank(const std::string& body) {
 
 // Why the body, which may be JSON-RPC, cannot be read as such; empty if it was, or is something
 // else.
-std::string read_calls(const HttpSeen& request, std::vector<RpcCall>& calls) {
+std::string read_calls(const HttpSeen& request, RpcRequest& out) {
   if (!request.unread.empty()) return request.unread;
   RpcReader reader;
   const bool valid = json::sax_parse(request.body, &reader);
@@ -156,7 +162,11 @@ std::string read_calls(const HttpSeen& request, std::vector<RpcCall>& calls) {
     return "a batch of more than " + std::to_string(kMaxBatchMethods) + " different methods";
   for (const RpcEntry& entry : reader.entries) {
     const bool call = is_call(entry);
-    calls.push_back({call ? entry.method : "", entry.id, call && entry.version_2 && !entry.has_id});
+    out.calls.push_back(
+        {call ? entry.method : "", entry.id, call && entry.version_2 && !entry.has_id});
+    if (entry.method == "sendrawtransaction" || entry.method == "submitpackage")
+      out.transactions.insert(out.transactions.end(), entry.hex_params.begin(),
+                              entry.hex_params.end());
   }
   return "";
 }
@@ -205,6 +215,27 @@ bool match_answers(const std::vector<RpcCall>& calls, const std::vector<RpcEntry
   return complete;
 }
 
+// The path of a JSON-RPC call is not recorded: it says nothing, and often holds an API key.
+MessageNames route_of(const HttpSeen& request, bool recorded) {
+  MessageNames names;
+  const std::string_view path = path_of(request.target);
+  if (path.size() > kMaxRouteBytes || !is_plain_word(request.verb)) return names;
+  names.alias(request.verb + " " + std::string(path));
+  if (const std::string shown = recorded ? recorded_path(path) : ""; !shown.empty())
+    names.recorded = request.verb + " " + shown;
+  return names;
+}
+
+// A message is recorded under the names of its request, also where it is not a point.
+MessageNames names_of(const RpcRequest& request, std::vector<std::string> methods) {
+  MessageNames names{std::move(methods), request.methods_text()};
+  if (!request.route.recorded.empty()) list_name(names.recorded, request.route.recorded);
+  if (!names.points.empty())
+    names.points.insert(names.points.end(), request.route.points.begin(),
+                        request.route.points.end());
+  return names;
+}
+
 }  // namespace
 
 std::vector<std::string> RpcRequest::methods() const {
@@ -227,17 +258,19 @@ std::string RpcRequest::methods_text() const {
 
 RpcRequest request_of(const HttpSeen& request) {
   RpcRequest out;
-  out.unread = read_calls(request, out.calls);
+  out.unread = read_calls(request, out);
   out.rpc = !out.calls.empty();
+  out.route = route_of(request, !out.rpc && out.unread.empty());
   if (out.rpc) return out;
-  out.calls.push_back({lower_case(request.verb.substr(0, kMaxPlainMethodBytes)), "", false});
+  const std::string verb = lower_case(request.verb.substr(0, kMaxPlainMethodBytes));
+  out.calls.push_back({chaos::is_word_of(verb, "-_") ? verb : "http", "", false});
   return out;
 }
 
 RpcAnswer answer_of(const RpcRequest& request, const HttpSeen& response) {
   RpcAnswer out;
   const std::vector<RpcCall>& calls = request.calls;
-  if (response.status < 200 || response.status > 299) return out;
+  if (!response.upgrades() && (response.status < 200 || response.status > 299)) return out;
   if (request.rpc && !response.unread.empty()) {
     out.unread = response.unread;
     return out;
@@ -266,6 +299,30 @@ RpcAnswer answer_of(const RpcRequest& request, const HttpSeen& response) {
     if (out.txid.empty() && sends(calls[i])) out.txid = results[i]->txid;
   }
   return out;
+}
+
+RpcRequest frame_request(HttpSeen request, Framed& out) {
+  RpcRequest asked = request_of(request);
+  out.unread = asked.unread;
+  out.complete(names_of(asked, asked.methods()), request.bytes, std::move(request.body));
+  std::size_t room = kMaxTransactionHex;
+  for (std::string& hex : std::exchange(asked.transactions, {})) {
+    if (hex.size() > room) {
+      out.message->transactions_omitted = true;
+      continue;
+    }
+    room -= hex.size();
+    out.message->transactions.push_back(std::move(hex));
+  }
+  return asked;
+}
+
+void frame_answer(const RpcRequest& request, HttpSeen response, Framed& out) {
+  RpcAnswer answer = answer_of(request, response);
+  out.unread = std::move(answer.unread);
+  out.complete(names_of(request, std::move(answer.done)), response.bytes, std::move(response.body));
+  out.message->status = response.status;
+  out.message->txid = std::move(answer.txid);
 }
 
 }  // namespace roulette::system

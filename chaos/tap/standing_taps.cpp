@@ -115,7 +115,7 @@ Result<bool> ensure_tap(const std::string& program, const std::string& listen,
     if (status_of(*control)) return true;
     ::poll(nullptr, 0, kPauseMs);
   }
-  return missing("the tap at " + listen + " did not start; its last words are in " + log);
+  return missing("the tap at " + listen + " did not start; see its log: " + log);
 }
 
 Result<std::string> describe_tap(const std::string& listen, const std::string& to) {
@@ -147,7 +147,8 @@ Status stop_tap(const std::string& listen) {
     if (!connect_tap(*control)) return {};
     ::poll(nullptr, 0, kPauseMs);
   }
-  return missing("the tap at " + listen + " was told to end and has not");
+  return missing("the tap at " + listen +
+                 " did not stop in time: end its process, which `roulette tap list` shows");
 }
 
 }  // namespace roulette::system

@@ -20,9 +20,12 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/process/held_process.h"
+#include "chaos/tap/record_budget.h"
 #include "chaos/tap/tap_address.h"
 #include "chaos/tap/tap_link.h"
+#include "common/base/bytes.h"
 #include "common/base/json_text.h"
+#include "common/base/strings.h"
 #include "common/runtime/clock.h"
 
 namespace roulette::system {
@@ -32,9 +35,9 @@ using nlohmann::json;
 using runtime::Descriptor;
 using runtime::monotonic_us;
 
-constexpr std::size_t kMaxOrderBytes = 4096;         // a line of the holder's
-constexpr std::size_t kMaxUntold = 4 * 1024 * 1024;  // for a holder that does not read
-constexpr rlim_t kSpareFiles = 128;                  // for the control channel and paused processes
+constexpr std::size_t kMaxOrderBytes = 8192;          // a line of the holder's
+constexpr std::size_t kMaxUntold = 16 * 1024 * 1024;  // for a holder that does not read
+constexpr rlim_t kSpareFiles = 128;  // for the control channel and paused processes
 
 Error failed(const std::string& what) {
   return {ErrorKind::Preflight, what + ": " + std::strerror(errno)};
@@ -114,6 +117,8 @@ struct Tap::State final : TapGate {
   Speaker* holder = nullptr;
   std::int64_t lease_until = 0;
   std::vector<Point> points;
+  std::vector<chaos::OwnPoint> own;  // of the holder's file
+  RecordBudget budget;
   std::vector<HeldProcess> paused;  // or about to be
   bool stopped = false;
 
@@ -126,23 +131,31 @@ struct Tap::State final : TapGate {
 
   // ---- TapGate
   bool waits_for(bool answer) override {
-    if (lapsed()) return false;
-    return std::any_of(points.begin(), points.end(), [&](const Point& point) {
-      return point.answer == answer && point.holds == nullptr;
+    return any_waiting(answer, [&](const Point& point) {
+      const chaos::OwnPoint* defined = own_point(point);
+      return !chaos::names_burst(defined != nullptr ? defined->of : point.method);
     });
   }
+  bool waits_for_whole_burst(bool answer, bool unread) override {
+    return any_waiting(answer, [&](const Point& point) {
+      const chaos::OwnPoint* defined = own_point(point);
+      return defined != nullptr && (defined->of.empty() ? unread : chaos::names_burst(defined->of));
+    });
+  }
+  std::span<const chaos::OwnPoint> own_points() override { return own; }
   bool has_room() override {
     std::size_t used = 0;
     for (const TapLink& link : links) used += link.memory();
     return used < kMaxTapMemory;
   }
-  bool holds(TapLink& link, const TapMessage& message,
-             const std::vector<std::string>& names) override {
+  bool holds(TapLink& link, TapMessage& message, const std::vector<std::string>& names) override {
     if (lapsed()) return false;  // nobody would say when it goes on
     Point* hit = nullptr;
     for (Point& point : points) {
       const bool counts = point.answer == message.answer && point.holds == nullptr &&
-                          std::ranges::count(names, point.method) > 0;
+                          any_name_matches(point.method, names);
+      // The judges look for the name as the experiment file has it.
+      if (counts) list_name(message.method, point.method);
       // A message can be held once: who would hold it too waits for the next one.
       if (!counts || (hit != nullptr && point.passes + 1 >= point.occurrence)) continue;
       if (++point.passes >= point.occurrence) hit = &point;
@@ -154,9 +167,24 @@ struct Tap::State final : TapGate {
     tell("hit", hit->message, hit);
     return true;
   }
-  void passed(const TapMessage& message) override { tell("message", message, nullptr); }
+  void passed(const TapMessage& message) override {
+    if (holder == nullptr) return;
+    if (budget.admits(message, monotonic_us())) return tell("message", message, nullptr);
+    if (reported.insert("sampled").second) say(*holder, {{"told", "sampled"}});
+  }
   void unread(const std::string& what) override {
-    report("unread", what, "passed unread, so no fault can wait for it: " + what);
+    report("unread", what, "passed unread, so it has only raw TCP points: " + what);
+  }
+
+  template <class Test>
+  [[nodiscard]] bool any_waiting(bool answer, const Test& test) const {
+    return !lapsed() && std::ranges::any_of(points, [&](const Point& point) {
+      return point.answer == answer && point.holds == nullptr && test(point);
+    });
+  }
+  [[nodiscard]] const chaos::OwnPoint* own_point(const Point& point) const {
+    const auto found = std::ranges::find(own, lower_case(point.method), &chaos::OwnPoint::name);
+    return found == own.end() ? nullptr : &*found;
   }
 
   void report(const char* kind, const std::string& what, const std::string& warning) {
@@ -177,6 +205,8 @@ struct Tap::State final : TapGate {
               {"bytes", message.bytes},
               {"txid", message.txid},
               {"fate", message.fate}};
+    if (!message.transactions.empty()) line["transactions"] = message.transactions;
+    if (message.transactions_omitted) line["transactions_omitted"] = true;
     if (of != nullptr) {
       const int client = of->holds->client(), server = of->holds->server();
       line["point"] = of->id;
@@ -217,10 +247,23 @@ struct Tap::State final : TapGate {
     Result<HeldProcess> held = HeldProcess::hold(pid);
     if (!held) return held.error().message;
     if (held->facts().start_ticks != order.at("start_ticks").get<std::uint64_t>())
-      return "process " + std::to_string(pid) + " is another one by now";
-    if (paused.size() >= kMaxTapPoints) return "too many are paused";
+      return "process " + std::to_string(pid) + " has ended, and its pid was reused";
+    if (paused.size() >= kMaxTapPoints) return "too many processes are paused";
     paused.push_back(std::move(held).value());
     say(speaker, {{"told", "guarded"}, {"pid", pid}});
+    return "";
+  }
+
+  std::string define(const json& order) {
+    if (own.size() >= kMaxTapPoints) return "too many points are defined";
+    chaos::OwnPoint point{order.at("name"), order.at("of"), order.at("min_bytes"),
+                          order.at("max_bytes")};
+    for (const json& hex : order.at("contains")) {
+      const std::optional<Bytes> bytes = from_hex(hex.get<std::string>());
+      if (!bytes) return "`contains` is not hexadecimal";
+      point.contains.emplace_back(bytes->begin(), bytes->end());
+    }
+    own.push_back(std::move(point));
     return "";
   }
 
@@ -228,6 +271,8 @@ struct Tap::State final : TapGate {
     if (holder != nullptr) say(*holder, {{"told", "lapsed"}});
     holder = nullptr;
     reported.clear();
+    own.clear();
+    budget = {};
     let_go_on();
     // Without points nothing that is released can be held again.
     std::vector<Point> left = std::exchange(points, {});
@@ -260,6 +305,7 @@ struct Tap::State final : TapGate {
     holder = &speaker;
     lease_until = monotonic_us() + kTapLease.us;
     if (what == "lease") return "";
+    if (what == "define") return define(order);
     if (what == "guard") return guard(speaker, order);
     if (what == "unguard") {
       std::erase_if(paused, [pid = order.at("pid").get<pid_t>()](const HeldProcess& process) {
@@ -277,7 +323,7 @@ struct Tap::State final : TapGate {
                         order.at("occurrence").get<std::int64_t>()});
       return "";
     }
-    if (what != "release" && what != "lose") return "no order of a tap";
+    if (what != "release" && what != "lose") return "unknown control command";
     if (found == points.end()) return "";
     const bool of_the_dead = order.value("after_kill", false) && found->holds != nullptr &&
                              !found->answer && found->holds->client_hung_up();
@@ -286,7 +332,7 @@ struct Tap::State final : TapGate {
   }
 
   void hear(Speaker& speaker, const std::string& line) {
-    std::string wrong = "no JSON object";
+    std::string wrong = "the control command is not a JSON object";
     const json order = json::parse(line, nullptr, false);
     try {
       if (order.is_object()) wrong = obey(speaker, order);
@@ -341,6 +387,13 @@ struct Tap::State final : TapGate {
     if (socket) speakers.push_back({std::move(socket), "", ""});
   }
 
+  [[nodiscard]] int wait_ms(std::int64_t now_us) const {
+    std::int64_t due_us = lapsed() ? now_us + 1'000'000 : lease_until;
+    for (const TapLink& link : links)
+      due_us = std::min(due_us, link.deadline_us().value_or(due_us));
+    return static_cast<int>(std::clamp<std::int64_t>((due_us - now_us + 999) / 1000, 0, 1000));
+  }
+
   void turn(int stop_fd) {
     std::vector<pollfd> sockets;
     std::vector<TapLink*> of_link;
@@ -364,9 +417,8 @@ struct Tap::State final : TapGate {
       watch(link.client(), link.wants(link.client()), &link);
       watch(link.server(), link.wants(link.server()), &link);
     }
-    const std::int64_t left = lapsed() ? 1'000'000 : lease_until - monotonic_us();
-    const int wait_ms = static_cast<int>(std::clamp<std::int64_t>(left / 1000 + 1, 0, 1000));
-    if (::poll(sockets.data(), sockets.size(), wait_ms) < 0) return;
+    const std::int64_t polled_us = monotonic_us();
+    if (::poll(sockets.data(), sockets.size(), wait_ms(polled_us)) < 0) return;
     for (std::size_t i = 0; i < sockets.size(); ++i) {
       const pollfd& socket = sockets[i];
       if (socket.revents == 0) continue;
@@ -381,6 +433,7 @@ struct Tap::State final : TapGate {
       else
         on_speaker(socket);
     }
+    for (TapLink& link : links) link.tick(polled_us);
     for (auto speaker = speakers.begin(); speaker != speakers.end();) {
       const auto next = std::next(speaker);
       if (!speak(*speaker)) forget(speaker);

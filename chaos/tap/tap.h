@@ -5,8 +5,8 @@
 // passes, and whoever was paused under it goes on: the end of a run, or its death, cuts nobody off
 // and leaves nobody standing still. One holder at a time: whoever comes while its lease is lapsed
 // takes the tap over. It listens and connects on loopback only, and tells its holder of each
-// message time, method, status, size and txid, never a header or a body. What it cannot read passes
-// and is reported.
+// message time, names, status, size and transactions, never a header or any other payload. What it
+// cannot read passes and is reported.
 #pragma once
 
 #include <functional>
@@ -22,7 +22,8 @@ inline constexpr Duration kTapLease = seconds(2);
 inline constexpr std::size_t kMaxTapLinks = 4096;  // fewer if the limit of open files is low
 inline constexpr std::size_t kMaxTapMemory = 256 * 1024 * 1024;
 // Of the control channel. Version 1 did not report senders, unread traffic or its own version.
-inline constexpr int kTapProtocol = 2;
+// Version 2 read only HTTP/1.x, and knew neither a file's own points nor transactions.
+inline constexpr int kTapProtocol = 3;
 inline constexpr std::size_t kMaxTapPoints = 64;
 
 struct TapPlace {

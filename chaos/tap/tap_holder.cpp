@@ -11,8 +11,9 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/tap/record_budget.h"
 #include "chaos/tap/standing_taps.h"
-#include "chaos/tap/tap_protocol.h"
+#include "common/base/bytes.h"
 #include "common/base/strings.h"
 
 namespace roulette::system {
@@ -21,7 +22,7 @@ namespace {
 using nlohmann::json;
 
 constexpr Duration kRenewal = milliseconds(400);
-constexpr std::size_t kMaxToldBytes = 256 * 1024;  // of one line: a batch names its methods
+constexpr std::size_t kMaxToldBytes = 2 * 1024 * 1024;  // of one line, with its transactions
 
 TapMessage message_of(const json& told, const std::string& tap) {
   return {tap,
@@ -31,7 +32,10 @@ TapMessage message_of(const json& told, const std::string& tap) {
           told.at("status").get<std::int64_t>(),
           told.at("bytes").get<std::int64_t>(),
           told.at("t_us").get<std::int64_t>(),
-          told.at("txid").get<std::string>()};
+          told.at("txid").get<std::string>(),
+          "",
+          told.value("transactions", std::vector<std::string>{}),
+          told.value("transactions_omitted", false)};
 }
 
 }  // namespace
@@ -46,7 +50,7 @@ struct TapHolder::State : std::enable_shared_from_this<TapHolder::State> {
   std::optional<runtime::Timer> renewal;
   TapRoute route;
   std::set<std::string> unread;
-  bool lost = false, saw_message = false, outdated = false;
+  bool lost = false, saw_message = false, outdated = false, sampled = false;
 
   State(runtime::EventLoop& l, std::string n, Hooks h, runtime::Descriptor s)
       : loop(l), name(std::move(n)), hooks(std::move(h)), socket(std::move(s)) {}
@@ -61,7 +65,7 @@ struct TapHolder::State : std::enable_shared_from_this<TapHolder::State> {
     const std::string line = what.dump() + "\n";
     if (!lost && ::send(socket.get(), line.data(), line.size(), MSG_NOSIGNAL | MSG_DONTWAIT) !=
                      static_cast<ssize_t>(line.size()))
-      lose_it("it takes no orders any more");
+      lose_it("it no longer accepts commands");
   }
 
   void renew() {
@@ -76,14 +80,14 @@ struct TapHolder::State : std::enable_shared_from_this<TapHolder::State> {
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
     if (got <= 0) {
       watch.reset();
-      return lose_it("it has ended");
+      return lose_it("its process has ended");
     }
     in.append(buffer.data(), static_cast<std::size_t>(got));
     std::size_t from = 0;
     for (std::size_t end; (end = in.find('\n', from)) != std::string::npos; from = end + 1)
       hear(in.substr(from, end - from));
     in.erase(0, from);
-    if (in.size() > kMaxToldBytes) lose_it("what it says has no end");
+    if (in.size() > kMaxToldBytes) lose_it("it sent a control message that is too long");
   }
 
   void hear(const std::string& line) {
@@ -107,12 +111,14 @@ struct TapHolder::State : std::enable_shared_from_this<TapHolder::State> {
         hooks.on_interference("tap " + name + ": " + told.at("what").get<std::string>());
       else if (what == "status" && told.value("protocol", 1) < kTapProtocol)
         outdated = true;
+      else if (what == "sampled")
+        sampled = true;
       else if (what == "guarded")
         hooks.on_guarded(told.at("pid").get<pid_t>());
       else if (what == "lapsed")
         lose_it("its lease lapsed, and everything passed since");
       else if (what == "refused")
-        lose_it(told.at("why").get<std::string>());
+        lose_it(outdated ? std::string("it ") + kOutdatedTap : told.at("why").get<std::string>());
     } catch (const json::exception& error) {
       lose_it(error.what());
     }
@@ -148,12 +154,31 @@ const TapRoute& TapHolder::route() const {
 std::string TapHolder::blind_spots() const {
   const std::string tap = "tap " + state_->name;
   if (state_->outdated) return tap + " " + kOutdatedTap;
-  if (state_->unread.empty())
-    return state_->saw_message ? "" : tap + " saw no traffic: is your program pointed at it?";
-  return tap + " passed traffic that it cannot read (" + joined(state_->unread, "; ") +
-         "): a fault can wait only for a readable " +
-         joined(tap_protocols(), " or ", &TapProtocolKind::name) +
-         " message, or for a time (`at_ms`)";
+  std::vector<std::string> reasons;
+  if (!state_->unread.empty())
+    reasons.push_back("passed traffic that it cannot read (" + joined(state_->unread, "; ") +
+                      "): a fault can wait for it only at a raw TCP point, such as " +
+                      state_->name + ".tcp.request.before");
+  else if (!state_->saw_message)
+    reasons.emplace_back("saw no traffic: is your program pointed at it?");
+  if (state_->sampled)
+    reasons.push_back("recorded only a sample of the messages after the first " +
+                      std::to_string(kFreeRecords) + "; faults counted all of them");
+  return reasons.empty() ? "" : tap + " " + joined(reasons, ". It also ");
+}
+
+void TapHolder::define(const std::vector<chaos::OwnPoint>& points) {
+  for (const chaos::OwnPoint& point : points) {
+    json contains = json::array();
+    for (const std::string& bytes : point.contains)
+      contains.push_back(to_hex(Bytes(bytes.begin(), bytes.end())));
+    state_->order({{"do", "define"},
+                   {"name", point.name},
+                   {"of", point.of},
+                   {"min_bytes", point.min_bytes},
+                   {"max_bytes", point.max_bytes},
+                   {"contains", contains}});
+  }
 }
 
 void TapHolder::arm(std::int64_t point, const std::string& method, bool answer,

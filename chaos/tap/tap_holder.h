@@ -9,7 +9,9 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
+#include "chaos/experiment/tap_plan.h"
 #include "chaos/judge/system/records.h"
 #include "chaos/process/held_process.h"
 #include "chaos/tap/tap.h"
@@ -45,8 +47,10 @@ class TapHolder {
   // Why points may have been missed: no traffic, or traffic that it could not read. Empty if none.
   [[nodiscard]] std::string blind_spots() const;
 
-  // Holds the `occurrence`-th message from now on that calls `method`: a request, or an answer that
-  // says done. Once.
+  // The file's own points, which last as long as the lease. Call it before arm().
+  void define(const std::vector<chaos::OwnPoint>& points);
+  // Holds the `occurrence`-th message from now on that has the name `method`: a request, or an
+  // answer that reports success. Once.
   void arm(std::int64_t point, const std::string& method, bool answer, std::int64_t occurrence);
   void release(std::int64_t point);  // also one that was not hit yet
   // When somebody was killed at it: a request whose sender is dead is lost, as if that had died

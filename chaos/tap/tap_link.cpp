@@ -1,6 +1,7 @@
 // One connection through a tap: see tap_link.h.
 #include "chaos/tap/tap_link.h"
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <utility>
@@ -8,12 +9,15 @@
 #include <poll.h>
 #include <sys/socket.h>
 
+#include "chaos/tap/frame_reader.h"
 #include "common/base/assert.h"
+#include "common/runtime/clock.h"
 
 namespace roulette::system {
 namespace {
 
 constexpr std::size_t kReadBytes = 64 * 1024;
+constexpr std::size_t kMaxUnrecognised = 4096;  // then no protocol reads the connection
 constexpr std::int64_t kHalfOpenUs = 60 * 1'000'000;  // one side is done, the other says nothing
 constexpr std::int64_t kHalfOpenAskingUs = 900 * 1'000'000;  // and has a request to answer
 
@@ -30,8 +34,10 @@ TapLink::TapLink(int client, int server, TapGate& gate, std::span<const TapProto
 
 std::size_t TapLink::memory() const {
   std::size_t bytes = protocol_ ? protocol_->memory() : 0;
-  for (const Pipe* pipe : {&up_, &down_})
-    bytes += pipe->withheld.size() + pipe->behind.size() + pipe->out.size();
+  for (const Pipe* pipe : {&up_, &down_}) {
+    bytes += pipe->withheld.size() + pipe->behind.size() + pipe->out.size() +
+             (pipe->burst ? pipe->burst->bytes.size() : 0);
+  }
   return bytes;
 }
 
@@ -50,13 +56,17 @@ bool TapLink::can_be_closed(std::int64_t now_us) {
   return !held && (over() || waited_us > (asking ? kHalfOpenAskingUs : kHalfOpenUs));
 }
 
+bool TapLink::is_read(const Pipe& pipe) {
+  return !pipe.ended && !blocked(pipe) && pipe.out.size() < kMaxUnsent;
+}
+
 short TapLink::wants(int socket) const {
   if (lost_) return 0;
   if (connecting_) return socket == server() ? POLLOUT : 0;
   const Pipe& in = socket == client() ? up_ : down_;
   const Pipe& out = socket == client() ? down_ : up_;
   short events = 0;
-  if (!in.ended && !in.held && in.out.size() < kMaxUnsent) events |= POLLIN;
+  if (is_read(in)) events |= POLLIN;
   if (!out.dead && !out.out.empty()) events |= POLLOUT;
   return events;
 }
@@ -72,6 +82,32 @@ void TapLink::ready(int socket, short events) {
   if (!lost_) write(in, socket == client() ? server() : client());
 }
 
+// While its source is not read, a pause cannot be seen.
+std::optional<std::int64_t> TapLink::burst_end_us(const Pipe& pipe) {
+  if (!pipe.burst || !is_read(pipe)) return std::nullopt;
+  return std::min(pipe.burst->last_us + kBurstPauseUs, pipe.burst->began_us + kMaxBurstUs);
+}
+
+std::optional<std::int64_t> TapLink::deadline_us() const {
+  std::optional<std::int64_t> first;
+  for (const auto& due : {burst_end_us(up_), burst_end_us(down_), up_.waits_until_us}) {
+    if (due && !lost_) first = std::min(first.value_or(*due), *due);
+  }
+  return first;
+}
+
+void TapLink::tick(std::int64_t now_us) {
+  if (lost_) return;
+  for (Pipe* pipe : {&up_, &down_}) {
+    if (const auto due = burst_end_us(*pipe); !due || now_us < *due) continue;
+    end_burst(*pipe);
+    if (pipe == &down_ && up_.waits_until_us) up_.waits_until_us = now_us;  // the reply is over
+  }
+  if (!up_.waits_until_us || now_us < *up_.waits_until_us) return;
+  up_.waits_until_us.reset();
+  resume(up_);
+}
+
 void TapLink::on_connected() {
   int error = 0;
   socklen_t size = sizeof error;
@@ -85,21 +121,98 @@ void TapLink::on_connected() {
 void TapLink::read(Pipe& pipe, int from) {
   static thread_local std::array<char, kReadBytes> buffer;
   const ssize_t got = ::recv(from, buffer.data(), buffer.size(), 0);
-  if (got > 0) return take(pipe, {buffer.data(), static_cast<std::size_t>(got)});
   if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
-  on_end(pipe);
+  if (got <= 0) return on_end(pipe);
+  const std::string_view data(buffer.data(), static_cast<std::size_t>(got));
+  end_burst(&pipe == &up_ ? down_ : up_);
+  const bool keeps_bytes = protocol_ || !untried_.empty() || (pipe.burst && pipe.burst->withheld);
+  if (keeps_bytes && !gate_.has_room()) {
+    give_up("more data at once than a tap keeps in memory");
+    end_burst(pipe);
+  }
+  if (!untried_.empty()) choose_protocol(pipe, data);
+  add_to_burst(pipe, data);
+}
+
+void TapLink::choose_protocol(Pipe& pipe, std::string_view data) {
+  pipe.first.append(data);
+  Recognised found = Recognised::No;
+  while (!untried_.empty() &&
+         (found = untried_.front().recognise(up_.first, down_.first)) == Recognised::No)
+    untried_ = untried_.subspan(1);
+  if (found == Recognised::NotYet && pipe.first.size() <= kMaxUnrecognised) return;
+  if (found == Recognised::Yes) protocol_ = untried_.front().open();
+  untried_ = {};
+  catch_up(down_);
+  catch_up(up_);
+}
+
+// The protocol reads what passed before it was known.
+void TapLink::catch_up(Pipe& pipe) {
+  std::string().swap(pipe.first);
+  const std::string unparsed = std::exchange(pipe.unparsed, {});
+  for (std::string_view data = unparsed; protocol_ && !data.empty();) {
+    Framed framed = protocol_->read(direction_of(pipe), data);
+    data.remove_prefix(framed.taken);
+    pipe.withholds = !framed.message && gate_.waits_for(&pipe == &down_);
+    act_on(pipe, std::move(framed));
+  }
+}
+
+void TapLink::add_to_burst(Pipe& pipe, std::string_view data) {
+  const std::int64_t now_us = runtime::monotonic_us();
+  const bool begins = !pipe.burst;
+  Burst& burst = begins ? pipe.burst.emplace(Burst{}) : *pipe.burst;
+  if (begins) {
+    ++pipe.bursts;
+    burst.began_us = now_us;
+    burst.message.answer = &pipe == &down_;
+    burst.message.fate = "passed";
+    burst.withheld = !pipe.held && gate_.waits_for_whole_burst(burst.message.answer, !protocol_) &&
+                     gate_.has_room();
+    if (protocol_) protocol_->burst_begins(direction_of(pipe));
+  }
+  burst.last_us = now_us;
+  burst.message.bytes += std::ssize(data);
+  if (burst.withheld || !gate_.own_points().empty()) burst.bytes.append(data);
+  if (!burst.withheld) {
+    if (begins && !pipe.held) offer_burst(pipe, burst, burst_names(pipe, burst));
+    take(pipe, data);
+  }
+  if (burst.message.bytes >= static_cast<std::int64_t>(kMaxKeptBody)) end_burst(pipe);
+}
+
+// Where a protocol reads the connection, a burst is recorded only if a point matches it.
+MessageNames TapLink::burst_names(const Pipe& pipe, const Burst& burst) const {
+  MessageNames names{{"tcp", "tcp." + std::to_string(pipe.bursts)}, burst.message.method};
+  if (!protocol_) list_name(names.recorded, "tcp");
+  return names;
+}
+
+void TapLink::offer_burst(Pipe& pipe, Burst& burst, MessageNames names) {
+  burst.message.method = std::move(names.recorded);
+  pipe.held = pipe.held_as_burst = burst.was_held = gate_.holds(*this, burst.message, names.points);
+}
+
+void TapLink::end_burst(Pipe& pipe) {
+  if (!pipe.burst) return;
+  Burst burst = std::move(*pipe.burst);
+  pipe.burst.reset();
+  MessageNames names = burst_names(pipe, burst);
+  add_own_names(gate_.own_points(), burst.bytes, burst.message.bytes, !protocol_, names);
+  burst.message.method = names.recorded;
+  if (burst.withheld) offer_burst(pipe, burst, std::move(names));
+  if (!burst.was_held && !burst.message.method.empty()) gate_.passed(burst.message);
+  if (burst.withheld) take(pipe, burst.bytes);
 }
 
 void TapLink::take(Pipe& pipe, std::string_view data) {
-  if ((protocol_ || !untried_.empty()) && !gate_.has_room()) {
-    untried_ = {};
-    give_up("more data at once than a tap keeps in memory");
-  }
-  while (!data.empty() && !pipe.held) {
-    for (; !protocol_ && !untried_.empty(); untried_ = untried_.subspan(1))
-      protocol_ = untried_.front().open(direction_of(pipe), data);
+  while (!data.empty() && !blocked(pipe)) {
     if (!protocol_) {
-      gate_.unread(why_unread_);  // a connection may be older than the run that holds the tap
+      if (untried_.empty())
+        gate_.unread(why_unread_);  // a connection may be older than the run that holds the tap
+      else
+        pipe.unparsed.append(data);
       pipe.out.append(data);
       return;
     }
@@ -127,14 +240,20 @@ void TapLink::act_on(Pipe& pipe, Framed framed) {
   if (framed.urgent) pipe.out += std::exchange(pipe.withheld, {});
   if (!framed.unread.empty()) gate_.unread(framed.unread);
   if (std::optional<TapMessage>& message = framed.message) {
+    // A failed answer has no built-in point, and so none of the file's own.
+    add_own_names(gate_.own_points(), framed.payload, message->bytes, !framed.names.points.empty(),
+                  framed.names);
+    message->method = std::move(framed.names.recorded);
     message->answer = &pipe == &down_;
     message->fate = "passed";
-    pipe.held = pipe.withholds && gate_.holds(*this, *message, framed.points);
+    pipe.held = pipe.withholds && gate_.holds(*this, *message, framed.names.points);
     if (!pipe.held) {
       gate_.passed(*message);
       let_go(pipe);
     }
   }
+  if (framed.awaits_reply && &pipe == &up_ && !pipe.held && gate_.waits_for(true))
+    pipe.waits_until_us = runtime::monotonic_us() + kMaxReplyWaitUs;
   if (!framed.gave_up.empty()) give_up(std::move(framed.gave_up));
   if (framed.successor) change_protocol(std::move(framed.successor));
 }
@@ -147,30 +266,36 @@ void TapLink::let_go(Pipe& pipe) {
 void TapLink::change_protocol(std::unique_ptr<TapProtocol> next) {
   protocol_ = std::move(next);
   for (Pipe* pipe : {&up_, &down_}) {
-    if (!pipe->held) let_go(*pipe);
+    if (!pipe->held || pipe->held_as_burst) let_go(*pipe);
   }
 }
 
 void TapLink::give_up(std::string why) {
+  untried_ = {};
   why_unread_ = std::move(why);
   gate_.unread(why_unread_);
   change_protocol(nullptr);
 }
 
 void TapLink::on_end(Pipe& pipe) {
+  end_burst(pipe);
+  if (blocked(pipe)) return;  // its end is read again later
   pipe.ended = true;
-  if (protocol_ && !pipe.held) act_on(pipe, protocol_->end(direction_of(pipe)));
+  if (protocol_) act_on(pipe, protocol_->end(direction_of(pipe)));
   if (!pipe.held) let_go(pipe);
 }
 
 void TapLink::release(bool answer) {
   Pipe& pipe = answer ? down_ : up_;
-  if (!pipe.held) return;
-  pipe.held = false;
-  let_go(pipe);
+  if (!std::exchange(pipe.held, false) || lost_) return;
+  if (!std::exchange(pipe.held_as_burst, false)) let_go(pipe);
+  resume(pipe);
+}
+
+void TapLink::resume(Pipe& pipe) {
   const std::string behind = std::exchange(pipe.behind, {});
   take(pipe, behind);
-  write(pipe, answer ? client() : server());
+  write(pipe, &pipe == &down_ ? client() : server());
 }
 
 // Also where something that it sent before was not read yet.

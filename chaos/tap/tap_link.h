@@ -3,7 +3,8 @@
 //
 // Invariant: what goes out is what came in, in order; only lose() takes anything away, and then the
 // connection ends on both sides. No byte of a held message's body has passed. It knows no protocol
-// (tap_protocol.h). Bytes that no protocol reads are reported, and pass as they come.
+// (tap_protocol.h). Bytes pass two stages, each of which can hold them: first as bursts, which are
+// the points of raw TCP, and then as the messages of the protocol, if one reads them.
 #pragma once
 
 #include <cstdint>
@@ -21,6 +22,9 @@ namespace roulette::system {
 
 inline constexpr std::size_t kMaxWithheld = 32 * 1024 * 1024;  // of one message
 inline constexpr std::size_t kMaxUnsent = 256 * 1024;          // then its source is not read
+inline constexpr std::int64_t kBurstPauseUs = 20'000;
+inline constexpr std::int64_t kMaxBurstUs = 250'000;
+inline constexpr std::int64_t kMaxReplyWaitUs = 200'000;  // for Framed::awaits_reply
 
 class TapLink;
 
@@ -30,10 +34,17 @@ class TapGate {
   virtual ~TapGate() = default;
   // Whether some point of requests, or of answers, is armed: only then is a message held together.
   [[nodiscard]] virtual bool waits_for(bool answer) = 0;
+  // Whether an armed point tests a burst's size or content: only then is it held together.
+  // `unread`: no protocol reads the connection.
+  [[nodiscard]] virtual bool waits_for_whole_burst(bool /*answer*/, bool /*unread*/) {
+    return false;
+  }
+  [[nodiscard]] virtual std::span<const chaos::OwnPoint> own_points() { return {}; }
   // Memory for messages is left.
   [[nodiscard]] virtual bool has_room() = 0;
-  // A whole message that can still be held; `points` are its names. True: it is held.
-  [[nodiscard]] virtual bool holds(TapLink& link, const TapMessage& message,
+  // A message or burst that can still be held; `points` are its names. True: it is held. It may add
+  // to the message's recorded names.
+  [[nodiscard]] virtual bool holds(TapLink& link, TapMessage& message,
                                    const std::vector<std::string>& points) = 0;
   virtual void passed(const TapMessage& message) = 0;
   // Traffic passed that no point can wait for. `what` is one of a few fixed texts.
@@ -53,6 +64,10 @@ class TapLink {
   // What to poll for; 0: not at all, for a dead socket would be reported for ever.
   [[nodiscard]] short wants(int socket) const;
   void ready(int socket, short events);
+  // When tick() is due, on the monotonic clock.
+  [[nodiscard]] std::optional<std::int64_t> deadline_us() const;
+  // Ends pauses. The sockets were polled, and ready() was called, since `now_us`.
+  void tick(std::int64_t now_us);
 
   void release(bool answer);  // what is held goes on
   void lose(bool answer);     // what is held is gone, and so is the connection
@@ -65,22 +80,44 @@ class TapLink {
   [[nodiscard]] std::size_t memory() const;
 
  private:
+  struct Burst {
+    TapMessage message;
+    std::string bytes;  // if it is withheld, or own points may search it
+    std::int64_t began_us = 0, last_us = 0;
+    bool withheld = false;  // until its end
+    bool was_held = false;
+  };
   struct Pipe {
+    std::optional<Burst> burst;  // under way
+    std::uint64_t bursts = 0;
+    std::string first, unparsed;  // until the protocol is known: what came, and what went on
+    std::optional<std::int64_t> waits_until_us;  // for the other side's reply
     std::string withheld;  // the message under way, or the one that is held
     std::string behind;    // what came after the one that is held
     std::string out;
     bool withholds = false, held = false;
+    bool held_as_burst = false;
     bool ended = false;  // its source says no more
     bool shut = false;   // and its destination knows
     bool dead = false;   // its destination takes no more
   };
   static bool over(const Pipe& pipe) { return pipe.shut || (pipe.dead && pipe.ended); }
+  static bool blocked(const Pipe& pipe) { return pipe.held || pipe.waits_until_us.has_value(); }
+  static bool is_read(const Pipe& pipe);
+  static std::optional<std::int64_t> burst_end_us(const Pipe& pipe);
   [[nodiscard]] Direction direction_of(const Pipe& pipe) const {
     return &pipe == &up_ ? Direction::ToServer : Direction::ToClient;
   }
 
   void on_connected();
   void read(Pipe& pipe, int from);
+  void choose_protocol(Pipe& pipe, std::string_view data);
+  void catch_up(Pipe& pipe);
+  void add_to_burst(Pipe& pipe, std::string_view data);
+  [[nodiscard]] MessageNames burst_names(const Pipe& pipe, const Burst& burst) const;
+  void offer_burst(Pipe& pipe, Burst& burst, MessageNames names);
+  void end_burst(Pipe& pipe);
+  void resume(Pipe& pipe);
   void take(Pipe& pipe, std::string_view data);
   void withhold(Pipe& pipe, std::string_view data);
   void act_on(Pipe& pipe, Framed framed);
@@ -94,7 +131,7 @@ class TapLink {
   TapGate& gate_;
   Pipe up_, down_;
   std::unique_ptr<TapProtocol> protocol_;
-  std::span<const TapProtocolKind> untried_;
+  std::span<const TapProtocolKind> untried_;  // empty once the protocol has been decided
   std::string why_unread_ = "an unknown protocol";  // while there is no protocol
   std::optional<std::int64_t> half_closed_since_us_;
   bool connecting_ = true, lost_ = false;

@@ -5,12 +5,17 @@
 
 namespace roulette::system {
 
-extern const TapProtocolKind kHttpProtocol;
+extern const TapProtocolKind kHttpProtocol, kHttp2Protocol, kPostgresProtocol, kRedisProtocol;
 
 std::span<const TapProtocolKind> tap_protocols() {
-  // HTTP opens for any bytes, so that it can name what they are when it gives up.
-  static const std::array kAll{kHttpProtocol};
+  static const std::array kAll{kTlsProtocol,   kPostgresProtocol, kHttp2Protocol,
+                               kRedisProtocol, kHttpProtocol,     kWebSocketProtocol};
   return kAll;
+}
+
+Recognised recognise_prefix(std::string_view bytes, std::string_view prefix) {
+  if (bytes.starts_with(prefix)) return Recognised::Yes;
+  return prefix.starts_with(bytes) ? Recognised::NotYet : Recognised::No;
 }
 
 }  // namespace roulette::system

@@ -12,9 +12,10 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <vector>
+#include <utility>
 
 #include "chaos/judge/system/records.h"
+#include "chaos/tap/message_names.h"
 
 namespace roulette::system {
 
@@ -29,13 +30,24 @@ struct Framed {
   bool begins = false;    // a message begins with these bytes
   // What was taken so far must go on now, because its sender waits for a response to it.
   bool urgent = false;
-  std::optional<TapMessage> message = {};  // that ends here: its method, size, status and txid
-  std::vector<std::string> points = {};    // the names by which a fault can wait for it
-  std::string unread = {};                 // why this message may lack some of its points
-  // Either ends the reading, in both directions. After `gave_up` the next bytes are offered to the
-  // later rows of the table; a `successor` reads them after an upgrade.
+  // The server may reply to these bytes with something that looks like an answer. The client's next
+  // bytes then wait briefly, so that the two can be told apart.
+  bool awaits_reply = false;
+  std::optional<TapMessage> message = {};  // that ends here: its size, status and transactions
+  MessageNames names = {};
+  std::string payload = {};  // what `contains` searches; never recorded
+  std::string unread = {};   // why this message may lack some of its points
+  // Either ends the reading, in both directions. After `gave_up` the connection has only its raw
+  // TCP points; a `successor` reads on after an upgrade.
   std::string gave_up = {};
   std::unique_ptr<TapProtocol> successor = {};
+
+  // A message ends with these bytes.
+  void complete(MessageNames its_names, std::uint64_t bytes, std::string its_payload) {
+    message.emplace().bytes = static_cast<std::int64_t>(bytes);
+    names = std::move(its_names);
+    payload = std::move(its_payload);
+  }
 };
 
 // One object reads both directions of one connection.
@@ -44,6 +56,8 @@ class TapProtocol {
   virtual ~TapProtocol() = default;
   // `data` is not empty and may be cut anywhere. What is not taken is offered again.
   [[nodiscard]] virtual Framed read(Direction direction, std::string_view data) = 0;
+  // The next bytes follow a pause or a change of direction.
+  virtual void burst_begins(Direction /*direction*/) {}
   // No more bytes come in this direction, which may complete a message.
   [[nodiscard]] virtual Framed end(Direction /*direction*/) { return {}; }
   // A half-closed connection is then kept for longer.
@@ -51,12 +65,27 @@ class TapProtocol {
   [[nodiscard]] virtual std::size_t memory() const = 0;  // bytes that it keeps
 };
 
+enum class Recognised : std::uint8_t { No, NotYet, Yes };
+
 struct TapProtocolKind {
   const char* name;
-  // Null if these bytes are not this protocol's. They are the first read, which may be one byte.
-  std::unique_ptr<TapProtocol> (*open)(Direction direction, std::string_view first);
+  // From all that each side has sent so far. Those bytes pass while the result is NotYet, so it
+  // must be Yes by the end of the first message that can be held.
+  Recognised (*recognise)(std::string_view client, std::string_view server);
+  std::unique_ptr<TapProtocol> (*open)();
 };
-// A connection is read by the first one that opens.
+// A connection is read by the first one that does not say No.
 [[nodiscard]] std::span<const TapProtocolKind> tap_protocols();
+
+// Whether `bytes` start with `prefix`, or may do so when there are more of them.
+[[nodiscard]] Recognised recognise_prefix(std::string_view bytes, std::string_view prefix);
+
+template <class Protocol>
+[[nodiscard]] std::unique_ptr<TapProtocol> open_protocol() {
+  return std::make_unique<Protocol>();
+}
+
+// Those that another protocol can upgrade to.
+extern const TapProtocolKind kTlsProtocol, kWebSocketProtocol;
 
 }  // namespace roulette::system

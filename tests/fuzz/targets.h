@@ -19,13 +19,15 @@ struct Target {
   std::function<void(ByteSpan)> run;
 };
 
-// Both in the order of their files.
+// Each in the order of their files.
 [[nodiscard]] std::vector<Target> wire_targets();  // frames, messages, commands, records, snapshots
 [[nodiscard]] std::vector<Target> text_targets();  // files of people and tools, HTTP, JSON of etcd
+[[nodiscard]] std::vector<Target> tap_targets();   // the protocols that a tap reads
 
 [[nodiscard]] inline std::vector<Target> all_targets() {
   std::vector<Target> all = wire_targets();
   for (Target& target : text_targets()) all.push_back(std::move(target));
+  for (Target& target : tap_targets()) all.push_back(std::move(target));
   return all;
 }
 

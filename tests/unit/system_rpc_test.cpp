@@ -66,7 +66,7 @@ struct Wire final : TapGate {
   }
   bool waits_for(bool answer) override { return answer == holds_answers; }
   bool has_room() override { return true; }
-  bool holds(TapLink&, const TapMessage& message, const std::vector<std::string>& done) override {
+  bool holds(TapLink&, TapMessage& message, const std::vector<std::string>& done) override {
     if (std::ranges::count(done, "send") > 0) held.push_back(message);
     return std::ranges::count(done, "send") > 0;
   }
@@ -273,25 +273,20 @@ TEST_CASE("answers without a body, and one that comes early, leave later ones wi
   CHECK(wire.reported.empty());
 }
 
-TEST_CASE("another protocol passes at once while a point waits, and is reported by name") {
-  const std::pair<std::string, std::string> cases[] = {
-      {"\0\0\0\x08\x04\xd2\x16\x2f"s, "the PostgreSQL protocol"},
-      {"*1\r\n$4\r\nPING\r\n", "the Redis protocol"},
-      {"\x16\x03\x01\x02", "TLS"},
-      {"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "HTTP/2"},
-      {"PING\r\n", "a protocol other than HTTP/1.x"},
-      {kCall, "a protocol other than HTTP/1.x"}};
-  for (const auto& [bytes, name] : cases) {
+TEST_CASE("an unknown protocol passes at once while a point waits, and is reported") {
+  for (const std::string& bytes :
+       {"EHLO a\r\n"s, "CONNECT a:1 HTTP/1.1\r\n"s, "\0\0\1"s + kTx, kCall}) {
     Wire wire(false);
     wire.ask(bytes);
     CHECK(wire.at_server == bytes);
-    CHECK(wire.reported == std::set{name});
+    CHECK(wire.reported == std::set{"an unknown protocol"s});
   }
   Wire word(false), greeting(true);
   word.ask("hello");
   CHECK(word.at_server == "hello");
   greeting.answer("INFO {}");
   CHECK(greeting.at_client == "INFO {}");
+  greeting.ask("PING\r\n");
   CHECK(greeting.reported.size() == 1);
 }
 

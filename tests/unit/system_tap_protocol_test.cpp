@@ -22,8 +22,8 @@ namespace {
 class BurstProtocol final : public TapProtocol {
  public:
   Framed read(Direction /*direction*/, std::string_view data) override {
-    Framed out{.taken = data.size(), .begins = true, .points = {"burst"}};
-    out.message.emplace().method = "burst";
+    Framed out{.taken = data.size(), .begins = true};
+    out.complete({{"burst"}, "burst"}, data.size(), "");
     return out;
   }
   [[nodiscard]] bool awaits_answer() const override { return false; }
@@ -40,8 +40,7 @@ class LineProtocol final : public TapProtocol {
     if (!line.ends_with('\n')) return out;
     const std::string word = line.substr(0, line.find_first_of(" \n"));
     line.clear();
-    out.message.emplace().method = word;
-    out.points = {word};
+    out.complete({{word}, word}, 0, "");
     if (word.empty()) out.unread = "a line without a word";
     if (word == "BINARY") out.gave_up = "binary data";
     if (word == "UPGRADE") out.successor = std::make_unique<BurstProtocol>();
@@ -54,22 +53,19 @@ class LineProtocol final : public TapProtocol {
   std::string request_, answer_;
 };
 
-const std::array<TapProtocolKind, 2> kToyProtocols{
+const std::array<TapProtocolKind, 1> kToyProtocols{
     {{"lines",
-      [](Direction direction, std::string_view first) -> std::unique_ptr<TapProtocol> {
-        if (direction != Direction::ToClient || !first.starts_with('+')) return nullptr;
-        return std::make_unique<LineProtocol>();
-      }},
-     {"bursts", [](Direction, std::string_view) -> std::unique_ptr<TapProtocol> {
-        return std::make_unique<BurstProtocol>();
-      }}}};
+      [](std::string_view client, std::string_view server) {
+        return client.empty() ? recognise_prefix(server, "+") : Recognised::No;
+      },
+      open_protocol<LineProtocol>}}};
 
 // One connection through a tap that holds every message at `point`.
 struct ToyWire final : TapGate {
-  ToyWire(std::string awaited, std::size_t protocols) : point(std::move(awaited)) {
+  explicit ToyWire(std::string awaited) : point(std::move(awaited)) {
     REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, client.data()) == 0);
     REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, server.data()) == 0);
-    link.emplace(client[1], server[1], *this, std::span(kToyProtocols).first(protocols));
+    link.emplace(client[1], server[1], *this, kToyProtocols);
   }
   ~ToyWire() override {
     ::close(client[0]);
@@ -77,7 +73,7 @@ struct ToyWire final : TapGate {
   }
   bool waits_for(bool /*answer*/) override { return true; }
   bool has_room() override { return true; }
-  bool holds(TapLink& /*link*/, const TapMessage& message,
+  bool holds(TapLink& /*link*/, TapMessage& message,
              const std::vector<std::string>& points) override {
     const bool hit = std::find(points.begin(), points.end(), point) != points.end();
     if (hit) log += message.answer ? "held answer; " : "held request; ";
@@ -110,7 +106,7 @@ struct ToyWire final : TapGate {
 };
 
 TEST_CASE("a message of another protocol is held whole, and released with what came after it") {
-  ToyWire wire("PAY", 1);
+  ToyWire wire("PAY");
   CHECK(wire.answer("+hello\n") == "+hello\n");
   CHECK(wire.ask("GET a\nPA") == "GET a\n");
   CHECK(wire.ask("Y 5\nGET b\n").empty());
@@ -122,7 +118,7 @@ TEST_CASE("a message of another protocol is held whole, and released with what c
 }
 
 TEST_CASE("an answer of another protocol is lost with its connection") {
-  ToyWire wire("+paid", 1);
+  ToyWire wire("+paid");
   CHECK(wire.answer("+hello\n+paid 5\n") == "+hello\n");
   wire.link->lose(true);
   CHECK(wire.arrived_at(wire.client[0]).empty());
@@ -131,30 +127,28 @@ TEST_CASE("an answer of another protocol is lost with its connection") {
 }
 
 TEST_CASE("bytes that no protocol reads pass, and are reported") {
-  ToyWire wire("PAY", 1);
+  ToyWire wire("PAY");
   CHECK(wire.answer("+hello\n") == "+hello\n");
   CHECK(wire.ask("\nBINARY\nPAY 5\n") == "\nBINARY\nPAY 5\n");
   CHECK(wire.reported == std::set<std::string>{"a line without a word", "binary data"});
-  ToyWire unknown("PAY", 1);
+  ToyWire unknown("PAY");
   CHECK(unknown.ask("PAY 5\n") == "PAY 5\n");
   CHECK(unknown.reported == std::set<std::string>{"an unknown protocol"});
 }
 
-TEST_CASE("a successor or a later protocol reads on where the first one ends") {
-  for (const auto& [last, protocols] : {std::pair{"UPGRADE\n", 1U}, {"BINARY\n", 2U}}) {
-    ToyWire wire("burst", protocols);
-    CHECK(wire.answer("+hello\n+ha") == "+hello\n");
-    CHECK(wire.ask(std::string(last) + "xyz") == last);
-    CHECK(wire.arrived_at(wire.client[0]) == "+ha");
-    wire.link->release(false);
-    CHECK(wire.arrived_at(wire.server[0]) == "xyz");
-    CHECK(wire.reported.size() == protocols - 1);
-  }
+TEST_CASE("a successor reads on where the first protocol ends") {
+  ToyWire wire("burst");
+  CHECK(wire.answer("+hello\n+ha") == "+hello\n");
+  CHECK(wire.ask("UPGRADE\nxyz") == "UPGRADE\n");
+  CHECK(wire.arrived_at(wire.client[0]) == "+ha");
+  wire.link->release(false);
+  CHECK(wire.arrived_at(wire.server[0]) == "xyz");
+  CHECK(wire.reported.empty());
 }
 
 TEST_CASE("the time of a hold does not count towards the timeout of a half-closed connection") {
   constexpr std::int64_t kHourUs = 3600LL * 1'000'000;
-  ToyWire wire("+paid", 1);
+  ToyWire wire("+paid");
   ::shutdown(wire.client[0], SHUT_WR);
   CHECK(wire.answer("+paid 5\n").empty());
   CHECK_FALSE(wire.link->can_be_closed(1));

@@ -375,13 +375,13 @@ struct DrawnGate final : TapGate {
   std::size_t told = 0, holds_made = 0;
   bool waits_for(bool) override { return waits; }
   bool has_room() override { return true; }
-  bool holds(TapLink&, const TapMessage& message, const std::vector<std::string>&) override {
+  bool holds(TapLink&, TapMessage& message, const std::vector<std::string>& names) override {
     if (held.at(message.answer ? 1 : 0) || draw.below(3) != 0) return false;
-    ++told;
+    if (std::ranges::count(names, "tcp") == 0) ++told;
     ++holds_made;
     return held.at(message.answer ? 1 : 0) = true;
   }
-  void passed(const TapMessage&) override { ++told; }
+  void passed(const TapMessage& message) override { told += message.method == "tcp" ? 0U : 1U; }
   void unread(const std::string&) override {}
   void let_go(TapLink& link) {
     for (const bool answer : {false, true}) {

@@ -1,0 +1,25 @@
+// The names of the SQL statements in a query of PostgreSQL: each one's verb, and its table.
+//
+// Invariant: a name consists of a known verb and an identifier. Literals, comments and parameters
+// never become part of it. This is a tokenizer, not a parser: it does not validate the SQL.
+#pragma once
+
+#include <cstddef>
+#include <string_view>
+#include <vector>
+
+#include "chaos/tap/message_names.h"
+
+namespace roulette::system {
+
+inline constexpr std::size_t kMaxSqlStatements = 100'000;  // later ones of a query are left out
+
+struct SqlStatement {
+  MessageNames names;
+  bool writes = false;
+};
+
+// Without the empty ones, for which the server sends no result.
+[[nodiscard]] std::vector<SqlStatement> sql_statements(std::string_view query);
+
+}  // namespace roulette::system

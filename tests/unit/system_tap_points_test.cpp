@@ -1,0 +1,309 @@
+// The points of each protocol that a tap reads, of raw TCP, and of a file's own definitions.
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <poll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <catch2/catch.hpp>
+#include <nlohmann/json.hpp>
+
+#include "chaos/experiment/prng.h"
+#include "chaos/tap/record_budget.h"
+#include "chaos/tap/rpc_message.h"
+#include "chaos/tap/sql_statement.h"
+#include "chaos/tap/tap_link.h"
+#include "common/base/strings.h"
+#include "tests/fuzz/tap_conversations.h"
+
+namespace roulette::system {
+namespace {
+
+using fuzz::Conversation;
+using fuzz::Turn;
+
+// One connection through a tap that holds the messages at `awaited`, in either direction.
+struct Tapped final : TapGate {
+  explicit Tapped(std::string point = "", std::vector<chaos::OwnPoint> defined = {})
+      : awaited(std::move(point)), own(std::move(defined)) {
+    for (auto& pair : ends)
+      REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair.data()) == 0);
+    link.emplace(ends[0][1], ends[1][1], *this);
+  }
+  ~Tapped() override {
+    for (auto& pair : ends) ::close(pair[0]);
+  }
+  bool waits_for(bool /*answer*/) override { return true; }
+  bool waits_for_whole_burst(bool /*answer*/, bool /*unread*/) override { return whole_bursts; }
+  std::span<const chaos::OwnPoint> own_points() override { return own; }
+  bool has_room() override { return true; }
+  bool holds(TapLink& /*link*/, TapMessage& message,
+             const std::vector<std::string>& names) override {
+    if (awaited != "everything" && !any_name_matches(awaited, names)) return false;
+    hits += message.answer ? 'a' : 'r';
+    return held.at(message.answer) = true;
+  }
+  void passed(const TapMessage& message) override {
+    if (message.method != "tcp") log.push_back(message.method);
+  }
+  void unread(const std::string& what) override { reported.insert(what); }
+
+  void pump() {
+    for (bool moved = true; std::exchange(moved, false);) {
+      for (const std::size_t side : {1U, 0U}) {
+        pollfd ready{ends.at(side)[1], link->wants(ends.at(side)[1]), 0};
+        if (ready.events != 0 && ::poll(&ready, 1, 0) == 1) {
+          link->ready(ready.fd, ready.revents);
+          moved = true;
+        }
+        std::array<char, 4096> buffer{};
+        const ssize_t got = ::recv(ends.at(side)[0], buffer.data(), buffer.size(), 0);
+        if (got > 0) arrived.at(1 - side).append(buffer.data(), static_cast<std::size_t>(got));
+        moved = moved || got > 0;
+      }
+    }
+  }
+  void send(bool answer, const std::string& bytes) {
+    REQUIRE(::send(ends.at(answer)[0], bytes.data(), bytes.size(), 0) == std::ssize(bytes));
+    sent.at(answer) += bytes;
+    pump();
+  }
+  void pause() {
+    while (const auto due = link->deadline_us()) link->tick(*due);
+    pump();
+  }
+  void release_all() {
+    for (pause(); held[0] || held[1]; pause()) {
+      const bool answer = held[1];
+      CHECK(arrived.at(answer).size() < sent.at(answer).size());
+      held.at(answer) = false;
+      link->release(answer);
+      pump();
+    }
+  }
+
+  std::string awaited, hits;
+  std::vector<chaos::OwnPoint> own;
+  bool whole_bursts = false;
+  std::array<std::array<int, 2>, 2> ends{};  // the client's pair, and the server's
+  std::array<std::string, 2> sent, arrived;  // by `answer`
+  std::array<bool, 2> held{};
+  std::vector<std::string> log;
+  std::set<std::string> reported;
+  std::optional<TapLink> link;
+};
+
+const Conversation& conversation(const std::string& name) {
+  return *std::ranges::find(fuzz::tap_conversations(), name, &Conversation::name);
+}
+
+// "r" for each request and "a" for each answer that is held.
+std::string hits_of(const std::string& name, const std::string& point,
+                    std::vector<chaos::OwnPoint> own = {}) {
+  Tapped tap(point, std::move(own));
+  for (const Turn& turn : conversation(name).turns) {
+    tap.send(turn.answer, turn.bytes);
+    tap.release_all();
+  }
+  return tap.hits;
+}
+
+TEST_CASE("the points of each protocol do not depend on how its bytes are split") {
+  for (const Conversation& talk : fuzz::tap_conversations()) {
+    for (const std::uint64_t most : {1U, 2U, 7U, 50U, 100'000U}) {
+      chaos::Prng draw(most);
+      Tapped tap;
+      for (const Turn& turn : talk.turns) {
+        INFO(talk.name << ", turn " << &turn - talk.turns.data() << ", pieces of " << most);
+        for (std::size_t at = 0, size = 0; at < turn.bytes.size(); at += size) {
+          size = 1 + draw.below(most);
+          tap.send(turn.answer, turn.bytes.substr(at, size));
+        }
+        tap.pause();
+        CHECK(joined(std::exchange(tap.log, {}), "; ") == turn.recorded);
+        CHECK_THAT(turn.recorded, !Catch::Contains("sesame"));
+        REQUIRE((tap.arrived == tap.sent));  // nobody waits for bytes that the tap keeps back
+      }
+      CHECK(tap.reported.empty());
+    }
+  }
+}
+
+TEST_CASE("damaged traffic of each protocol passes unchanged, whatever is held") {
+  for (const Conversation& talk : fuzz::tap_conversations()) {
+    for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+      chaos::Prng draw(seed);
+      Tapped tap(seed % 2 == 0 ? "everything" : "tcp.2");
+      tap.whole_bursts = seed % 3 == 0;
+      for (Turn turn : talk.turns) {
+        if (draw.below(4) == 0)
+          turn.bytes[draw.below(turn.bytes.size())] = static_cast<char>(draw.below(256));
+        tap.send(turn.answer, turn.bytes);
+        if (draw.below(2) == 0) tap.release_all();
+      }
+      for (auto& pair : tap.ends) ::shutdown(pair[0], SHUT_WR);
+      tap.pump();
+      tap.release_all();
+      INFO(talk.name << ", seed " << seed);
+      REQUIRE((tap.arrived == tap.sent));
+    }
+  }
+}
+
+TEST_CASE("a fault can name a message in each of the documented ways") {
+  for (const char* point :
+       {"POST /v1/payouts/*/approve", "post:/v1/payouts/{id}/approve/", "/v1/payouts/:id/approve",
+        "post./v1/payouts/<id>/approve?x=1", "/v1/payouts/42/approve", "send", "POST /sesame"})
+    CHECK(hits_of("http", point) == "ra");
+  for (const char* point : {"GET /v1/payouts/*/approve", "/v1/payouts/*", "/v1/payouts/7/approve"})
+    CHECK(hits_of("http", point).empty());
+  CHECK(hits_of("http", "get") == "r");  // a 404 is not an answer point
+  for (const char* point : {"grpc", "sign", "Signer/Sign", "Signer.Sign", "/vault.v1.Signer/Sign"})
+    CHECK(hits_of("grpc", point) == "rra");
+  CHECK(hits_of("websocket", "ws.EVENT") == "r");
+  CHECK(hits_of("websocket", "signRound") == "ra");
+  CHECK(hits_of("websocket", "ws.binary") == "r");
+  CHECK(hits_of("tls", "tls.data.1") == "ra");
+  CHECK(hits_of("postgres", "COMMIT") == "rar");  // the second one rolls back
+  CHECK(hits_of("postgres", "insert public.payouts") == "rarrara");
+  CHECK(hits_of("redis", "exec") == "rar");  // the second one is aborted
+  CHECK(hits_of("redis", "eval") == "ra");
+  for (const Conversation& talk : fuzz::tap_conversations())
+    CHECK(hits_of(talk.name, "tcp.1").size() == 2);
+}
+
+TEST_CASE("a file's own point tests the name, the size and the decoded payload") {
+  const auto own = [](const char* name, chaos::OwnPoint point) {
+    return hits_of(name, point.name, {point});
+  };
+  CHECK(own("websocket", {.name = "p", .of = "", .contains = {"psig"}}) == "r");
+  CHECK(own("websocket", {.name = "p", .of = "ws", .contains = {"Hello"}}) == "aa");
+  CHECK(own("websocket", {.name = "p", .of = "ws", .min_bytes = 200}) == "r");
+  CHECK(own("websocket", {.name = "p", .of = "ws", .max_bytes = 6}) == "r");
+  CHECK(own("grpc", {.name = "p", .of = "Sign", .contains = {"sesame"}}) == "rra");
+  CHECK(own("postgres", {.name = "p", .of = "commit", .contains = {"END", "sesame"}}) == "r");
+  CHECK(own("redis", {.name = "exec", .of = "exec", .min_bytes = 7}) == "a");
+}
+
+TEST_CASE("a burst ends at a pause or a change of direction, whichever side sends first") {
+  Tapped tap("tcp.3");
+  tap.send(true, "220 ready");
+  tap.send(true, "\r\n");
+  tap.send(false, "EHLO");
+  tap.send(true, "250");
+  tap.pause();
+  CHECK(tap.hits.empty());
+  tap.send(true, "250 more");
+  CHECK(tap.hits == "a");
+  CHECK(tap.arrived[1] == "220 ready\r\n250");
+  tap.release_all();
+  CHECK((tap.arrived == tap.sent));
+}
+
+TEST_CASE("a burst that an own point searches is held from its first byte") {
+  Tapped tap("share", {{.name = "share", .of = "tcp", .min_bytes = 6, .contains = {"psig"}}});
+  tap.whole_bursts = true;
+  tap.send(false, "\1psig");
+  tap.pause();
+  tap.send(false, "\2 ps");
+  tap.send(false, "ig");
+  tap.pause();
+  CHECK(tap.hits == "r");
+  CHECK(tap.arrived[0] == "\1psig");
+}
+
+TEST_CASE("a session ticket of TLS 1.3 is not taken for the answer to the first request") {
+  const std::vector<Turn>& turns = conversation("tls").turns;
+  Tapped tap("tls.data");
+  tap.send(false, turns[0].bytes);
+  tap.send(true, turns[1].bytes);
+  tap.send(false, turns[2].bytes + turns[4].bytes);
+  tap.send(true, turns[3].bytes);
+  CHECK(tap.hits.empty());
+  tap.release_all();
+  tap.send(true, turns[5].bytes);
+  CHECK(tap.hits == "ra");
+}
+
+TEST_CASE("a SQL statement is named by its verb and table, never by a literal or a comment") {
+  const std::pair<const char*, const char*> cases[] = {
+      {"/* a /* ; */ ; */ -- commit;\n Insert Into \"Payouts\"(a) values (1);;", "insert.payouts"},
+      {"select E'\\';commit', $a$;commit$a$, 'x'';commit', $1", "select"},
+      {"SELECT (SELECT 1 FROM inner_one) FROM ONLY s.jobs FOR UPDATE", "select.jobs"},
+      {"select pg_advisory_xact_lock(1)", "select.pg_advisory_xact_lock"},
+      {"WITH a AS (DELETE FROM q RETURNING *), b AS (SELECT 1 FOR UPDATE) UPDATE t SET c = 1",
+       "delete.q,update.t"},
+      {"start transaction; abort; end", "begin; rollback; commit"},
+      {"ALTER ROLE a PASSWORD 'sesame'; sesame; insert into 'sesame'", "alter; sql; insert"}};
+  for (const auto& [query, names] : cases) {
+    const auto recorded = [](const SqlStatement& statement) { return statement.names.recorded; };
+    CHECK(joined(sql_statements(query), "; ", recorded) == names);
+  }
+}
+
+TEST_CASE("ids and tokens in a path are not recorded") {
+  CHECK(recorded_path("/api/v2/signPsbt/send-coins/") == "/api/v2/signPsbt/send-coins");
+  for (const char* id : {"17", "order-7", "deadbeefcafe", "3f2b8c1e-aaaa-bbbb-cccc-000000000000",
+                         "xKqPzLmWvBnRtYuE", "a%40b", "a@b.test", "qwertzuiopasdfghjklyxcvbnmqw"})
+    CHECK(recorded_path(std::string("/a/") + id) == "/a/*");
+}
+
+TEST_CASE("the transactions of a broadcast are recorded, up to a limit") {
+  const auto message_of = [](const std::string& body) {
+    HttpSeen request;
+    request.body = body;
+    Framed out;
+    static_cast<void>(frame_request(request, out));
+    return out.message.value_or(TapMessage{});
+  };
+  const std::string a(200, 'a'), b(200, 'B'), huge(kMaxTransactionHex + 2, 'c');
+  const nlohmann::json batch = {{{"params", {a, 0}}, {"method", "sendrawtransaction"}},
+                                {{"method", "importprivkey"}, {"params", {a}}},
+                                {{"method", "sendrawtransaction"}, {"params", {{"hexstring", b}}}}};
+  CHECK(message_of(batch.dump()).transactions == std::vector{a, lower_case(b)});
+  CHECK_FALSE(message_of(batch.dump()).transactions_omitted);
+  CHECK(message_of(R"({"method":"sendrawtransaction","params":[")" + huge + "\"]}")
+            .transactions_omitted);
+}
+
+TEST_CASE("a tap records a bounded number of messages, and every new name and transaction") {
+  RecordBudget budget;
+  TapMessage message;
+  std::int64_t admitted = 0;
+  for (std::int64_t us = 0; us < 1'000'000; us += 20) admitted += budget.admits(message, us);
+  CHECK(admitted > kFreeRecords);
+  CHECK(admitted <= kFreeRecords + kRecordsPerSecond + 1);
+  message.method = "new";
+  CHECK(budget.admits(message, 0));
+  CHECK_FALSE(budget.admits(message, 0));
+  message.txid = "aa";
+  CHECK(budget.admits(message, 0));
+}
+
+TEST_CASE("a point that can never match is refused") {
+  const auto refused = [](const std::string& name, bool answer = false) {
+    return !chaos::tap_point_defect({"t", "a", "b"}, {"t", name, answer}).empty();
+  };
+  for (const char* name :
+       {"tcp.0", "tcp.x", "tls", "tls.record", "a,b", "autocommit", "http://a/b"})
+    CHECK(refused(name));
+  for (const char* name : {"tcp", "TCP.12", "tls.data.2", "POST /a/{id}", "sendrawtransaction"})
+    CHECK_FALSE(refused(name));
+  CHECK_FALSE(refused("autocommit", true));
+  for (const char* points :
+       {R"({"tcp":{"min_bytes":1}})", R"({"p":{"min_bytes":2,"max_bytes":1}})",
+        R"({"p":{"of":"q"},"q":{"of":"ws"}})", R"({"p":{"of":"tls.data","contains_hex":"Ab"}})"}) {
+    const nlohmann::json tap{
+        {"listen", "a"}, {"to", "b"}, {"points", nlohmann::json::parse(points)}};
+    CHECK(chaos::tap_defect(chaos::read_tap("t", tap)).has_value());
+  }
+}
+
+}  // namespace
+}  // namespace roulette::system
