@@ -12,7 +12,9 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+#include "chaos/experiment/client_plan.h"
 #include "chaos/experiment/plan_defect.h"
+#include "chaos/signature/public_key.h"
 
 namespace roulette::chaos {
 
@@ -37,10 +39,20 @@ struct SigningPlan {
   QuorumPlan quorum;
   SigningObjectives objectives;
   bool conflicting_slots = false;  // the file allows two different requests for one slot
+  std::optional<std::int64_t> first_slot;
+  ClientPlan client;
+  // JSON pointers into a response: one to the signature, or two to r and s. None: the file's value
+  // has neither form.
+  std::vector<std::string> signature_at = {"/signature"};
+
+  // Whether requests have a slot.
+  [[nodiscard]] bool uses_slots() const;
 };
 
 // Of an object that the schema accepted.
 [[nodiscard]] SigningPlan read_signing(const nlohmann::json& object);
+// Never an error for a plan without a defect.
+[[nodiscard]] Result<signature::PublicKey> test_key_of(const SigningPlan& plan);
 // Of a system with `signing`. The pointer starts at `system`.
 [[nodiscard]] std::optional<PlanDefect> signing_defect(const SystemPlan& system);
 // The part of terms_json() that is about signing, as a JSON object.

@@ -9,4 +9,5 @@ target_link_libraries(roulette_chaos_run PUBLIC roulette_chaos_signing roulette_
 # roulette-first-run tests only the built-in cluster, and need not wait for the rest to compile.
 set(tests_own_systems $<NOT:$<BOOL:$<TARGET_PROPERTY:ROULETTE_CLUSTER_ONLY>>>)
 target_link_libraries(roulette_chaos_run
-  INTERFACE $<${tests_own_systems}:roulette_chaos_system_payments>)
+  INTERFACE $<${tests_own_systems}:roulette_chaos_system_payments>
+  $<${tests_own_systems}:roulette_chaos_system_signing>)

@@ -6,6 +6,7 @@
 #include "chaos/target/cluster/environment.h"
 #include "chaos/workload/payments/cluster_payments.h"
 #include "chaos/workload/payments/system_payments.h"
+#include "chaos/workload/signing/system_signing.h"
 
 namespace roulette::chaos {
 
@@ -13,9 +14,12 @@ Result<MakeUnderTest> find_subject(const Experiment& experiment, const BinaryOpt
                                    bool keep) {
   if (experiment.system) {
     if (!binaries.guest_signer.empty())
-      return Error{ErrorKind::Usage, "--signer: a system of your own (`system:`) has no signers"};
+      return Error{ErrorKind::Usage,
+                   "--signer applies only to the built-in cluster, and this file has `system:`"};
     return MakeUnderTest([experiment](RunFolder& folder) {
-      return system::make_payment_system(folder.loop(), experiment, folder.path());
+      const auto make =
+          experiment.system->signing ? system::make_signing_system : system::make_payment_system;
+      return make(folder.loop(), experiment, folder.path());
     });
   }
   const Result<Binaries> found = ClusterSubject::preflight(experiment, binaries);
@@ -27,7 +31,13 @@ Result<MakeUnderTest> find_subject(const Experiment& experiment, const BinaryOpt
 
 Status describe_subject(const Experiment& experiment, const Say& say) {
   if (!experiment.system) return {};  // the run creates every process of its own cluster
-  return system::describe_payment_system(with_part_signals(experiment), say);
+  const auto describe = experiment.system->signing ? system::describe_signing_system
+                                                   : system::describe_payment_system;
+  return describe(with_part_signals(experiment), say);
+}
+
+const char* first_operation_of(const Experiment& experiment) {
+  return experiment.system && experiment.system->signing ? "signature" : nullptr;
 }
 
 Status dry_check_subject(const Experiment& experiment, const BinaryOptions& binaries,

@@ -21,7 +21,9 @@ using MakeUnderTest = std::function<Result<UnderTest>(RunFolder&)>;
 // What the run needs and does not create itself, as it is found now, a line each. Starts and
 // signals nothing.
 [[nodiscard]] Status describe_subject(const Experiment& experiment, const Say& say);
-// Both of them, and the versions of the programs: for a dry run.
+// What the workload's first operation is called, if a dry run should carry it out; otherwise null.
+[[nodiscard]] const char* first_operation_of(const Experiment& experiment);
+// find_subject() and describe_subject(), and the versions of the programs: for a dry run.
 [[nodiscard]] Status dry_check_subject(const Experiment& experiment, const BinaryOptions& binaries,
                                        const Say& say);
 

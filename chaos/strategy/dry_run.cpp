@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
+#include <cstdlib>
 #include <cstring>
 #include <ctime>
 #include <filesystem>
@@ -24,11 +25,13 @@
 #include "chaos/process/program_answer.h"
 #include "chaos/run/kpi_watch.h"
 #include "chaos/run/preflight.h"
+#include "chaos/run/run.h"
 #include "chaos/run/subjects.h"
 #include "chaos/target/cluster/environment.h"
 #include "chaos/target/system/readiness.h"
 #include "chaos/text/quoted_output.h"
 #include "common/base/utf8.h"
+#include "common/runtime/environment.h"
 
 namespace roulette::chaos {
 namespace {
@@ -131,7 +134,7 @@ Status check_stop_rules(const Experiment& experiment, const std::vector<KpiRule>
     else if (may_answer_later(experiment, rule))
       print_line(name + ": " + now.why + ", unless the run's own processes change that");
     else
-      problems.add(Error{ErrorKind::Preflight, name + " would see nothing: " + now.why});
+      problems.add(Error{ErrorKind::Preflight, name + " has no value to watch: " + now.why});
   }
   return problems.status();
 }
@@ -155,11 +158,45 @@ Status check_governance(const Experiment& experiment, const RunOptions& options)
   return Error{ErrorKind::Preflight, "it would be refused by " + *folder + ": " + why};
 }
 
+class LinePrinter final : public RunWatcher {
+  void began(const Experiment& /*experiment*/, const std::string& /*run_dir*/) override {}
+  void phase(const std::string& /*name*/, const Victims& /*victims*/) override {}
+  void say(const std::string& line) override { print_line(line); }
+  void progress(const LoadProgress& /*facts*/) override {}
+};
+
+// In a temporary folder, which stays only for the logs of a failure.
+Status try_first_operation(const Experiment& experiment, const RunOptions& options) {
+  const char* operation = first_operation_of(experiment);
+  if (operation == nullptr) return {};
+  const auto obeyed = folder_to_obey(options.govern, &experiment);
+  if (!obeyed) return obeyed.error();
+  if (obeyed->has_value()) {
+    print_line(std::string("no ") + operation +
+               " was requested: under governance, only a run may use the system");
+    return {};
+  }
+  RunSettings settings;
+  settings.runs_dir = (fs::path(runtime::temporary_folder()) / "roulette-dry-run-XXXXXX").string();
+  if (::mkdtemp(settings.runs_dir.data()) == nullptr)
+    return Error{ErrorKind::Preflight, "cannot create " + settings.runs_dir + ": " +
+                                           std::strerror(errno) + "; set TMPDIR to another folder"};
+  LinePrinter printer;
+  Status tried = Run(experiment, settings, printer).try_first_operation();
+  std::error_code ignored;
+  if (tried) fs::remove_all(settings.runs_dir, ignored);
+  return tried;
+}
+
 }  // namespace
 
 void print_schedule(const Experiment& experiment) {
   const Schedule schedule = draw_schedule(experiment);
   for (const FaultInstance& instance : schedule.instances) print_line(describe(instance));
+  for (const FaultInstance& instance : schedule.instances) {
+    const std::string& probe = experiment.faults.at(instance.rule).probe;
+    if (!probe.empty()) print_line("probe " + probe + ": " + fault_sentence(instance));
+  }
   print_line("schedule_hash " + to_hex(schedule.hash));
 }
 
@@ -175,6 +212,7 @@ Status dry_run(const Experiment& experiment, const RunOptions& options) {
   problems.add(check_preflight(*complete, rules->preflight, runs));
   problems.add(check_stop_rules(*complete, rules->kpis));
   problems.add(check_governance(*complete, options));
+  if (problems.status()) problems.add(try_first_operation(*complete, options));
   return problems.status();
 }
 

@@ -1,7 +1,8 @@
 // `--dry-run`: what would stop an experiment from starting.
 //
-// Invariant: nothing is started, signalled, logged or created, and no command of the experiment
-// file is executed: it may not be approved yet. Every check is made although an earlier one failed.
+// Invariant: no fault is injected, and every check is made although an earlier one failed. The
+// checks start nothing and execute no command of the file. Only if all of them pass, and no
+// governance folder applies, does a signing experiment start its parts to make one signature.
 #pragma once
 
 #include "chaos/strategy/one_run.h"

@@ -1,0 +1,96 @@
+// See first_signature.h.
+#include "chaos/workload/signing/first_signature.h"
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "common/crypto/hash.h"
+
+namespace roulette::signing {
+namespace {
+
+using chaos::Answer;
+using chaos::Told;
+
+constexpr Duration kPause = milliseconds(250);
+constexpr std::size_t kRejectionsPerEndpoint = 4;  // in a row; a signer may be electing a leader
+
+// Waiting longer will not change this response.
+bool is_rejection(const Result<Answer>& answer) {
+  if (!answer.ok()) return false;
+  const int status = answer->status;
+  return answer->told == Told::Refused ||
+         (status != 0 && status < 500 && status != 408 && status != 429);
+}
+
+std::string described(const Result<Answer>& answer) {
+  if (!answer.ok()) return "no response: " + answer.error().message;
+  std::string out = answer->told == Told::Refused ? "refused" : "an error";
+  if (answer->status != 0) out += ", HTTP status " + std::to_string(answer->status);
+  return answer->problem.empty() ? out : out + ": " + answer->problem;
+}
+
+Error unsigned_error(const std::string& last, const SigningRequest& request) {
+  return {ErrorKind::Preflight,
+          "the signer returned no signature (last result: " + last +
+              "). Check `request` or `driver` under system/signing" +
+              (request.slot ? ", and that `first_slot` is above every slot used so far" : "")};
+}
+
+const char* likely_cause(const signature::PublicKey& key, const Hash32& digest,
+                         const signature::Signature& signature) {
+  if (key.verifies(crypto::sha256(digest), signature))
+    return "The signer applied SHA-256 to the digest: send {message_hex} or {message_base64} "
+           "instead";
+  if (key.verifies(crypto::sha256(as_bytes(to_hex(digest))), signature))
+    return "The signer hashed the hex digits as text: make it decode its input";
+  return "Either the signer uses another key or scheme, or it signed another message. Check "
+         "`test_key`, `scheme` and the address of the signer";
+}
+
+Status verify(const signature::PublicKey& key, const Hash32& digest, const Answer& answer) {
+  const auto text = [&answer](const char* name) {
+    const auto found = answer.result.find(name);
+    return found == answer.result.end() ? "" : std::get<std::string>(found->second);
+  };
+  const std::optional<signature::Signature> signature = array_from_hex<64>(text("signature"));
+  if (!signature)
+    return Error{ErrorKind::Preflight,
+                 "the first response has no signature in a supported encoding (docs/SIGNING.md). "
+                 "It has: " +
+                     text("undecodable")};
+  if (key.verifies(digest, *signature)) return {};
+  return Error{ErrorKind::Preflight,
+               std::string("the first signature does not verify under `test_key`. ") +
+                   likely_cause(key, digest, *signature)};
+}
+
+}  // namespace
+
+Result<Duration> FirstSignature::obtain(const std::function<bool()>& cancelled) const {
+  const Instant until = loop.now() + limit;
+  std::size_t rejections = 0;
+  for (std::size_t attempt = 0;; ++attempt) {
+    const chaos::RecordFields payload = digests.extra("first");
+    const SigningRequest request = request_of(payload);
+    // The response may come after this function has returned.
+    const auto response = std::make_shared<std::optional<Result<Answer>>>();
+    const Instant sent = loop.now();
+    extra.send_once(attempt % endpoints, payload,
+                    [response](const Result<Answer>& answer) { *response = answer; });
+    static_cast<void>(loop.run_until([&] { return response->has_value() || cancelled(); }, limit));
+    const Result<Answer> answer = response->value_or(Error{ErrorKind::Network, "timed out"});
+    if (answer.ok() && answer->told == Told::Accepted) {
+      const Status valid = verify(key, request.digest, *answer);
+      if (!valid) return valid.error();
+      return loop.now() - sent;
+    }
+    rejections = is_rejection(answer) ? rejections + 1 : 0;
+    if (rejections >= kRejectionsPerEndpoint * endpoints || loop.now() >= until ||
+        loop.run_until(cancelled, kPause))
+      return unsigned_error(described(answer), request);
+  }
+}
+
+}  // namespace roulette::signing

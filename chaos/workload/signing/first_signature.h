@@ -1,0 +1,28 @@
+// The first request of a signing run, which shows that the signer holds the declared test key.
+//
+// Invariant: succeeds only after a signature has verified under that key. Sends one request at a
+// time, and none after a signature that does not verify.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+
+#include "chaos/signature/public_key.h"
+#include "chaos/workload/signing/digests.h"
+#include "common/runtime/event_loop.h"
+
+namespace roulette::signing {
+
+struct FirstSignature {
+  runtime::EventLoop& loop;
+  const signature::PublicKey& key;
+  Digests& digests;
+  chaos::ExtraOperations& extra;
+  std::size_t endpoints;
+  Duration limit;  // for a signer that is not ready yet
+
+  // Runs the loop. Returns how long the signature took. Errors are of kind Preflight.
+  [[nodiscard]] Result<Duration> obtain(const std::function<bool()>& cancelled) const;
+};
+
+}  // namespace roulette::signing

@@ -1,0 +1,157 @@
+// See signer_client.h.
+#include "chaos/workload/signing/signer_client.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "chaos/signature/read_signature.h"
+#include "chaos/signature/test_digest.h"
+#include "chaos/workload/signing/digests.h"
+#include "common/base/base64.h"
+#include "common/base/strings.h"
+
+namespace roulette::signing {
+namespace {
+
+using chaos::Answer;
+using chaos::Told;
+using nlohmann::json;
+
+constexpr std::size_t kMostSignatureBytes = 80;
+constexpr std::size_t kMostCommitments = 200;  // two for each of the most members
+constexpr std::size_t kMostCommitmentBytes = 130;
+constexpr std::size_t kMostQuoted = 160;
+
+// Null if there is no such value, or if it is empty.
+const json* value_at(const json& document, const json::json_pointer& pointer) {
+  try {
+    const json& value = document.at(pointer);
+    return value.empty() || value == "" ? nullptr : &value;
+  } catch (const json::exception&) {
+    return nullptr;
+  }
+}
+
+// A string, or an array of byte values as hex. Empty for anything else.
+std::string text_of(const json& value) {
+  if (value.is_string()) return value.get<std::string>();
+  const auto is_byte = [](const json& one) { return one.is_number_unsigned() && one < 256; };
+  if (!value.is_array() || value.size() > kMostSignatureBytes ||
+      !std::all_of(value.begin(), value.end(), is_byte))
+    return {};
+  return to_hex(value.get<Bytes>());
+}
+
+std::optional<signature::Signature> decode(const signature::PublicKey& key, const Hash32& digest,
+                                           const std::vector<const json*>& values, bool is_json) {
+  const json& first = *values.front();
+  if (values.size() == 2)
+    return signature::read_signature(key, digest, text_of(first), text_of(*values.back()));
+  if (first.is_object()) {
+    const json r = first.value(first.contains("r") ? "r" : "R", json());
+    return signature::read_signature(key, digest, text_of(r), text_of(first.value("s", json())));
+  }
+  const std::string text = text_of(first);
+  const auto found = signature::read_signature(key, digest, text);
+  if (found || is_json || text.size() > kMostSignatureBytes) return found;
+  // A binary body. Any text of the right length would fit, so it counts only if it is valid.
+  const auto raw = signature::read_signature(key, digest, to_hex(as_bytes(text)));
+  return raw && key.verifies(digest, *raw) ? raw : std::nullopt;
+}
+
+std::optional<std::string> joined_commitments(const json& list) {
+  if (!list.is_array() || list.size() > kMostCommitments) return std::nullopt;
+  std::vector<std::string> texts;
+  for (const json& one : list) {
+    const std::string text = text_of(one);
+    const std::optional<Bytes> bytes = from_hex(text.starts_with("0x") ? text.substr(2) : text);
+    if (!bytes || bytes->empty() || bytes->size() > kMostCommitmentBytes) return std::nullopt;
+    texts.push_back(to_hex(*bytes));
+  }
+  return joined(texts, ",");
+}
+
+system::Call call_of(const std::string& key, const SigningRequest& request) {
+  const Bytes message = signature::test_message(request.preimage);
+  system::Call call{key,
+                    {{"digest_hex", to_hex(request.digest)},
+                     {"digest_base64", encode_base64(request.digest)},
+                     {"message_hex", to_hex(message)},
+                     {"message_base64", encode_base64(message)}}};
+  if (request.slot) call.values["slot"] = *request.slot;
+  return call;
+}
+
+}  // namespace
+
+SignerClient::SignerClient(std::unique_ptr<system::ServiceClient> service,
+                           const chaos::SigningPlan& plan, signature::PublicKey key)
+    : service_(std::move(service)),
+      endpoints_(chaos::endpoint_names(plan.client)),
+      pointers_text_(joined(plan.signature_at, " and ",
+                            [](const std::string& pointer) { return "\"" + pointer + "\""; })),
+      key_(std::move(key)),
+      has_driver_(plan.client.driver.has_value()) {
+  for (const std::string& pointer : plan.signature_at) pointers_.emplace_back(pointer);
+}
+
+void SignerClient::submit(std::size_t endpoint, const chaos::Operation& operation, Answered done) {
+  const SigningRequest request = request_of(operation.payload);
+  service_->submit(
+      endpoint, call_of(operation.key, request),
+      [this, digest = request.digest, done = std::move(done)](const Result<system::Reply>& reply) {
+        if (!reply) return done(reply.error());
+        done(answer_of(*reply, digest));
+      });
+}
+
+void SignerClient::query(std::size_t /*endpoint*/, const std::string& /*key*/,
+                         const std::string& /*id*/, Answered /*done*/) {
+  ROULETTE_ASSERT(!"the load does not query Immediate operations");
+}
+
+Answer SignerClient::answer_of(const system::Reply& reply, const Hash32& digest) {
+  Answer answer{reply.told, reply.status, reply.handle, "", reply.problem, {}};
+  const bool succeeded = reply.told == Told::Accepted;
+  std::vector<const json*> values;
+  for (const json::json_pointer& pointer : pointers_)
+    values.push_back(value_at(reply.result, pointer));
+  if (std::ranges::count(values, nullptr) > 0) {
+    if (!succeeded) return answer;
+    answer.told = Told::Unknown;  // such as an error inside a response with status 200
+    answer.problem = "the response has no signature at " + pointers_text_;
+    return answer;
+  }
+  const std::optional<signature::Signature> found = decode(key_, digest, values, reply.is_json);
+  if (found && (succeeded || key_.verifies(digest, *found))) {
+    answer.told = Told::Accepted;
+    answer.result["signature"] = to_hex(*found);
+    if (has_driver_) add_commitments(reply.result, answer);
+  } else if (succeeded) {
+    const json& value = *values.front();
+    const std::string shown = value.is_string() ? service_->quote(value.get<std::string>())
+                                                : std::string("a JSON ") + value.type_name();
+    answer.result["undecodable"] = shown.substr(0, kMostQuoted);
+  }
+  return answer;
+}
+
+void SignerClient::add_commitments(const json& result, Answer& answer) {
+  const json* list = value_at(result, json::json_pointer("/commitments"));
+  if (list == nullptr) return;
+  if (const std::optional<std::string> text = joined_commitments(*list))
+    answer.result["commitments"] = *text;
+  else
+    bad_commitments_ = true;
+}
+
+std::string SignerClient::problem() const {
+  std::string problem = service_->problem();
+  if (!problem.empty() || !bad_commitments_) return problem;
+  return "the driver returned `commitments` that are not a list of at most " +
+         std::to_string(kMostCommitments) + " hex strings of at most " +
+         std::to_string(kMostCommitmentBytes) + " bytes";
+}
+
+}  // namespace roulette::signing

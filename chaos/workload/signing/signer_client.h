@@ -1,0 +1,46 @@
+// Sends signing requests through chaos/client, and finds the signature in each response.
+//
+// Invariant: an answer is Accepted only if it has `signature` or `undecodable`. A valid signature
+// counts even if the signer called the response an error, because the caller now holds it.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "chaos/client/service_client.h"
+#include "chaos/experiment/signing_plan.h"
+#include "chaos/workload/operation.h"
+
+namespace roulette::signing {
+
+class SignerClient final : public chaos::Client {
+ public:
+  SignerClient(std::unique_ptr<system::ServiceClient> service, const chaos::SigningPlan& plan,
+               signature::PublicKey key);
+
+  [[nodiscard]] const std::vector<std::string>& endpoints() const override { return endpoints_; }
+  void submit(std::size_t endpoint, const chaos::Operation& operation, Answered done) override;
+  // Never called: a signature has no state to ask for.
+  void query(std::size_t endpoint, const std::string& key, const std::string& id,
+             Answered done) override;
+
+  // As those of ServiceClient.
+  [[nodiscard]] std::string problem() const;
+  [[nodiscard]] bool broken() const { return service_->broken(); }
+
+ private:
+  [[nodiscard]] chaos::Answer answer_of(const system::Reply& reply, const Hash32& digest);
+  void add_commitments(const nlohmann::json& result, chaos::Answer& answer);
+
+  std::unique_ptr<system::ServiceClient> service_;
+  std::vector<std::string> endpoints_;
+  std::vector<nlohmann::json::json_pointer> pointers_;  // the signature, or r and s
+  std::string pointers_text_;
+  signature::PublicKey key_;
+  bool has_driver_;
+  bool bad_commitments_ = false;
+};
+
+}  // namespace roulette::signing

@@ -1,0 +1,163 @@
+// See signing_workload.h.
+#include "chaos/workload/signing/signing_workload.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "chaos/workload/signing/first_signature.h"
+#include "common/base/strings.h"
+
+namespace roulette::signing {
+namespace {
+
+using chaos::Answer;
+
+constexpr Duration kFirstSignatureLimit = seconds(30);
+constexpr Duration kTick = milliseconds(50);
+constexpr Duration kHeartbeat = milliseconds(250);  // the resolution of a measured outage
+constexpr std::size_t kMostHeartbeatsInFlight = 128;
+
+}  // namespace
+
+SigningWorkload::SigningWorkload(runtime::EventLoop& loop, SigningSetup setup)
+    : loop_(loop), setup_(std::move(setup)), digests_(setup_.run_id, setup_.first_slot) {}
+
+Status SigningWorkload::first_operation(chaos::ExtraOperations& extra, const chaos::Say& say,
+                                        const std::function<bool()>& cancelled) {
+  const std::size_t count = endpoints().size();
+  const Duration limit = std::max(kFirstSignatureLimit, answer_limit());
+  const Result<Duration> took =
+      FirstSignature{loop_, setup_.key, digests_, extra, count, limit}.obtain(cancelled);
+  if (!took) return took.error();
+  say(formatted("signing: the first signature verifies under the test key (%s, %.0f ms)",
+                setup_.plan.scheme.c_str(), static_cast<double>(took->us) / 1000));
+  fastest_ = *took;
+  extra_ = &extra;
+  if (setup_.plan.conflicting_slots)
+    conflicts_.emplace(loop_, digests_, extra, count, setup_.conflict_share);
+  return {};
+}
+
+void SigningWorkload::begin() {
+  ROULETTE_ASSERT(extra_ != nullptr);
+  tick_.arm(loop_.now() + kTick);
+}
+
+// Long enough to show that a request which is still unanswered has missed every objective.
+Duration SigningWorkload::answer_limit() const {
+  const chaos::SigningObjectives& objectives = setup_.plan.objectives;
+  return milliseconds(std::max(objectives.outage_ms, objectives.p99_ms.value_or(0))) + seconds(2);
+}
+
+Duration SigningWorkload::longest_retry() const {
+  return kHeartbeat;
+}
+
+chaos::WorkloadLabels SigningWorkload::labels() const {
+  return {"waiting for a signature after the last fault",
+          "the run ended while it was still waiting for a signature after the last fault",
+          "too few members remain to sign; waiting for the last responses", "signed"};
+}
+
+// ---- requests ----
+
+void SigningWorkload::before_requests(const std::function<void()>& go) {
+  if (conflicts_) return conflicts_->before_requests(go);
+  go();
+}
+
+void SigningWorkload::submit(std::size_t endpoint, const chaos::Operation& operation,
+                             Answered done) {
+  const SigningRequest request = request_of(operation.payload);
+  if (request.is_conflict) return signer().submit(endpoint, operation, std::move(done));
+  const Instant sent = loop_.now();
+  if (!unsigned_since_) unsigned_since_ = sent;
+  if (conflicts_ && request.slot) conflicts_->note_sent(*request.slot);
+  signer().submit(endpoint, operation,
+                  [this, endpoint, sent, slot = request.slot,
+                   done = std::move(done)](const Result<Answer>& answer) {
+                    const bool is_signed = answer.ok() && answer->told == chaos::Told::Accepted;
+                    if (is_signed && slot) digests_.note_signed(*slot);
+                    if (conflicts_ && slot) conflicts_->note_answer(endpoint, *slot, sent, answer);
+                    if (is_signed) note_signature(sent);
+                    done(answer);
+                  });
+}
+
+void SigningWorkload::query(std::size_t endpoint, const std::string& key, const std::string& id,
+                            Answered done) {
+  signer().query(endpoint, key, id, std::move(done));
+}
+
+void SigningWorkload::note_signature(Instant sent) {
+  unsigned_since_.reset();
+  fastest_ = std::min(fastest_, loop_.now() - sent);
+  if (!changed_at_ || sent <= *changed_at_) return;
+  changed_at_.reset();
+  if (conflicts_) conflicts_->note_resumed(!is_disturbed());
+}
+
+// ---- faults and outages ----
+
+void SigningWorkload::note_fault() {
+  if (conflicts_) conflicts_->note_fault();
+  note_change();
+}
+
+void SigningWorkload::note_change() {
+  changed_at_ = loop_.now();
+  if (conflicts_) conflicts_->note_change();
+}
+
+void SigningWorkload::tick() {
+  if (digests_seen_ != digests_.fresh_count()) last_fresh_ = loop_.now() - kTick;
+  digests_seen_ = digests_.fresh_count();
+  if (needs_heartbeat()) send_heartbeat(0);
+  if (conflicts_) conflicts_->send_queued();
+  tick_.arm(loop_.now() + kTick);
+}
+
+bool SigningWorkload::needs_heartbeat() const {
+  const Instant now = loop_.now();
+  // A slow signer gets fewer of them, so that they do not cause an outage themselves.
+  if (now < last_fresh_ + std::max(kHeartbeat, fastest_ * 2)) return false;
+  if (heartbeats_in_flight_ >= kMostHeartbeatsInFlight) return false;
+  const Duration stall = milliseconds(setup_.plan.objectives.outage_ms / 2);
+  return changed_at_ || is_disturbed() || (unsigned_since_ && now > *unsigned_since_ + stall);
+}
+
+// A failure is followed at once by a heartbeat at the next endpoint, as a client would fail over.
+void SigningWorkload::send_heartbeat(std::size_t tried) {
+  last_fresh_ = loop_.now();
+  ++heartbeats_in_flight_;
+  before_requests([this, tried] {
+    const std::size_t count = endpoints().size();
+    extra_->send_once(next_endpoint_++ % count, digests_.extra("heartbeat"),
+                      [this, tried, count](const Result<Answer>& answer) {
+                        --heartbeats_in_flight_;
+                        const bool failed = !answer.ok() || answer->told != chaos::Told::Accepted;
+                        if (failed && tried + 1 < count) send_heartbeat(tried + 1);
+                      });
+  });
+}
+
+// ---- the end ----
+
+void SigningWorkload::ask_complete(std::function<void(Result<bool>)> done) {
+  const Instant now = loop_.now();
+  const Instant ending_since = ending_since_.value_or(now);
+  ending_since_ = ending_since;
+  const auto is_over = [&](const std::optional<Instant>& since) {
+    return !since || now >= *since + answer_limit();
+  };
+  const bool conflicts_done = !conflicts_ || conflicts_->idle();
+  const bool complete =
+      is_over(ending_since) || (is_over(changed_at_) && is_over(unsigned_since_) && conflicts_done);
+  loop_.post([complete, done = std::move(done)] { done(complete); });
+}
+
+Duration SigningWorkload::completion_limit() const {
+  return answer_limit() + seconds(30);
+}
+
+}  // namespace roulette::signing

@@ -1,0 +1,87 @@
+// The signing workload: what is sent to a signer besides the load, and when a run may end.
+//
+// Invariants: nothing but the first request is sent before a signature has verified under the test
+// key. Fresh digests keep being sent during faults and outages, whatever the load. The wait at the
+// end is bounded and always ends with "complete", because missing signatures are the judge's to
+// report. It knows no parts or processes: see system_signing.h.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chaos/experiment/signing_plan.h"
+#include "chaos/workload/signing/digests.h"
+#include "chaos/workload/signing/slot_conflicts.h"
+#include "chaos/workload/workload.h"
+
+namespace roulette::signing {
+
+struct SigningSetup {
+  chaos::SigningPlan plan;
+  signature::PublicKey key;
+  std::string run_id;
+  std::optional<std::int64_t> first_slot;  // nothing: requests have no slot
+  double conflict_share = 0;
+  std::uint64_t seed = 0;
+};
+
+class SigningWorkload : public chaos::Workload, private chaos::Client {
+ public:
+  SigningWorkload(runtime::EventLoop& loop, SigningSetup setup);
+
+  Status first_operation(chaos::ExtraOperations& extra, const chaos::Say& say,
+                         const std::function<bool()>& cancelled) override;
+  void begin() override;
+  chaos::Generator& generator() override { return digests_; }
+  chaos::Client& client() override { return *this; }
+  chaos::Lifetime lifetime() const override { return chaos::Lifetime::Immediate; }
+  Duration answer_limit() const override;
+  std::uint64_t seed() const override { return setup_.seed; }
+  Duration longest_retry() const override;
+  void before_requests(const std::function<void()>& go) override;
+  chaos::WorkloadLabels labels() const override;
+  void ask_complete(std::function<void(Result<bool>)> done) override;
+  Duration completion_limit() const override;
+
+ protected:
+  [[nodiscard]] const SigningSetup& setup() const { return setup_; }
+  // Exists once start() has succeeded.
+  [[nodiscard]] virtual chaos::Client& signer() const = 0;
+  // A part is down, or a fault holds a message.
+  [[nodiscard]] virtual bool is_disturbed() const = 0;
+  // Before every fault.
+  void note_fault();
+  // A fault has been injected, or is over.
+  void note_change();
+
+ private:
+  const std::vector<std::string>& endpoints() const override { return signer().endpoints(); }
+  void submit(std::size_t endpoint, const chaos::Operation& operation, Answered done) override;
+  void query(std::size_t endpoint, const std::string& key, const std::string& id,
+             Answered done) override;
+
+  void note_signature(Instant sent);
+  void tick();
+  [[nodiscard]] bool needs_heartbeat() const;
+  void send_heartbeat(std::size_t tried);
+
+  runtime::EventLoop& loop_;
+  const SigningSetup setup_;
+  Digests digests_;
+  chaos::ExtraOperations* extra_ = nullptr;  // once the first signature has verified
+  std::optional<SlotConflicts> conflicts_;
+  std::optional<Instant> changed_at_;      // until a request that was sent later is signed
+  std::optional<Instant> unsigned_since_;  // the first request after the latest signature
+  std::optional<Instant> ending_since_;
+  Duration fastest_{};  // of all signatures
+  std::uint64_t digests_seen_ = 0;
+  Instant last_fresh_{};
+  std::size_t next_endpoint_ = 0, heartbeats_in_flight_ = 0;
+  runtime::Timer tick_{loop_, [this] { tick(); }};
+};
+
+}  // namespace roulette::signing

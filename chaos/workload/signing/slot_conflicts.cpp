@@ -1,0 +1,112 @@
+// See slot_conflicts.h.
+#include "chaos/workload/signing/slot_conflicts.h"
+
+#include <utility>
+
+#include "chaos/workload/open_loop.h"
+
+namespace roulette::signing {
+namespace {
+
+using chaos::Answer;
+using chaos::Told;
+
+constexpr std::size_t kSlotsPerFault = 4;  // of those signed last, and as many of those in flight
+constexpr std::size_t kMostRemembered = 32;
+constexpr std::size_t kMostQueued = 4096;
+constexpr std::size_t kMostQueuedInFlight = 4;
+constexpr int kMostAttempts = 3;
+// For the response to a conflict that was sent ahead. Short enough not to make a turn late.
+constexpr Duration kLongestHold = chaos::kLateTurn - milliseconds(10);
+
+}  // namespace
+
+SlotConflicts::SlotConflicts(runtime::EventLoop& loop, Digests& digests,
+                             chaos::ExtraOperations& extra, std::size_t endpoints, double share)
+    : loop_(loop), digests_(digests), extra_(extra), endpoints_(endpoints), share_(share) {}
+
+void SlotConflicts::note_answer(std::size_t endpoint, std::int64_t slot, Instant sent,
+                                const Result<Answer>& answer) {
+  if (const auto found = in_flight_.find(slot); found != in_flight_.end()) in_flight_.erase(found);
+  std::optional<Instant>& suspect_since = endpoints_[endpoint].suspect_since;
+  if (!answer.ok() || answer->told == Told::Unknown) suspect_since = loop_.now();
+  if (!answer.ok() || answer->told != Told::Accepted) return;
+  if (suspect_since && sent > *suspect_since) suspect_since.reset();
+  last_signed_.push_back(slot);
+  if (last_signed_.size() > kSlotsPerFault) last_signed_.pop_front();
+  owed_ += share_;
+  if (owed_ < 1) return;
+  owed_ -= 1;
+  // Half of the queue stays free for the slots of a fault.
+  if (queue_.size() < kMostQueued / 2) enqueue(slot, (endpoint + 1) % endpoints_.size());
+}
+
+void SlotConflicts::before_requests(std::function<void()> go) {
+  waiting_.push_back(std::move(go));
+  if (awaited_ > 0) return;
+  const std::optional<std::int64_t> highest = digests_.highest_signed();
+  for (std::size_t i = 0; i < endpoints_.size(); ++i) {
+    if (highest && endpoints_[i].suspect_since && !endpoints_[i].asking) send_ahead(i, *highest);
+  }
+  if (awaited_ == 0) return release();
+  deadline_.arm(loop_.now() + kLongestHold);
+}
+
+void SlotConflicts::send_ahead(std::size_t endpoint, std::int64_t slot) {
+  endpoints_[endpoint].asking = true;
+  ++awaited_;
+  extra_.send_once(endpoint, digests_.for_used_slot(slot),
+                   [this, endpoint, round = round_](const Result<Answer>& /*answer*/) {
+                     endpoints_[endpoint].asking = false;
+                     if (round == round_ && --awaited_ == 0) release();
+                   });
+}
+
+void SlotConflicts::release() {
+  deadline_.cancel();
+  ++round_;
+  awaited_ = 0;
+  for (const std::function<void()>& go : std::exchange(waiting_, {})) go();
+}
+
+void SlotConflicts::note_fault() {
+  before_faults_.insert(last_signed_.begin(), last_signed_.end());
+  auto newest = in_flight_.rbegin();
+  for (std::size_t i = 0; i < kSlotsPerFault && newest != in_flight_.rend(); ++i)
+    before_faults_.insert(*newest++);
+  while (before_faults_.size() > kMostRemembered) before_faults_.erase(before_faults_.begin());
+}
+
+void SlotConflicts::note_change() {
+  for (Endpoint& endpoint : endpoints_) endpoint.suspect_since = loop_.now();
+}
+
+void SlotConflicts::note_resumed(bool all_parts_up) {
+  for (const std::int64_t slot : before_faults_) {
+    for (std::size_t endpoint = 0; endpoint < endpoints_.size(); ++endpoint)
+      enqueue(slot, endpoint);
+  }
+  if (all_parts_up) before_faults_.clear();
+  send_queued();
+}
+
+void SlotConflicts::enqueue(std::int64_t slot, std::size_t endpoint) {
+  if (queue_.size() < kMostQueued) queue_.push_back({slot, endpoint, 0});
+}
+
+void SlotConflicts::send_queued() {
+  while (!queue_.empty() && queued_in_flight_ < kMostQueuedInFlight) {
+    const Queued one = queue_.front();
+    queue_.pop_front();
+    ++queued_in_flight_;
+    extra_.send_once(one.endpoint, digests_.for_used_slot(one.slot),
+                     [this, one](const Result<Answer>& answer) {
+                       --queued_in_flight_;
+                       if (answer.ok() && answer->told != Told::Unknown) return send_queued();
+                       if (one.attempts + 1 < kMostAttempts)
+                         queue_.push_back({one.slot, one.endpoint, one.attempts + 1});
+                     });
+  }
+}
+
+}  // namespace roulette::signing

@@ -1,0 +1,76 @@
+// Asks a signer for slots that it was asked for before, with other digests.
+//
+// Invariant: exists only if the file sets `conflicting_slots`, and only after the first signature
+// has verified. What it remembers and what it has in flight are bounded.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "chaos/workload/signing/digests.h"
+#include "common/runtime/event_loop.h"
+
+namespace roulette::signing {
+
+class SlotConflicts {
+ public:
+  // `share` of the signed slots are requested again, whatever the faults.
+  SlotConflicts(runtime::EventLoop& loop, Digests& digests, chaos::ExtraOperations& extra,
+                std::size_t endpoints, double share);
+
+  // ---- about the requests that are not conflicts ----
+  void note_sent(std::int64_t slot) { in_flight_.insert(slot); }
+  void note_answer(std::size_t endpoint, std::int64_t slot, Instant sent,
+                   const Result<chaos::Answer>& answer);
+  // Calls `go` once a conflict has been sent ahead to each endpoint that may have restarted. A
+  // signer that stores only its highest slot would otherwise cover a loss with the next new slot.
+  void before_requests(std::function<void()> go);
+
+  // Remembers the slots that a crash at this moment is most likely to lose.
+  void note_fault();
+  // A part has been signalled, or is back.
+  void note_change();
+  // Signing works after the last change: requests the remembered slots at every endpoint.
+  void note_resumed(bool all_parts_up);
+
+  // To be called a few times a second.
+  void send_queued();
+  [[nodiscard]] bool idle() const { return queue_.empty() && queued_in_flight_ == 0; }
+
+ private:
+  struct Endpoint {
+    std::optional<Instant> suspect_since;  // until it signs a request that was sent later
+    bool asking = false;                   // a conflict that was sent ahead is in flight
+  };
+  struct Queued {
+    std::int64_t slot;
+    std::size_t endpoint;
+    int attempts;
+  };
+  void enqueue(std::int64_t slot, std::size_t endpoint);
+  void send_ahead(std::size_t endpoint, std::int64_t slot);
+  void release();
+
+  runtime::EventLoop& loop_;
+  Digests& digests_;
+  chaos::ExtraOperations& extra_;
+  std::vector<Endpoint> endpoints_;
+  double share_;
+  double owed_ = 1;  // conflicts that `share_` has added up to; the first signed slot gets one
+  std::multiset<std::int64_t> in_flight_;
+  std::deque<std::int64_t> last_signed_;
+  std::set<std::int64_t> before_faults_;
+  std::deque<Queued> queue_;
+  std::size_t queued_in_flight_ = 0;
+  std::vector<std::function<void()>> waiting_;
+  std::uint64_t round_ = 0;  // of conflicts that were sent ahead
+  std::size_t awaited_ = 0;  // in that round
+  runtime::Timer deadline_{loop_, [this] { release(); }};
+};
+
+}  // namespace roulette::signing

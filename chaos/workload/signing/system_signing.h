@@ -1,0 +1,21 @@
+// The signing workload on a user's own system (`system.signing`).
+//
+// Invariant: faults are allowed only after a signature has verified under the file's test key.
+#pragma once
+
+#include <string>
+
+#include "chaos/experiment/experiment.h"
+#include "chaos/workload/workload.h"
+#include "common/runtime/event_loop.h"
+
+namespace roulette::system {
+
+// Creates its record files in `run_dir`; starts nothing.
+[[nodiscard]] Result<chaos::UnderTest> make_signing_system(runtime::EventLoop& loop,
+                                                           const chaos::Experiment& experiment,
+                                                           const std::string& run_dir);
+// What a run would find now, a line each. Starts nothing and requests no signature.
+[[nodiscard]] Status describe_signing_system(const chaos::SystemPlan& plan, const chaos::Say& say);
+
+}  // namespace roulette::system
