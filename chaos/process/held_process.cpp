@@ -228,14 +228,20 @@ Result<std::vector<HeldProcess>> stop_tree(HeldProcess root) {
 }
 
 bool stands_still(const std::vector<HeldProcess>& tree) {
-  const auto waits_in_vfork = [&tree](const HeldProcess& held) {
-    return state_of(held.facts().pid) == 'D' &&
-           std::any_of(tree.begin(), tree.end(), [&held](const HeldProcess& child) {
-             return child.facts().parent == held.facts().pid && child.stopped();
-           });
+  const auto has_stopped_child = [&tree](const HeldProcess& held) {
+    return std::any_of(tree.begin(), tree.end(), [&held](const HeldProcess& child) {
+      return child.facts().parent == held.facts().pid && child.stopped();
+    });
   };
   return std::all_of(tree.begin(), tree.end(), [&](const HeldProcess& held) {
-    return held.stopped() || held.gone() || waits_in_vfork(held);
+    const auto is_still = [&](pid_t thread) {
+      const char state = state_of(thread);
+      return state == 'T' || state == 'Z' || state == 'X' ||
+             (state == 'D' && has_stopped_child(held));
+    };
+    const pid_t pid = held.facts().pid;
+    return (is_still(pid) && std::ranges::all_of(proc_pids(proc_folder(pid) / "task"), is_still)) ||
+           held.gone();
   });
 }
 

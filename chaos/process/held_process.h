@@ -35,6 +35,7 @@ class HeldProcess {
   [[nodiscard]] static Result<HeldProcess> hold_unread(pid_t pid);
 
   [[nodiscard]] const ProcessFacts& facts() const { return facts_; }
+  [[nodiscard]] int pidfd() const { return pidfd_.get(); }
   // Proof of its death: the kernel says so of this very process.
   [[nodiscard]] bool gone() const;
   [[nodiscard]] Status signal(int number) const;
@@ -67,8 +68,8 @@ class HeldProcess {
 // A process with all that it started, and what those started, the root first. Stopped: nobody in
 // the tree can start another one. If one of them cannot be stopped, all go on and it is an error.
 [[nodiscard]] Result<std::vector<HeldProcess>> stop_tree(HeldProcess root);
-// Whether nobody of a tree that was told to stop runs any more. Who has just started a program by
-// vfork(2) cannot stop before its child goes on, and runs nothing of its own until then.
+// Whether every thread of a tree that was sent SIGSTOP has stopped. A thread that has just started
+// a program by vfork(2) cannot stop before its child continues, and runs nothing until then.
 [[nodiscard]] bool stands_still(const std::vector<HeldProcess>& tree);
 // SIGKILL or SIGTERM for all of them; who can heed SIGTERM does so at once.
 [[nodiscard]] Result<std::vector<HeldProcess>> strike_tree(HeldProcess root, int signal);

@@ -42,9 +42,11 @@ struct ChildPlan {
 
   void require(bool done, const char* step) const {
     if (done) return;
-    const Failure failure{step, errno};
-    // No write(2): behind the filter that would wait for an answer.
-    [[maybe_unused]] const auto sent = send(report_fd, &failure, sizeof failure, MSG_NOSIGNAL);
+    Failure failure{step, errno};
+    iovec body{&failure, sizeof failure};
+    const msghdr message{nullptr, 0, &body, 1, nullptr, 0, 0};
+    // Behind the filter, any other write would wait for an answer.
+    unwatched_sendmsg(report_fd, &message, MSG_NOSIGNAL);
     _exit(127);
   }
 };
@@ -67,17 +69,22 @@ bool send_descriptor(int report_fd, int fd) {
   header->cmsg_type = SCM_RIGHTS;
   header->cmsg_len = CMSG_LEN(sizeof fd);
   std::memcpy(CMSG_DATA(header), &fd, sizeof fd);
-  return sendmsg(report_fd, &report.message, MSG_NOSIGNAL) == static_cast<ssize_t>(sizeof(Failure));
+  return unwatched_sendmsg(report_fd, &report.message, MSG_NOSIGNAL) ==
+         static_cast<ssize_t>(sizeof(Failure));
 }
 
 // The child starts with all signals blocked. Our handlers are removed before any is unblocked:
 // they write to descriptors that the child shares with us.
-void set_signals(ChildPlan& plan) {
+void remove_handlers() {
   for (int number = 1; number < NSIG; ++number) {
     struct sigaction action {};
     if (sigaction(number, nullptr, &action) == 0 && action.sa_handler != SIG_IGN)
       signal(number, SIG_DFL);
   }
+}
+
+void set_signals(ChildPlan& plan) {
+  remove_handlers();
   if (plan.request.isolation == Isolation::Supervised) {
     signal(SIGPIPE, SIG_DFL);
     sigemptyset(&plan.callers_mask);
@@ -137,9 +144,9 @@ void set_descriptors(ChildPlan& plan) {
   if (const unsigned long slack_ns = request.timer_slack_us * 1000UL; slack_ns > 0)
     plan.require(prctl(PR_SET_TIMERSLACK, slack_ns) == 0, "PR_SET_TIMERSLACK: ");
   if (request.watched) {
-    const int listener = install_write_filter();
+    const int listener = install_write_filter(request.watched_calls);
     plan.require(listener >= 0 && send_descriptor(plan.report_fd, listener),
-                 "the seccomp filter that power loss needs: ");
+                 "installing a seccomp filter: ");
   }
   const auto exec = request.lookup == Lookup::Shell ? execvpe : execve;
   exec(plan.file.c_str(), plan.argv.data(), plan.envp.data());
@@ -229,6 +236,23 @@ Result<Spawned> spawn(const SpawnRequest& request) {
   waitpid(pid, nullptr, 0);
   return Error{ErrorKind::Preflight,
                std::string(failure->step) + strerror(static_cast<int>(failure->error))};
+}
+
+Result<pid_t> fork_apart(const std::function<void()>& work) {
+  sigset_t all, callers_mask;
+  sigfillset(&all);
+  pthread_sigmask(SIG_SETMASK, &all, &callers_mask);
+  const pid_t pid = fork();
+  const int fork_error = errno;
+  if (pid == 0) {
+    setsid();
+    remove_handlers();
+  }
+  pthread_sigmask(SIG_SETMASK, &callers_mask, nullptr);
+  if (pid < 0) return Error{ErrorKind::Io, std::string("fork: ") + strerror(fork_error)};
+  if (pid > 0) return pid;
+  work();
+  _exit(0);
 }
 
 Error become_program(const std::vector<std::string>& argv) {

@@ -8,6 +8,7 @@
 #include <condition_variable>
 #include <csignal>
 #include <cstdint>
+#include <functional>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -16,6 +17,7 @@
 
 #include <sys/types.h>
 
+#include "chaos/fault/power/write_filter.h"
 #include "common/base/result.h"
 
 namespace roulette::chaos {
@@ -53,6 +55,7 @@ struct SpawnRequest {
   // Sent when the *thread* that called spawn() ends (PR_SET_PDEATHSIG); 0: it outlives us.
   int death_signal = SIGKILL;
   std::optional<std::uint64_t> file_locks_limit = {};  // soft RLIMIT_LOCKS: see start_apart.cpp
+  WatchedCalls watched_calls = {};  // if `watched`
 };
 
 // A child as a shell would start it: with our environment and streams, and able to outlive us.
@@ -68,6 +71,10 @@ struct Spawned {
 // Blocks until the child has called execve or failed to (about 1 ms). Any thread. The error does
 // not name the program, because only the caller knows whether its name is safe to show.
 [[nodiscard]] Result<Spawned> spawn(const SpawnRequest& request);
+
+// A fork of this process, in a session of its own, that runs `work` and exits. `work` must be
+// async-signal-safe.
+[[nodiscard]] Result<pid_t> fork_apart(const std::function<void()>& work);
 
 // Replaces this process by the file argv[0]. Returns only if that failed.
 [[nodiscard]] Error become_program(const std::vector<std::string>& argv);

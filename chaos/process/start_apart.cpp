@@ -13,7 +13,6 @@
 #include <fcntl.h>
 
 #include "chaos/process/proc_files.h"
-#include "chaos/process/spawner.h"
 #include "chaos/text/quoted_output.h"
 #include "common/runtime/descriptor.h"
 #include "common/runtime/process.h"
@@ -40,6 +39,14 @@ Lineage new_lineage() {
 }
 
 Result<pid_t> start_apart(std::vector<std::string> words, const std::string& log, Lineage lineage) {
+  const Result<chaos::Spawned> child = start_watched(std::move(words), log, lineage, std::nullopt);
+  if (!child) return child.error();
+  return child->pid;
+}
+
+Result<chaos::Spawned> start_watched(std::vector<std::string> words, const std::string& log,
+                                     Lineage lineage,
+                                     const std::optional<chaos::WatchedCalls>& calls) {
   const std::string name = quoted_command({words[0]});
   const runtime::Descriptor out(
       ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
@@ -49,9 +56,11 @@ Result<pid_t> start_apart(std::vector<std::string> words, const std::string& log
   request.reads_our_stdin = false;
   request.isolation = chaos::Isolation::Session;
   if (lineage != Lineage::None) request.file_locks_limit = static_cast<std::uint64_t>(lineage);
-  const Result<chaos::Spawned> child = chaos::spawn(request);
+  request.watched = calls.has_value();
+  request.watched_calls = calls.value_or(chaos::WatchedCalls{});
+  Result<chaos::Spawned> child = chaos::spawn(request);
   if (!child) return Error{ErrorKind::Preflight, name + ": " + child.error().message};
-  return child->pid;
+  return child;
 }
 
 std::vector<HeldProcess> roots_of(Lineage lineage) {

@@ -5,12 +5,14 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include <sys/types.h>
 
 #include "chaos/process/held_process.h"
+#include "chaos/process/spawner.h"
 #include "common/base/result.h"
 
 namespace roulette::system {
@@ -22,6 +24,11 @@ enum class Lineage : std::uint64_t { None = 0 };
 // `words[0]` is looked up on PATH. Preflight when it cannot be started.
 [[nodiscard]] Result<pid_t> start_apart(std::vector<std::string> words, const std::string& log,
                                         Lineage lineage = Lineage::None);
+
+// The same; with `calls`, these system calls of it are intercepted.
+[[nodiscard]] Result<chaos::Spawned> start_watched(std::vector<std::string> words,
+                                                   const std::string& log, Lineage lineage,
+                                                   const std::optional<chaos::WatchedCalls>& calls);
 
 // The processes of a lineage whose parent is not of it: the program and what has detached from it.
 [[nodiscard]] std::vector<HeldProcess> roots_of(Lineage lineage);

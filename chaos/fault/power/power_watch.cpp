@@ -1,8 +1,7 @@
 // Answering a watched process' calls: see power_watch.h.
 //
-// A few threads a life; the one that leads takes calls off the listener. It hands the lead on for
-// the time of a sync, so that the process' other threads write on meanwhile. The calls themselves
-// go on in the process; only syncs are made here, on a copy of its descriptor.
+// The calls themselves are carried out by the process. Only syncs are made here, on a copy of its
+// descriptor, while its other threads keep writing.
 #include "chaos/fault/power/power_watch.h"
 
 #include <algorithm>
@@ -14,21 +13,17 @@
 #include <mutex>
 #include <optional>
 #include <sstream>
-#include <thread>
 #include <utility>
 
 #include <fcntl.h>
 #include <linux/falloc.h>
-#include <linux/seccomp.h>
-#include <poll.h>
-#include <sys/eventfd.h>
-#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "chaos/fault/power/caller.h"
 #include "chaos/fault/power/durable_names.h"
 #include "chaos/fault/power/unsynced_file.h"
 #include "common/base/assert.h"
@@ -39,39 +34,13 @@ namespace {
 using power::Descriptor;
 using power::DurableNames;
 using power::FileId;
+using power::path_of;
+using power::read_array;
 
-constexpr std::size_t kThreads = 3;  // two syncs at a time, and one that leads
 constexpr std::uint64_t kMostKeptBytes = 512ULL << 20;
-constexpr int kChildrenEndMs = 2000;       // what the process forked was killed with it
-constexpr std::size_t kMostPieces = 1024;  // IOV_MAX
-// Linux 6.6; not in older headers. The answer wakes the caller on this processor.
-constexpr unsigned long kSetFlags = SECCOMP_IOW(4, __u64);
-constexpr unsigned long kSyncWakeUp = 1;
-
-// The kernel's records may be longer than this program's headers know them.
-template <class Record>
-class Room {
- public:
-  explicit Room(std::size_t kernel_size)
-      : words_((std::max(sizeof(Record), kernel_size) + 7) / 8) {}
-  Record& clear() {
-    std::fill(words_.begin(), words_.end(), 0);
-    return *reinterpret_cast<Record*>(words_.data());
-  }
-
- private:
-  std::vector<std::uint64_t> words_;
-};
-
-seccomp_notif_sizes kernel_sizes() {
-  seccomp_notif_sizes sizes{};
-  if (syscall(SYS_seccomp, SECCOMP_GET_NOTIF_SIZES, 0, &sizes) != 0) return {};
-  return sizes;
-}
-
-bool is_sync(int call) {
-  return call == SYS_fsync || call == SYS_fdatasync || call == SYS_syncfs || call == SYS_sync;
-}
+constexpr int kChildrenEndMs = 2000;        // what the process forked was killed with it
+constexpr std::size_t kMostPieces = 1024;   // IOV_MAX
+constexpr std::size_t kFirstPruning = 256;  // entries about deleted files and ended threads
 
 struct Target {
   Descriptor fd;  // a copy of the caller's: its position and flags are the caller's, too
@@ -90,11 +59,6 @@ struct Change {
 }  // namespace
 
 struct PowerWatch::State {
-  struct Life {
-    Descriptor listener, ended;  // `ended` is readable once nobody shall answer any more
-    std::mutex lead;
-    std::vector<std::thread> threads;
-  };
   struct Sequential {
     FileId file;
     std::uint64_t length = 0;
@@ -103,23 +67,25 @@ struct PowerWatch::State {
   struct Other {
     Descriptor fd;  // open, so that it keeps its id
     bool unsynced = false;
-    bool mapped = false;  // for writing: no sync ends that
+    bool mapped = false;     // for writing: no sync ends that
+    bool anonymous = false;  // made with O_TMPFILE: it may get a name later
   };
 
   DiskScope scope;
   Sync make_sync;
-  std::unique_ptr<Life> now;  // null between lives
-  seccomp_notif_sizes sizes = kernel_sizes();
+  power::Callers callers;
 
   std::mutex mutex;  // of everything below
   DiskTurn turn = 1;
   std::map<FileId, UnsyncedFile> files;  // with unsynced changes
-  DurableNames names{[this](const std::string& path) { return in_scope(path); }};
+  DurableNames names{[this](const std::string& path) { return in_scope(path); },
+                     [this](const std::string& path) { return stays_deleted(path); }};
   std::map<FileId, Other> others;
   std::map<ino_t, Descriptor> read_only_mappings;  // shared ones, of files opened for writing
-  std::map<pid_t, Descriptor> callers;             // the process of each thread that called
   std::map<pid_t, Sequential> under_way;  // the last write of a thread, until it calls again
+  std::size_t next_pruning = kFirstPruning;
   PowerLoss seen;
+  std::unique_ptr<CallListener> now;  // of begin(); null between lives
 
   // ---- the caller ----
 
@@ -134,34 +100,10 @@ struct PowerWatch::State {
       doubt(std::string(what) + " could not be followed: " + strerror(errno));
   }
 
-  // A pidfd is of a process, and the call came from a thread.
-  static Descriptor process_of(pid_t thread) {
-    std::ifstream status("/proc/" + std::to_string(thread) + "/status");
-    for (std::string line; std::getline(status, line);) {
-      if (!line.starts_with("Tgid:")) continue;
-      const long process = std::strtol(line.c_str() + 5, nullptr, 10);
-      return Descriptor(static_cast<int>(syscall(SYS_pidfd_open, process, 0)));
-    }
-    if (errno == ENOENT) errno = ESRCH;  // the thread was killed
-    return Descriptor();
-  }
-
-  Descriptor copy_of(pid_t thread, int fd) {
-    for (const bool known : {true, false}) {
-      Descriptor& process = callers[thread];
-      if (!known || !process) process = process_of(thread);
-      if (!process) break;
-      Descriptor copy(static_cast<int>(syscall(SYS_pidfd_getfd, process.get(), fd, 0)));
-      if (copy || errno == EBADF) return copy;
-    }
-    if (errno == EBADF) errno = ESRCH;
-    return Descriptor();
-  }
-
   // Nothing when the call is none of a file: it then goes on as if nobody looked.
   std::optional<Target> target_of(pid_t thread, int fd) {
     Target target;
-    target.fd = copy_of(thread, fd);
+    target.fd = callers.copy_of(thread, fd);
     if (!target.fd) {
       could_not_follow("a write");
       return std::nullopt;
@@ -171,30 +113,19 @@ struct PowerWatch::State {
     return target;
   }
 
-  template <class T>
-  std::optional<std::vector<T>> read_caller(pid_t thread, std::uint64_t address,
-                                            std::size_t count) {
-    std::vector<T> out(count);
-    const iovec here{out.data(), count * sizeof(T)};
-    const iovec there{reinterpret_cast<void*>(address), count * sizeof(T)};
-    const ssize_t got = process_vm_readv(thread, &here, 1, &there, 1, 0);
-    if (got == static_cast<ssize_t>(here.iov_len)) return out;
-    if (got >= 0) errno = EFAULT;  // a part of it is not there
-    return std::nullopt;
-  }
-
   // ---- which files ----
-
-  static std::string path_of(const Descriptor& fd) {
-    std::error_code unreadable;
-    return std::filesystem::read_symlink(fd.link(), unreadable);
-  }
 
   // SQLite makes a database's shared memory anew when nobody has it open, whatever it holds.
   static bool is_sqlite_shm(const std::string& path) {
     constexpr std::string_view kSuffix = "-shm";
     if (!path.ends_with(kSuffix)) return false;
     return access(path.substr(0, path.size() - kSuffix.size()).c_str(), F_OK) == 0;
+  }
+
+  // SQLite commits by deleting its rollback journal, and syncs the folder afterwards only with
+  // `synchronous=EXTRA`. Its default settings count as durable here.
+  bool stays_deleted(const std::string& path) const {
+    return scope.journaled && path.ends_with("-journal");
   }
 
   bool in_folder(const std::string& path) const { return path.starts_with(scope.folder + "/"); }
@@ -217,6 +148,7 @@ struct PowerWatch::State {
   Other& other(const Target& target) {
     Other& known = others[target.id()];
     if (!known.fd) known.fd = open_again(target.fd, O_PATH);
+    known.anonymous = target.facts.st_nlink == 0;
     return known;
   }
 
@@ -240,7 +172,7 @@ struct PowerWatch::State {
   std::optional<std::uint64_t> length_of_pieces(pid_t thread, std::uint64_t address,
                                                 std::uint64_t count) {
     if (count > kMostPieces) return 0;  // the call fails
-    const auto pieces = read_caller<iovec>(thread, address, count);
+    const auto pieces = read_array<iovec>(thread, address, count);
     if (!pieces) return std::nullopt;
     std::uint64_t sum = 0;
     for (const iovec& piece : *pieces) sum += piece.iov_len;
@@ -250,7 +182,7 @@ struct PowerWatch::State {
   // The offset that a pointer of the caller's names, or its descriptor's position.
   std::optional<Change> at_pointer(pid_t thread, std::uint64_t address, std::uint64_t length) {
     if (address == 0) return Change{.length = length, .sequential = true};
-    const auto offset = read_caller<std::uint64_t>(thread, address, 1);
+    const auto offset = read_array<std::uint64_t>(thread, address, 1);
     if (!offset) return std::nullopt;
     return Change{.offset = offset->front(), .length = length};
   }
@@ -286,25 +218,48 @@ struct PowerWatch::State {
     }
   }
 
-  static int written_descriptor(const seccomp_data& call) {
-    const bool third = call.nr == SYS_copy_file_range || call.nr == SYS_splice;
-    return static_cast<int>(call.args[third ? 2 : 0]);
+  bool is_counted(const Descriptor& file) const {
+    return !scope.counts_folder || in_folder(path_of(file) + "/");
+  }
+
+  // A long run may use many temporary files and short-lived threads.
+  void prune() {
+    if (others.size() + under_way.size() < next_pruning) return;
+    std::erase_if(others, [](const auto& one) {
+      struct stat facts {};
+      return !one.second.anonymous && fstat(one.second.fd.get(), &facts) == 0 &&
+             facts.st_nlink == 0;
+    });
+    std::erase_if(under_way, [](const auto& one) {
+      return access(("/proc/" + std::to_string(one.first)).c_str(), F_OK) != 0;
+    });
+    next_pruning = kFirstPruning + 2 * (others.size() + under_way.size());
+  }
+
+  void follow_rename(pid_t thread, const seccomp_data& call) {
+    auto renaming = power::read_renaming(thread, call);
+    if (!renaming) return could_not_follow("a rename");
+    if (in_folder(renaming->from.path()) && in_folder(renaming->to.path()))
+      names.tie(std::move(renaming->from.folder), std::move(renaming->to.folder));
   }
 
   // Returns the file of a write that is durable when it returns (O_SYNC); nothing is kept of it.
-  std::optional<FileId> follow(const seccomp_notif& note) {
+  std::optional<Target> follow(pid_t thread, const seccomp_data& call) {
     const std::lock_guard lock(mutex);
-    const auto thread = static_cast<pid_t>(note.pid);
-    const seccomp_data& call = note.data;
     under_way.erase(thread);
-    if (call.nr == SYS_mprotect || call.nr == SYS_pkey_mprotect) {
+    prune();
+    if (call.nr == SYS_sendto || call.nr == SYS_sendmsg || call.nr == SYS_sendmmsg)
+      return std::nullopt;
+    if (power::is_rename(call.nr)) {
+      follow_rename(thread, call);
+    } else if (call.nr == SYS_mprotect || call.nr == SYS_pkey_mprotect) {
       follow_protection(thread, call.args[0], call.args[1]);
     } else if (call.nr == SYS_mmap) {
       if (const auto target = target_of(thread, static_cast<int>(call.args[4])))
         follow_mapping(*target, (call.args[2] & PROT_WRITE) != 0);
-    } else if (const auto target = target_of(thread, written_descriptor(call))) {
-      ++seen.writes_seen;
-      if (can_have_name(*target) && follow_write(thread, call, *target)) return target->id();
+    } else if (auto target = target_of(thread, power::written_descriptor(call))) {
+      seen.writes_seen += is_counted(target->fd) ? 1 : 0;
+      if (can_have_name(*target) && follow_write(thread, call, *target)) return target;
     }
     return std::nullopt;
   }
@@ -353,7 +308,7 @@ struct PowerWatch::State {
     std::uint64_t sum = 0;
     for (const auto& [id, each] : files) sum += each.kept_bytes();
     if (sum <= kMostKeptBytes) return {};
-    return Error{ErrorKind::Refused, "more was overwritten without a sync than is kept"};
+    return Error{ErrorKind::Refused, "more than 512 MiB were overwritten without a sync"};
   }
 
   // The process' own memory is the file: nobody sees what it writes there.
@@ -407,7 +362,8 @@ struct PowerWatch::State {
           others.contains({facts.st_dev, facts.st_ino}))
         doubt(i->path().string() + " was written without a sync before it was moved there");
     }
-    if (error) doubt(scope.folder + ": " + error.message());
+    if (error && error != std::errc::no_such_file_or_directory)
+      doubt(scope.folder + ": " + error.message());
     for (const auto& [id, file] : others) {
       const std::string path = path_of(file.fd);
       if (scope.confined && !in_folder(path) && access(path.c_str(), F_OK) == 0)
@@ -417,9 +373,10 @@ struct PowerWatch::State {
 
   // ---- names ----
 
-  DurableNames::Listings list_names(const std::string& folder, bool recursive) {
-    if (!scope.loses_names || !in_folder(folder + "/")) return {};
-    auto listed = names.list(folder, recursive, turn);
+  DurableNames::Listings list_names(const std::string& path, bool recursive) {
+    if (!scope.loses_names || !in_folder(path + "/")) return {};
+    auto listed = scope.journaled && !recursive ? names.list_as_journaled(scope.folder, path, turn)
+                                                : names.list(path, recursive, turn);
     if (listed) return std::move(listed).value();
     doubt("a folder could not be listed: " + listed.error().message);
     return {};
@@ -436,9 +393,8 @@ struct PowerWatch::State {
   // ---- syncs ----
 
   // Its result, as the process shall see it: 0 or -errno. Nothing: let it try itself.
-  std::optional<int> sync(const seccomp_notif& note) {
-    const int call = note.data.nr;
-    const auto thread = static_cast<pid_t>(note.pid);
+  std::optional<int> sync(pid_t thread, const seccomp_data& data) {
+    const int call = data.nr;
     Descriptor fd;
     FileId id{};
     const auto covers = [&](const FileId& file) {
@@ -451,7 +407,7 @@ struct PowerWatch::State {
       under_way.erase(thread);
       struct stat facts {};
       if (call != SYS_sync) {
-        fd = copy_of(thread, static_cast<int>(note.data.args[0]));
+        fd = callers.copy_of(thread, static_cast<int>(data.args[0]));
         if (!fd && errno == EBADF) return -EBADF;
         if (!fd || fstat(fd.get(), &facts) != 0) {
           could_not_follow("a sync");
@@ -464,103 +420,66 @@ struct PowerWatch::State {
         if (covers(each)) file.sync_begins();
       if (call == SYS_sync || call == SYS_syncfs)
         listings = list_names(scope.folder, true);
-      else if (S_ISDIR(facts.st_mode))
+      else if (S_ISDIR(facts.st_mode) || scope.journaled)
         listings = list_names(path_of(fd), false);
     }
     int result = scope.before_sync ? scope.before_sync() : 0;
     if (result == 0) result = make_sync(call, fd.get());
     const std::lock_guard lock(mutex);
-    ++seen.syncs_seen;
+    seen.syncs_seen += is_counted(fd) ? 1 : 0;
     if (result != 0) return result;
     for (auto& [each, file] : files)
       if (covers(each)) file.synced(began);
     std::erase_if(files, [](const auto& entry) { return entry.second.clean(); });
     std::erase_if(others, [&](const auto& one) { return covers(one.first) && !one.second.mapped; });
-    std::erase_if(listings, [&](const auto& listing) { return !covers(listing.first); });
+    if (call == SYS_syncfs)
+      std::erase_if(listings, [&](const auto& listing) { return !covers(listing.first); });
     names.synced(std::move(listings));
     return 0;
   }
 
   // Nothing: the process makes the write itself.
-  std::optional<int> write_synchronously(const FileId& file) {
+  std::optional<int> write_synchronously(const Target& file) {
     if (const int refused = scope.before_sync ? scope.before_sync() : 0; refused != 0)
       return refused;
     const std::lock_guard lock(mutex);
-    files.erase(file);
+    files.erase(file.id());
+    if (scope.journaled) names.synced(list_names(path_of(file.fd), false));
     return std::nullopt;
   }
 
   // ---- answering ----
 
-  // False when there will be no more calls.
-  static bool receive(const Life& life, seccomp_notif& note) {
-    while (true) {
-      pollfd fds[] = {{life.listener.get(), POLLIN, 0}, {life.ended.get(), POLLIN, 0}};
-      if (poll(fds, 2, -1) < 0 && errno != EINTR) return false;
-      if (fds[1].revents != 0) return false;
-      if ((fds[0].revents & POLLIN) != 0) {
-        if (ioctl(life.listener.get(), SECCOMP_IOCTL_NOTIF_RECV, &note) == 0) return true;
-        if (errno != EINTR && errno != ENOENT) return false;  // ENOENT: the caller was killed
-        std::memset(&note, 0, sizeof note);
-      } else if (fds[0].revents != 0) {
-        return false;  // the last process under the filter is gone
-      }
+  CallAnswer answer(Call& call) {
+    if (power::is_sync(call.data().nr)) {
+      call.may_block();
+      return sync(call.thread(), call.data());
     }
-  }
-
-  void serve(Life& life) {
-    Room<seccomp_notif> received(sizes.seccomp_notif);
-    Room<seccomp_notif_resp> answered(sizes.seccomp_notif_resp);
-    std::unique_lock lead(life.lead);
-    while (true) {
-      seccomp_notif& note = received.clear();
-      if (!receive(life, note)) return;
-      seccomp_notif_resp& answer = answered.clear();
-      answer.id = note.id;
-      answer.flags = SECCOMP_USER_NOTIF_FLAG_CONTINUE;
-      const auto synchronous = is_sync(note.data.nr) ? std::nullopt : follow(note);
-      const bool syncs = is_sync(note.data.nr) || synchronous;
-      if (syncs) {
-        lead.unlock();
-        if (const auto result = synchronous ? write_synchronously(*synchronous) : sync(note)) {
-          answer.flags = 0;
-          answer.error = *result;
-        }
-      }
-      // It fails when the caller was killed, or interrupted: then it calls again.
-      [[maybe_unused]] const int sent =
-          ioctl(life.listener.get(), SECCOMP_IOCTL_NOTIF_SEND, &answer);
-      if (syncs) lead.lock();
-    }
+    const std::optional<Target> synchronous = follow(call.thread(), call.data());
+    if (!synchronous) return std::nullopt;
+    call.may_block();
+    return write_synchronously(*synchronous);
   }
 
   void begin(int listener) {
     ROULETTE_ASSERT(!now);
     seen.writes_seen = seen.syncs_seen = 0;  // a doubt lasts until a power loss reports it
-    now = std::make_unique<Life>();
-    now->listener = Descriptor(listener);
-    now->ended = Descriptor(eventfd(0, EFD_CLOEXEC));
-    [[maybe_unused]] const int faster = ioctl(listener, kSetFlags, kSyncWakeUp);
-    for (std::size_t i = 0; i < kThreads; ++i) now->threads.emplace_back([this] { serve(*now); });
+    now = std::make_unique<CallListener>(listener, [this](Call& call) { return answer(call); });
   }
 
   void end() {
-    if (!now) return;
     // What it forked was killed as well; until that is gone its files change.
-    pollfd gone{now->listener.get(), 0, 0};
-    if (poll(&gone, 1, kChildrenEndMs) == 0)
-      doubt("something that the process started is still running");
-    const std::uint64_t one = 1;
-    [[maybe_unused]] const auto told = write(now->ended.get(), &one, sizeof one);
-    for (std::thread& thread : now->threads) thread.join();
+    const bool deserted = !now || now->is_deserted(kChildrenEndMs);
     now.reset();
-    callers.clear();
+    const std::lock_guard lock(mutex);
+    if (!deserted) doubt("something that the process started is still running");
     under_way.clear();
     read_only_mappings.clear();
   }
 
   PowerLoss lose() {
     end();
+    const std::lock_guard lock(mutex);
     doubt_others();
     PowerLoss out = std::exchange(seen, {});
     for (auto& [id, file] : files) {
@@ -575,6 +494,12 @@ struct PowerWatch::State {
       const auto changed = names.take_back(scope.folder);
       if (changed) out.files += *changed;
       if (!changed && out.doubt.empty()) out.doubt = changed.error().message;
+      // An empty file is a record too, and no write shows it.
+      if (changed && scope.counts_folder) out.writes_seen += *changed;
+    }
+    if (scope.counts_folder) {
+      seen.writes_seen = out.writes_seen;
+      seen.syncs_seen = out.syncs_seen;
     }
     start_over();
     return out;
@@ -590,7 +515,7 @@ int PowerWatch::system_sync(long call, int fd) {
 PowerWatch::PowerWatch(DiskScope scope, Sync sync) : state_(std::make_unique<State>()) {
   // As the kernel names a descriptor's file: without symbolic links.
   std::error_code missing;
-  const auto folder = std::filesystem::canonical(scope.folder, missing);
+  const auto folder = std::filesystem::weakly_canonical(scope.folder, missing);
   if (!missing) scope.folder = folder.string();
   state_->scope = std::move(scope);
   state_->make_sync = std::move(sync);
@@ -602,6 +527,9 @@ PowerWatch::~PowerWatch() {
 void PowerWatch::begin(int listener) {
   state_->begin(listener);
 }
+CallAnswer PowerWatch::answer(Call& call) {
+  return state_->answer(call);
+}
 void PowerWatch::end() {
   state_->end();
 }
@@ -610,6 +538,7 @@ PowerLoss PowerWatch::lose() {
 }
 void PowerWatch::settle() {
   ROULETTE_ASSERT(!state_->now);
+  const std::lock_guard lock(state_->mutex);
   state_->start_over();
 }
 

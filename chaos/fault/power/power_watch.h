@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/fault/power/call_listener.h"
 #include "chaos/fault/power/power_loss.h"
 #include "common/base/result.h"
 
@@ -20,7 +21,7 @@ namespace roulette::chaos {
 
 // The disk of a process: everything in its folder but what is spared.
 struct DiskScope {
-  std::string folder;               // absolute, and there
+  std::string folder;               // absolute
   std::vector<std::string> spared;  // files, by their paths in it
   // A name is durable only after an fsync of its folder. False: at once.
   bool loses_names = false;
@@ -29,6 +30,11 @@ struct DiskScope {
   // Called on the watcher's threads before each sync and each O_SYNC write, and may block. Returns
   // 0, or -errno to make that call fail.
   std::function<int()> before_sync = {};
+  // With `loses_names`: keeps the names that Linux's journaling file systems keep, on which most
+  // programs rely (durable_names.h). Renames must be watched.
+  bool journaled = false;
+  // `writes_seen` and `syncs_seen` count what happened in the folder, over all lives.
+  bool counts_folder = false;
 };
 
 class PowerWatch {
@@ -44,6 +50,8 @@ class PowerWatch {
 
   // A life begins under install_write_filter(), whose listener this is (and closes).
   void begin(int listener);
+  // Instead of begin(): the handler for a listener that the caller keeps.
+  [[nodiscard]] CallAnswer answer(Call& call);
   // Its process ended and was reaped, the power stayed: unsynced data lives on, unsynced.
   void end();
   // Its process ended and was reaped, and the power went.
