@@ -2,9 +2,11 @@
 //
 // Invariant: signals reach all that the command started, also what has detached from it.
 #include <csignal>
+#include <memory>
 #include <utility>
 
 #include "chaos/process/program_answer.h"
+#include "chaos/target/system/call_watch.h"
 #include "chaos/target/system/left_parts.h"
 #include "chaos/target/system/local_keeper.h"
 
@@ -13,9 +15,17 @@ namespace {
 
 class CommandKeeper final : public LocalKeeper {
  public:
-  using LocalKeeper::LocalKeeper;
+  CommandKeeper(const chaos::PartPlan& part, const std::string& log)
+      : LocalKeeper(part, part.command, log, new_lineage()),
+        watch_(part.needs.intercepts_calls() ? std::make_unique<CallWatch>(part) : nullptr) {}
+  CallWatch* call_watch() override { return watch_.get(); }
   bool belongs_to_run() const override { return true; }
   bool has_exited() const override { return exited_.has_value(); }
+
+  Status check_start() const override {
+    Status startable = LocalKeeper::check_start();
+    return startable && watch_ ? watch_->check() : startable;
+  }
 
   Status launch() override {
     if (find()) return {};  // it runs, but was not ready in time
@@ -41,8 +51,8 @@ class CommandKeeper final : public LocalKeeper {
       static_cast<void>(loop.run_until(over, find_interval()));
     if (!sent) return sent.error().with_context("part " + plan_.name + " still runs");
     if (const std::string left = pids_of(all); !left.empty())
-      return Error{ErrorKind::Preflight, plan_.name + " was told to end and has not: process " +
-                                             left + " is left to you"};
+      return Error{ErrorKind::Preflight,
+                   plan_.name + " did not stop after SIGTERM: stop process " + left + " yourself"};
     forget_part(plan_);
     return {};
   }
@@ -72,12 +82,14 @@ class CommandKeeper final : public LocalKeeper {
     });
     return out;
   }
+
+  std::unique_ptr<CallWatch> watch_;
 };
 
 }  // namespace
 
 std::unique_ptr<Keeper> command_keeper(const chaos::PartPlan& part, const std::string& log) {
-  return std::make_unique<CommandKeeper>(part, part.command, log, new_lineage());
+  return std::make_unique<CommandKeeper>(part, log);
 }
 
 }  // namespace roulette::system

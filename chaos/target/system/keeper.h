@@ -15,6 +15,8 @@
 
 namespace roulette::system {
 
+class CallWatch;
+
 // A part from one start to its end.
 struct Incarnation {
   std::string id;           // opaque; never used again for another incarnation
@@ -65,6 +67,8 @@ class Keeper {
 
   // ---- a part that exists only for the run ----
   [[nodiscard]] virtual bool belongs_to_run() const { return false; }
+  // Null unless a fault needs its system calls to be intercepted.
+  [[nodiscard]] virtual CallWatch* call_watch() { return nullptr; }
   [[nodiscard]] virtual Status end(runtime::EventLoop& /*loop*/, Duration /*limit*/) { return {}; }
 };
 

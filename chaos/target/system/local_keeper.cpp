@@ -6,9 +6,11 @@
 #include <iterator>
 #include <utility>
 
+#include <sys/syscall.h>
 #include <sys/wait.h>
 
 #include "chaos/process/program_answer.h"
+#include "chaos/target/system/call_watch.h"
 #include "chaos/target/system/left_parts.h"
 #include "chaos/text/quoted_output.h"
 
@@ -149,13 +151,31 @@ std::string LocalKeeper::survivors() {
   return "";
 }
 
+// Resumes the part if the tool dies: its process group, and whatever is known to be stopped. A tap
+// does this for the parts that the run did not start.
+Status LocalKeeper::guard_pause(pid_t group) {
+  if (!belongs_to_run()) return {};
+  std::vector<int> pidfds;
+  for (const HeldProcess& one : stopped_) pidfds.push_back(one.pidfd());
+  auto standby = Standby::start(pidfds, [&] {
+    if (pidfds.empty()) kill(-group, SIGCONT);
+    for (const int pidfd : pidfds) syscall(SYS_pidfd_send_signal, pidfd, SIGCONT, nullptr, 0);
+  });
+  if (!standby) return standby.error();
+  resumer_ = std::move(standby).value();
+  return {};
+}
+
 Status LocalKeeper::pause() {
   Result<HeldProcess> root = hold_for(SIGSTOP);
   if (!root) return root.error();
+  const pid_t group = root->facts().pid;
+  if (Status guarded = guard_pause(group); !guarded) return guarded;
   Result<Processes> tree = stop_tree(std::move(root).value());
   if (!tree) return tree.error();
   stopped_ = std::move(tree).value();
   Status stopped = signal_trees(detached(), SIGSTOP, stopped_);
+  if (stopped) stopped = guard_pause(group);
   if (!stopped) static_cast<void>(resume());
   return stopped;
 }
@@ -166,6 +186,7 @@ Status LocalKeeper::resume() {
   const Processes all = std::exchange(stopped_, {});
   const bool gone = all.front().gone();
   for (const HeldProcess& one : all) static_cast<void>(one.signal(SIGCONT));
+  resumer_.reset();
   returned();
   if (!gone) return {};
   return Error{ErrorKind::Refused, plan_.name + " ended while it was paused"};
@@ -178,7 +199,9 @@ Status LocalKeeper::launch() {
   std::error_code no_log_yet;
   log_from_ = std::filesystem::file_size(log_, no_log_yet);
   if (no_log_yet) log_from_ = 0;
-  const Result<pid_t> pid = start_apart(words_, log_, lineage_);
+  CallWatch* watch = call_watch();
+  const Result<pid_t> pid =
+      watch != nullptr ? watch->start(words_, log_, lineage_) : start_apart(words_, log_, lineage_);
   if (!pid) return pid.error().with_context(plan_.name);
   children_.push_back(*pid);
   latest_ = *pid;

@@ -7,9 +7,11 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
+#include "chaos/process/standby.h"
 #include "chaos/process/start_apart.h"
 #include "chaos/target/system/keeper.h"
 #include "chaos/target/system/kill_hazard.h"
@@ -23,7 +25,7 @@ class LocalKeeper : public Keeper {
               Lineage lineage = Lineage::None);
 
   [[nodiscard]] Result<Incarnation> find() final;
-  [[nodiscard]] Status check_start() const final;
+  [[nodiscard]] Status check_start() const override;
   [[nodiscard]] Status check_signals() final;
   [[nodiscard]] Result<Incarnation> signal(int number) final;
   [[nodiscard]] std::string survivors() final;
@@ -64,6 +66,7 @@ class LocalKeeper : public Keeper {
   [[nodiscard]] Incarnation incarnation_of(const ProcessFacts& process) const;
   [[nodiscard]] Result<HeldProcess> hold_checked(const chaos::PartSignals& signals);
   [[nodiscard]] Result<HeldProcess> hold_for(int number);
+  [[nodiscard]] Status guard_pause(pid_t group);
   [[nodiscard]] Status signal_first(int number);
   [[nodiscard]] Status signal_survivors(int number);
 
@@ -72,6 +75,7 @@ class LocalKeeper : public Keeper {
   std::uintmax_t log_from_ = 0;  // where the output of `latest_` begins
   std::vector<pid_t> children_;  // not reaped yet
   Processes dying_, stopped_;
+  std::unique_ptr<Standby> resumer_;  // of `stopped_`, for a part that belongs to the run
   Incarnation signalled_;
 };
 

@@ -71,8 +71,8 @@ Status Part::check_place_is_free() {
     return Error{ErrorKind::Preflight,
                  "its readiness probe passes before its command was started: end the program that "
                  "answers it, or probe something that only this part serves"};
-  return Error{ErrorKind::Preflight, "somebody serves at " + plan_.ready +
-                                         " already: end that first, or name it by a pid_file"};
+  return Error{ErrorKind::Preflight, "another program already listens at " + plan_.ready +
+                                         ": stop it first, or name it by a pid_file"};
 }
 
 Status Part::ensure_started() {
@@ -132,7 +132,7 @@ Status Part::pause(const Done& paused) {
 void Part::await_pause(Instant limit, const Done& paused) {
   if (keeper_->is_paused()) return paused({});
   if (loop_.now() >= limit)
-    return paused(Error{ErrorKind::Internal, plan_.name + " was told to stop and has not"});
+    return paused(Error{ErrorKind::Internal, plan_.name + " was sent SIGSTOP and has not stopped"});
   again(kLook, [this, limit, paused] { await_pause(limit, paused); });
 }
 

@@ -26,6 +26,7 @@ class Part {
 
   [[nodiscard]] const chaos::PartPlan& plan() const { return plan_; }
   [[nodiscard]] bool belongs_to_run() const { return keeper_->belongs_to_run(); }
+  [[nodiscard]] CallWatch* call_watch() const { return keeper_->call_watch(); }
   // What a signal would reach now.
   [[nodiscard]] Result<Incarnation> find() const;
   // Nothing where it does not run, or not on this machine.

@@ -6,6 +6,8 @@
 #include <csignal>
 #include <utility>
 
+#include <nlohmann/json.hpp>
+
 #include "chaos/target/system/leader.h"
 #include "chaos/target/system/tap_points.h"
 
@@ -14,6 +16,7 @@ namespace {
 
 using chaos::Victim;
 
+constexpr RecordFile kPartRecords{"state/parts.ndjson", "roulette-parts"};
 constexpr Duration kReturnLimit = seconds(60);      // for a part without an objective,
 constexpr Duration kBeyondObjective = seconds(10);  // with one to say how late it was,
 constexpr Duration kMaxReturnLimit = seconds(900);  // but not for ever
@@ -28,22 +31,43 @@ Duration return_limit_of(const chaos::PartPlan& part) {
 
 }  // namespace
 
+void SystemState::record(const char* what, const std::string& part, nlohmann::json fields) {
+  if (!part_records) check(part_records.emplace().create(run_dir, kPartRecords));
+  fields["part"] = part;
+  part_records->write(what, loop.now().us, std::move(fields));
+}
+
 PartVictims::PartVictims(SystemState& system, TapPoints& taps) : system_(system), taps_(taps) {
-  for (const chaos::PartPlan& part : system.plan.parts)
-    members_.try_emplace(part.name, system.loop, part, system.log_of(part.name));
+  for (const chaos::PartPlan& part : system.plan.parts) {
+    Member& member =
+        members_.try_emplace(part.name, system.loop, part, system.log_of(part.name)).first->second;
+    if (part.needs.changes_data())
+      member.disk = std::make_unique<PartDisk>(system, member.part, [this] { taps_.renew(); });
+  }
 }
 
 Status PartVictims::start(const chaos::Say& say, const std::function<bool()>& cancelled) {
   std::vector<Part*> parts;
-  for (auto& [name, member] : members_) parts.push_back(&member.part);
+  for (auto& [name, member] : members_) {
+    if (Status safe = member.disk ? member.disk->check() : Status{}; !safe) return safe;
+    parts.push_back(&member.part);
+  }
   if (Status up = start_all(system_.loop, parts, kSystemStartLimit, cancelled); !up) return up;
   for (auto& [name, member] : members_) {
     member.up = true;
     const Result<std::string> found = member.part.description();
     if (!found) return found.error();
     say("part " + name + ": " + *found);
+    if (Status kept = member.part.plan().needs.rollback ? member.disk->keep_copy() : Status{};
+        !kept)
+      return kept;
   }
   return {};
+}
+
+bool PartVictims::is_recovering() const {
+  return std::ranges::any_of(
+      members_, [](const auto& one) { return !one.second.up && !one.second.left_down; });
 }
 
 Duration PartVictims::return_limit() const {
@@ -94,18 +118,43 @@ int PartVictims::signal(const Victim& victim, int number) {
   member.dying = member.struck = true;
   member.killed = number == SIGKILL;
   member.awaited = member.started = false;
+  changed_();
   return 0;
 }
 
-// A tap guards the process first: if the run dies, nothing else would resume it.
+int PartVictims::cut_power(const Victim& victim) {
+  Member& member = members_.at(victim.name);
+  if (!member.part.plan().needs.power_loss) return -EOPNOTSUPP;
+  const int sent = signal(victim, SIGKILL);
+  if (sent == 0) member.without_power = true;
+  return sent;
+}
+
+Status PartVictims::take_records(const Victim& victim, chaos::RecoverHow how,
+                                 std::uint32_t fault_id) {
+  Member& member = members_.at(victim.name);
+  if (!member.disk)
+    return Error{ErrorKind::Refused, victim.name + " has no disposable data directory"};
+  if (member.part.find())
+    return Error{ErrorKind::Refused, victim.name + " was restarted before its data was changed"};
+  return member.disk->take_data(how, fault_id);
+}
+
+void PartVictims::leave_down(const Victim& victim) {
+  members_.at(victim.name).left_down = true;
+}
+
+// Something must resume the process if the run dies: a tap, unless its keeper sees to that.
 int PartVictims::pause(const std::string& name) {
   Member& member = members_.at(name);
   const std::optional<ProcessFacts> found = member.part.local_process();
-  if (!found || !taps_.can_guard()) return -ESRCH;
+  const bool own = member.part.belongs_to_run();
+  if (!found || (!own && !taps_.can_guard())) return -ESRCH;
   member.up = false;
   member.dying = member.killed = true;
   member.paused = found->pid;
-  taps_.guard(*found);
+  own ? on_guarded(found->pid) : taps_.guard(*found);
+  changed_();
   return 0;
 }
 
@@ -122,14 +171,17 @@ void PartVictims::on_paused(const std::string& name, const Status& paused) {
   members_.at(name).dying = false;
   system_.check(paused);
   taps_.release_waiting();
+  changed_();
   if (paused) system_.ends->paused(victim_named(name));
 }
 
 Status PartVictims::resume(const Victim& victim) {
   Member& member = members_.at(victim.name);
   Status resumed = member.part.go_on();
-  taps_.unguard(std::exchange(member.paused, 0));
+  const pid_t paused = std::exchange(member.paused, 0);
+  if (!member.part.belongs_to_run()) taps_.unguard(paused);
   member.up = resumed.ok();
+  changed_();
   system_.observer->recovered();
   system_.check(resumed);
   if (resumed)
@@ -143,8 +195,13 @@ void PartVictims::on_gone(const std::string& name, const Status& gone) {
   Member& member = members_.at(name);
   member.dying = false;
   system_.check(gone);
+  chaos::End end{system_.loop.now(), {}, {}, {}};
+  const bool without_power = std::exchange(member.without_power, false);
   taps_.release_waiting();
-  if (gone) system_.ends->ended(victim_named(name), {system_.loop.now(), {}, {}, {}});
+  changed_();
+  if (!gone) return;
+  if (without_power) end.lost = member.disk->lose_power();
+  system_.ends->ended(victim_named(name), end);
 }
 
 Status PartVictims::bring_back(const Victim& victim) {
@@ -156,6 +213,7 @@ Status PartVictims::bring_back(const Victim& victim) {
 
 Status PartVictims::wait_for(const std::string& name, bool start) {
   Member& member = members_.at(name);
+  if (member.disk) member.disk->restarts();
   const auto back = [this, name](const Result<Incarnation>& now) {
     on_back(name, now ? Status{} : now.error());
   };
@@ -171,6 +229,7 @@ void PartVictims::on_back(const std::string& name, const Status& back) {
   if (back) {
     member.up = true;
     member.struck = false;
+    changed_();
     system_.observer->recovered();
     return system_.ends->serves(victim_named(name));
   }
@@ -180,24 +239,29 @@ void PartVictims::on_back(const std::string& name, const Status& back) {
   system_.check(wait_for(name, true));
 }
 
-void PartVictims::restore_all() {
+void PartVictims::restore(const std::string& name) {
   runtime::EventLoop& loop = system_.loop;
-  for (auto& [name, member] : members_) {
-    if (member.paused != 0) static_cast<void>(resume(victim_named(name)));
-    const bool tried = member.started && !member.awaited;
-    if (!member.struck || tried ||
-        !loop.run_until([&one = member] { return !one.dying; }, kPartEndLimit))
-      continue;
-    if (!member.awaited) system_.check(wait_for(name, true));
-    // on_back() reports the outcome.
-    static_cast<void>(loop.run_until([&one = member] { return !one.awaited; },
-                                     return_limit_of(member.part.plan()) + kPartEndLimit));
+  Member& member = members_.at(name);
+  if (member.paused != 0) static_cast<void>(resume(victim_named(name)));
+  const bool tried = member.started && !member.awaited;
+  if (!member.struck || tried || !loop.run_until([&] { return !member.dying; }, kPartEndLimit))
+    return;
+  if (!member.awaited) system_.check(wait_for(name, true));
+  // on_back() reports the outcome.
+  static_cast<void>(loop.run_until([&] { return !member.awaited; },
+                                   return_limit_of(member.part.plan()) + kPartEndLimit));
+}
+
+void PartVictims::restore_all() {
+  for (const auto& [name, member] : members_) {
+    if (!member.left_down) restore(name);
   }
 }
 
 void PartVictims::check_all_serve() {
   runtime::EventLoop& loop = system_.loop;
   for (auto& [name, member] : members_) {
+    if (member.left_down) continue;
     const Instant until = loop.now() + kLastProbeLimit + member.part.probe_time();
     while (member.up && !member.part.serves() && loop.now() < until)
       static_cast<void>(loop.run_until([] { return false; }, kLastProbeInterval));
@@ -207,7 +271,12 @@ void PartVictims::check_all_serve() {
 }
 
 void PartVictims::end_all() {
+  for (const auto& [name, member] : members_) {
+    if (member.left_down && (member.paused != 0 || !member.part.belongs_to_run())) restore(name);
+  }
   for (auto& [name, member] : members_) system_.check(member.part.end(kPartEndLimit));
+  if (auto records = std::exchange(system_.part_records, std::nullopt))
+    system_.check(records->end(system_.loop.now().us));
 }
 
 }  // namespace roulette::system

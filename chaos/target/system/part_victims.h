@@ -1,19 +1,23 @@
 // The parts of a user's system as the victims of faults.
 //
-// Invariants: no part is signalled before faults are allowed. The end of a run leaves no part down
-// that the run killed, and stops only the parts that it started.
+// Invariants: no fault is injected before faults are allowed. The end of a run restores every part
+// that the run did not start, and stops only the parts that it started.
 #pragma once
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "chaos/experiment/system_plan.h"
 #include "chaos/target/subject.h"
 #include "chaos/target/system/fault_observer.h"
 #include "chaos/target/system/part.h"
+#include "chaos/target/system/part_disk.h"
+#include "chaos/workload/record_writer.h"
 
 namespace roulette::system {
 
@@ -30,11 +34,14 @@ struct SystemState {
   chaos::PointWatcher* hits = nullptr;
   bool faults_allowed = false;
   std::string troubles = {};  // in order; any of them keeps the run from passing
+  std::optional<RecordWriter> part_records = {};  // from the first of them on
 
   void trouble(const std::string& what) { troubles += (troubles.empty() ? "" : "; ") + what; }
   void check(const Status& status) {
     if (!status) trouble(status.error().message);
   }
+  // A held system call, or a change to a part's data.
+  void record(const char* what, const std::string& part, nlohmann::json fields);
   // Where a part or a tap that the run starts writes its output.
   [[nodiscard]] std::string log_of(const std::string& name) const {
     return run_dir + "/work/" + name + ".log";
@@ -60,6 +67,9 @@ class PartVictims final : public chaos::Victims {
     bool struck = false;                 // and not back since
     bool awaited = false;                // on_back() will be called
     bool started = false;                // by the run, in place of its keeper
+    bool left_down = false;              // by `recover: {how: none}`
+    bool without_power = false;          // until its end is reported
+    std::unique_ptr<PartDisk> disk;      // if a fault may change its data
   };
 
   // `taps` is not used before start().
@@ -72,20 +82,31 @@ class PartVictims final : public chaos::Victims {
   [[nodiscard]] int signal(const chaos::Victim& victim, int number) override;
   [[nodiscard]] Status bring_back(const chaos::Victim& victim) override;
   [[nodiscard]] Status resume(const chaos::Victim& victim) override;
+  void leave_down(const chaos::Victim& victim) override;
+  [[nodiscard]] int cut_power(const chaos::Victim& victim) override;
+  // start() has made the copies: the victim of a fault may be known only when it is injected.
+  [[nodiscard]] Status keep_records(const chaos::Victim& /*victim*/) override { return {}; }
+  [[nodiscard]] Status take_records(const chaos::Victim& victim, chaos::RecoverHow how,
+                                    std::uint32_t fault_id) override;
 
   [[nodiscard]] Status start(const chaos::Say& say, const std::function<bool()>& cancelled);
   [[nodiscard]] const std::map<std::string, Member>& members() const { return members_; }
   [[nodiscard]] Duration return_limit() const;
+  // Whether a part is down that is expected back.
+  [[nodiscard]] bool is_recovering() const;
+  // `changed` is called when a part has gone down or come up, or a fault has taken effect.
+  void on_change(std::function<void()> changed) { changed_ = std::move(changed); }
   // A tap will resume this process if the run dies, so it may be paused now.
   void on_guarded(pid_t pid);
-  // Resumes or starts every part that a fault left down. Runs the loop.
+  // Resumes or starts every part that is expected back. Runs the loop.
   void restore_all();
-  // Reports each part that does not serve. Runs the loop.
+  // Reports each part that should serve and does not. Runs the loop.
   void check_all_serve();
-  // Stops the parts that the run started. Runs the loop.
+  // Stops the parts that the run started, and restores others that were left down. Runs the loop.
   void end_all();
 
  private:
+  void restore(const std::string& name);
   int pause(const std::string& name);
   void on_paused(const std::string& name, const Status& paused);
   void on_gone(const std::string& name, const Status& gone);
@@ -95,6 +116,7 @@ class PartVictims final : public chaos::Victims {
   SystemState& system_;
   TapPoints& taps_;
   std::map<std::string, Member> members_;
+  std::function<void()> changed_ = [] {};
 };
 
 }  // namespace roulette::system

@@ -5,6 +5,7 @@
 
 #include "chaos/tap/standing_taps.h"
 #include "chaos/tap/tap_address.h"
+#include "chaos/target/system/data_directory.h"
 #include "chaos/target/system/leader.h"
 #include "chaos/target/system/part.h"
 #include "chaos/target/system/readiness.h"
@@ -25,6 +26,9 @@ Checked check_part(runtime::EventLoop& loop, const chaos::SystemPlan& plan,
   const bool runs_probe = !wanted.probe.command.empty();
   const Status startable = part.check_start(false);
   if (part.belongs_to_run() && !startable) return startable.error();
+  if (wanted.needs.changes_data()) {
+    if (const Status safe = check_data_directory(plan, wanted, ""); !safe) return safe.error();
+  }
   std::string found;
   if (!part.belongs_to_run()) {
     const Result<std::string> running = part.description();

@@ -34,7 +34,7 @@ Status SystemSubject::start(const chaos::Say& say) {
 
 void SystemSubject::allow_faults() {
   system_.faults_allowed = true;
-  taps_.send_armed();
+  points_.allow();
 }
 
 chaos::Standing SystemSubject::standing() const {
@@ -51,8 +51,7 @@ chaos::Standing SystemSubject::standing() const {
 }
 
 bool SystemSubject::is_disturbed() const {
-  return taps_.holds_for_fault() ||
-         std::ranges::any_of(parts_.members(), [](const auto& one) { return !one.second.up; });
+  return taps_.holds_for_fault() || parts_.is_recovering();
 }
 
 std::string SystemSubject::environment_json() const {

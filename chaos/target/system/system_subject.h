@@ -1,5 +1,5 @@
 // A user's own system as the subject of a run: its parts are the victims (part_victims.h), and the
-// messages that pass its taps are the points (tap_points.h).
+// messages at its taps and the system calls of its parts are the points (system_points.h).
 //
 // Invariant: no fault is injected and no message held until the workload has seen an operation
 // succeed and calls allow_faults(): the file may describe another system than the one that answers.
@@ -8,7 +8,7 @@
 #include <string>
 
 #include "chaos/target/subject.h"
-#include "chaos/target/system/tap_points.h"
+#include "chaos/target/system/system_points.h"
 
 namespace roulette::system {
 
@@ -23,9 +23,9 @@ class SystemSubject final : public chaos::Subject {
   [[nodiscard]] Status start(const chaos::Say& say) override;
   void cancel_start() override { cancelled_ = true; }
   [[nodiscard]] chaos::Victims& victims() override { return parts_; }
-  [[nodiscard]] chaos::Points& points() override { return taps_; }
+  [[nodiscard]] chaos::Points& points() override { return points_; }
   [[nodiscard]] chaos::Standing standing() const override;
-  // A part is down, or a fault holds a message.
+  // A part is down and expected back, or a fault holds a message.
   [[nodiscard]] bool is_disturbed() const;
   [[nodiscard]] Duration return_limit() const override { return parts_.return_limit(); }
   [[nodiscard]] Status finish(const chaos::LastSteps& steps, const chaos::Say& say) override;
@@ -45,6 +45,7 @@ class SystemSubject final : public chaos::Subject {
   std::string program_;
   PartVictims parts_{system_, taps_};
   TapPoints taps_{system_, parts_};
+  SystemPoints points_{system_, parts_, taps_};
   bool cancelled_ = false;
 };
 

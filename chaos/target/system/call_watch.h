@@ -1,0 +1,54 @@
+// The intercepted system calls of one part that the run starts, over all its restarts: for power
+// loss (chaos/fault/power/power_watch.h) and for kill points (chaos/fault/power/call_traps.h).
+//
+// Invariant: no call of the part waits for us once this object is gone or the tool has died. A
+// standby process then lets the calls through for as long as the part runs.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "chaos/experiment/part_plan.h"
+#include "chaos/fault/power/call_traps.h"
+#include "chaos/fault/power/power_watch.h"
+#include "chaos/process/standby.h"
+#include "chaos/process/start_apart.h"
+
+namespace roulette::system {
+
+class CallWatch {
+ public:
+  explicit CallWatch(const chaos::PartPlan& part) : needs_(part.needs), data_dir_(part.data.dir) {}
+  ~CallWatch();
+  CallWatch(const CallWatch&) = delete;
+  CallWatch& operator=(const CallWatch&) = delete;
+
+  // Preflight, with the remedy, where the kernel or a container forbids the interception.
+  [[nodiscard]] Status check() const;
+  // As start_apart().
+  [[nodiscard]] Result<pid_t> start(std::vector<std::string> words, const std::string& log,
+                                    Lineage lineage);
+  [[nodiscard]] chaos::CallTraps& traps() { return traps_; }
+
+  // The part has ended. Drops what it had not synced.
+  [[nodiscard]] chaos::PowerLoss lose_power();
+  // The part has ended. What its data directory holds now counts as synced.
+  void settle();
+
+ private:
+  struct Life {
+    std::unique_ptr<chaos::CallListener> listener;
+    std::unique_ptr<Standby> standby;
+  };
+  [[nodiscard]] chaos::WatchedCalls watched_calls() const;
+  void forget_ended(int wait_ms);
+
+  chaos::PartNeeds needs_;
+  std::string data_dir_;
+  chaos::CallTraps traps_;
+  std::unique_ptr<chaos::PowerWatch> power_;  // from the first start on
+  std::vector<Life> lives_;                   // of which a process may still run
+};
+
+}  // namespace roulette::system

@@ -1,0 +1,29 @@
+// Decides whether a disk fault may change a part's data directory (docs/DISK_FAULTS.md).
+//
+// Invariant: it only reads. A directory is accepted only if the file marks it as disposable, it
+// holds nothing that is known to matter beyond the part, nothing in it leads outside, and no other
+// process uses it.
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <string>
+
+#include "chaos/experiment/system_plan.h"
+#include "common/base/result.h"
+
+namespace roulette::system {
+
+inline constexpr std::uint64_t kMaxDataFiles = 50'000;  // folders and links count too
+
+// Absolute, without symbolic links or a final slash. The path need not exist.
+[[nodiscard]] std::filesystem::path resolved_path(const std::filesystem::path& path);
+
+// For a part that does not run: before its first start, and before each change. A directory that
+// does not exist yet is accepted. `run_dir` may be empty. `meanwhile` is called often.
+[[nodiscard]] Status check_data_directory(
+    const chaos::SystemPlan& system, const chaos::PartPlan& part, const std::string& run_dir,
+    const std::function<void()>& meanwhile = [] {});
+
+}  // namespace roulette::system

@@ -1,0 +1,50 @@
+// The disk faults of one part: power loss, wiped and rolled-back (docs/DISK_FAULTS.md).
+//
+// Invariants: the data directory is checked (data_directory.h) before every change, and is changed
+// only while the part is down. A wipe or rollback that would take nothing away is an error, so that
+// its fault is not proven.
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <optional>
+
+#include "chaos/fault/power/power_loss.h"
+#include "chaos/target/recovery.h"
+#include "chaos/target/system/data_copy.h"
+#include "chaos/target/system/part.h"
+
+namespace roulette::system {
+
+struct SystemState;
+
+class PartDisk {
+ public:
+  // `meanwhile` is called often while the loop is kept from running.
+  PartDisk(SystemState& system, Part& part, DataCopy::Meanwhile meanwhile);
+
+  // While the part does not run.
+  [[nodiscard]] Status check() const;
+  // Pauses the part and copies its data, for rollbacks. Runs the loop.
+  [[nodiscard]] Status keep_copy();
+  // The part has been killed.
+  [[nodiscard]] chaos::PowerLoss lose_power();
+  // The part has ended. `how` is Wiped or RolledBack.
+  [[nodiscard]] Status take_data(chaos::RecoverHow how, std::uint32_t fault_id);
+  // The part is started again.
+  void restarts() { before_power_loss_.reset(); }
+
+ private:
+  SystemState& system_;
+  Part& part_;
+  DataCopy::Meanwhile meanwhile_;
+  std::filesystem::path dir_;
+  DataCopy copy_;
+  // What the part had done is measured before a power loss undoes some of it.
+  struct Changes {
+    Result<DataExtent> since_empty, since_copy;
+  };
+  std::optional<Changes> before_power_loss_;
+};
+
+}  // namespace roulette::system

@@ -1,0 +1,57 @@
+// All kill points of a user's system: the messages at its taps (tap_points.h), to which this class
+// only dispatches, and the system calls of the parts that the run starts (docs/SYSTEM_CALLS.md).
+//
+// Invariants: a call is counted only while faults are allowed and its part is up. A held call
+// proceeds once the fault that it triggered has taken effect, whether or not release() is called.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "chaos/fault/power/call_traps.h"
+#include "chaos/target/system/tap_points.h"
+
+namespace roulette::system {
+
+class SystemPoints final : public chaos::Points, public chaos::Senders {
+ public:
+  SystemPoints(SystemState& system, PartVictims& parts, TapPoints& taps);
+
+  void arm(const chaos::Victim& by, const chaos::Arm& arm) override;
+  void disarm(const chaos::Victim& by, std::uint32_t arm_id) override;
+  void take(const chaos::Victim& by, const chaos::Hit& hit) override;
+  void release(const chaos::Victim& by, const chaos::Hit& hit) override;
+  [[nodiscard]] Status lose(const chaos::Victim& by, const chaos::Hit& hit) override;
+
+  [[nodiscard]] chaos::Sender sender(const std::string& victim) const override;
+  [[nodiscard]] std::string blind_spots(const std::string& by) const override;
+
+  // Faults are allowed now.
+  void allow();
+
+ private:
+  struct Held {
+    std::string part;
+    chaos::NamedCall call;
+  };
+  void on_held(const std::string& part);
+  void on_parts_changed();
+  [[nodiscard]] std::string receiver(const chaos::NamedCall& call) const;
+
+  SystemState& system_;
+  PartVictims& parts_;
+  TapPoints& taps_;
+  std::map<std::string, chaos::CallTraps*> traps_;  // of each part whose calls are intercepted
+  std::vector<std::unique_ptr<runtime::ReadWatch>> watches_;
+  std::map<std::uint32_t, chaos::Arm> armed_;  // at system calls
+  std::optional<Held> deciding_;               // within PointWatcher::hit()
+  std::set<std::string> waiting_;              // parts whose held call waits for a fault's effect
+  std::uint64_t last_sequence_ = 0;
+};
+
+}  // namespace roulette::system
