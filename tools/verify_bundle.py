@@ -21,6 +21,7 @@ import errno
 import fnmatch
 import functools
 import hashlib
+import itertools
 import json
 import math
 import os
@@ -136,51 +137,59 @@ def ed25519_verify(key, message, signature):
     return ed_encode(ed_add(ed_times(s, ED_BASE), (ED_P - x, y, z, ED_P - t))) == signature[:32]
 
 
-# ---- secp256k1: BIP 340 and ECDSA ----------------------------------------------------------------
+# ---- secp256k1 and P-256: BIP 340 and ECDSA ------------------------------------------------------
 P = 2**256 - 2**32 - 977
 N = 0xFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFEBAAEDCE6AF48A03BBFD25E8CD0364141
 G = (0x79BE667EF9DCBBAC55A06295CE870B07029BFCDB2DCE28D959F2815B16F81798,
      0x483ADA7726A3C4655DA4FBFC0E1108A8FD17B448A68554199C47D08FFB10D4B8)
+# y^2 = x^3 + a x + b modulo p, with the base point g of order n (SEC 2, 2.4.1 and 2.4.2).
+Domain = collections.namedtuple("Domain", "p a b g n")
+SECP256K1 = Domain(P, 0, 7, G, N)
+P256 = Domain(2**256 - 2**224 + 2**192 + 2**96 - 1, -3,
+              0x5AC635D8AA3A93E7B3EBBD55769886BC651D06B0CC53B0F63BCE3C3E27D2604B,
+              (0x6B17D1F2E12C4247F8BCE6E563A440F277037D812DEB33A0F4A13945D898C296,
+               0x4FE342E2FE1A7F9B8EE7EB4A7C0F9E162BCE33576B315ECECBB6406837BF51F5),
+              0xFFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC632551)
 WINDOW = 6  # bits; a table of 43 * 63 points makes one product 43 additions and no doubling
 
 
-def jacobian_double(point):
-    x, y, z = point
-    yy = y * y % P
-    s, m = 4 * x * yy % P, 3 * x * x
-    x3 = (m * m - 2 * s) % P
-    return (x3, (m * (s - x3) - 8 * yy * yy) % P, 2 * y * z % P)
+def jacobian_double(point, curve):
+    (x, y, z), p = point, curve.p
+    yy = y * y % p
+    s, m = 4 * x * yy % p, 3 * x * x + curve.a * z**4
+    x3 = (m * m - 2 * s) % p
+    return (x3, (m * (s - x3) - 8 * yy * yy) % p, 2 * y * z % p)
 
 
-def jacobian_add(point, x2, y2):
+def jacobian_add(point, x2, y2, curve):
     """A Jacobian point (None: infinity) and an affine one."""
     if point is None:
         return (x2, y2, 1)
-    x1, y1, z1 = point
-    zz = z1 * z1 % P
-    h = (x2 * zz - x1) % P
-    r = (y2 * zz * z1 - y1) % P
+    (x1, y1, z1), p = point, curve.p
+    zz = z1 * z1 % p
+    h = (x2 * zz - x1) % p
+    r = (y2 * zz * z1 - y1) % p
     if h == 0:
-        return jacobian_double(point) if r == 0 else None
-    hh = h * h % P
-    hhh = h * hh % P
-    v = x1 * hh % P
-    x3 = (r * r - hhh - 2 * v) % P
-    return (x3, (r * (v - x3) - y1 * hhh) % P, z1 * h % P)
+        return jacobian_double(point, curve) if r == 0 else None
+    hh = h * h % p
+    hhh = h * hh % p
+    v = x1 * hh % p
+    x3 = (r * r - hhh - 2 * v) % p
+    return (x3, (r * (v - x3) - y1 * hhh) % p, z1 * h % p)
 
 
-def to_affine(points):
+def to_affine(points, p=P):
     """Many at once by one inversion (Montgomery); none may be infinity."""
     products, product = [], 1
     for _, _, z in points:
         products.append(product)
-        product = product * z % P
-    inverse, out = pow(product, -1, P), []
+        product = product * z % p
+    inverse, out = pow(product, -1, p), []
     for (x, y, z), before in zip(reversed(points), reversed(products)):
-        one = inverse * before % P
-        inverse = inverse * z % P
-        squared = one * one % P
-        out.append((x * squared % P, y * squared * one % P))
+        one = inverse * before % p
+        inverse = inverse * z % p
+        squared = one * one % p
+        out.append((x * squared % p, y * squared * one % p))
     out.reverse()
     return out
 
@@ -188,15 +197,15 @@ def to_affine(points):
 class Multiples:
     """Every digit's multiple of a point: times() adds and never doubles."""
 
-    def __init__(self, point):
-        self.rows, base = [], point
+    def __init__(self, point, curve):
+        self.rows, self.curve, base = [], curve, point
         for _ in range((256 + WINDOW - 1) // WINDOW):
             row, at = [], None
             for _ in range(2**WINDOW - 1):
-                at = jacobian_add(at, *base)
+                at = jacobian_add(at, *base, curve)
                 row.append(at)
-            row.append(jacobian_add(at, *base))
-            row = to_affine(row)
+            row.append(jacobian_add(at, *base, curve))
+            row = to_affine(row, curve.p)
             base = row.pop()  # 2^WINDOW times the base
             self.rows.append(row)
 
@@ -205,22 +214,23 @@ class Multiples:
             digit = scalar & (2**WINDOW - 1)
             scalar >>= WINDOW
             if digit:
-                out = jacobian_add(out, *row[digit - 1])
+                out = jacobian_add(out, *row[digit - 1], self.curve)
         return out
 
 
 @functools.lru_cache(maxsize=8)
-def multiples_of(point):
-    return Multiples(point)
+def multiples_of(point, curve=SECP256K1):
+    return Multiples(point, curve)
 
 
-def lift_x(x):
+def lift_x(x, curve=SECP256K1):
     """The point with this x and an even y; None."""
-    if x >= P:
+    p = curve.p
+    if x >= p:
         return None
-    c = (pow(x, 3, P) + 7) % P
-    y = pow(c, (P + 1) // 4, P)
-    return (x, y if y % 2 == 0 else P - y) if y * y % P == c else None
+    c = (pow(x, 3, p) + curve.a * x + curve.b) % p
+    y = pow(c, (p + 1) // 4, p)
+    return (x, y if y % 2 == 0 else p - y) if y * y % p == c else None
 
 
 def tagged_hash(tag, data):
@@ -231,11 +241,12 @@ def tagged_hash(tag, data):
 class Curve:
     """Verification under a key."""
 
-    def __init__(self, point):
-        self.point = point
+    def __init__(self, point, curve=SECP256K1):
+        self.point, self.curve = point, curve
 
     def sum(self, of_base, of_key):
-        return multiples_of(self.point).add_times(of_key, multiples_of(G).add_times(of_base, None))
+        return multiples_of(self.point, self.curve).add_times(
+            of_key, multiples_of(self.curve.g, self.curve).add_times(of_base, None))
 
     def bip340(self, message, signature):
         """The key is the x of the point, whose y is even."""
@@ -255,18 +266,19 @@ class Curve:
     def ecdsa(self, digest, der):
         """Strict DER (BIP 66), low S (BIP 146)."""
         numbers = der_numbers(der)
-        if numbers is None:
+        return numbers is not None and numbers[1] <= N // 2 and self.ecdsa_numbers(digest, *numbers)
+
+    def ecdsa_numbers(self, digest, r, s):
+        n = self.curve.n
+        if not 0 < r < n or not 0 < s < n:
             return False
-        r, s = numbers
-        if not 0 < r < N or not 0 < s <= N // 2:
-            return False
-        inverse = pow(s, -1, N)
+        inverse = pow(s, -1, n)
         z = int.from_bytes(digest, "big")
-        found = self.sum(z * inverse % N, r * inverse % N)
+        found = self.sum(z * inverse % n, r * inverse % n)
         if found is None:
             return False
-        (x, _), = to_affine([found])
-        return x % N == r
+        (x, _), = to_affine([found], self.curve.p)
+        return x % n == r
 
 
 def der_numbers(der):
@@ -298,11 +310,12 @@ def taproot_output(threshold_key):
     return x.to_bytes(32, "big")
 
 
-def decompress(key):
-    point = lift_x(int.from_bytes(key[1:], "big")) if len(key) == 33 and key[0] in (2, 3) else None
+def decompress(key, curve=SECP256K1):
+    compressed = len(key) == 33 and key[0] in (2, 3)
+    point = lift_x(int.from_bytes(key[1:], "big"), curve) if compressed else None
     if point is None:
         raise ValueError("no compressed key")
-    return (point[0], point[1] if key[0] == 2 else P - point[1])
+    return (point[0], point[1] if key[0] == 2 else curve.p - point[1])
 
 
 # ---- RIPEMD-160: OpenSSL 3 may not offer it ------------------------------------------------------
@@ -571,7 +584,7 @@ class LaterRules(Exception):
 
 
 # docs/EVIDENCE.md lists what each version changed. A verdict.json of the first names none.
-FIRST_RULES, CURRENT_RULES = 1, 2
+FIRST_RULES, NONCE_RULES, CURRENT_RULES = 1, 3, 3
 RECORDED_UNDER = {2: 1, 3: 2}  # version of journal.json -> the oldest rules that may judge it
 
 
@@ -584,6 +597,7 @@ class Report:
         self.rules = CURRENT_RULES  # that verdict.json names
         self.older_wording = False
         self.today = None  # (result, why) under today's rules, where that is another
+        self.kind_of_rules = "money"  # that the last line counts violations of
         self.own_system = False  # its user's, which has other invariants
         self.allowed = ""  # by whose rules
 
@@ -1081,17 +1095,15 @@ def recorded_under(archive):
         return CURRENT_RULES
 
 
-class Operation:
+class Request:
+    """A line `invoke` of the history, and its outcome."""
+
     def __init__(self, where, record):
         self.where, self.number = where, integer(record, "op")
         self.invoked, self.key = integer(record, "t_us"), text(record, "key")
         self.coordinator, self.intent = text(record, "coordinator"), text(record, "intent")
-        self.payload = None
         if self.intent not in GETS | {"new", "retry", "duplicate", "conflict"}:
             raise ValueError("unknown intent " + self.intent)
-        if self.intent not in GETS:
-            self.payload = (text(record, "account"), text(record, "address"),
-                            integer(record, "amount_sat"))
         self.ended = self.status = None
         self.id = self.state = self.txid = self.problem = self.told = ""
         self.not_sent = False
@@ -1114,6 +1126,15 @@ class Operation:
     @property
     def ok(self):
         return self.status is not None and 200 <= self.status < 300
+
+
+class Operation(Request):
+    def __init__(self, where, record):
+        super().__init__(where, record)
+        self.payload = None
+        if self.intent not in GETS:
+            self.payload = (text(record, "account"), text(record, "address"),
+                            integer(record, "amount_sat"))
 
 
 class Journal:
@@ -1434,6 +1455,9 @@ class Run:
         if self.clients_sign != (self.client is not None):
             raise Unreadable("history.ndjson: %s client's key, and the experiment's clients %s" % (
                 "a" if self.client else "no", "sign" if self.clients_sign else "need not sign"))
+        self.check_history_end(ended)
+
+    def check_history_end(self, ended):
         if ended != (len(self.keys), len(self.operations)):
             raise Unreadable("history.ndjson: the counts in its end record do not match its "
                              "contents")
@@ -2910,35 +2934,57 @@ def check_time_stamp(archive, report):
 BROKEN = {"paid-twice": "no-duplicate-payment", "lost": "no-lost-withdrawal",
           "refused-and-paid": "answers-match-payments",
           "paid-but-told-failed": "answers-match-payments", "other-amount": "exact-amounts",
-          "not-back-in-time": "parts-return"}
-SYSTEM_RECORDS = {"state/blocks.ndjson", "state/statuses.ndjson", "state/taps.ndjson"}
-SYSTEM_SAYS = {"chain", "format", "parts", "taps", "terms", "version"}
+          "not-back-in-time": "parts-return", "transaction-nonce-reused": "nonce-unique"}
+PARTS_RECORD = "state/parts.ndjson"  # only with disk faults or system-call points
+CALL_POINT = re.compile(r"[a-z][a-z0-9-]*\.(fsync|rename|send)(\(.+\))?\.(before|after)\Z")
 DEFAULT_HOLD_BLOCKS_S = 10
 
 
-class System(Run):
-    """Who was paid, by the blocks: each order's answers held against what reached its address.
-    `found` has (rule, order or part); a doubt leaves no pass."""
+def at_message(fault):
+    """It affects one message at a tap, and takes no part down."""
+    return fault["signal"] in ("lose-request", "lose-answer", "delay")
 
-    def __init__(self, archive, rules=CURRENT_RULES):
+
+def stays_down(fault):
+    return fault["recover"] == "none" and not at_message(fault) and fault.get("ready_us") is None
+
+
+def gone_at(fault):
+    """From then on, no request can have been served by the process that the fault hit."""
+    gone = fault["proof"].get("reaped_us")
+    return fault["proof"]["sent_us"] if gone is None else gone
+
+
+def ready_at(fault):
+    return math.inf if fault.get("ready_us") is None else fault["ready_us"]
+
+
+def power_was_lost(proof):
+    watched = (proof.get("writes_seen") or 0) + (proof.get("syncs_seen") or 0)
+    return isinstance(proof.get("dropped"), dict) and not proof.get("doubt") and watched > 0
+
+
+class OwnSystem(Run):
+    """What every run on a user's system has: parts, taps and faults. A doubt leaves no pass."""
+    RECORDS = {"state/taps.ndjson", PARTS_RECORD}
+    ENVIRONMENT = {"format", "parts", "taps", "terms", "version"}
+
+    def __init__(self, archive, rules):
         self.archive, self.defects = archive, collections.defaultdict(list)
         self.rules, self.recorded_under = rules, recorded_under(archive)
         self.same, self.spawned, self.signers = {}, set(), 0
         self.client, self.keys, self.operations, self.faults = None, {}, {}, []
-        self.clients_sign, self.uses_keys = False, True
         self.events, self.interrupted = collections.defaultdict(list), False
-        self.found, self.doubts, self.proven = set(), [], 0
+        self.doubts, self.proven, self.whole = [], 0, False
         self.terms = archive.json("environment.json")["terms"]
-        self.told, self.arrived, self.messages, self.losses = {}, {}, [], set()
-        self.phases = set()
-        self.end = self.height = self.blocks = 0
-        self.paid = self.paid_after = self.refused = self.unresolved = 0
-        self.last_fault, self.last_return = -1, 0
-        self.status_speaks, self.ever_failed = False, set()
-        self.holds, self.open = [], []  # (from, until, blocks that came meanwhile); orders
-        self.load(("history", self.load_history), ("faults", self.load_faults),
-                  ("events", self.load_events), ("blocks", self.load_blocks),
-                  ("statuses", self.load_statuses), ("taps", self.load_taps))
+        self.messages, self.losses, self.broadcasts, self.part_records = [], set(), [], []
+        self.phases, self.pauses = {}, []  # when each began; when the machine did not run
+        self.end, self.last_fault, self.last_return = 0, -1, 0
+        self.overdue, self.not_back = [], []  # parts
+
+    def load_all(self, *of_workload):
+        self.load(*of_workload, ("faults", self.load_faults), ("events", self.load_events),
+                  ("taps", self.load_taps), ("parts", self.load_parts))
         self.whole = not any(self.defects.values())
         self.load(("journal.json", self.load_journal_json))
 
@@ -2946,15 +2992,210 @@ class System(Run):
         return {"tool-0"}
 
     def keep(self, where, kind, event):
-        self.phases.add(event["name"] if kind == "phase" else "")
+        if kind == "phase":
+            self.phases.setdefault(event["name"], event["t_us"])
+            self.pauses += [(integer(one, "from_us"), integer(one, "to_us"))
+                            for one in event.get("machine_paused") or []]
         super().keep(where, kind, event)
 
-    def judge(self):
+    def begin_judging(self):
+        """False if a record is damaged: an answer that is missing could have been any."""
         if "settle" not in self.phases:
             self.doubts.append("events.ndjson ends before the run did")
         self.doubts += [defect for defects in self.defects.values() for defect in defects]
-        if not self.whole:
-            return self  # an answer that is missing could have been any
+        return self.whole
+
+    def ended(self, name, format_):
+        """Its records, whose number the last one tells."""
+        records = list(self.archive.records(name, format_))
+        if not records or records[-1][1].get("record") != "end" or \
+                records[-1][1].get("records") != len(records) - 1:
+            raise Unreadable(name + ": its record count does not match its end record")
+        return records[:-1]
+
+    def load_taps(self):
+        ran = self.archive.json("environment.json")
+        known = ran["taps"]
+        for name, part in ran["parts"].items():
+            if not {"pid", "executable"} <= set(part):
+                raise Unreadable("environment.json does not say which process %s was" % name)
+        for where, record in self.ended("state/taps.ndjson", "roulette-taps"):
+            if record["record"] != "message" or record["tap"] not in known or \
+                    type(record["answer"]) is not bool:
+                raise Unreadable(where + ": not a valid tap message")
+            if text(record, "fate") == "held":
+                self.messages.append((record["tap"], record["answer"],
+                                      text(record, "method").split(","), integer(record, "t_us")))
+            self.broadcasts += record.get("transactions") or []
+            if record["fate"] == "lost":
+                self.losses.add((record["tap"], integer(record, "t_us")))
+
+    def load_parts(self):
+        present = PARTS_RECORD in self.archive.files
+        for where, record in self.ended(PARTS_RECORD, "roulette-parts") if present else []:
+            if record["record"] not in ("call", "copied", "wiped", "rolled-back"):
+                raise Unreadable(where + ": not a valid record of a part")
+            text(record, "part")
+            integer(record, "t_us")
+            self.part_records.append(record)
+
+    # ---- faults ----
+    def unproven(self, fault):
+        """Why no record shows it: nobody but its parent learns how a process died, so it was there,
+        was struck and is gone; at a message only when a tap held that message for it."""
+        if fault["fired"] is not True:
+            return "it did not fire"
+        proof, point = fault.get("proof"), fault["point"]
+        if not isinstance(proof, dict) or proof.get("send_result") != 0:
+            return "no signal was sent to its target"
+        sent, gone = integer(proof, "sent_us"), proof.get("reaped_us")
+        paused = fault["signal"] == "SIGSTOP"
+        if paused and not (proof.get("stopped") is True and
+                           (proof.get("continued") is True or fault["recover"] == "none")):
+            return "its target did not pause and resume"
+        if fault["signal"] == "delay":
+            given = fault.get("parameters")
+            asked = given.get("delay_ms") if isinstance(given, dict) else None
+            held_us = (fault.get("ready_us") or 0) - sent
+            if type(asked) is not int or asked < 1 or held_us < asked * 1000:
+                return "its message was not delayed for the stated time"
+        elif not paused and (gone is None or gone < sent):
+            return "its target was not seen to exit"
+        if fault["signal"] == "power-loss" and not power_was_lost(proof):
+            return "the loss of its unsynced writes is not proven"
+        loses = fault["signal"].startswith("lose-")  # a message of a tap: nobody is away
+        moments = [("sent", sent), ("reaped", gone), ("restarted", fault.get("restarted_us")),
+                   ("continued" if paused else "ready", None if loses else fault.get("ready_us"))]
+        for moment, at in moments:
+            if at is not None and not any(
+                    event.get("fault_id") == fault["fault_id"] and event.get("moment") == moment and
+                    event.get("name") == fault["victim"] and abs(event["t_us"] - at) <= NEAR_US
+                    for event in self.events["fault"]):
+                return "the tool's log does not show that it was %s" % moment
+        if loses and (fault["victim"], gone) not in self.losses:
+            return "its tap has no record of the loss"
+        timed = point.endswith(".at_time")
+        why = self.data_unchanged(fault) or ("" if timed else self.missed(fault))
+        return why or ("" if fault["proven"] is True else "the tool did not record it as proven")
+
+    def missed(self, fault):
+        """Why a fault at a point is not shown to have hit there."""
+        point, sent = fault["point"], fault["proof"]["sent_us"]
+        if CALL_POINT.match(point):
+            if not fault.get("hit") or not any(
+                    (one["record"], one.get("fault_id"), one.get("point"), one.get("sequence")) ==
+                    ("call", fault["fault_id"], point, fault["hit"].get("sequence")) and
+                    one["t_us"] <= sent for one in self.part_records):
+                return "no record shows the system call that triggered it"
+        else:
+            tap, rest = point.split(".", 1)
+            method, side, _ = rest.rsplit(".", 2)
+            held = sum(one[:2] == (tap, side == "answer") and method in one[2] and one[3] <= sent
+                       for one in self.messages)
+            struck = sum(other["fired"] is True and other["point"] == point and
+                         other["proof"]["sent_us"] <= sent for other in self.faults)
+            if not fault.get("hit") or held < struck:
+                return "no tap recorded the message that triggered it"
+        relation = fault.get("sender_relation")
+        intended = self.terms.get("other_instance") or fault["role"] in ("(receiver)", "(leader)")
+        if self.recorded_under > FIRST_RULES and not at_message(fault) and not (
+                relation == "other-program" or relation == "other-instance-intended" and intended or
+                relation == "victim" and fault.get("sender") == fault["victim"]):
+            return "it may have missed the instance that sent the message"
+        return ""
+
+    def data_unchanged(self, fault):
+        """A wipe or a rollback must have changed files while the part was dead."""
+        how, proof = fault["recover"], fault["proof"]
+        own = [one for one in self.part_records if one["part"] == fault["victim"]]
+        copied = any(one["record"] == "copied" and one["t_us"] < proof["sent_us"] for one in own)
+        changed = any(one["record"] == how and one["fault_id"] == fault["fault_id"] and
+                      one["files"] > 0 and
+                      gone_at(fault) <= one["t_us"] <= (fault.get("restarted_us") or 0)
+                      for one in own)
+        if how == "wiped" and not changed or how == "rolled-back" and not (changed and copied):
+            return "no record shows that its data was " + how
+        return ""
+
+    def weigh_fault(self, fault):
+        why = self.unproven(fault)
+        if why:
+            self.doubts.append("%s: fault %d: %s" % (fault["where"], fault["fault_id"], why))
+        self.proven += not why
+        if fault["fired"] is not True:
+            return
+        gone, back = fault["proof"]["sent_us"], fault["ready_us"]
+        until = self.end if back is None else back
+        self.last_fault = max(self.last_fault, gone)
+        if stays_down(fault):
+            return
+        self.last_return = max(self.last_return, until)
+        within = self.terms["returns_within_us"].get(fault["victim"])
+        late = within is not None and fault["signal"] != "SIGSTOP" and until - gone > within
+        if late or back is None and fault.get("stays_away"):
+            self.overdue.append(fault["victim"])
+        elif back is None:
+            self.not_back.append(fault["victim"])
+
+    def unproven_return(self, fault):
+        """The objective of a part that only an open port showed to be back, which may be a proxy's;
+        then a success has to show it. Otherwise None."""
+        if fault["fired"] is not True or fault["signal"] == "SIGSTOP" or stays_down(fault) or \
+                fault["victim"] in self.terms.get("proven_ready", []):
+            return None
+        return self.terms["returns_within_us"].get(fault["victim"])
+
+
+def der_signature(item):
+    """(r, the lower of s and -s) of DER with a hash type; None for anything else."""
+    if len(item) < 9 or item[0] != 0x30 or item[1] != len(item) - 3:
+        return None
+    numbers, rest = [], item[2:-1]
+    while len(rest) >= 3 and rest[0] == 2 and 0 < rest[1] <= len(rest) - 2:
+        numbers.append(int.from_bytes(rest[2:2 + rest[1]], "big"))
+        rest = rest[2 + rest[1]:]
+    if rest or len(numbers) != 2 or max(numbers) >> 256:
+        return None
+    return numbers[0], min(numbers[1], (N - numbers[1]) % 2**256)
+
+
+def input_signatures(script, witness):
+    """(r, s, whether it is BIP 340) of each signature of one input."""
+    items = witness[:-1] if len(witness) >= 2 and witness[-1][:1] == b"\x50" else witness  # annex
+    if len(items) >= 2:  # a script path ends in the script and a control block
+        control = items[-1]
+        is_control = len(control) >= 33 and len(control) % 32 == 1 and control[0] & 0xFE == 0xC0
+        items = items[:-2] if is_control else []
+    schnorr = [(int.from_bytes(one[:32], "big"), int.from_bytes(one[32:64], "big"), True)
+               for one in items if len(one) in (64, 65)]
+    pushes = []
+    while script and script[0] <= 75 and script[0] < len(script):
+        pushes.append(script[1:1 + script[0]])
+        script = script[1 + script[0]:]
+    return schnorr or [(*one, False) for one in map(der_signature, pushes + witness) if one]
+
+
+class System(OwnSystem):
+    """Who was paid, by the blocks: each order's answers held against what reached its address.
+    `found` has (rule, order or part or nonce)."""
+    RECORDS = OwnSystem.RECORDS | {"state/blocks.ndjson", "state/statuses.ndjson"}
+    ENVIRONMENT = OwnSystem.ENVIRONMENT | {"chain"}
+
+    def __init__(self, archive, rules=CURRENT_RULES):
+        super().__init__(archive, rules)
+        self.clients_sign, self.uses_keys = False, True
+        self.found, self.told, self.arrived = set(), {}, {}
+        self.height = self.blocks = 0
+        self.paid = self.paid_after = self.refused = self.unresolved = 0
+        self.status_speaks, self.ever_failed = False, set()
+        self.holds, self.open = [], []  # (from, until, blocks that came meanwhile); orders
+        self.signatures = set()  # of all transactions, as input_signatures() gives them
+        self.load_all(("history", self.load_history), ("blocks", self.load_blocks),
+                      ("statuses", self.load_statuses))
+
+    def judge(self):
+        if not self.begin_judging():
+            return self
         for operation in self.operations.values():
             if operation.intent in GETS and operation.state in ("paid", "failed", "open"):
                 self.hear(operation.key, operation.state, operation.ended)
@@ -2965,6 +3206,8 @@ class System(Run):
                 self.doubts.append(operation.where + ": the request does not match its order")
         for fault in self.faults:
             self.weigh_fault(fault)
+        self.found |= {("not-back-in-time", part) for part in self.overdue}
+        self.doubts += [part + " did not recover" for part in self.not_back]
         for key in self.keys.values():
             self.weigh(key, self.arrived.get(key.script, []))
         if self.paid == 0:
@@ -2975,15 +3218,30 @@ class System(Run):
             self.doubts.append("nothing was paid after the last fault")
         if self.rules > FIRST_RULES:
             self.weigh_coverage()
+        if self.rules >= NONCE_RULES:
+            self.weigh_nonces()
         return self
 
-    def ended(self, name, format_):
-        """Its records, whose number the last one tells."""
-        records = list(self.archive.records(name, format_))
-        if not records or records[-1][1].get("record") != "end" or \
-                records[-1][1].get("records") != len(records) - 1:
-            raise Unreadable(name + ": its record count does not match its end record")
-        return records[:-1]
+    def take_signatures(self, tx):
+        for (_, outpoint, script, _), witness in zip(tx.inputs, tx.witness):
+            if outpoint[:32] != bytes(32):  # a coinbase's script is free text
+                self.signatures.update(input_signatures(script, witness))
+
+    def weigh_nonces(self):
+        """A nonce, a key and a hash fix s, so one r with two values of s is a reused nonce."""
+        for raw in self.broadcasts:
+            try:
+                self.take_signatures(parse_transaction(raw))
+            except MISREAD:
+                continue  # not a transaction; the verdict lists it as a limit
+        uses = collections.Counter(r for r, _ in {one[:2] for one in self.signatures})
+        self.found |= {("transaction-nonce-reused", "%064x" % r) for r in uses if uses[r] > 1}
+
+    def nonce_status(self):
+        if any(rule == "transaction-nonce-reused" for rule, _ in self.found):
+            return "fail"
+        observable = len(self.signatures) >= 2 and not any(one[2] for one in self.signatures)
+        return "pass" if observable else "not-exercised"
 
     def load_blocks(self):
         last, tips = None, 0
@@ -2997,6 +3255,7 @@ class System(Run):
                     raise Unreadable("%s: not the next block: %s" % (where, block.defect()))
                 last, self.height, self.blocks = block.hash, self.height + 1, self.blocks + 1
                 for tx in block.transactions:
+                    self.take_signatures(tx)
                     for amount, script in tx.outputs:
                         self.arrived.setdefault(script, []).append((amount, self.height))
             elif record["record"] == "unmined":
@@ -3022,94 +3281,11 @@ class System(Run):
                 raise Unreadable(where + ": not a valid payment state")
             self.hear(record["key"], record["told"], integer(record, "t_us"))
 
-    def load_taps(self):
-        ran = self.archive.json("environment.json")
-        known = ran["taps"]
-        for name, part in ran["parts"].items():
-            if not {"pid", "executable"} <= set(part):
-                raise Unreadable("environment.json does not say which process %s was" % name)
-        for where, record in self.ended("state/taps.ndjson", "roulette-taps"):
-            if record["record"] != "message" or record["tap"] not in known or \
-                    type(record["answer"]) is not bool:
-                raise Unreadable(where + ": not a valid tap message")
-            if text(record, "fate") == "held":
-                self.messages.append((record["tap"], record["answer"],
-                                      text(record, "method").split(","), integer(record, "t_us")))
-            if record["fate"] == "lost":
-                self.losses.add((record["tap"], integer(record, "t_us")))
-
     def hear(self, key, state, at):
         if state == "failed":
             self.ever_failed.add(key)
         if at >= self.told.get(key, (0, ""))[0]:
             self.told[key] = (at, state)
-
-    # ---- faults ----
-    def unproven(self, fault):
-        """Why no record shows it: nobody but its parent learns how a process died, so it was there,
-        was struck and is gone; at a message only when a tap held that message for it."""
-        if fault["fired"] is not True:
-            return "it did not fire"
-        proof, point = fault.get("proof"), fault["point"]
-        if not isinstance(proof, dict) or proof.get("send_result") != 0:
-            return "no signal was sent to its target"
-        sent, gone = integer(proof, "sent_us"), proof.get("reaped_us")
-        paused = fault["signal"] == "SIGSTOP"
-        if paused and not (proof.get("stopped") is True and proof.get("continued") is True):
-            return "its target did not pause and resume"
-        if fault["signal"] == "delay":
-            given = fault.get("parameters")
-            asked = given.get("delay_ms") if isinstance(given, dict) else None
-            held_us = (fault.get("ready_us") or 0) - sent
-            if type(asked) is not int or asked < 1 or held_us < asked * 1000:
-                return "its message was not delayed for the stated time"
-        elif not paused and (gone is None or gone < sent):
-            return "its target was not seen to exit"
-        loses = fault["signal"].startswith("lose-")  # a message of a tap: nobody is away
-        moments = [("sent", sent), ("reaped", gone), ("restarted", fault.get("restarted_us")),
-                   ("continued" if paused else "ready", None if loses else fault.get("ready_us"))]
-        for moment, at in moments:
-            if at is not None and not any(
-                    event.get("fault_id") == fault["fault_id"] and event.get("moment") == moment and
-                    event.get("name") == fault["victim"] and abs(event["t_us"] - at) <= NEAR_US
-                    for event in self.events["fault"]):
-                return "the tool's log does not show that it was %s" % moment
-        if loses and (fault["victim"], gone) not in self.losses:
-            return "its tap has no record of the loss"
-        if not point.endswith(".at_time"):
-            tap, rest = point.split(".", 1)
-            method, side, _ = rest.rsplit(".", 2)
-            held = sum(one[:2] == (tap, side == "answer") and method in one[2] and one[3] <= sent
-                       for one in self.messages)
-            struck = sum(other["fired"] is True and other["point"] == point and
-                         other["proof"]["sent_us"] <= sent for other in self.faults)
-            if not fault.get("hit") or held < struck:
-                return "no tap recorded the message that triggered it"
-            relation = fault.get("sender_relation")
-            if self.recorded_under > FIRST_RULES and not loses and not (
-                    relation == "other-program" or
-                    relation == "other-instance-intended" and self.terms.get("other_instance") or
-                    relation == "victim" and fault.get("sender") == fault["victim"]):
-                return "it may have missed the instance that sent the message"
-        return "" if fault["proven"] is True else "the tool did not record it as proven"
-
-    def weigh_fault(self, fault):
-        why = self.unproven(fault)
-        if why:
-            self.doubts.append("%s: fault %d: %s" % (fault["where"], fault["fault_id"], why))
-        self.proven += not why
-        if fault["fired"] is not True:
-            return
-        gone, back = fault["proof"]["sent_us"], fault["ready_us"]
-        until = self.end if back is None else back
-        self.last_fault = max(self.last_fault, gone)
-        self.last_return = max(self.last_return, until)
-        within = self.terms["returns_within_us"].get(fault["victim"])
-        late = within is not None and fault["signal"] != "SIGSTOP" and until - gone > within
-        if late or back is None and fault.get("stays_away"):
-            self.found.add(("not-back-in-time", fault["victim"]))
-        elif back is None:
-            self.doubts.append(fault["victim"] + " did not recover")
 
     # ---- what a pass has to have covered, from rules 2 on ----
     def held(self, start, until):
@@ -3127,23 +3303,21 @@ class System(Run):
                        until >= fault["ready_us"] + hold - NEAR_US
                        for start, until, _ in self.holds):
                 self.doubts.append("blocks were not held around fault %d" % fault["fault_id"])
-        if recovered and self.terms["paid_within_us"]:
-            last = max(fault["ready_us"] for fault in recovered)
+        over = [fault["ready_us"] for fault in recovered] + \
+            [fault["proof"]["sent_us"] for fault in fired if stays_down(fault)]
+        if over and self.terms["paid_within_us"]:
+            last = max(over)
             if self.end - last - self.held(last, self.end) + NEAR_US < self.terms["paid_within_us"]:
                 self.doubts.append("the run watched for less than paid_within_s")
         for fault in fired:
             self.weigh_return(fault)
 
     def weigh_return(self, fault):
-        """An open port may be a proxy's: without a better probe, an accepted order has to show that
-        the part was back in time."""
-        within = self.terms["returns_within_us"].get(fault["victim"])
-        if within is None or fault["signal"] == "SIGSTOP" or \
-                fault["victim"] in self.terms.get("proven_ready", []):
+        within, sent = self.unproven_return(fault), fault["proof"]["sent_us"]
+        if within is None:
             return
-        sent, gone = fault["proof"]["sent_us"], fault["proof"].get("reaped_us")
         if not any(self.outcome(one) == "accepted" and one.ended - sent <= within and
-                   one.invoked >= (sent if gone is None else gone)
+                   one.invoked >= gone_at(fault)
                    for one in self.operations.values()):
             self.doubts.append("no order was accepted within the objective of " + fault["victim"])
 
@@ -3218,23 +3392,16 @@ class System(Run):
         self.paid_after += bool(answers) and min(one[0] for one in answers) > self.last_fault
 
 
-def check_system_weights(system, report, verdict):
-    """What a verdict may say at all, given its own invariants, its counts and the run's end."""
-    word, stated = verdict["verdict"], {one["id"]: one for one in verdict["invariants"]}
+def check_ending(system, report, verdict):
+    """What a verdict may say at all, given its own invariants and the run's end."""
+    word = verdict["verdict"]
     if word not in ("pass", "fail", "inconclusive"):
         report.find("verdict.json: %r is not a valid verdict" % word)
-    if sorted(one["id"] for one in verdict["invariants"]) != sorted(set(BROKEN.values())):
-        return report.find("verdict.json: it does not list the invariants of its workload")
-    for name, one in sorted(stated.items()):
-        due = len(system.faults) if name == "parts-return" else len(system.keys)
+    for one in verdict["invariants"]:
         if one["status"] == "fail" and (word != "fail" or not one["violations"]):
-            report.find("verdict.json: %s, though %s failed" % (word, name))
+            report.find("verdict.json: %s, though %s failed" % (word, one["id"]))
         elif one["status"] != "fail" and one["violations"]:
-            report.find("verdict.json: %s lists violations and did not fail" % name)
-        elif system.whole and one["checked"] != due:
-            report.find("verdict.json: %s compared %s of %d" % (name, one["checked"], due))
-        elif word == "pass" and one["status"] != ("pass" if due else "not-exercised"):
-            report.find("verdict.json: pass, though %s is %s" % (name, one["status"]))
+            report.find("verdict.json: %s lists violations and did not fail" % one["id"])
     if (word == "pass") == bool(verdict["reasons"]):
         report.find("verdict.json: %s, with %d reasons" % (word, len(verdict["reasons"])))
     if not system.defects["journal.json"]:
@@ -3244,28 +3411,71 @@ def check_system_weights(system, report, verdict):
         if word == "pass" and (journal["interrupted"] is not False or journal["problems"] or
                                journal["unasked_exits"]):
             report.find("verdict.json: pass, but the run did not end normally (journal.json)")
-    if not system.whole:
-        return None
-    accepted = {one.key for one in system.operations.values() if system.outcome(one) == "accepted"}
+
+
+def check_counts(system, report, verdict, operations, due):
     load, faults = verdict["load"], verdict["faults"]
     told = [load[name] for name in ("requested", "acknowledged", "settled", "rejected",
                                     "indeterminate")]
     told += [faults[name] for name in ("requested", "fired", "proven")]
-    due = [len(system.keys), len(accepted), system.paid, system.refused, system.unresolved,
-           len(system.faults), sum(fault["fired"] is True for fault in system.faults),
-           system.proven]
+    due = due + [len(system.faults), sum(fault["fired"] is True for fault in system.faults),
+                 system.proven]
     points = collections.Counter(fault["point"] for fault in system.faults
                                  if not system.unproven(fault))
     if told != due or faults["by_point"] != points:
-        report.find("verdict.json: it counts payments and faults as %s, the records as %s" %
-                    (told, due))
+        report.find("verdict.json: it counts %s and faults as %s, the records as %s" %
+                    (operations, told, due))
+
+
+def check_result(system, report, verdict, violations):
+    """A failure needs a violation, and a pass needs records without a doubt."""
+    if (verdict["verdict"] == "fail") != bool(violations):
+        report.find("verdict.json says %s; violations found here: %d" %
+                    (verdict["verdict"], len(violations)))
+    doubts = system.doubts + [unlike_the_tools(system.archive, name, says) for name, says in (
+        ("environment.json", system.ENVIRONMENT), ("journal.json", JOURNAL_SAYS),
+        ("verdict.json", VERDICT_SAYS))]
+    doubts += [name + " is not a known record" for name in system.archive.files if
+               name.startswith("state/") and name not in system.RECORDS]
+    for doubt in doubts:
+        if doubt and verdict["verdict"] == "pass":
+            report.find(doubt + ", yet verdict.json says pass")
+    report.violations += violations
+    report.count("faults with a proof", system.proven)
+
+
+def check_system_weights(system, report, verdict):
+    """The statuses and counts of a verdict on payments."""
+    word, stated = verdict["verdict"], {one["id"]: one for one in verdict["invariants"]}
+    listed = set(BROKEN.values()) - ({"nonce-unique"} if system.rules < NONCE_RULES else set())
+    if sorted(one["id"] for one in verdict["invariants"]) != sorted(listed):
+        return report.find("verdict.json: it does not list the invariants of its workload")
+    check_ending(system, report, verdict)
+    nonces = stated.pop("nonce-unique", None)
+    to_return = sum(fault["fired"] is not True or not stays_down(fault) for fault in system.faults)
+    for name, one in sorted(stated.items()):
+        due = to_return if name == "parts-return" else len(system.keys)
+        if system.whole and one["checked"] != due:
+            report.find("verdict.json: %s compared %s of %d" % (name, one["checked"], due))
+        elif word == "pass" and one["status"] != ("pass" if due else "not-exercised"):
+            report.find("verdict.json: pass, though %s is %s" % (name, one["status"]))
+    if not system.whole:
+        return None
+    may_be = {system.nonce_status()} | (set() if word == "pass" else {"inconclusive"})
+    if nonces and nonces["status"] not in may_be:
+        report.find("verdict.json: nonce-unique is %s, but the records give %s" %
+                    (nonces["status"], system.nonce_status()))
+    accepted = {one.key for one in system.operations.values() if system.outcome(one) == "accepted"}
+    check_counts(system, report, verdict, "payments", [len(system.keys), len(accepted), system.paid,
+                                                       system.refused, system.unresolved])
     return None
 
 
 def stated_violations(verdict, rules):
     """(rule, order or part) of each violation that the verdict lists."""
     if rules > FIRST_RULES:
-        return {(one["code"], one["arguments"].get("order", one["arguments"].get("part")))
+        return {(one["code"], next(filter(None, map(one["arguments"].get,
+                                                    ("order", "part", "nonce"))), None))
                 for one in verdict["findings"] if one["kind"] == "violation" and
                 BROKEN.get(one["code"]) == one.get("invariant", "")}
     stated = set()
@@ -3285,13 +3495,7 @@ def result_of(system):
 
 
 def check_system(archive, report, verdict):
-    """The verdict on a system that is not ours, derived again."""
-    written = archive.read("experiment.yaml").decode("utf-8")
-    if not re.search(r"(^ *(- +)?|[{,]\s*)[\"']?system[\"']? *:", written, flags=re.M):
-        return report.find("environment.json describes a user's system, but experiment.yaml does "
-                           "not")
-    if IDENTITY in archive.files:
-        report.find(IDENTITY + ": unexpected: only runs on the built-in cluster have this file")
+    """The verdict on a user's own payout service, derived again."""
     system = System(archive, report.rules).judge()
     if report.rules < CURRENT_RULES:
         today = result_of(System(archive).judge())
@@ -3302,31 +3506,532 @@ def check_system(archive, report, verdict):
     for rule, whom in sorted(stated - system.found):
         report.find("verdict.json says %s of %s, and no record shows it" % (rule, whom))
     unsaid = sorted(system.found - stated)
-    if unsaid and len(stated) < MOST_LISTED:
+    if unsaid and len(stated) < MOST_LISTED and \
+            max(verdict.get("violation_counts", {}).values(), default=0) <= MOST_LISTED:
         report.find("%s: %s, yet verdict.json does not say so" % unsaid[0])
-    if (verdict["verdict"] == "fail") != bool(system.found):
-        report.find("verdict.json says %s; violations found here: %d" %
-                    (verdict["verdict"], len(system.found)))
-    doubts = system.doubts + [unlike_the_tools(archive, name, says) for name, says in (
-        ("environment.json", SYSTEM_SAYS), ("journal.json", JOURNAL_SAYS),
-        ("verdict.json", VERDICT_SAYS))]
-    doubts += [name + " is not a known record" for name in archive.files if
-               name.startswith("state/") and name not in SYSTEM_RECORDS]
-    for doubt in doubts:
-        if doubt and verdict["verdict"] == "pass":
-            report.find(doubt + ", yet verdict.json says pass")
-    report.violations += ["%s: %s" % one for one in sorted(system.found)]
+    check_result(system, report, verdict, ["%s: %s" % one for one in sorted(system.found)])
     report.count("payments of the system under test", len(system.keys))
     report.count("blocks of its chain", system.blocks)
-    report.count("faults with a proof", system.proven)
     return None
+
+
+# ---- a user's own signer (docs/SIGNING_INVARIANTS.md) --------------------------------------------
+SIGNING_INVARIANTS = ["signature-valid", "nonce-unique", "threshold-enforced", "member-rejoins",
+                      "quorum-continuity", "one-signature-per-slot", "parts-return"]
+FOREVER = math.inf
+MOST_SKIPPED_TURNS = 20_000_000
+
+# A time in which nothing changed: the members and the other parts that may be down, and until when
+# each member is proven unable to run.
+Stretch = collections.namedtuple("Stretch", "start end down others absent")
+
+
+def signature_check(scheme, key):
+    """A function of a digest and 64 bytes. ECDSA takes the digest as its hash, and a high s."""
+    if scheme == "ed25519":
+        return functools.partial(ed25519_verify, key)
+    if scheme == "bip340":
+        return Curve(decompress(b"\x02" + key)).bip340
+    curve = {"ecdsa-secp256k1": SECP256K1, "ecdsa-p256": P256}[scheme]
+    verifier = Curve(decompress(key, curve), curve)
+    return lambda digest, signature: verifier.ecdsa_numbers(
+        digest, int.from_bytes(signature[:32], "big"), int.from_bytes(signature[32:], "big"))
+
+
+def nearest_rank(values, share):
+    return sorted(values)[max(1, math.ceil(share * len(values))) - 1] if values else 0
+
+
+class Digest:
+    """One digest, over all requests for it."""
+
+    def __init__(self, where, record):
+        self.where, self.hex, self.slot = where, text(record, "digest"), record.get("slot")
+        self.purpose = record.get("purpose") or ""
+        if self.purpose not in ("", "first", "heartbeat", "conflict"):
+            raise ValueError("unknown purpose")
+        if tagged_hash("quorum-roulette/test-digest",
+                       text(record, "preimage").encode()).hex() != self.hex:
+            raise ValueError("the digest is not the tagged hash of its preimage")
+        self.requests, self.replaced = [], False
+        self.sent = self.until = self.signed = None
+        self.refused = False
+
+    def sum_up(self):
+        asked = [one for one in self.requests if one.intent not in GETS]
+        self.sent = self.requests[0].invoked
+        self.signed = min((one.ended for one in self.requests if one.valid), default=None)
+        self.until = max([self.sent] + [one.ended for one in asked]) if self.signed is None \
+            else self.signed
+        self.refused = self.signed is None and any(one.told == "refused" for one in asked)
+
+
+class SignRequest(Request):
+    def __init__(self, where, record, digest):
+        super().__init__(where, record)
+        self.digest, self.intended = digest, integer(record, "intended_us")
+        if self.intent not in GETS and (record["digest"], record.get("slot")) != (digest.hex,
+                                                                                  digest.slot):
+            raise ValueError("the request has another digest or slot than its key")
+        self.signature, self.undecodable, self.commitments, self.valid = b"", "", [], False
+
+    def end(self, where, record):
+        super().end(where, record)
+        if record["type"] != "answer":
+            return
+        if self.told not in ("accepted", "refused", "unknown") or self.ended < self.invoked:
+            raise ValueError("not a valid answer")
+        if record.get("signature") is not None:
+            if not re.match(r"[0-9a-f]{128}\Z", record["signature"]):
+                raise ValueError("the signature is not 64 bytes of hex")
+            self.signature = bytes.fromhex(record["signature"])
+        self.undecodable = record.get("undecodable") or ""
+        self.commitments = [one for one in (record.get("commitments") or "").lower().split(",")
+                            if one]
+
+
+class Outcome:
+    """Of one invariant."""
+
+    def __init__(self):
+        self.violations, self.doubts, self.checked, self.exercised = [], [], 0, True
+
+    @property
+    def status(self):
+        if self.violations or self.doubts:
+            return "fail" if self.violations else "inconclusive"
+        if not self.exercised:
+            return "not-exercised"
+        return "pass" if self.checked else "inconclusive"
+
+
+class Signer(OwnSystem):
+    """A signing run: every signature is verified here, and every invariant is derived again."""
+
+    def __init__(self, archive, rules=CURRENT_RULES):
+        super().__init__(archive, rules)
+        self.signing = self.terms["signing"]
+        self.members, self.threshold = self.signing["members"], self.signing["threshold"]
+        self.spare = len(self.members) - self.threshold
+        self.limit = self.signing["outage_ms"] * 1000
+        self.late, self.skipped, self.wanted, self.sent, self.timeline = [], [], [], [], []
+        self.outcomes, self.p99_missed = {name: Outcome() for name in SIGNING_INVARIANTS}, False
+        self.load_all(("history", self.load_requests))
+
+    def load_requests(self):
+        ended, used, last = None, set(), 0
+        for where, record in self.archive.records("history.ndjson", "roulette-history", 2):
+            try:
+                if ended:
+                    raise ValueError("a line after the end of the record")
+                if record["type"] == "key":
+                    digest = Digest(where, record)
+                    if text(record, "key") in self.keys or digest.hex in used:
+                        raise ValueError("a key or digest that was used before")
+                    if record.get("replaces"):
+                        self.keys[record["replaces"]].replaced = True
+                    used.add(digest.hex)
+                    self.keys[record["key"]] = digest
+                elif record["type"] == "invoke":
+                    request = SignRequest(where, record, self.keys[record["key"]])
+                    if request.number in self.operations or request.invoked < last:
+                        raise ValueError("op %d is repeated or out of order" % request.number)
+                    self.operations[request.number], last = request, request.invoked
+                    request.digest.requests.append(request)
+                elif record["type"] in ("answer", "no_answer"):
+                    self.operations[record["op"]].end(where, record)
+                elif record["type"] == "end":
+                    ended = (record["keys"], record["ops"])
+                else:
+                    self.take_schedule_line(record)
+            except MISREAD as error:
+                raise Unreadable("%s: %r" % (where, error))
+        self.check_history_end(ended)
+
+    def take_schedule_line(self, record):
+        turns = integer(record, "turns")
+        if record["type"] == "skipped":
+            first, last = integer(record, "first_intended_us"), integer(record, "last_intended_us")
+            if not 0 <= turns <= MOST_SKIPPED_TURNS - len(self.skipped) or not 0 <= first <= last:
+                raise ValueError("too many skipped turns, or their times are not in order")
+            self.skipped += [first + i * ((last - first) // max(1, turns - 1))
+                             for i in range(turns)]
+        elif record["type"] != "behind":
+            raise ValueError("unknown type " + record["type"])
+        elif text(record, "cause") == "generator":
+            self.late.append((integer(record, "t_us"), integer(record, "longest_us")))
+
+    def judge(self):
+        if not self.begin_judging():
+            return self
+        verifies = signature_check(self.signing["scheme"],
+                                   bytes.fromhex(self.signing["public_key"]))
+        for one in self.operations.values():
+            one.valid = bool(one.signature) and verifies(bytes.fromhex(one.digest.hex),
+                                                         one.signature)
+        asked = [digest for digest in self.keys.values() if digest.requests]
+        for digest in asked:
+            digest.sum_up()
+        self.wanted = sorted((one for one in asked if one.purpose != "conflict" or
+                              one.signed is not None), key=lambda one: one.sent)
+        self.sent = [one.sent for one in self.wanted]
+        self.end = self.phases.get("settle", max((one.until for one in asked), default=0))
+        for fault in self.faults:
+            self.weigh_fault(fault)
+        self.timeline = self.stretches()
+        for name, outcome in self.outcomes.items():
+            getattr(self, name.replace("-", "_"))(outcome)
+        required = {"signature-valid", "quorum-continuity"} | {
+            fault.get("probe") for fault in self.faults}
+        required |= {"one-signature-per-slot"} if self.signing["conflicting_slots"] else set()
+        for name, outcome in self.outcomes.items():
+            if outcome.status == "inconclusive" or name in required and \
+                    outcome.status == "not-exercised":
+                self.doubts.append("%s is %s" % (name, outcome.status))
+        self.weigh_latency()
+        return self
+
+    def fresh(self, start, end):
+        """The digests that were first sent in this time."""
+        return self.wanted[bisect.bisect_left(self.sent, start):bisect.bisect_left(self.sent, end)]
+
+    def next_signature(self, start):
+        """The time of the first signature for a digest that was first sent at `start` or later."""
+        out = FOREVER
+        for index in range(bisect.bisect_left(self.sent, start), len(self.sent)):
+            if self.sent[index] >= out:
+                break
+            if self.wanted[index].signed is not None:
+                out = min(out, self.wanted[index].signed)
+        return out
+
+    def paused(self, start, end):
+        return sum(max(0, min(end, to) - max(start, since)) for since, to in self.pauses)
+
+    # ---- who was up ----
+    def part_faults(self):
+        return [fault for fault in self.faults if fault["fired"] is True and not at_message(fault)]
+
+    def absence(self, fault):
+        """When the victim is proven unable to run. A supervisor may restart it unseen."""
+        if self.unproven(fault):
+            return 0, 0
+        if fault["signal"] == "SIGSTOP":
+            start = next((event["t_us"] for event in self.events["fault"] if
+                          (event["fault_id"], event["name"], event["moment"]) ==
+                          (fault["fault_id"], fault["victim"], "stopped")), None)
+        else:
+            started_by_run = fault["victim"] in self.terms.get("started_by_run", [])
+            start = fault["proof"]["reaped_us"] if started_by_run else None
+        end = fault.get("restarted_us")
+        if start is None or end is None and not stays_down(fault):
+            return 0, 0
+        return start, FOREVER if end is None else end
+
+    def stretches(self):
+        spans = [(fault["victim"], fault["proof"]["sent_us"], ready_at(fault), *self.absence(fault))
+                 for fault in self.part_faults()
+                 if fault["victim"] in self.members or not stays_down(fault)]
+        times = sorted({0, self.end} |
+                       {at for span in spans for at in span[1:] if 0 < at < self.end})
+        out = []
+        for start, end in zip(times, times[1:]):
+            now = [span for span in spans if span[1] <= start and end <= span[2]]
+            down = {span[0] for span in now}
+            absent = {part: until for part, _, _, since, until in now
+                      if part in self.members and since <= start and end <= until}
+            out.append(Stretch(start, end, down & set(self.members), down - set(self.members),
+                               absent))
+        return out
+
+    def probes(self, name):
+        """(rule, from its first signal, until its last victim was ready) of each step."""
+        steps = collections.defaultdict(list)
+        for fault in self.part_faults():
+            if fault.get("probe") == name:
+                steps[fault["fault_id"]].append(fault)
+        return [(faults[0]["rule"], min(one["proof"]["sent_us"] for one in faults),
+                 max(map(ready_at, faults))) for faults in steps.values()]
+
+    def require_evidence(self, name, evidence, idle=()):
+        steps, outcome = self.probes(name), self.outcomes[name]
+        showed = [step for step in steps if any(step[1] <= at <= step[2] for at in evidence)]
+        for step in steps:
+            if step not in showed and not (step[0] in [rule for rule, _, _ in showed] and
+                                           any(step[1] <= at <= step[2] for at in idle)):
+                outcome.doubts.append("a probe proved nothing")
+        outcome.exercised = bool(evidence)
+
+    # ---- the invariants, by their names ----
+    def signature_valid(self, outcome):
+        for one in self.operations.values():
+            success = one.told == "accepted" and one.intent not in GETS
+            if success or one.signature or one.undecodable:
+                outcome.checked += 1
+                if not one.valid:
+                    outcome.violations.append(one.answer_where + ": no valid signature")
+
+    def nonce_unique(self, outcome):
+        valid, first = [one for one in self.operations.values() if one.valid], {}
+        for one in valid:
+            nonce = one.signature[:32]  # -R has the same x; in Ed25519, another highest bit
+            if self.signing["scheme"] == "ed25519":
+                nonce = nonce[:31] + bytes([nonce[31] & 0x7F])
+            points = {text_[at + 2:at + 66] if len(text_) in (66, 132) else text_
+                      for text_ in one.commitments for at in range(0, len(text_), 66)}
+            signing = (one.digest.hex, one.signature[:32])
+            if any(first.setdefault(used, signing) != signing for used in [nonce, *sorted(points)]):
+                outcome.violations.append(one.answer_where + ": its nonce was used before")
+        outcome.checked = len(valid)
+        protocol = self.signing["protocol"] or ("single" if len(self.members) == 1 else "")
+        outcome.exercised = protocol in ("single", "threshold-ecdsa") or \
+            all(one.commitments for one in valid)
+        if len({one.digest for one in valid}) < 2:
+            outcome.doubts.append("fewer than two digests were signed")
+
+    def threshold_enforced(self, outcome):
+        times = [one.ended - one.invoked for one in self.operations.values() if one.valid]
+        enough, evidence = 2 * nearest_rank(times, 0.5) if times else FOREVER, []
+        for stretch in self.timeline:
+            if len(stretch.absent) <= self.spare:
+                continue
+            until = min(self.end, sorted(stretch.absent.values(), reverse=True)[self.spare])
+            for digest in self.fresh(stretch.start, stretch.end):
+                if digest.signed is not None and digest.signed < until:
+                    outcome.violations.append(digest.where + ": signed below the threshold")
+                elif not any(one.status is not None and one.ended < until or
+                             min(one.ended, until) - one.invoked >= enough
+                             for one in reached(digest, until)):
+                    continue
+                evidence.append(digest.sent)
+        outcome.checked = len(evidence)
+        self.require_evidence("threshold-enforced", evidence)
+
+    def member_rejoins(self, outcome):
+        returns = sorted((fault for fault in self.part_faults() if fault["victim"] in self.members
+                          and not self.unproven(fault)), key=lambda one: one["proof"]["sent_us"])
+        shown, evidence, idle = set(), [], []
+        for start, end, down, others, absent in self.timeline:
+            if others or not len(absent) == len(down) == self.spare:
+                continue
+            needed = {fault["victim"]: fault["where"] for fault in returns
+                      if ready_at(fault) <= start and fault["victim"] not in down}
+            suspects = {member for member, where in needed.items() if where not in shown}
+            if not needed:
+                idle.append(start)
+            elif self.next_signature(start) < end:
+                shown.update(needed.values())
+                evidence.append(start)
+            elif suspects and self.waited(start, end) > self.limit:
+                outcome.violations.append(", ".join(sorted(suspects)) + " did not sign again")
+                evidence.append(start)
+                if any(since <= start and end <= to
+                       for _, since, to in self.probes("member-rejoins")):
+                    down.update(suspects)  # so that quorum-continuity does not report it again
+        outcome.checked = len(shown) + len(outcome.violations)
+        self.require_evidence("member-rejoins", evidence, idle)
+
+    def waited(self, start, end):
+        requests = [one for digest in self.fresh(start, end) for one in reached(digest, end)]
+        since = min((one.invoked for one in requests), default=end)
+        until = min(end, max((one.ended for one in requests), default=start))
+        return until - since - self.paused(since, until)
+
+    def outages(self):
+        """(from, until) for each digest: how long neither it nor a later one was signed,
+        while something was being requested."""
+        out, winner, waited = [], None, 0
+        for digest in reversed([one for one in self.wanted if one.purpose != "first"]):
+            if digest.signed is not None and (winner is None or digest.signed <= winner.signed):
+                winner, waited, until = digest, 0, digest.signed
+            else:
+                waited = max(waited, digest.until)
+                until = winner.signed if winner and waited >= winner.sent else waited
+            out.append((digest.sent, until))
+        return out[::-1]
+
+    def able_to_sign(self):
+        out = []
+        for stretch in self.timeline:
+            if stretch.others or len(stretch.down) > self.spare:
+                continue
+            joined = out and out[-1][1] == stretch.start
+            out.append((out.pop()[0] if joined else stretch.start, stretch.end))
+        return out
+
+    def own_delay(self, start, end):
+        """A line about late turns is written after them."""
+        after = [late for at, late in self.late if at >= end][:1]
+        return max([late for at, late in self.late if start <= at < end] + after, default=0)
+
+    def quorum_continuity(self, outcome):
+        long = [one for one in self.outages() if one[1] - one[0] > self.limit]
+        invoked = [one.invoked for one in self.operations.values()] + [FOREVER]
+        for start, end in self.able_to_sign():
+            outcome.checked += len(self.fresh(start, end))
+            first_request, reported = invoked[bisect.bisect_left(invoked, start)], 0
+            for since, until in long:
+                since, until = since if since >= start else first_request, min(until, end)
+                if since < reported or until - since - self.paused(since, until) <= self.limit:
+                    continue
+                if until - since - self.own_delay(since, until) <= self.limit:
+                    outcome.doubts.append("an outage may be the tool's own")
+                    continue
+                outcome.violations.append("no signature for %d ms" % ((until - since) // 1000))
+                reported = until
+        self.require_signing_after_faults(outcome)
+
+    def require_signing_after_faults(self, outcome):
+        lost = FOREVER  # from when on too few members were up for the rest of the run
+        for stretch in reversed(self.timeline):
+            if len(stretch.down) <= self.spare:
+                break
+            lost = stretch.start
+        last = [one.purpose for one in itertools.takewhile(
+            lambda one: one.signed is None and one.purpose != "first", reversed(self.wanted))]
+        # A heartbeat is sent once, so the last few may just have gone to members that are down.
+        if lost == FOREVER and (len(last) >= len(self.members) or set(last) - {"heartbeat"}):
+            outcome.doubts.append("the run ended during an outage")
+        fired = [fault for fault in self.faults if fault["fired"] is True]
+        took_quorum = {fault["fault_id"] for fault in fired if fault["proof"]["sent_us"] >= lost}
+        for fault in fired:
+            if fault["fault_id"] not in took_quorum and \
+                    self.next_signature(gone_at(fault)) == FOREVER:
+                outcome.doubts.append("nothing was signed after fault %d" % fault["fault_id"])
+
+    def one_signature_per_slot(self, outcome):
+        first = {}
+        for digest in self.wanted:
+            if digest.slot is not None and digest.signed is not None and \
+                    first.setdefault(digest.slot, digest) is not digest:
+                outcome.violations.append(digest.where + ": its slot was signed before")
+        outcome.checked = len(outcome.violations)
+        outcome.exercised = self.signing["conflicting_slots"]
+        if not outcome.exercised:
+            return
+        refusals = [one for one in self.operations.values()
+                    if one.told == "refused" and one.digest.refused and one.digest.slot in first]
+        outcome.checked += len(refusals)
+        kills = [fault for fault in self.part_faults() if fault["victim"] in self.members and
+                 fault["signal"] != "SIGSTOP" and not self.unproven(fault)]
+        if not refusals or kills and not any(
+                first[one.digest.slot].sent <= fault["proof"]["sent_us"] and
+                one.ended >= gone_at(fault) for one in refusals for fault in kills):
+            outcome.doubts.append("no conflicting request was refused across a kill")
+
+    def parts_return(self, outcome):
+        outcome.checked = sum(fault["fired"] is True and not stays_down(fault)
+                              for fault in self.faults)
+        outcome.exercised = outcome.checked > 0
+        outcome.violations += [part + " was not back in time" for part in self.overdue]
+        outcome.doubts += [part + " did not recover" for part in self.not_back]
+        for fault in self.faults:
+            within = self.unproven_return(fault)
+            if within is not None and \
+                    self.next_signature(gone_at(fault)) - fault["proof"]["sent_us"] > within:
+                outcome.doubts.append("nothing was signed within the objective of a part")
+
+    # ---- latency ----
+    def waits(self):
+        """(intended start, end, unanswered) of each request of the load."""
+        load = [(one.requests[0].intended, one.signed) for one in self.wanted
+                if not one.purpose and not one.replaced] + [(due, None) for due in self.skipped]
+        return [(due, max(due, self.end) if signed is None else signed, signed is None)
+                for due, signed in load]
+
+    def by_phase(self, waits):
+        out = {"undisturbed": [], "disturbed": []}
+        for start, end, _ in waits:
+            if self.phases.get("undisturbed", FOREVER) <= start < self.phases.get("drain", FOREVER):
+                disturbed = max(start, end) >= self.phases.get("disturbed", FOREVER)
+                out["disturbed" if disturbed else "undisturbed"].append((end - start) / 1000)
+        return out
+
+    def weigh_latency(self):
+        own = max((late for _, late in self.late), default=0)
+        if own > self.limit:
+            self.doubts.append("the load generator fell behind")
+        objective, waits = self.signing["p99_ms"], self.waits()
+        if objective is None:
+            return
+        for _, since, ready in self.probes("threshold-enforced"):
+            until = self.next_signature(ready)
+            waits = [(start, end, open_) for start, end, open_ in waits
+                     if start >= until or (start if open_ else end) < since]
+        phases = self.by_phase(waits).values()
+        p99 = max(nearest_rank(values, 0.99) for values in phases)
+        own = max([own] + [to - since for since, to in self.pauses])
+        self.p99_missed = p99 - own / 1000 > objective and own <= self.limit
+        if not any(phases) or p99 > objective and not self.p99_missed:
+            self.doubts.append("the objective p99_ms was not shown to be met")
+
+    def violations(self):
+        return ["%s: %s" % (name, what) for name, outcome in self.outcomes.items()
+                for what in outcome.violations[:MOST_LISTED]] + \
+            ["p99_ms: the objective was missed"] * self.p99_missed
+
+
+def reached(digest, until):
+    """Its requests that left the client before this time."""
+    return [one for one in digest.requests
+            if not one.not_sent and one.intent not in GETS and one.invoked < until]
+
+
+def check_signing_figures(signer, report, verdict):
+    counted = [one for one in signer.wanted if one.purpose != "conflict" and not one.replaced]
+    signed = sum(one.signed is not None for one in counted)
+    refused = sum(one.refused for one in counted)
+    check_counts(signer, report, verdict, "signatures",
+                 [len(counted), signed, signed, refused, len(counted) - signed - refused])
+    for phase, values in signer.by_phase(signer.waits()).items():
+        stated = verdict["latency_ms"]["withdrawal"][phase]
+        counts = [stated["n"], sum(count for _, count in verdict["latency_histogram_us"][phase])]
+        exact = {name: max(0, nearest_rank(values, share))
+                 for name, share in (("p50", 0.5), ("p95", 0.95), ("p99", 0.99), ("max", 1))}
+        # A histogram's quantile is at most 1/1024 above the exact one.
+        if counts != [len(values)] * 2 or any(
+                not -1e-6 <= stated[name] - due <= due / 1024 + 1e-6
+                for name, due in exact.items()):
+            report.find("verdict.json: its %s latencies are not those of the records" % phase)
+
+
+def check_signer(archive, report, verdict):
+    """The verdict on a user's own signer, derived again."""
+    signer, report.kind_of_rules = Signer(archive, report.rules).judge(), "signing"
+    stated = {one["id"]: one for one in verdict["invariants"]}
+    if sorted(one["id"] for one in verdict["invariants"]) != sorted(SIGNING_INVARIANTS):
+        return report.find("verdict.json: it does not list the invariants of its workload")
+    check_ending(signer, report, verdict)
+    for name, outcome in signer.outcomes.items() if signer.whole else []:
+        told = (stated[name]["status"], stated[name]["checked"])
+        if told != (outcome.status, outcome.checked):
+            report.find("verdict.json: %s is %s with %s checked, but the records give %s with %d" %
+                        (name, *told, outcome.status, outcome.checked))
+    if signer.whole:
+        check_signing_figures(signer, report, verdict)
+    check_result(signer, report, verdict, signer.violations())
+    report.count("signatures that verify under the test key",
+                 sum(one.valid for one in signer.operations.values()))
+    return None
+
+
+# ---- any run -------------------------------------------------------------------------------------
+def check_own_system(archive, report, verdict):
+    written = archive.read("experiment.yaml").decode("utf-8")
+    if not re.search(r"(^ *(- +)?|[{,]\s*)[\"']?system[\"']? *:", written, flags=re.M):
+        return report.find("environment.json describes a user's system, but experiment.yaml does "
+                           "not")
+    if IDENTITY in archive.files:
+        report.find(IDENTITY + ": unexpected: only runs on the built-in cluster have this file")
+    signs = "signing" in archive.json("environment.json")["terms"]
+    return (check_signer if signs else check_system)(archive, report, verdict)
 
 
 def check_run(archive, report, verdict):
     report.own_system = "terms" in archive.json("environment.json")
     if report.own_system:
-        return check_system(archive, report, verdict)
-    run = Run(archive, report.rules)  # rules 2 changed no result of a cluster's run
+        return check_own_system(archive, report, verdict)
+    run = Run(archive, report.rules)  # rules 2 and 3 changed no result of a cluster's run
     check_identity(archive, report, run)
     for defect in run.defects["journal.json"]:
         record = defect.split(": ", 1)[-1].split(" ", 1)[0]
@@ -3839,7 +4544,8 @@ def verify(file, trusted, first, report, governance=None, min_rules=FIRST_RULES)
     if not known_views:
         report.other_views = archive.views
     report.unchecked += ([] if report.own_system else ELSEWHERE) + [
-        "the schedule against its seed, floors, the steady state and latencies",
+        "the schedule against its seed, floors, the steady state and " +
+        ("the figures of each fault" if report.kind_of_rules == "signing" else "latencies"),
         "the sentences in verdict.json, the arguments of its findings, and its coverage figures",
         "what these files say (views of number %s): %s"
         % (archive.views, ", ".join(sorted(views) or ["none"]))]
@@ -3877,8 +4583,8 @@ def say(report, verdict, signer, trusted):
     print("allowed by: " + report.allowed)
     print("signed by the trusted key" if trusted
           else "consistent, signer not pinned: " + signer)
-    print("verdict stated: %s; money rules violated: %d" %
-          (verdict["verdict"], len(report.violations)))
+    print("verdict stated: %s; %s rules violated: %d" %
+          (verdict["verdict"], report.kind_of_rules, len(report.violations)))
     if report.today:
         print("under rules %d, which judged the run: %s; under today's rules %d: %s (the worse "
               "result counts)" % (report.rules, verdict["verdict"], CURRENT_RULES, report.today[0]))

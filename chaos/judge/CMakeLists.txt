@@ -1,9 +1,9 @@
 # From the records of a run to its verdict. This folder is the core; payments/ is the workload, and
-# cluster/ and system/ are the two lists of checkers. They use the core, never the reverse.
+# cluster/, system/ and signing/ are the lists of checkers. They use the core, never the reverse.
 add_library(roulette_chaos_judge STATIC fault_proof.cpp findings.cpp judge.cpp latency.cpp
   record_reader.cpp registry.cpp run_journal.cpp run_records.cpp schedule_check.cpp
   stated_verdict.cpp verdict.cpp verdict_json.cpp verdict_summary.cpp wording.cpp wording_run.cpp
-  payments/client_record.cpp payments/payment_figures.cpp
+  client_record.cpp payments/payment_record.cpp payments/payment_figures.cpp
   cluster/books.cpp cluster/checkers.cpp cluster/cluster_checkers.cpp cluster/cluster_display.cpp
   cluster/continuity.cpp cluster/history.cpp cluster/history_base.cpp cluster/history_events.cpp
   cluster/history_state.cpp cluster/journal_chain.cpp cluster/keys.cpp cluster/latencies.cpp
@@ -12,9 +12,14 @@ add_library(roulette_chaos_judge STATIC fault_proof.cpp findings.cpp judge.cpp l
   cluster/signatures.cpp cluster/timelines.cpp cluster/token_faults.cpp cluster/told.cpp
   cluster/transactions.cpp cluster/trims.cpp cluster/wording_cluster.cpp
   system/system_checkers.cpp system/system_coverage.cpp system/system_display.cpp
-  system/system_records.cpp system/system_story.cpp system/wording_system.cpp)
+  system/system_records.cpp system/system_story.cpp system/wording_system.cpp
+  system/own_system.cpp system/own_system_display.cpp system/transaction_nonces.cpp
+  signing/continuity_rule.cpp signing/probe_rules.cpp signing/quorum_timeline.cpp
+  signing/signature_rules.cpp signing/signing_checkers.cpp signing/signing_display.cpp
+  signing/signing_figures.cpp signing/signing_records.cpp signing/wording_signing.cpp)
 target_link_libraries(roulette_chaos_judge PUBLIC roulette_chaos_who_was_paid
-  roulette_chaos_experiment roulette_chaos_fault PRIVATE roulette_chaos_stats
+  roulette_chaos_experiment roulette_chaos_fault PRIVATE roulette_chaos_signature
+  roulette_chaos_stats
   roulette_crypto roulette_wire nlohmann_json::nlohmann_json)
 
 # The terms of a payment, for the programs that write its records, without the rest of the judge.

@@ -69,6 +69,7 @@ struct Assessment {
   std::map<Topic, Reasons> reasons = {};
   std::string outcome = {};  // for the headline: "301 payments: none lost, none paid twice"
   std::optional<std::int64_t> watched_until_us = {};
+  bool recovery_measured = false;  // by a checker; otherwise it is the time until a victim is ready
 
   void fail(Topic topic, Finding why) { reasons[topic].fail.push_back(std::move(why)); }
   void doubt(Topic topic, Finding why) { reasons[topic].inconclusive.push_back(std::move(why)); }

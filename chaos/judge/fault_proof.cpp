@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "chaos/experiment/part_plan.h"
 #include "chaos/experiment/tap_plan.h"
 
 namespace roulette::check {
@@ -61,6 +62,28 @@ bool held_for(const RunRecords& records, const FaultRecord& fault) {
         return other.fired && other.point == fault.point && other.sent_us <= fault.sent_us;
       });
   return held >= struck;
+}
+
+bool call_was_held(const RunRecords& records, const FaultRecord& fault) {
+  return std::ranges::any_of(records.part_events, [&](const PartEvent& seen) {
+    return seen.event == "call" && seen.fault_id == fault.fault_id && seen.point == fault.point &&
+           seen.sequence == fault.hit_sequence && seen.t_us <= fault.sent_us;
+  });
+}
+
+// A wipe or a rollback must have changed files while the part was dead.
+std::optional<Finding> disk_defect(const RunRecords& records, const FaultRecord& fault) {
+  if (fault.recover != "wiped" && fault.recover != "rolled-back") return std::nullopt;
+  bool changed = false, copied = fault.recover == "wiped";
+  for (const PartEvent& seen : records.part_events) {
+    if (seen.part != fault.victim) continue;
+    copied = copied || (seen.event == "copied" && seen.t_us < fault.sent_us);
+    changed = changed || (seen.event == fault.recover && seen.fault_id == fault.fault_id &&
+                          seen.files > 0 && seen.t_us >= fault.reaped_us.value_or(kForever) &&
+                          seen.t_us <= fault.restarted_us.value_or(0));
+  }
+  if (changed && copied) return std::nullopt;
+  return Finding("data-not-changed", {{"recover", fault.recover}});
 }
 
 // What the tool's own log does not tell of it at that time.
@@ -127,9 +150,17 @@ std::optional<Finding> observed_defect(const RunRecords& records, const FaultRec
   if (!confirmed_by_tap(records, fault, kind)) return Finding("loss-not-recorded");
   if (!fault.point.ends_with(".at_time")) {
     if (!fault.has_hit) return Finding("point-not-hit");
-    if (!held_for(records, fault)) return Finding("message-not-recorded");
+    if (chaos::parse_call_point(fault.point)) {
+      if (!call_was_held(records, fault)) return Finding("call-not-recorded");
+    } else if (!held_for(records, fault)) {
+      return Finding("message-not-recorded");
+    }
     if (auto missed = sender_defect(records, fault)) return missed;
   }
+  if (auto defect = disk_defect(records, fault)) return defect;
+  const auto& rules = records.experiment.faults;
+  if (fault.rule < rules.size() && rules[fault.rule].probe != fault.probe)
+    return Finding("probe-differs");
   if (!fault.proven) return Finding("not-called-proven");
   return std::nullopt;
 }

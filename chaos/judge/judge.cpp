@@ -156,7 +156,8 @@ std::string proven_faults(const CheckerList& list) {
 
 void measure_faults(const RunRecords& records, Assessment& out) {
   for (const auto& [role, back] : recoveries(records)) {
-    if (!back.ms.empty()) out.verdict.recovery_ms[role] = quantiles(back.ms);
+    if (!back.ms.empty() && !out.recovery_measured)
+      out.verdict.recovery_ms[role] = quantiles(back.ms);
   }
   for (const FaultRecord& fault : records.faults) {
     if (!fault.fired || !out.watched_until_us) continue;

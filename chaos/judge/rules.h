@@ -12,6 +12,7 @@ namespace roulette::check {
 using RulesVersion = std::uint32_t;
 
 inline constexpr RulesVersion kFirstRules = 1;  // its verdict.json names no version
-inline constexpr RulesVersion kCurrentRules = 2;
+inline constexpr RulesVersion kNonceRules = 3;  // `nonce-unique` for payments by a user's system
+inline constexpr RulesVersion kCurrentRules = 3;
 
 }  // namespace roulette::check

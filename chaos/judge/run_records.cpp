@@ -225,11 +225,11 @@ void read_faults(const std::string& run_dir, RunRecords& records) {
         fault.sender = fields.text_or_empty("sender");
         fault.sender_relation = fields.text_or_empty("sender_relation");
         fault.probe = fields.text_or_empty("probe");
-        fault.absent_until_us = fields.maybe_integer("absent_until_us");
         fault.fired = fields.boolean("fired");
         fault.proven = fields.boolean("proven");
         fault.over_budget = fields.boolean_or_false("over_budget");
         fault.has_hit = fields.has("hit");
+        if (auto hit = fields.object("hit")) fault.hit_sequence = hit->maybe_integer("sequence");
         fault.restarted_us = fields.maybe_integer("restarted_us");
         fault.ready_us = fields.maybe_integer("ready_us");
         take_parameters(fields, fault);

@@ -43,8 +43,7 @@ struct FaultRecord : chaos::FaultFacts {
   // The part that sent the message it was injected at, and what that part is to the victim.
   std::string sender, sender_relation;
   std::string probe;  // the invariant that the fault was declared to exercise; usually empty
-  // Until when the tool saw that the victim had no process, where a supervisor may restart it.
-  std::optional<std::int64_t> absent_until_us;
+  std::optional<std::int64_t> hit_sequence;
   bool fired = false, proven = false, has_hit = false, has_proof = false, over_budget = false;
   std::optional<Finding> defect;  // set by the judge: why a fault that fired is not proven
   // `proven` is only what the record claims.
@@ -60,7 +59,17 @@ struct TapSeen {  // a message that its parts sent each other
   bool answer = false;
   std::string sender = {};  // the part that sent the request; empty where that is not known
   std::vector<std::string> transactions = {};  // in hex: those that a request broadcasts
-  std::uint64_t transactions_omitted = 0;      // too large to be recorded
+  bool transactions_omitted = false;           // they were too large to be recorded
+};
+
+// ---- state/parts.ndjson, likewise ----
+struct PartEvent {
+  std::string event;  // "call" (a system call was held), "copied", "wiped", "rolled-back"
+  std::string part;
+  std::int64_t t_us = 0;
+  std::uint64_t fault_id = 0, files = 0;
+  std::string point = {};  // of a call
+  std::int64_t sequence = 0;
 };
 
 // ---- events.ndjson ----
@@ -140,6 +149,7 @@ struct RunRecords {
   std::uint16_t faults_file = 0, events_file = 0;
   std::vector<FaultRecord> faults;
   std::vector<TapSeen> taps;
+  std::vector<PartEvent> part_events;
 
   virtual ~RunRecords() = default;
   [[nodiscard]] virtual const Events& log() const = 0;

@@ -112,8 +112,7 @@ TEST_CASE("a trim without a majority's word for its snapshots is seen") {
   const std::uint64_t index = report.at("index");
   run.add_event(900, "ledger-0", "trim_ordered", {{"up_to", index}, {"newest", index + 64}});
   expect_fail(run, "ledger-replicas-agree", "events.ndjson",
-              "on the word of snapshot " + std::to_string(index + 64) +
-                  ", whose digest no majority");
+              "based on snapshot " + std::to_string(index + 64) + ", whose digest no majority");
 }
 
 TEST_CASE("a snapshot completed without a majority's word is seen") {
@@ -134,11 +133,11 @@ TEST_CASE("what the store did and nobody told to have ordered is seen") {
   Run stored;
   stored.add_event(900, "ledger-0", "snapshot_stored", snapshot);
   expect_fail(stored, "ledger-replicas-agree", "events.ndjson",
-              "a snapshot that it never told to have ordered");
+              "a snapshot without logging its request");
   Run trimmed;
   trimmed.add_event(900, "ledger-0", "log_trimmed", trim);
   expect_fail(trimmed, "ledger-replicas-agree", "events.ndjson",
-              "a trim that it never told to have ordered");
+              "a trim without logging its request");
   Run right;
   for (const auto& file : {kFirst, kSecond}) {  // the other replica's word
     for (json& line : right.files.at(file)) {
@@ -170,7 +169,7 @@ TEST_CASE("a kept journal head that no signature told is seen, and so is one tha
   Run changed;
   (void)changed.judged();  // makes the lines
   changed.line(kSecond, {{"type", "journal_head"}})["length"] = 77;
-  expect_fail(changed, "ledger-replicas-agree", kSecond, "keeps another journal head of signer-");
+  expect_fail(changed, "ledger-replicas-agree", kSecond, "stores a journal head of signer-");
   Run gone;
   (void)gone.judged();
   gone.line(kSecond, {{"type", "journal_head"}}) = gone.files.at(kSecond).back();

@@ -216,7 +216,7 @@ TEST_CASE("a sentence says how much longer, and calls one run one run") {
   CHECK_FALSE(says(words, "did not help"));
   const std::string own = sentence_of(once, once.variants[0]);
   CHECK(says(own, "nothing of 100 withdrawals failed"));
-  CHECK(says(own, "20.0 ms undisturbed, 30.0 ms under faults (ratio 1.50)"));
+  CHECK(says(own, "20.0 ms without faults, 30.0 ms under faults (ratio 1.50)"));
   CHECK_FALSE(says(own, "times"));
 }
 
@@ -227,7 +227,7 @@ TEST_CASE("a sentence can say that the threshold scheme did not help") {
                                       {figures(700), figures(705), figures(710)});
   CHECK(says(sentence_of(apart, apart.variants[1]), "6.9 times that of frost;"));
   const Comparison meeting = comparison({figures(100), figures(300)}, {figures(150), figures(400)});
-  CHECK(says(sentence_of(meeting, meeting.variants[1]), "cannot tell from chance"));
+  CHECK(says(sentence_of(meeting, meeting.variants[1]), "not statistically significant"));
   const Comparison worse = comparison({figures(700), figures(702), figures(704)},
                                       {figures(100), figures(101), figures(102)});
   CHECK(says(sentence_of(worse, worse.variants[1]), "frost did not help here"));

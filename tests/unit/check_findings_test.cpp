@@ -73,7 +73,7 @@ TEST_CASE("a template takes arguments, references and causes, and leaves a user'
   CHECK(check::text_of(missing) == "{file} [x] %s is missing");
   CHECK(check::text_of(Finding("interrupted", {{"why", ""}})) == "interrupted");
   CHECK(check::text_of(Finding("record-torn", {{"at", RecordRef{"faults.ndjson", 3}}})) ==
-        "faults.ndjson:3: the last line is torn");
+        "faults.ndjson:3: the last line is truncated");
   const Finding nested = Finding("faults-unreadable").because(missing);
   CHECK(check::text_of(nested) == "{file} [x] %s is missing: no fault is proven");
   CHECK_FALSE(remedy_of(missing).empty());

@@ -36,7 +36,7 @@ TEST_CASE("what was required and not exercised is a reason, and else did not app
   run.keep_quorum();
   const Verdict required = run.judged();
   CHECK(not_applicable(required).empty());
-  CHECK(has_reason(required, "safe-refusal is not-exercised"));
+  CHECK(has_reason(required, "safe-refusal is required, but was not exercised"));
   run.experiment.require = {"no-duplicate-payment"};
   const Verdict verdict = run.judged();
   REQUIRE(not_applicable(verdict).size() == 1);

@@ -133,29 +133,29 @@ TEST_CASE("a loss or a return that the log does not tell proves nothing") {
   Lost run;
   SECTION("never gone") {
     run.told(0).fault_id = 2;
-    run.unproven("does not tell that its share was gone");
+    run.unproven("does not show that its share was gone");
   }
   SECTION("gone while it lived") {
     run.told(0).t_us = kEnded - 1;
-    run.unproven("does not tell that its share was gone");
+    run.unproven("does not show that its share was gone");
   }
   SECTION("another one came back") {
     run.told(1).name = "signer-1";
-    run.unproven("does not tell that its share was restored");
+    run.unproven("does not show that its share was restored");
   }
   SECTION("restored before it was gone") {
     run.told(1).t_us = kGone - 1;
-    run.unproven("does not tell that its share was restored");
+    run.unproven("does not show that its share was restored");
   }
   SECTION("restored when it served already") {
     run.told(1).t_us = kBack + 1;
-    run.unproven("does not tell that its share was restored");
+    run.unproven("does not show that its share was restored");
   }
 }
 
 TEST_CASE("only a signature with a share that was released since shows that a signer signs") {
   Lost run;
-  const std::string none = "no signature since has its share";
+  const std::string none = "no later signature uses its share";
   SECTION("a share from before") {
     run.history.events.released[0].t_us = kEnded - 1;
     run.unproven(none);
@@ -199,7 +199,7 @@ TEST_CASE("a signer that does not come back, or not to sign, fails the run") {
     session.t_us = kBack + 1;
     session.signers = {"signer-0", "signer-1"};
     run.history.events.opened = {session};
-    run.fails("was asked to sign, and is in no signature since");
+    run.fails("was asked to sign, but took part in no later signature");
   }
   SECTION("with a share that was gone") {
     run.history.events.released[0].t_us = kRestored - 1;

@@ -132,10 +132,10 @@ TEST_CASE("what is handed out to other judges is every signed withdrawal, once, 
   Run missing;
   missing.erase(file, {{"txid", missing.paid[1].txid}});
   expect_fail(missing, "no-partial-transaction", "state/ledger-0.ndjson",
-              "transactions.ndjson has it not");
+              "is missing from transactions.ndjson");
   Run twice;
   twice.files[file].push_back(twice.files[file].front());
-  expect_fail(twice, "no-partial-transaction", file, "stands twice");
+  expect_fail(twice, "no-partial-transaction", file, "is listed twice");
   for (const auto& [field, value] : std::map<std::string, json>{
            {"idempotency_key", "key-9"}, {"amount_sat", 1}, {"address", "nowhere"}}) {
     Run other;
@@ -144,7 +144,8 @@ TEST_CASE("what is handed out to other judges is every signed withdrawal, once, 
   }
   Run prevout;
   prevout.files[file].front()["prevouts"][0]["amount_sat"] = 1;
-  expect_fail(prevout, "no-partial-transaction", file, "other prevouts");
+  expect_fail(prevout, "no-partial-transaction", file,
+              "prevouts that its transaction does not spend");
 }
 
 TEST_CASE("without the chain nothing is known about payments") {
@@ -219,7 +220,7 @@ TEST_CASE("a withdrawal whose answer never came is lost all the same when the le
   Run run;
   drop_payment_of_3(run);
   run.answer(8).update({{"status", 500}, {"id", ""}, {"state", ""}, {"txid", ""}});
-  expect_fail(run, "no-lost-withdrawal", kLedger, "key-3 stands in the ledger");
+  expect_fail(run, "no-lost-withdrawal", kLedger, "key-3 is in the ledger");
 }
 
 TEST_CASE("an interrupted run does not call unsettled withdrawals lost") {
@@ -261,7 +262,7 @@ TEST_CASE("a reservation for nobody is a partial transaction") {
   Run run;
   run.line(kLedger, {{"type", "reservation"}, {"withdrawal_id", run.paid[0].id}})["withdrawal_id"] =
       std::string(32, 'a');
-  expect_fail(run, "no-partial-transaction", kLedger, "which is no withdrawal");
+  expect_fail(run, "no-partial-transaction", kLedger, "which is not a withdrawal");
 }
 
 TEST_CASE("an input that nobody reserved is a partial transaction") {
@@ -283,27 +284,28 @@ TEST_CASE("a coordinator that sends other bytes than the ledger's is seen") {
   tx.inputs[0].witness[0][5] ^= 1;
   run.event({{"event", "broadcast"}, {"withdrawal_id", run.paid[0].id}})["hex"] =
       to_hex(bitcoin::serialize(tx));
-  expect_fail(run, "no-partial-transaction", kEvents, "coordinator-0 sent other bytes");
+  expect_fail(run, "no-partial-transaction", kEvents, "coordinator-0 sent different bytes");
 }
 
 TEST_CASE("a chain with other bytes than the ledger's is seen") {
   Run run;
   run.blocks[4][0].inputs[0].witness[0][9] ^= 1;
-  expect_fail(run, "no-partial-transaction", kChain, "the chain has other bytes");
+  expect_fail(run, "no-partial-transaction", kChain, "the chain has different bytes");
 }
 
 TEST_CASE("bytes that were sent before the ledger held any are seen") {
   Run run;
   run.add_event(20'000, "coordinator-0", "broadcast",
                 {{"withdrawal_id", run.paid[0].id}, {"txid", std::string(64, 'b')}, {"hex", "00"}});
-  expect_fail(run, "no-partial-transaction", kEvents, "of which the ledger holds no bytes");
+  expect_fail(run, "no-partial-transaction", kEvents, "whose bytes are not in the ledger");
 }
 
 TEST_CASE("a template signed for other bytes is seen") {
   Run run;
   run.line(kLedger, {{"type", "withdrawal"}, {"key", "key-0"}})["unsigned_tx"] =
       run.line(kLedger, {{"type", "withdrawal"}, {"key", "key-2"}})["unsigned_tx"];
-  expect_fail(run, "no-partial-transaction", kLedger, "signed for other bytes than its template");
+  expect_fail(run, "no-partial-transaction", kLedger,
+              "a signed transaction that differs from its template");
 }
 
 TEST_CASE("without a replica's export nothing is known about its books") {
@@ -373,7 +375,7 @@ TEST_CASE("a deposit that no block shows is seen") {
   Run run;
   json& row = run.line("state/ledger-1.ndjson", {{"type", "posting"}, {"reason", "deposit"}});
   row["reference"] = std::string(64, 'c') + ":0";
-  expect_fail(run, "books-balance", "state/ledger-1.ndjson", "is not an output of the chain");
+  expect_fail(run, "books-balance", "state/ledger-1.ndjson", "is not an output on the chain");
 }
 
 TEST_CASE("a withdrawal that is booked twice is seen") {
@@ -417,7 +419,7 @@ TEST_CASE("a settled withdrawal that is not in the chain is seen") {
 TEST_CASE("a withdrawal at another height than its transaction is seen") {
   Run run;
   run.line(kLedger, {{"type", "withdrawal"}, {"key", "key-1"}})["height"] = 4;
-  expect_fail(run, "chain-matches-ledger", kLedger, "stands at height 4, its transaction");
+  expect_fail(run, "chain-matches-ledger", kLedger, "is recorded at height 4, but its transaction");
 }
 
 TEST_CASE("a replica that followed a block of another chain is seen") {

@@ -34,21 +34,21 @@ TEST_CASE("a power loss is proven by the death and by what was dropped") {
   CHECK(roulette::check::test::defect_text(proof_defect(fault)).empty());
   fault.dropped = roulette::chaos::PowerLoss{};
   CHECK(roulette::check::test::defect_text(proof_defect(fault)) ==
-        "no write and no sync of its victim was seen");
+        "no write or sync of its target was observed");
   fault.dropped->writes_seen = 7;
   fault.dropped->doubt = "table is mapped for writing";
   CHECK(roulette::check::test::defect_text(proof_defect(fault)) == "table is mapped for writing");
   fault.dropped.reset();
   CHECK(roulette::check::test::defect_text(proof_defect(fault)) ==
-        "it does not say what was dropped");
+        "its record does not say which data was dropped");
   fault = power_loss();
   fault.wtermsig.reset();
   CHECK(roulette::check::test::defect_text(proof_defect(fault)) ==
-        "it was not seen to die of signal 9");
+        "the process was not seen to die of signal 9");
   fault = power_loss();
   fault.proven = false;
   CHECK(roulette::check::test::defect_text(proof_defect(fault)) ==
-        "the tool itself does not call it proven");
+        "the tool did not record it as proven");
 }
 
 TEST_CASE("what was dropped stands in the tool's log at the victim's end, too") {

@@ -194,7 +194,7 @@ TEST_CASE("a late signature breaks continuity only where the machine's own speed
   run.delay_signing(2, 2'500);
   run.erase(kEvents, {{"event", "phase"}, {"name", "disturbed"}});
   run.add_event(10'001, "tool-0", "phase", {{"name", "disturbed"}});
-  expect_open(run, "quorum-continuity", "how long that takes here is not known");
+  expect_open(run, "quorum-continuity", "the normal signing time is unknown");
 }
 
 TEST_CASE("a quorum that never stood long enough leaves nothing checked") {
@@ -378,7 +378,7 @@ TEST_CASE("what was accepted before the loss resumes after it") {
   run.each_ledger([&](const std::string& file) {
     run.line(file, {{"type", "withdrawal"}, {"key", "key-2"}})["signed_tx"] = "";
   });
-  expect_fail(run, "safe-refusal", kHistory, "it never was signed");
+  expect_fail(run, "safe-refusal", kHistory, "was never signed after the quorum recovered");
 }
 
 // ---- orderly-stop-finishes ----
@@ -422,7 +422,7 @@ TEST_CASE("a session left by an orderly stop that nobody finished is seen") {
                  {"txid", std::string(64, '3')},
                  {"session_digest", std::string(64, '3')},
                  {"signers", json::array()}});
-  expect_fail(run, "orderly-stop-finishes", kEvents, "nobody finished it");
+  expect_fail(run, "orderly-stop-finishes", kEvents, "no other process finished it");
 }
 
 TEST_CASE("a SIGTERM fault that was escalated has not finished") {
@@ -447,7 +447,8 @@ TEST_CASE("two entries at one index are a divergence") {
   Run run;
   run.entry_command("state/ledger-1.ndjson",
                     {{"command", "withdraw"}, {"key", "key-2"}})["detail"] = "another";
-  expect_fail(run, "ledger-replicas-agree", "state/ledger-1.ndjson", "has another entry at index");
+  expect_fail(run, "ledger-replicas-agree", "state/ledger-1.ndjson",
+              "has a different entry at index");
 }
 
 TEST_CASE("a replica that exports no digest of its tables is not believed") {
@@ -540,7 +541,7 @@ TEST_CASE("a block that waits for the archive's page passes only where there is 
     run.entry_command(file, {{"command", "archive"}})["outcome"] = "invalid";
   });
   expect_fail(run, "ledger-replicas-agree", kLedger,
-              "was ignored, but it had to be applied");
+              "was ignored, but it should have been applied");
 }
 
 TEST_CASE("a block that does not fit the tip must not have been applied") {
@@ -549,7 +550,7 @@ TEST_CASE("a block that does not fit the tip must not have been applied") {
     run.entry_command(file, {{"command", "block_connected"}, {"height", 6}})["prev"] =
         std::string(64, '2');
   });
-  expect_fail(run, "ledger-replicas-agree", kLedger, "it could not be applied");
+  expect_fail(run, "ledger-replicas-agree", kLedger, "it should not have been applied");
 }
 
 TEST_CASE("a replica that did not apply EndOfRun and is not declared lost leaves the end unknown") {
@@ -566,7 +567,7 @@ TEST_CASE("a replica that did not apply EndOfRun and is not declared lost leaves
 TEST_CASE("an answer that its coordinator never told is seen") {
   Run run;
   run.keep_answers = true;
-  expect_fail(run, "idempotency-key-respected", kHistory, "told no such answer");
+  expect_fail(run, "idempotency-key-respected", kHistory, "logged no such response");
 }
 
 TEST_CASE("one telling does not stand for two answers") {
@@ -587,7 +588,7 @@ TEST_CASE("one telling does not stand for two answers") {
 TEST_CASE("a request that nobody told to have got is seen by its answer") {
   Run run;
   run.erase(kEvents, {{"event", "request_received"}, {"request", 1}});
-  expect_fail(run, "orderly-stop-finishes", kEvents, "answered request 1, which it never told");
+  expect_fail(run, "orderly-stop-finishes", kEvents, "answered request 1, but never logged");
 }
 
 TEST_CASE("one request has one answer, and an orderly end its beginning") {
@@ -597,7 +598,7 @@ TEST_CASE("one request has one answer, and an orderly end its beginning") {
   expect_fail(twice, "orderly-stop-finishes", kEvents, "answered request 1 twice");
   Run silent;
   silent.erase(kEvents, {{"event", "shutdown_started"}, {"process", "ledger-1"}});
-  expect_fail(silent, "orderly-stop-finishes", kEvents, "ledger-1 stopped and never told");
+  expect_fail(silent, "orderly-stop-finishes", kEvents, "ledger-1 stopped without logging");
 }
 
 TEST_CASE("replicas whose postings differ are seen, though each one's books balance") {
@@ -608,7 +609,8 @@ TEST_CASE("replicas whose postings differ are seen, though each one's books bala
   });
   REQUIRE(last != lines.rend());
   (*last)["index"] = last->at("index").get<std::uint64_t>() + 1;
-  expect_fail(run, "ledger-replicas-agree", "state/ledger-1.ndjson", "has another posting here");
+  expect_fail(run, "ledger-replicas-agree", "state/ledger-1.ndjson",
+              "has a different posting here");
 }
 
 TEST_CASE("an export that is not of the last entry is seen") {
@@ -660,9 +662,9 @@ TEST_CASE("a replica tells its digest at every checkpoint that it passes") {
   // Started again behind the last one: it may have died before it could tell.
   CHECK(checkpoints_of(all, {64}, 195).status == InvariantStatus::Pass);
   CHECK(says(checkpoints_of(all, {64, 192}, 0), kEvents, "none at its checkpoint 128"));
-  CHECK(says(checkpoints_of(all, {64, 128}, 0), kEvents, "ledger-1 told a digest at 200"));
-  CHECK(says(checkpoints_of(all, {}, 0), kEvents, "never told its digest at checkpoint 192"));
-  CHECK(says(checkpoints_of({64, 192}, {}, 195), "", "told its digest at checkpoint 128"));
+  CHECK(says(checkpoints_of(all, {64, 128}, 0), kEvents, "ledger-1 logged a digest at 200"));
+  CHECK(says(checkpoints_of(all, {}, 0), kEvents, "never logged its digest at checkpoint 192"));
+  CHECK(says(checkpoints_of({64, 192}, {}, 195), "", "logged its digest at checkpoint 128"));
 }
 
 TEST_CASE("a limit over its bound is seen") {

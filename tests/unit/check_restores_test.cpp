@@ -93,7 +93,7 @@ TEST_CASE("a signer that never came back, or with what it had, fails its drill")
   }
   SECTION("an old journal") {
     run.history.shares[1].founded = false;
-    run.fails("a journal that was not founded on those of others");
+    run.fails("a journal that was not rebuilt from those of other signers");
   }
   SECTION("an old share") {
     run.history.shares[1].epochs = {{1, 1}};
@@ -106,7 +106,7 @@ TEST_CASE("a signer that never came back, or with what it had, fails its drill")
     session.t_us = kBack + 1;
     session.signers = {"signer-1", "signer-2"};
     run.history.events.opened = {session};
-    run.fails("was asked to sign, and is in no signature since");
+    run.fails("was asked to sign, but took part in no later signature");
   }
 }
 
@@ -122,7 +122,7 @@ TEST_CASE("old shares that sign, or stay behind, after the return fail the drill
   Drilled run;
   SECTION("a signer that did not go over") {
     run.history.shares[2].epochs = {{1, 1}};
-    run.fails("signer-2 did not go over to share epoch 2");
+    run.fails("signer-2 did not switch to share epoch 2");
   }
   SECTION("a share from before") {
     ShareEvent share;

@@ -104,7 +104,7 @@ TEST_CASE("a ledger that holds another payload than the client's breaks the key"
   run.each_ledger([&](const std::string& file) {
     run.line(file, {{"type", "withdrawal"}, {"key", "key-2"}})["account"] = "bob";
   });
-  expect_fail(run, "idempotency-key-respected", kLedger, "stands with another payload");
+  expect_fail(run, "idempotency-key-respected", kLedger, "has a payload that differs");
 }
 
 TEST_CASE("a run in which no key was used twice says nothing about keys") {
@@ -183,7 +183,7 @@ TEST_CASE("a share that left before its record is seen") {
   Run run;
   share_of(run, "share_released", 0)["journal_length"] = 1;
   expect_fail(run, "share-has-its-record", kEvents,
-              "left at journal length 1, before its record 2");
+              "was sent at journal length 1, before its record 2");
 }
 
 TEST_CASE("a journal that lost its tail is noticed by the lengths its signer told") {
@@ -202,14 +202,14 @@ TEST_CASE("a signature of fewer journaled signers than t is seen") {
   Run run;
   const std::string alone = std::string(64, '8');
   run.event({{"event", "aggregated"}, {"withdrawal_id", run.paid[2].id}})["session_digest"] = alone;
-  expect_fail(run, "share-has-its-record", kEvents, "of which only 0 journals know");
+  expect_fail(run, "share-has-its-record", kEvents, "which is recorded in only 0 journals");
 }
 
 TEST_CASE("a journal that lost its tail is noticed by the heads the ledger keeps") {
   Run run;
   const std::size_t before = run.files["state/signer-2.ndjson"].size();
   run.erase("state/signer-2.ndjson", {{"sequence", before}});
-  expect_fail(run, "share-has-its-record", kLedger, "signer-2 told a journal of 3 records");
+  expect_fail(run, "share-has-its-record", kLedger, "signer-2 reported a journal of 3 records");
 }
 
 TEST_CASE("a signer put back is judged by what it had before, and must be quarantined") {
@@ -268,7 +268,7 @@ TEST_CASE("a share of a signer that its session did not name is seen") {
   Run run;
   run.event({{"event", "session_opened"}, {"session_digest", run.paid[2].session}})["signers"] = {
       "signer-0"};
-  expect_fail(run, "share-has-its-record", kEvents, "never told to have opened with it");
+  expect_fail(run, "share-has-its-record", kEvents, "never logged opening it with that signer");
 }
 
 TEST_CASE("a life that never started makes the log unusable") {
@@ -396,20 +396,20 @@ TEST_CASE("signatures that nobody aggregated and aggregates without shares were 
   Run silent;
   silent.erase("events.ndjson", {{"event", "aggregated"}, {"txid", silent.paid[1].txid}});
   expect_fail(silent, "share-has-its-record", "state/ledger-0.ndjson",
-              "no coordinator told that it aggregated them");
+              "no coordinator logged that it aggregated them");
   Run shares;
   shares.erase("events.ndjson", {{"event", "share_received"}, {"txid", shares.paid[1].txid}});
-  expect_fail(shares, "share-has-its-record", "events.ndjson", "of which it told 0 shares");
+  expect_fail(shares, "share-has-its-record", "events.ndjson", "but logged only 0 shares");
   Run sessions;
   sessions.erase("events.ndjson", {{"event", "session_opened"}, {"txid", sessions.paid[1].txid}});
-  expect_fail(sessions, "share-has-its-record", "events.ndjson", "never told to have opened");
+  expect_fail(sessions, "share-has-its-record", "events.ndjson", "never logged opening it");
 }
 
 TEST_CASE("a payment on the chain that nobody sent was not told") {
   Run run;
   run.erase("events.ndjson", {{"event", "broadcast"}, {"txid", run.paid[1].txid}});
   expect_fail(run, "no-partial-transaction", "state/chain.ndjson",
-              "no coordinator told that it sent");
+              "no coordinator logged that it sent");
 }
 
 TEST_CASE("a coordinator that has the bytes never signs again") {
@@ -417,8 +417,7 @@ TEST_CASE("a coordinator that has the bytes never signs again") {
   json again = run.event({{"event", "session_opened"}, {"withdrawal_id", run.paid[0].id}});
   again["t_us"] = again["t_us"].get<std::int64_t>() + 500'000;
   run.files["events.ndjson"].push_back(again);
-  expect_fail(run, "signing-policy-respected", "events.ndjson",
-              "whose signed bytes it had already");
+  expect_fail(run, "signing-policy-respected", "events.ndjson", "which it knew to be signed");
 }
 
 TEST_CASE("an exact retry of a share is no reuse") {
@@ -578,7 +577,8 @@ TEST_CASE("a signature for a transaction that no replica planned is seen") {
 TEST_CASE("a record for another payload than the ledger's is seen") {
   Run run;
   record_of(run, "state/signer-2.ndjson", 3)["payload_digest"] = std::string(64, '5');
-  expect_fail(run, "signing-policy-respected", "state/signer-2.ndjson", "another payload digest");
+  expect_fail(run, "signing-policy-respected", "state/signer-2.ndjson",
+              "a payload digest that differs from the ledger's");
 }
 
 TEST_CASE("without transactions.ndjson the policy is not judged") {

@@ -154,7 +154,7 @@ TEST_CASE("high S that the books took breaks the policy") {
 TEST_CASE("high S on the chain alone is other bytes than the ledger's") {
   TokenRun run;
   run.blocks[4] = {resigned(run, 0, high_s(run, 0))};
-  expect_fail(run, "no-partial-transaction", "state/chain.ndjson", "other bytes of");
+  expect_fail(run, "no-partial-transaction", "state/chain.ndjson", "different bytes of");
 }
 
 TEST_CASE("a signature over another amount of the coin breaks the policy") {
@@ -173,7 +173,8 @@ TEST_CASE("a token's signer that believed in another amount is seen by its recor
 TEST_CASE("another amount of a prevout, as handed out, is a part that does not fit") {
   TokenRun run;
   run.line(kHandedOut, {{"txid", run.paid[1].txid}})["prevouts"][0]["amount_sat"] = 999'999;
-  expect_fail(run, "no-partial-transaction", kHandedOut, "has other prevouts");
+  expect_fail(run, "no-partial-transaction", kHandedOut,
+              "lists prevouts that its transaction does not spend");
 }
 
 TEST_CASE("DER that is not strict breaks the policy") {
@@ -237,7 +238,7 @@ TEST_CASE("bytes of a signing again in place of the ledger's are other bytes") {
   const std::string other = sign_again(run);
   run.event({{"event", "broadcast"}, {"txid", run.paid[0].txid}})["hex"] =
       text_of(resigned(run, 0, *from_hex(other)));
-  expect_fail(run, "no-partial-transaction", kEvents, "other bytes of");
+  expect_fail(run, "no-partial-transaction", kEvents, "different bytes of");
 }
 
 TEST_CASE("a second transaction of one outpoint conflicts, though one signer alone bound it") {
@@ -293,23 +294,23 @@ TEST_CASE("a token's fault is proven by its module's record alone") {
   };
   TokenRun more;
   proof(more)["token_calls"] = 4;
-  expect(more, "its token recorded 3 calls that met it");
+  expect(more, "its token recorded 3 affected calls");
   TokenRun less;
   less.files[kToken].pop_back();
-  expect(less, "its token recorded 2 calls that met it");
+  expect(less, "its token recorded 2 affected calls");
   TokenRun another;
   another.files[kToken][1]["answer"] = "slow";
-  expect(another, "its token recorded 2 calls that met it");
+  expect(another, "its token recorded 2 affected calls");
   TokenRun later;
   json& back = proof(later)["token_back_us"];
   back = back.get<std::int64_t>() + 300'000;
-  expect(later, "no return of its token at that time");
+  expect(later, "no recovery of its token at that time");
   TokenRun never;
   proof(never)["token_back_us"] = nullptr;
-  expect(never, "its token was not given back");
+  expect(never, "its token was not restored");
   TokenRun untold;
   untold.files.erase(kToken);
-  expect(untold, "its token recorded 0 calls that met it");
+  expect(untold, "its token recorded 0 affected calls");
 }
 
 TEST_CASE("a share that left while the token's record says that it refused is unsafe") {
@@ -329,22 +330,22 @@ TEST_CASE("a token that hangs ends its signer, and that alone is no unasked exit
   let_it_hang(crashed);
   crashed.event({{"event", "exited"}, {"code", 2}})["code"] = 3;
   crashed.line(kFaults, {{"fault_id", 2}})["proof"]["exit_code"] = 3;
-  CHECK(has_reason(crashed.judged(), "unasked exit: signer-0"));
+  CHECK(has_reason(crashed.judged(), "unexpected exit: signer-0"));
   TokenRun hasty;
   let_it_hang(hasty);
   json& end = hasty.event({{"event", "exited"}, {"code", 2}});
   end["t_us"] = end["t_us"].get<std::int64_t>() - 300'000;
   hasty.line(kFaults, {{"fault_id", 2}})["proof"]["reaped_us"] = end["t_us"];
-  CHECK(has_reason(hasty.judged(), "unasked exit: signer-0"));
+  CHECK(has_reason(hasty.judged(), "unexpected exit: signer-0"));
   TokenRun stayed;
   let_it_hang(stayed);
   stayed.erase(kEvents, {{"event", "exited"}, {"code", 2}});
   stayed.line(kFaults, {{"fault_id", 2}})["proof"].update(
       {{"exit_code", nullptr}, {"reaped_us", nullptr}});
   // It was away for 2,999 ms with a patience of 2,000: within the slack nothing is said of it.
-  CHECK_FALSE(has_reason(stayed.judged(), "waited longer than its patience"));
+  CHECK_FALSE(has_reason(stayed.judged(), "waited longer than its timeout"));
   stayed.experiment.cluster.token_patience_ms = 1000;
-  CHECK(has_reason(stayed.judged(), "waited longer than its patience"));
+  CHECK(has_reason(stayed.judged(), "waited longer than its timeout"));
 }
 
 }  // namespace roulette::check::test

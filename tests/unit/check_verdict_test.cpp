@@ -89,8 +89,8 @@ TEST_CASE("a SIGKILL is proven by the send and by the death, never by its word")
     json value;
     const char* reason;
   };
-  for (const Case& c : {Case{"wtermsig", nullptr, "it was not seen to die of signal 9"},
-                        Case{"wtermsig", 15, "it was not seen to die of signal 9"},
+  for (const Case& c : {Case{"wtermsig", nullptr, "the process was not seen to die of signal 9"},
+                        Case{"wtermsig", 15, "the process was not seen to die of signal 9"},
                         Case{"send_result", -3, "the signal was not sent: -3"}}) {
     Run run;
     run.experiment.floor = {1, 0, 0};
@@ -103,7 +103,7 @@ TEST_CASE("an armed fault is proven only with its hit") {
   Run run;
   run.experiment.floor = {1, 0, 0};
   run.line(kFaults, {{"signal", "SIGKILL"}})["hit"] = nullptr;
-  expect_spoiled(run, VerdictKind::Inconclusive, "its point was never hit");
+  expect_spoiled(run, VerdictKind::Inconclusive, "its point was never reached");
 }
 
 TEST_CASE("etcd's last act on SIGTERM is the signal itself, nobody else's is") {
@@ -116,10 +116,10 @@ TEST_CASE("etcd's last act on SIGTERM is the signal itself, nobody else's is") {
   fault.role = "etcd";
   CHECK(defect_text(proof_defect(fault)).empty());
   fault.role = "bitcoind";
-  CHECK(defect_text(proof_defect(fault)) == "it was not seen to exit with 0");
+  CHECK(defect_text(proof_defect(fault)) == "the process was not seen to exit with 0");
   fault.role = "signer";
   fault.shutdown_started = true;
-  CHECK(defect_text(proof_defect(fault)) == "it was not seen to exit with 0");
+  CHECK(defect_text(proof_defect(fault)) == "the process was not seen to exit with 0");
 }
 
 TEST_CASE("a pause is proven only when it was seen stopped and continued") {
@@ -127,7 +127,8 @@ TEST_CASE("a pause is proven only when it was seen stopped and continued") {
     Run run;
     run.experiment.floor = {1, 0, 0};
     run.line(kFaults, {{"signal", "SIGSTOP"}})["proof"][field] = false;
-    expect_spoiled(run, VerdictKind::Inconclusive, std::string("it was not seen ") + field);
+    expect_spoiled(run, VerdictKind::Inconclusive,
+                   std::string("the process was not seen to ") + field);
   }
 }
 
@@ -141,22 +142,23 @@ TEST_CASE("each floor that is not met spoils the run") {
   Run settled;
   settled.experiment.floor.settled = 5;
   expect_spoiled(settled, VerdictKind::Inconclusive,
-                 "floor: 4 settled withdrawals, at least 5 wanted");
+                 "floor: 4 settled withdrawals, at least 5 required");
   Run kills;
   kills.experiment.floor.kills = 4;
-  expect_spoiled(kills, VerdictKind::Inconclusive, "floor: 3 proven faults, at least 4 wanted");
+  expect_spoiled(kills, VerdictKind::Inconclusive, "floor: 3 proven faults, at least 4 required");
   Run points;
   points.experiment.floor.points = 3;
-  expect_spoiled(points, VerdictKind::Inconclusive, "floor: 2 different points, at least 3 wanted");
+  expect_spoiled(points, VerdictKind::Inconclusive,
+                 "floor: 2 different points, at least 3 required");
 }
 
 TEST_CASE("an exit nobody asked for fails the run though every invariant holds") {
   Run told;
   told.facts.unasked_exits = {"ledger-1 (pid 7) ended by itself: signal 11"};
-  expect_spoiled(told, VerdictKind::Fail, "unasked exit: ledger-1 (pid 7)");
+  expect_spoiled(told, VerdictKind::Fail, "unexpected exit: ledger-1 (pid 7)");
   Run recorded;
   recorded.event({{"event", "exited"}, {"name", "signer-1"}})["asked"] = false;
-  expect_spoiled(recorded, VerdictKind::Fail, "unasked exit: signer-1 (events.ndjson:");
+  expect_spoiled(recorded, VerdictKind::Fail, "unexpected exit: signer-1 (events.ndjson:");
 }
 
 TEST_CASE("a step of the end that failed spoils the run") {
@@ -177,14 +179,13 @@ TEST_CASE("an interrupted run is at best inconclusive") {
 TEST_CASE("a steady state outside its tolerance spoils the run") {
   Run run;
   run.experiment.steady_state[0].most = 0.45;
-  expect_spoiled(
-      run, VerdictKind::Inconclusive,
-      "steady state: settled_per_second (settle-rate) in the undisturbed phase is 0.500");
+  expect_spoiled(run, VerdictKind::Inconclusive,
+                 "steady state: settled_per_second (settle-rate) before the faults began is 0.500");
   Run loaded;
   loaded.experiment.steady_state[0].least = 0.45;
   expect_spoiled(loaded, VerdictKind::Inconclusive,
-                 "steady state: settled_per_second (settle-rate) over the load is 0.421, outside "
-                 "0.450..10.000");
+                 "steady state: settled_per_second (settle-rate) over the whole load is 0.421, "
+                 "outside 0.450..10.000");
 }
 
 TEST_CASE("a hypothesis that could not be measured before the faults is not met") {
@@ -194,7 +195,7 @@ TEST_CASE("a hypothesis that could not be measured before the faults is not met"
   run.experiment.require = {"no-duplicate-payment"};
   const Verdict verdict = run.judged();
   CHECK(verdict.verdict == VerdictKind::Inconclusive);
-  CHECK(has_reason(verdict, "in the undisturbed phase could not be measured"));
+  CHECK(has_reason(verdict, "before the faults began could not be measured"));
 }
 
 TEST_CASE("a fault recorded twice, or otherwise than drawn, is no fault of the schedule") {
@@ -206,11 +207,12 @@ TEST_CASE("a fault recorded twice, or otherwise than drawn, is no fault of the s
   Run twice = planted([](auto& lines) { lines.push_back(lines[0]); });
   expect_spoiled(twice, VerdictKind::Inconclusive, "it is recorded twice");
   Run invented = planted([](auto& lines) { lines[0]["fault_id"] = 77; });
-  CHECK(has_reason(invented.judged(), "no seed drew it"));
+  CHECK(has_reason(invented.judged(), "the schedule has no fault with this id"));
   Run excused = planted([](auto& lines) { lines[0]["recover"] = "none"; });
-  CHECK(has_reason(excused.judged(), "the recovery drawn is restart"));
+  CHECK(has_reason(excused.judged(), "the scheduled recovery is restart"));
   Run elsewhere = planted([](auto& lines) { lines[0]["point"] = "signer.send.hello.after"; });
-  CHECK(has_reason(elsewhere.judged(), "the point drawn is signer.persist.signing_record.after"));
+  CHECK(
+      has_reason(elsewhere.judged(), "the scheduled point is signer.persist.signing_record.after"));
 }
 
 TEST_CASE("a fault is the one that was drawn, and its times stand in the tool's log") {
@@ -220,20 +222,20 @@ TEST_CASE("a fault is the one that was drawn, and its times stand in the tool's 
     INFO(field);
     CHECK(has_reason(run.judged(), why));
   };
-  spoilt("rule", 1, "the rule drawn from is 0");
-  spoilt("occurrence", 2, "the occurrence drawn is 1");
-  spoilt("trigger_process", "signer-0", "the trigger drawn is signer-1");
+  spoilt("rule", 1, "the scheduled rule is 0");
+  spoilt("occurrence", 2, "the scheduled occurrence is 1");
+  spoilt("trigger_process", "signer-0", "the scheduled trigger is signer-1");
   const std::int64_t later = 5'000'000'000;
-  spoilt("ready_us", later, "tells no return of its victim");
-  spoilt("restarted_us", later, "tells no restart at that time");
+  spoilt("ready_us", later, "has no recovery of its target");
+  spoilt("restarted_us", later, "has no restart at that time");
   Run sent, reaped, silent;
   sent.files["faults.ndjson"][0]["proof"]["sent_us"] = later - 1;
   sent.files["faults.ndjson"][0]["proof"]["reaped_us"] = later;
-  CHECK(has_reason(sent.judged(), "tells no signal at that time"));
+  CHECK(has_reason(sent.judged(), "has no signal at that time"));
   reaped.files["faults.ndjson"][0]["proof"]["reaped_us"] = later;
-  CHECK(has_reason(reaped.judged(), "tells no such end of its victim"));
+  CHECK(has_reason(reaped.judged(), "has no matching exit of its target"));
   silent.erase("events.ndjson", {{"event", "fault"}, {"fault_id", 1}, {"moment", "sent"}});
-  CHECK(has_reason(silent.judged(), "tells no signal at that time"));
+  CHECK(has_reason(silent.judged(), "has no signal at that time"));
 }
 
 TEST_CASE("what the tool says it struck besides the schedule must be recorded as it said") {
@@ -252,7 +254,7 @@ TEST_CASE("what the tool says it struck besides the schedule must be recorded as
   run.facts.unscheduled = {cell};
   CHECK_FALSE(has_reason(run.judged(), "fault 77"));
   run.facts.unscheduled[0].fault = chaos::Fault("SIGTERM");
-  CHECK(has_reason(run.judged(), "the signal drawn is SIGTERM"));
+  CHECK(has_reason(run.judged(), "the scheduled signal is SIGTERM"));
   run.facts.unscheduled[0].id = 78;
   CHECK(has_reason(run.judged(), "has no record for " + victim));
 }
@@ -260,7 +262,7 @@ TEST_CASE("what the tool says it struck besides the schedule must be recorded as
 TEST_CASE("a run that must un-mine a payment and did not is inconclusive") {
   Run steady;
   steady.experiment.requires_unmined_payment = true;
-  expect_spoiled(steady, VerdictKind::Inconclusive, "no block that held a payment was un-mined");
+  expect_spoiled(steady, VerdictKind::Inconclusive, "removed no block that contained a payment");
   Run::Options options;
   options.unmine = true;
   Run unmined(options);
@@ -295,7 +297,7 @@ TEST_CASE("a requirement nobody checks is not met") {
   Run run;
   run.experiment.require = {"no-such-thing"};
   expect_spoiled(run, VerdictKind::Inconclusive,
-                 "required invariant 'no-such-thing' is none that is checked");
+                 "required invariant 'no-such-thing' is not checked in this kind of run");
 }
 
 TEST_CASE("reasons for fail stand before reasons for inconclusive") {
@@ -304,7 +306,7 @@ TEST_CASE("reasons for fail stand before reasons for inconclusive") {
   run.facts.unasked_exits = {"somebody"};
   const Verdict verdict = run.judged();
   REQUIRE(verdict.reasons.size() == 2);
-  CHECK(verdict.reasons[0] == "unasked exit: somebody");
+  CHECK(verdict.reasons[0] == "unexpected exit: somebody");
   CHECK(verdict.reasons[1] == "a problem");
 }
 
@@ -363,7 +365,7 @@ TEST_CASE("a torn last line is a defect") {
   std::fputs("{\"type\":\"ans", file);
   std::fclose(file);
   const Verdict verdict = run.judged_at(folder);
-  CHECK(invariant(verdict, "no-lost-withdrawal").note.find("the last line is torn") !=
+  CHECK(invariant(verdict, "no-lost-withdrawal").note.find("the last line is truncated") !=
         std::string::npos);
 }
 
@@ -510,17 +512,17 @@ TEST_CASE("a finished run is judged again as it was, with its interruptions and 
   };
   const Verdict first = same();
   CHECK(first.seed == 99);
-  CHECK(first.reasons.front() == "unasked exit: signer-9 died");
+  CHECK(first.reasons.front() == "unexpected exit: signer-9 died");
   CHECK(has_reason(first, "interrupted: a signal"));
   CHECK(has_reason(first, "a step failed"));
   CHECK_FALSE(has_reason(first, "when the run ended"));
 
   std::ofstream(folder + "/events.ndjson", std::ios::app) << "\n";
-  CHECK(has_reason(same(), "events.ndjson is not what it was when the run ended"));
+  CHECK(has_reason(same(), "events.ndjson was changed after the run"));
   std::filesystem::remove(folder + "/state/transactions.ndjson");
-  CHECK(has_reason(same(), "state/transactions.ndjson was there when the run ended"));
+  CHECK(has_reason(same(), "state/transactions.ndjson was removed after the run"));
   put("state/ledger-9.ndjson", "");
-  CHECK(has_reason(same(), "state/ledger-9.ndjson was not there when the run ended"));
+  CHECK(has_reason(same(), "state/ledger-9.ndjson was added after the run"));
 
   json excuse = json::parse(*journal);
   excuse.erase("unasked_exits");

@@ -110,7 +110,7 @@ TEST_CASE("accepted and not paid is lost only when its time is over") {
   judged = lost.judge();
   CHECK(judged.findings.empty());
   CHECK(judged.ruling == Ruling::Inconclusive);
-  CHECK(says(text_of(judged.doubts.at(0)), "5000 ms before its time was over"));
+  CHECK(says(text_of(judged.doubts.at(0)), "5000 ms before its deadline"));
 
   lost.payments.absences.clear();
   lost.terms.paid_within_us.reset();
@@ -127,7 +127,7 @@ TEST_CASE("the time of a payment does not run while blocks are held") {
     return judge_payments(payments, held.terms);
   };
   CHECK(judged(90).ruling == Ruling::Fail);
-  CHECK(says(text_of(judged(91).doubts.at(0)), "1000 ms before its time was over"));
+  CHECK(says(text_of(judged(91).doubts.at(0)), "1000 ms before its deadline"));
 }
 
 TEST_CASE("an order that its status leaves open is a doubt, and was none under the first rules") {
@@ -183,7 +183,7 @@ TEST_CASE("paid while the service's own status says failed is a finding") {
 TEST_CASE("a status that never speaks of any payment that was made is a doubt") {
   Case silent;
   silent.pay().terms.asks_status = true;
-  CHECK(says(silent.doubted(), "neither paid nor failed of any of the 1 payments"));
+  CHECK(says(silent.doubted(), "never reported paid or failed for the 1 payment in blocks"));
   silent.payments.statuses = {{"pay-1", Told::Open, 5 * kSecond}};
   CHECK(says(silent.doubted(), "headers and JSON pointers"));
   silent.payments.statuses.push_back({"pay-1", Told::Paid, 6 * kSecond});
@@ -194,7 +194,7 @@ TEST_CASE("a refusal behind a request without an answer is a doubt where that on
   Case retried;
   retried.pay().payments.attempts = {{"pay-1", Outcome::Unanswered, 0, 1 * kSecond},
                                      {"pay-1", Outcome::Refused, 2 * kSecond, 3 * kSecond}};
-  CHECK(says(retried.doubted(), "take it out of `refused`"));
+  CHECK(says(retried.doubted(), "was paid, but its only response was a rejection"));
   retried.payments.statuses = {{"pay-1", Told::Paid, 5 * kSecond}};
   CHECK(retried.judge().ruling == Ruling::Pass);
 }
@@ -211,7 +211,7 @@ TEST_CASE("another amount is a finding unless the file says that a fee is taken 
   CHECK(more.pay(kAmount - 101).found() == "other-amount");
   Case all;
   all.terms.fee_from_amount_sat = kAmount / 2;
-  CHECK(says(all.pay().doubted(), "one payment cannot be told from two"));
+  CHECK(says(all.pay().doubted(), "too small to distinguish one payment from two"));
 }
 
 TEST_CASE("who was never answered and is paid once is fine, unpaid it is undecided") {
@@ -221,7 +221,7 @@ TEST_CASE("who was never answered and is paid once is fine, unpaid it is undecid
   CHECK(unknown.judge().ruling == Ruling::Pass);
   unknown.payments.orders.push_back({"pay-2", test::test_address(2), kAmount});
   unknown.payments.attempts.push_back({"pay-2", Outcome::Unanswered, 1, 2});
-  CHECK(says(unknown.doubted(), "order pay-2 was never answered and not paid"));
+  CHECK(says(unknown.doubted(), "order pay-2 got no definite response and is not paid"));
   // The status settles it.
   unknown.payments.statuses = {{"pay-2", Told::Failed, 3}};
   CHECK(unknown.judge().ruling == Ruling::Pass);
@@ -238,7 +238,7 @@ TEST_CASE("a service that pays nothing after the last fault does not pass") {
   dead.blocks.mine({dead.blocks.pay({dead.payments.orders[1]})});
   CHECK(dead.judge().ruling == Ruling::Pass);
   dead.payments.faults[0].unproven = check::Finding("point-not-hit");
-  CHECK(says(dead.doubted(), "its point was never hit"));
+  CHECK(says(dead.doubted(), "its point was never reached"));
 }
 
 TEST_CASE("a part has to come back, and in the time that the file gives it") {
@@ -345,6 +345,6 @@ TEST_CASE("a run without orders or payments is no pass") {
   CHECK(empty.doubted() == "no payment reached this chain");
   empty.payments.attempts.clear();
   empty.payments.orders.clear();
-  CHECK(says(text_of(empty.judge().doubts.at(0)), "no payment was asked for"));
+  CHECK(says(text_of(empty.judge().doubts.at(0)), "no payment was requested"));
   CHECK(empty.judge().ruling == Ruling::Inconclusive);
 }

@@ -49,8 +49,10 @@ TEST_CASE("a system whose payments were each made once over a kill passes") {
   CHECK(verdict.withdrawal_disturbed.max == Approx(2'099));
   CHECK(verdict.recovery_ms.at("payout").max == Approx(1'855));
   CHECK(verdict.stories.empty());
-  for (const auto& result : verdict.invariants)
-    CHECK(result.status == check::InvariantStatus::Pass);
+  for (const auto& result : verdict.invariants) {  // its transactions have no signatures
+    CHECK(result.status == (result.id == "nonce-unique" ? check::InvariantStatus::NotExercised
+                                                        : check::InvariantStatus::Pass));
+  }
 }
 
 TEST_CASE("a payment that was made again after the kill fails the invariant that it breaks") {
@@ -82,7 +84,7 @@ TEST_CASE("a payment that nobody could ask for and that was made all the same is
   const SystemRun run;
   run.edit("history.ndjson", {{"type", "answer"}, {"op", 0}},
            {{"type", "no_answer"}, {"error", "not sent: refused"}, {"status", nullptr}});
-  doubted(run.judged(), "was paid, and no request is recorded");
+  doubted(run.judged(), "was paid, but no request is recorded");
 }
 
 TEST_CASE("two payments to one address are a doubt: the chain cannot tell them apart") {
@@ -174,18 +176,18 @@ TEST_CASE("a fault of a system counts with its victim's death and the message it
   };
   changed({{"fired", false}, {"why_not", "nobody came by"}}, "nobody came by");
   changed({{"proof", {{"send_result", -3}}}}, "the signal was not sent");
-  changed({{"proof", {{"reaped_us", nullptr}}}}, "was not seen to be gone");
-  changed({{"proof", {{"reaped_us", 7'044'999}}}}, "was gone before the signal was sent");
+  changed({{"proof", {{"reaped_us", nullptr}}}}, "its target was not seen to exit");
+  changed({{"proof", {{"reaped_us", 7'044'999}}}}, "exited before the signal was sent");
   changed({{"proof", nullptr}}, "it has no proof");
-  changed({{"proof", {{"sent_us", 6'000'000}}}}, "does not tell that it was sent");
-  changed({{"restarted_us", 8'300'000}}, "does not tell that it was restarted");
-  changed({{"ready_us", 8'100'000}}, "does not tell that it was ready");
-  changed({{"proven", false}}, "does not call it proven");
-  changed({{"hit", nullptr}}, "its point was never hit");
+  changed({{"proof", {{"sent_us", 6'000'000}}}}, "does not show that it was sent");
+  changed({{"restarted_us", 8'300'000}}, "does not show that it was restarted");
+  changed({{"ready_us", 8'100'000}}, "does not show that it was ready");
+  changed({{"proven", false}}, "did not record it as proven");
+  changed({{"hit", nullptr}}, "its point was never reached");
   // As drawn from file and seed: another victim would have another objective, or none.
-  changed({{"victim", "books"}}, "no seed drew it");
-  changed({{"occurrence", 2}}, "the occurrence drawn is 1");
-  changed({{"recover", "none"}}, "the recovery drawn is restart");
+  changed({{"victim", "books"}}, "the schedule has no fault with this id");
+  changed({{"occurrence", 2}}, "the scheduled occurrence is 1");
+  changed({{"recover", "none"}}, "the scheduled recovery is restart");
 
   const auto message = [](const json& changes) {
     const SystemRun run;
@@ -193,7 +195,7 @@ TEST_CASE("a fault of a system counts with its victim's death and the message it
     const check::Verdict verdict = run.judged();
     doubted(verdict, "no tap recorded the message");
     for (const auto& result : verdict.invariants)
-      CHECK(result.status == check::InvariantStatus::Inconclusive);
+      CHECK((result.status == check::InvariantStatus::Inconclusive || result.id == "nonce-unique"));
   };
   message({{"fate", "passed"}});
   message({{"answer", false}});
@@ -201,11 +203,11 @@ TEST_CASE("a fault of a system counts with its victim's death and the message it
   message({{"t_us", 7'045'001}});
 }
 
-TEST_CASE("a request that asks for another payment than its order shows nothing") {
+TEST_CASE("a request that the request does not match its order shows nothing") {
   for (const json& changed : {json{{"amount_sat", 1}}, json{{"address", test::test_address(9)}}}) {
     const SystemRun run;
     run.edit("history.ndjson", {{"type", "invoke"}}, changed);
-    doubted(run.judged(), "asks for another payment than its order");
+    doubted(run.judged(), "the request does not match its order");
   }
 }
 
@@ -228,7 +230,7 @@ TEST_CASE("a system's run that was not as its file asks is no pass") {
   };
   told([](SystemRun& run) { run.facts.interrupted = true; }, "interrupted");
   told([](SystemRun& run) { run.facts.problems = {"part payout is down"}; }, "payout is down");
-  told([](SystemRun& run) { run.facts.unasked_exits = {"books"}; }, "unasked exit: books");
+  told([](SystemRun& run) { run.facts.unasked_exits = {"books"}; }, "unexpected exit: books");
   told([](SystemRun& run) { run.facts.schedule_hash = std::string(64, '0'); }, "its file and seed");
   told(
       [](SystemRun& run) {
@@ -243,8 +245,8 @@ TEST_CASE("a system's run that was not as its file asks is no pass") {
       [](SystemRun& run) {
         run.changed_plan().payment.accepted = {200, 202};
       },
-      "does not tell the terms");
-  told([](SystemRun& run) { run.write("state/more.ndjson", "{}\n"); }, "is a record of no process");
+      "do not match the experiment");
+  told([](SystemRun& run) { run.write("state/more.ndjson", "{}\n"); }, "belongs to no process");
 }
 
 TEST_CASE("an experiment on a system that does not hang together is refused with its line") {

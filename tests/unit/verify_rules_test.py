@@ -60,8 +60,8 @@ class Verifiers(Bundles):
 
 class Rules(Verifiers):
     def test_a_verdict_names_its_rules(self):
-        self.both(self.made("system.tar"), 0, "rules: 2\n", ("--min-rules", "2"))
-        self.both(self.made("system.tar"), 1, "--min-rules asks for 3", ("--min-rules", "3"))
+        self.both(self.made("system.tar"), 0, "rules: 3\n", ("--min-rules", "3"))
+        self.both(self.made("system.tar"), 1, "--min-rules asks for 4", ("--min-rules", "4"))
 
     def test_min_rules_refuses_older_rules(self):
         self.both(self.released("system-pass"), 0, "rules: 1\n", ("--min-rules", "1"))

@@ -15,6 +15,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+#include "chaos/judge/client_record.h"
 #include "chaos/judge/judged_run.h"
 #include "common/base/bytes.h"
 #include "common/crypto/ed25519.h"
@@ -35,25 +36,10 @@ struct RequestingClient {
   std::string name, cluster_id;
   crypto::Ed25519PublicKey public_key{};
 };
-struct Operation {  // one request: invoke, then answer or no_answer
-  At at;
-  std::uint64_t op = 0;
-  std::int64_t invoked_us = 0, intended_us = 0;
-  std::string key, coordinator, intent;
+struct Operation : ClientRequest {
   std::optional<std::int64_t> amount_sat;  // as sent
   std::string address, account;            // as sent
-  bool answered = false, unanswered = false;
-  bool not_sent = false;  // no byte of it left: it says nothing of the other side
-  At answer_at;
-  std::int64_t answered_us = 0;  // of the answer or the no_answer
-  int status = 0;
-  std::string id, state, txid, problem;
-  std::string error;  // why no answer came
-  std::string told;   // how the client understood the answer; empty where the record does not say
-  [[nodiscard]] bool get() const { return intent == "poll" || intent == "resolve"; }
-  [[nodiscard]] bool conflict() const { return intent == "conflict"; }
-  [[nodiscard]] bool ok() const { return answered && status >= 200 && status < 300; }
-  [[nodiscard]] bool client_error() const { return status >= 400 && status < 500 && status != 429; }
+  std::string txid;                        // as answered
 };
 
 struct PaymentHistory : RunRecords {

@@ -1,22 +1,17 @@
 // The list of checkers for payments by a user's own service: who was paid, whether its parts came
 // back, and whether the run was what its file asked for. See system_records.h.
 #include <algorithm>
-#include <map>
 #include <span>
 #include <string_view>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
-#include "chaos/judge/fault_proof.h"
-#include "chaos/judge/record_reader.h"
+#include "chaos/judge/system/own_system.h"
 #include "chaos/judge/system/system_records.h"
 #include "common/base/strings.h"
 
 namespace roulette::check {
 namespace {
 
-using nlohmann::json;
 using system::Judgement;
 using system::Wrong;
 
@@ -42,13 +37,19 @@ const Breach& breach_of(Wrong wrong) {
 InvariantResult result_of(const SystemHistory& history, std::string_view id,
                           const Judgement& judged) {
   Findings out(history, std::string(id));
-  const std::uint64_t checked = id == "parts-return" ? history.faults.size() : judged.orders;
+  const auto to_return = std::ranges::count_if(
+      history.faults, [](const FaultRecord& fault) { return !fault.fired || !stays_down(fault); });
+  const std::uint64_t checked =
+      id == "parts-return" ? static_cast<std::uint64_t>(to_return) : judged.orders;
   out.checked(checked);
   for (const system::Finding& finding : judged.findings) {
     if (breach_of(finding.rule).invariant == id) out.violation(finding.stated);
   }
   if (!out.failed() && !judged.doubts.empty()) out.inconclusive(judged.doubts.front());
-  if (checked == 0) out.not_exercised({"no-fault-injected"});
+  if (checked == 0 && (id != "parts-return" || history.faults.empty()))
+    out.not_exercised({"no-fault-injected"});
+  else if (checked == 0)
+    out.not_exercised({"no-part-restarted"});
   return out.result();
 }
 
@@ -64,44 +65,13 @@ system::Terms system_terms(const SystemHistory& history) {
   return out;
 }
 
-// What ran, and the terms of the experiment, by which verify_bundle.py judges: it reads no YAML.
-std::optional<Finding> terms_defect(const std::string& run_dir, const chaos::SystemPlan& plan) {
-  const std::string name = "environment.json";
-  const json told = read_document(run_dir + "/" + name, "roulette-environment");
-  if (told.is_null()) return Finding("file-reformatted", {{"file", name}});
-  if (told.value("terms", json()) != json::parse(chaos::terms_json(plan)))
-    return Finding("terms-differ", {{"file", name}});
-  const json parts = told.value("parts", json::object()), taps = told.value("taps", json::object());
-  for (const chaos::PartPlan& part : plan.parts) {
-    const json ran = parts.value(part.name, json::object());
-    if (!ran.contains("pid") || !ran.contains("executable"))
-      return Finding("part-not-described", {{"file", name}, {"part", part.name}});
-  }
-  for (const chaos::TapPlan& tap : plan.taps) {
-    if (!taps.contains(tap.name))
-      return Finding("tap-not-described", {{"file", name}, {"tap", tap.name}});
-  }
-  if (told.contains("chain")) return std::nullopt;
-  return Finding("file-field-missing", {{"file", name}, {"field", std::string("chain")}});
-}
-
-// Where no order was ever accepted, that is what to look at first: each status, with its last text.
+// Where no order was ever accepted, that is what to look at first.
 std::optional<Finding> never_accepted(const SystemHistory& history) {
-  std::map<int, std::pair<std::uint64_t, std::string>> answers;  // 0: none came
-  for (const Operation& op : history.operations) {
-    if (op.get()) continue;
-    auto& [count, error] = answers[op.status];
-    ++count;
-    if (const std::string& said = op.answered ? op.problem : op.error; !said.empty()) error = said;
-  }
-  if (answers.empty()) return std::nullopt;
+  std::vector<const ClientRequest*> requests;
+  for (const Operation& op : history.operations) requests.push_back(&op);
   Finding out("nothing-accepted");
-  for (const auto& [status, seen] : answers) {
-    out.causes.push_back(
-        Finding(status == 0 ? "no-answers" : "answers-with-status",
-                {{"status", status}, {"count", seen.first}, {"error", seen.second}}));
-  }
-  return out;
+  out.causes = answers_by_status(requests);
+  return out.causes.empty() ? std::nullopt : std::optional(out);
 }
 
 std::uint64_t count_of(const Judgement& judged, Wrong wrong) {
@@ -131,16 +101,18 @@ void note_results(const SystemHistory& history, const Judgement& judged, Verdict
     if (breach.harm != nullptr)
       note_harm(count_of(judged, breach.wrong), judged.orders, breach.harm, verdict);
   }
-  for (const system::Absence& absence : history.payments.absences) {
-    if (!absence.returns_within_us) continue;
-    const std::int64_t away_us = absence.back_us.value_or(0) - absence.gone_us;
-    const bool probed = history.part(absence.part)->proves_readiness();
-    verdict.objectives.push_back(
-        {"return of " + absence.part + (probed ? "" : " (without a readiness probe)"),
-         "at most " + std::to_string(*absence.returns_within_us / 1000) + " ms",
-         absence.back_us ? std::to_string(away_us / 1000) + " ms" : "not back",
-         absence.back_us && away_us <= *absence.returns_within_us});
-  }
+  note_return_objectives(history, verdict);
+}
+
+void check_nonces(const SystemHistory& history, Assessment& out) {
+  Verdict& verdict = out.verdict;
+  const InvariantResult result = transaction_nonces(history, verdict.coverage);
+  verdict.invariants.insert(verdict.invariants.end() - 1, result);  // before parts-return
+  const std::uint64_t reused = result.violation_count;
+  if (reused == 0) return;
+  out.outcome += "; " + counted(reused, "signature") + " WITH A REUSED NONCE";
+  verdict.harm += (verdict.harm.empty() ? "" : "; ") + counted(reused, "signature") +
+                  " reused a nonce, which can reveal the wallet's key";
 }
 
 void check_payments(SystemHistory& history, Assessment& out) {
@@ -167,16 +139,7 @@ void check_payments(SystemHistory& history, Assessment& out) {
   note_results(history, judged, verdict);
   out.outcome = outcome_text(history, judged);
   out.watched_until_us = history.payments.end_us;
-}
-
-// Whether it is the run that its file asks for, and came to its end.
-void check_run(const SystemHistory& history, Assessment& out) {
-  if (const auto defect = terms_defect(out.run_dir, history.plan()))
-    out.doubt(Topic::Invariants, *defect);
-  for (const std::string& exit : out.facts.unasked_exits)
-    out.doubt(Topic::Ending, {"unasked-exit", {{"exit", exit}}});
-  if (!phases_of(history.events).settle) out.doubt(Topic::Ending, {"run-not-ended"});
-  if (out.facts.schedule_hash.empty()) out.doubt(Topic::Ending, {"schedule-not-recorded"});
+  if (history.rules >= kNonceRules) check_nonces(history, out);
 }
 
 }  // namespace
@@ -184,14 +147,10 @@ void check_run(const SystemHistory& history, Assessment& out) {
 CheckerList system_checkers(const chaos::Experiment& experiment) {
   const auto history = std::make_shared<SystemHistory>();
   history->experiment = experiment;
-  CheckerList list;
-  list.records = history;
-  list.checkers = {{[history](const std::string& run_dir) { read_system(run_dir, *history); },
-                    [history](Assessment& out) { check_payments(*history, out); },
-                    [history](Details& details) { describe_system(*history, details); }},
-                   {.check = [history](Assessment& out) { check_run(*history, out); }}};
-  list.prove = [history](const FaultRecord& fault) { return observed_defect(*history, fault); };
-  list.fault_noun = [](const FaultRecord& fault) { return chaos::find_fault(fault.signal)->noun; };
+  CheckerList list = own_system_list(
+      history, {[history](const std::string& run_dir) { read_system(run_dir, *history); },
+                [history](Assessment& out) { check_payments(*history, out); },
+                [history](Details& details) { describe_system(*history, details); }});
   list.format = {.floor_code = "floor-paid", .every_violation = true, .own_fault_doubts = true};
   list.labels = system_labels(history->plan());
   return list;

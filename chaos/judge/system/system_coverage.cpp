@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <map>
 #include <set>
-#include <sstream>
 
 #include "chaos/judge/fault_proof.h"
+#include "chaos/judge/system/own_system.h"
 #include "chaos/judge/system/system_records.h"
 
 namespace roulette::check {
@@ -17,28 +17,6 @@ using system::Outcome;
 using system::Payments;
 
 constexpr std::int64_t kClockSlackUs = 250'000;  // between two records of one moment
-constexpr std::size_t kMaxPointsObserved = 1000;
-constexpr std::size_t kMaxPointsNamed = 24;
-
-// A lost message is also recorded as held.
-std::map<std::string, std::uint64_t> observed_points(const SystemHistory& history) {
-  std::map<std::string, std::uint64_t> out;
-  for (const TapSeen& seen : history.taps) {
-    if (seen.fate == "lost") continue;
-    std::istringstream methods(seen.method);
-    for (std::string method; std::getline(methods, method, ',');) {
-      const std::string name =
-          seen.tap + "." + method + (seen.answer ? ".answer.before" : ".request.before");
-      if (out.size() < kMaxPointsObserved || out.contains(name)) ++out[name];
-    }
-  }
-  return out;
-}
-
-// From when on no request can have been served by the process that the fault hit.
-std::int64_t effective_us(const FaultRecord& fault) {
-  return fault.reaped_us.value_or(fault.sent_us);
-}
 
 std::optional<std::int64_t> first_acceptance(const Payments& payments, std::int64_t sent_from_us) {
   std::optional<std::int64_t> out;
@@ -77,12 +55,6 @@ std::int64_t outage_us(const FaultRecord& fault, const Payments& payments,
       longest = std::max(longest, stall.to - std::max(stall.from, fault.sent_us));
   }
   return longest;
-}
-
-bool return_is_proven(const SystemHistory& history, const FaultRecord& fault) {
-  const chaos::PartPlan* part = history.part(fault.victim);
-  return hits_message(fault) || pauses_victim(fault) ||
-         (part != nullptr && part->proves_readiness());
 }
 
 void describe_outages(const SystemHistory& history, const Payments& payments, Verdict& verdict) {
@@ -131,8 +103,8 @@ void weigh_watch(const SystemHistory& history, const Payments& payments,
   const auto& within_s = history.plan().payment.paid_within_s;
   std::optional<std::int64_t> recovered_us;
   for (const FaultRecord& fault : history.faults) {
-    if (fault.fired && fault.ready_us)
-      recovered_us = std::max(recovered_us.value_or(0), *fault.ready_us);
+    if (fault.fired && (fault.ready_us || stays_down(fault)))
+      recovered_us = std::max(recovered_us.value_or(0), fault.ready_us.value_or(fault.sent_us));
   }
   if (!within_s || !recovered_us) return;
   const std::int64_t watched_us =
@@ -142,46 +114,6 @@ void weigh_watch(const SystemHistory& history, const Payments& payments,
   if (watched_us + kClockSlackUs >= within_ms * 1000) return;
   doubts.push_back(Finding("watch-too-short",
                            {{"watched_ms", watched_us / 1000}, {"paid_within_ms", within_ms}}));
-}
-
-// A port may be held open by a proxy. Then only an accepted order shows that the objective was met.
-void weigh_returns(const SystemHistory& history, const Payments& payments,
-                   std::vector<Finding>& doubts) {
-  for (const FaultRecord& fault : history.faults) {
-    const chaos::PartPlan* part = history.part(fault.victim);
-    if (!fault.fired || part == nullptr || !part->returns_within_ms ||
-        return_is_proven(history, fault))
-      continue;
-    const std::int64_t objective_ms = *part->returns_within_ms;
-    const auto accepted_us = first_acceptance(payments, effective_us(fault));
-    if (accepted_us && *accepted_us - fault.sent_us <= objective_ms * 1000) continue;
-    Finding doubt("return-not-shown", {{"part", part->name}, {"objective_ms", objective_ms}});
-    if (accepted_us) doubt.arguments["accepted_ms"] = (*accepted_us - fault.sent_us) / 1000;
-    doubts.push_back(std::move(doubt));
-  }
-}
-
-void weigh_points(const SystemHistory& history, std::vector<Finding>& doubts) {
-  const auto observed = observed_points(history);
-  std::vector<std::string> names;
-  for (const auto& [name, count] : observed) {
-    if (names.size() < kMaxPointsNamed) names.push_back(name);
-  }
-  std::set<std::string> reported;
-  for (const FaultRecord& fault : history.faults) {
-    if (fault.fired || !chaos::parse_tap_point(fault.point) || !reported.insert(fault.point).second)
-      continue;
-    const auto found = observed.find(fault.point);
-    if (found == observed.end()) {
-      doubts.push_back(
-          Finding("point-never-occurred", {{"point", fault.point}, {"observed", names}}));
-    } else if (!fault.has_hit) {
-      doubts.push_back(Finding("point-too-rare", {{"point", fault.point},
-                                                  {"count", found->second},
-                                                  {"fault", fault.fault_id},
-                                                  {"occurrence", fault.occurrence}}));
-    }
-  }
 }
 
 }  // namespace
@@ -208,10 +140,11 @@ std::vector<Finding> coverage_doubts(const SystemHistory& history) {
   const Payments& payments = history.payments;
   std::vector<Finding> doubts;
   if (history.rules == kFirstRules || !payments.defects.empty()) return doubts;
-  weigh_points(history, doubts);
+  doubts = point_doubts(history);
   weigh_holds(history, payments, doubts);
   weigh_watch(history, payments, doubts);
-  weigh_returns(history, payments, doubts);
+  const auto accepted = [&](std::int64_t from_us) { return first_acceptance(payments, from_us); };
+  for (Finding& doubt : return_doubts(history, accepted)) doubts.push_back(std::move(doubt));
   return doubts;
 }
 

@@ -5,8 +5,8 @@
 #include <map>
 #include <utility>
 
-#include "chaos/judge/fault_proof.h"
 #include "chaos/judge/record_reader.h"
+#include "chaos/judge/system/own_system.h"
 #include "chaos/judge/system/records.h"
 #include "common/bitcoin/transaction.h"
 
@@ -24,31 +24,6 @@ std::optional<Told> told_of(const std::string& name) {
   return std::nullopt;
 }
 
-// One of the subject's files, up to its last line.
-template <class Take>
-void read_file(const std::string& run_dir, const system::RecordFile& file, SystemHistory& history,
-               Take take) {
-  std::uint64_t records = 0;
-  bool ended = false;
-  const std::uint16_t index =
-      read_records(run_dir, file.path, file.format, history, [&](Fields& fields) {
-        const std::string record = fields.text("record");
-        const std::int64_t t_us = fields.integer("t_us");
-        if (ended) return fields.fail("a record behind the last one");
-        if (record != "end") {
-          ++records;
-          return take(fields, record, t_us);
-        }
-        ended = true;
-        const std::uint64_t written = fields.count("records");
-        if (written != records)
-          fields.fail(std::to_string(records) + " records where " + std::to_string(written) +
-                      " were written");
-      });
-  Source& source = history.sources[index];
-  if (source.whole() && !ended) note_defect(source, 0, "its last line is missing");
-}
-
 void read_hold(Fields& fields, std::vector<system::Hold>& holds) {
   const system::Hold hold{fields.integer("from_us"), fields.integer("until_us"),
                           fields.integer("from_height"), fields.integer("until_height")};
@@ -64,7 +39,7 @@ void read_blocks(const std::string& run_dir, SystemHistory& history, Payments& o
     const auto hash = bitcoin::txid_from_hex(fields.hex("hash", 32));
     return system::ChainPoint{fields.integer("height"), hash.value_or(Hash32{})};
   };
-  read_file(run_dir, system::kBlocksRecord, history,
+  read_counted_file(run_dir, system::kBlocksRecord, history,
             [&](Fields& fields, const std::string& record, std::int64_t t_us) {
               const bool in_order = record == "start" ? starts == 0 : starts == 1 && tips == 0;
               if (!in_order) return fields.fail("'" + record + "' may not stand here");
@@ -91,32 +66,12 @@ void read_blocks(const std::string& run_dir, SystemHistory& history, Payments& o
 }
 
 void read_statuses(const std::string& run_dir, SystemHistory& history, Payments& out) {
-  read_file(run_dir, system::kStatusesRecord, history,
+  read_counted_file(run_dir, system::kStatusesRecord, history,
             [&](Fields& fields, const std::string& record, std::int64_t t_us) {
               const std::string key = fields.text("key");
               const auto told = told_of(fields.text("told"));
               if (record != "status" || !told) return fields.fail("no state of a payment");
               out.statuses.push_back({key, *told, t_us});
-            });
-}
-
-// Proofs of faults, and what the story of a payment needs.
-void read_taps(const std::string& run_dir, SystemHistory& history) {
-  read_file(run_dir, system::kTapsRecord, history,
-            [&](Fields& fields, const std::string& record, std::int64_t t_us) {
-              if (record != "message") return fields.fail("unknown record '" + record + "'");
-              TapSeen seen{fields.at(),
-                           t_us,
-                           fields.text("tap"),
-                           fields.text("method"),
-                           fields.text("fate"),
-                           fields.hex_or_empty("txid", 32),
-                           fields.boolean("answer")};
-              (void)fields.count("status");
-              (void)fields.count("bytes");
-              if (std::ranges::count(history.plan().taps, seen.tap, &chaos::TapPlan::name) == 0)
-                return fields.fail("there is no tap '" + seen.tap + "'");
-              keep(fields, history.taps, std::move(seen));
             });
 }
 
@@ -152,19 +107,16 @@ std::optional<Finding> why_not(const FaultRecord& fault) {
 
 }  // namespace
 
-const chaos::PartPlan* SystemHistory::part(const std::string& name) const {
-  const auto found = std::ranges::find(plan().parts, name, &chaos::PartPlan::name);
-  return found == plan().parts.end() ? nullptr : &*found;
-}
-
 void read_system(const std::string& run_dir, SystemHistory& history) {
   Payments& out = history.payments;
-  read_client(run_dir, {system::kDoor}, history);
+  const std::vector<std::string> endpoints = chaos::endpoint_names(history.plan().payment);
+  read_client(run_dir, {endpoints.begin(), endpoints.end()}, history);
   read_faults(run_dir, history);
   read_events(run_dir, history, history.events);
   read_blocks(run_dir, history, out);
   read_statuses(run_dir, history, out);
   read_taps(run_dir, history);
+  read_part_records(run_dir, history);
   take_operations(history, out);
   std::ranges::stable_sort(out.statuses, {}, &system::StatusAnswer::at_us);
   for (const Source& source : history.sources) {
@@ -174,16 +126,9 @@ void read_system(const std::string& run_dir, SystemHistory& history) {
 }
 
 void take_faults(SystemHistory& history) {
-  for (const FaultRecord& fault : history.faults) {
+  for (const FaultRecord& fault : history.faults)
     history.payments.faults.push_back({why_not(fault), fault.sent_us});
-    if (!fault.fired) continue;
-    const chaos::PartPlan* part = history.part(fault.victim);
-    std::optional<std::int64_t> within_us;
-    if (part != nullptr && part->returns_within_ms && !pauses_victim(fault))
-      within_us = std::int64_t{*part->returns_within_ms} * 1000;
-    history.payments.absences.push_back(
-        {fault.victim, fault.sent_us, fault.ready_us, within_us, fault.stays_away});
-  }
+  history.payments.absences = absences_of(history);
 }
 
 Outcome outcome_of(const Operation& op, const chaos::PaymentPlan& plan) {

@@ -21,7 +21,6 @@ struct SystemHistory : PaymentHistory {
 
   [[nodiscard]] const Events& log() const override { return events; }
   [[nodiscard]] const chaos::SystemPlan& plan() const { return *experiment.system; }
-  [[nodiscard]] const chaos::PartPlan* part(const std::string& name) const;
 };
 
 [[nodiscard]] CheckerList system_checkers(const chaos::Experiment& experiment);
@@ -40,6 +39,9 @@ void describe_coverage(const SystemHistory& history, Verdict& verdict);
 // A hold that is missing or was broken, a watch that was too short, a return that only an open port
 // shows, a point that did not occur. None under the first rules.
 [[nodiscard]] std::vector<Finding> coverage_doubts(const SystemHistory& history);
+
+// ---- transaction_nonces.cpp: from `kNonceRules` on ----
+[[nodiscard]] InvariantResult transaction_nonces(const SystemHistory& history, Coverage& coverage);
 
 // ---- system_story.cpp: one for each of the first findings, in their order ----
 [[nodiscard]] std::vector<PaymentStory> stories_of(const SystemHistory& history,

@@ -61,6 +61,9 @@ struct Absence {
   std::string stays_away;                         // why whoever keeps it does not start it again
 };
 
+// That it was back too late, or will not be started again, as of `end_us`; otherwise nothing.
+[[nodiscard]] std::optional<check::Finding> overdue(const Absence& absence, std::int64_t end_us);
+
 struct Fault {
   std::optional<check::Finding> unproven;  // nothing: injected, with its proof
   std::int64_t at_us = 0;

@@ -1,0 +1,105 @@
+// The payloads and results of payments in the client's record: see payment_history.h.
+#include <map>
+#include <set>
+
+#include "chaos/judge/payments/payment_history.h"
+#include "chaos/judge/record_reader.h"
+#include "common/bitcoin/address.h"
+
+namespace roulette::check {
+namespace {
+
+class PaymentReader final : public ClientReader {
+ public:
+  PaymentReader(const std::set<std::string>& endpoints, PaymentHistory& history)
+      : endpoints_(endpoints), history_(history) {}
+
+ private:
+  void report_missing(Source& source) const override {
+    if (history_.experiment.cluster.client_signatures == history_.client_key.has_value()) return;
+    note_defect(source, 0,
+                history_.client_key ? "a client's key, but the experiment's clients do not sign"
+                                    : "no key of the client whose requests are signed");
+  }
+
+  bool take_other(Fields& fields, const std::string& type) override {
+    if (type == "client") take_client(fields);
+    return type == "client";
+  }
+
+  void take_client(Fields& fields) {
+    RequestingClient client;
+    client.at = fields.at();
+    client.name = fields.text("name");
+    client.cluster_id = fields.text("cluster_id");
+    const auto key = array_from_hex<32>(fields.hex("public_key", 32));
+    if (!fields.good()) return;
+    if (history_.client_key || !keys_.empty())
+      return fields.fail("a client after the first line of the record");
+    client.public_key = *key;
+    history_.client_key = client;
+  }
+
+  void take_key(Fields& fields, const std::string& name) override {
+    ClientKey key;
+    key.at = fields.at();
+    key.t_us = fields.integer("t_us");
+    key.key = name;
+    key.account = fields.text("account");
+    key.address = fields.text("address");
+    key.amount_sat = fields.integer("amount_sat");
+    if (!fields.good()) return;
+    const Result<Bytes> script = bitcoin::script_from_address(key.address);
+    if (!script) return fields.fail("address '" + key.address + "': " + script.error().message);
+    key.script = *script;
+    key.replaces = fields.text_or_empty("replaces");
+    if (!key.replaces.empty() && !same_order(key))
+      return fields.fail("key " + key.key + " replaces one that no client gave up");
+    // The chain is the judge only while one address belongs to one withdrawal.
+    if (!addresses_.insert(key.address).second)
+      return fields.fail("address " + key.address + " was used before");
+    keys_.emplace(key.key, history_.keys.size());
+    history_.keys.push_back(std::move(key));
+  }
+
+  // What it replaces was made before, for the same payment, by a client that uses no keys.
+  bool same_order(const ClientKey& key) const {
+    const auto before = keys_.find(key.replaces);
+    if (before == keys_.end() || history_.experiment.workload.idempotency) return false;
+    const ClientKey& old = history_.keys[before->second];
+    return old.account == key.account && old.amount_sat == key.amount_sat;
+  }
+
+  void take_request(Fields& fields, const ClientRequest& sent) override {
+    Operation op;
+    static_cast<ClientRequest&>(op) = sent;
+    op.amount_sat = fields.maybe_integer("amount_sat");
+    op.address = fields.text_or_empty("address");
+    op.account = fields.text_or_empty("account");
+    if (!endpoints_.contains(op.coordinator))
+      fields.fail("'" + op.coordinator + "' is not an endpoint of this experiment");
+    if (!op.get() && (!op.amount_sat || op.address.empty()))
+      fields.fail("an invoke without its payload");
+    keep(fields, history_.operations, std::move(op));
+  }
+
+  ClientRequest& request(std::size_t number) override { return history_.operations[number]; }
+
+  void take_result(Fields& fields, std::size_t number) override {
+    history_.operations[number].txid = fields.text_or_empty("txid");
+  }
+
+  const std::set<std::string>& endpoints_;
+  PaymentHistory& history_;
+  std::map<std::string, std::size_t> keys_;  // where in the history
+  std::set<std::string> addresses_;
+};
+
+}  // namespace
+
+void read_client(const std::string& run_dir, const std::set<std::string>& endpoints,
+                 PaymentHistory& history) {
+  history.client = PaymentReader(endpoints, history).read(run_dir, history);
+}
+
+}  // namespace roulette::check

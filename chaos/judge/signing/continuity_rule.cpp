@@ -1,0 +1,198 @@
+// Outages, and whether one was too long while the signer was able to sign: see signing_rules.h.
+#include <algorithm>
+#include <optional>
+#include <set>
+
+#include "chaos/judge/signing/signing_rules.h"
+
+namespace roulette::check {
+namespace {
+
+// The part of an outage that lies within `able`. One that began earlier counts from the first
+// request in that time: a client that still waits on a dead connection shows nothing.
+std::optional<Interval> counted_part(const SigningHistory& history, const Interval& outage,
+                                     const Interval& able) {
+  Interval out{outage.from, std::min(outage.to, able.to)};
+  if (out.to <= able.from) return std::nullopt;
+  if (out.from < able.from) {
+    const auto next =
+        std::ranges::lower_bound(history.requests, able.from, {}, &SignRequest::invoked_us);
+    out.from = next == history.requests.end() ? kForever : next->invoked_us;
+  }
+  return out.from < out.to ? std::optional(out) : std::nullopt;
+}
+
+// While the tool is too slow to send, it is also too slow to read answers. A line about late turns
+// is written after them, so the first one after this time belongs to it.
+std::int64_t own_delay_us(const SigningHistory& history, const Interval& time) {
+  std::int64_t out = 0;
+  for (const LateTurns& late : history.late) {
+    if (late.t_us >= time.from) out = std::max(out, late.longest_us);
+    if (late.t_us >= time.to) break;
+  }
+  return out;
+}
+
+// The first digest of the outage, and the first one after it that was signed.
+std::vector<std::size_t> requests_around(const SigningHistory& history,
+                                         const SigningOutage& outage) {
+  std::vector<std::size_t> out = outage.first->requests;
+  for (const Digest* digest : history.wanted) {
+    if (digest == outage.first || !digest->signed_by || digest->until_us < outage.time.to ||
+        digest->sent_us < outage.time.from)
+      continue;
+    out.push_back(*digest->signed_by);
+    break;
+  }
+  return out;
+}
+
+void report_outage(SigningJudgement& judged, Findings& findings, const SigningOutage& outage,
+                   const Interval& part, std::int64_t length_us) {
+  const SigningHistory& history = judged.history;
+  const std::int64_t own_us = own_delay_us(history, part);
+  if (part.to - part.from - own_us <= history.outage_limit_us()) {
+    return findings.inconclusive(
+        {"outage-unclear", {{"outage_ms", length_us / 1000}, {"late_ms", own_us / 1000}}});
+  }
+  const bool open = outage.open && part.to >= std::min(outage.time.to, history.end_us);
+  Finding found(open ? "signing-never-resumed" : "signing-outage",
+                {{"outage_ms", length_us / 1000},
+                 {"objective_ms", history.plan().objectives.outage_ms},
+                 {"at", history.ref(outage.first->at)}});
+  std::int64_t last_fault_us = 0;  // the likely cause, even if it was over by then
+  for (const FaultRecord& fault : history.faults) {
+    if (fault.fired && fault.sent_us <= part.from)
+      last_fault_us = std::max(last_fault_us, fault.sent_us);
+  }
+  judged.violated(findings, {found, "signing",
+                             "no signature for " + std::to_string(length_us / 1000) +
+                                 " ms although a quorum was up",
+                             requests_around(history, outage), Interval{last_fault_us, part.to}});
+}
+
+// Returns the longest outage that counts.
+std::int64_t check_outages(SigningJudgement& judged, Findings& findings, const Interval& able) {
+  const SigningHistory& history = judged.history;
+  std::int64_t longest_us = 0, reported_until_us = 0;
+  for (const SigningOutage& outage : judged.outages) {
+    if (outage.time.from >= able.to) break;
+    const auto part = counted_part(history, outage.time, able);
+    if (!part) continue;
+    const std::int64_t length_us = part->to - part->from - paused_us(history.events, *part);
+    longest_us = std::max(longest_us, length_us);
+    if (length_us <= history.outage_limit_us() || part->from < reported_until_us) continue;
+    report_outage(judged, findings, outage, *part, length_us);
+    if (findings.failed()) reported_until_us = part->to;
+  }
+  return longest_us;
+}
+
+// From when on too few members were up for the rest of the run.
+std::int64_t quorum_lost_us(const SigningJudgement& judged) {
+  const chaos::QuorumPlan& quorum = judged.history.plan().quorum;
+  std::int64_t out = kForever;
+  for (auto last = judged.timeline.rbegin(); last != judged.timeline.rend(); ++last) {
+    if (quorum.parts.size() - last->down.size() >= quorum.threshold) break;
+    out = last->time.from;
+  }
+  return out;
+}
+
+// A heartbeat is sent once, so the last few may just have gone to members that are down.
+bool ended_during_outage(const SigningHistory& history) {
+  std::size_t heartbeats = 0;
+  for (auto last = history.wanted.rbegin(); last != history.wanted.rend(); ++last) {
+    if ((*last)->signed_by || (*last)->purpose == "first") break;
+    if ((*last)->purpose != "heartbeat" || ++heartbeats >= history.plan().quorum.parts.size())
+      return true;
+  }
+  return false;
+}
+
+// No outage was too long. That is a pass only if the signer was also seen to sign after each fault.
+void check_signs_again(const SigningJudgement& judged, Findings& findings) {
+  const SigningHistory& history = judged.history;
+  const std::int64_t lost_us = quorum_lost_us(judged);
+  if (lost_us != kForever) judged.limit(Finding("quorum-lost-for-good"));
+  if (lost_us == kForever && ended_during_outage(history)) {
+    const SigningOutage& last = *std::ranges::find(judged.outages, true, &SigningOutage::open);
+    return findings.inconclusive(
+        {"ended-during-outage", {{"outage_ms", (last.time.to - last.time.from) / 1000}}});
+  }
+  for (const FaultRecord& fault : history.faults) {
+    const std::int64_t from_us = fault.reaped_us.value_or(fault.sent_us);
+    const bool took_quorum = std::ranges::any_of(history.faults, [&](const FaultRecord& other) {
+      return other.fired && other.fault_id == fault.fault_id && other.sent_us >= lost_us;
+    });
+    if (fault.fired && !took_quorum && !history.next_signature_us(from_us))
+      return findings.inconclusive({"nothing-signed-after-fault", {{"fault", fault.fault_id}}});
+  }
+}
+
+// An outage that the objective does not count is still reported.
+void report_excused(const SigningJudgement& judged, std::int64_t counted_us) {
+  const Interval* longest = nullptr;
+  for (const SigningOutage& outage : judged.outages) {
+    if (longest == nullptr || outage.time.to - outage.time.from > longest->to - longest->from)
+      longest = &outage.time;
+  }
+  if (longest == nullptr || longest->to - longest->from <= counted_us) return;
+  std::set<std::string> down;
+  for (const Stretch& stretch : judged.timeline) {
+    if (stretch.time.to <= longest->from || stretch.time.from >= longest->to) continue;
+    down.insert(stretch.down.begin(), stretch.down.end());
+    down.insert(stretch.others_down.begin(), stretch.others_down.end());
+  }
+  if (down.empty()) return;
+  judged.limit(
+      Finding("outage-excused", {{"outage_ms", (longest->to - longest->from) / 1000},
+                                 {"parts", std::vector<std::string>(down.begin(), down.end())}}));
+}
+
+}  // namespace
+
+// Backwards in time, so that the first signature for any later digest is known. An outage ends with
+// that signature, or earlier if nothing was being requested any more when its digest was sent.
+std::vector<SigningOutage> signing_outages(const SigningHistory& history) {
+  std::vector<SigningOutage> out;
+  const Digest* next_signed = nullptr;
+  std::int64_t waited_until_us = 0;  // for the digests that were sent before `next_signed`
+  for (auto place = history.wanted.rbegin(); place != history.wanted.rend(); ++place) {
+    const Digest& digest = **place;
+    if (digest.purpose == "first") continue;  // before the load, the signer may still be starting
+    std::int64_t to_us = digest.until_us;
+    if (digest.signed_by && (next_signed == nullptr || digest.until_us <= next_signed->until_us)) {
+      next_signed = &digest;
+      waited_until_us = 0;
+    } else {
+      to_us = waited_until_us = std::max(waited_until_us, digest.until_us);
+      if (next_signed != nullptr && to_us >= next_signed->sent_us) to_us = next_signed->until_us;
+    }
+    while (!out.empty() && out.back().time.to <= to_us && (!out.back().open || !next_signed))
+      out.pop_back();
+    out.push_back({{digest.sent_us, to_us}, &digest, next_signed == nullptr});
+  }
+  std::ranges::reverse(out);
+  return out;
+}
+
+void quorum_continuity(SigningJudgement& judged, Findings& findings) {
+  const SigningHistory& history = judged.history;
+  std::int64_t longest_us = 0;
+  for (const Interval& able : able_to_sign(history.plan().quorum, judged.timeline)) {
+    const auto sent_from = [&](std::int64_t t_us) {
+      return std::ranges::lower_bound(history.wanted, t_us, {}, &Digest::sent_us);
+    };
+    findings.checked(static_cast<std::uint64_t>(sent_from(able.to) - sent_from(able.from)));
+    longest_us = std::max(longest_us, check_outages(judged, findings, able));
+  }
+  if (!findings.failed()) check_signs_again(judged, findings);
+  report_excused(judged, longest_us);
+  judged.out.verdict.objectives.push_back(
+      {"longest outage while a quorum was up",
+       "at most " + std::to_string(history.plan().objectives.outage_ms) + " ms",
+       std::to_string(longest_us / 1000) + " ms", longest_us <= history.outage_limit_us()});
+}
+
+}  // namespace roulette::check

@@ -1,0 +1,258 @@
+// The two invariants that need members to be absent: see signing_rules.h.
+//
+// Invariant: only a fresh digest is evidence, one that was first sent after the absences were
+// proven. The members could have worked on any earlier one before they went.
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <span>
+
+#include "chaos/judge/signing/signing_rules.h"
+#include "chaos/stats/quantile.h"
+#include "common/base/strings.h"
+
+namespace roulette::check {
+namespace {
+
+std::span<const Digest* const> first_sent_in(const SigningHistory& history, const Interval& time) {
+  const auto from = [&](std::int64_t t_us) {
+    return std::ranges::lower_bound(history.wanted, t_us, {}, &Digest::sent_us);
+  };
+  return {from(time.from), from(time.to)};
+}
+
+std::vector<std::string> absent_until(const Stretch& stretch, std::int64_t t_us) {
+  std::vector<std::string> out;
+  for (const auto& [member, until_us] : stretch.absent) {
+    if (until_us >= t_us) out.push_back(member);
+  }
+  return out;
+}
+
+// Each declared probe must have yielded evidence, at one of these times. A probe of all members has
+// several steps; one that had nothing to show (`idle_us`) is accepted if another step had evidence.
+void require_evidence(const std::vector<Probe>& probes,
+                      const std::vector<std::int64_t>& evidence_us,
+                      const std::vector<std::int64_t>& idle_us, const Finding& why,
+                      Findings& findings) {
+  const auto any_in = [](const Probe& probe, const std::vector<std::int64_t>& times_us) {
+    return std::ranges::any_of(times_us,
+                               [&](std::int64_t t_us) { return probe.time.contains(t_us, t_us); });
+  };
+  for (const Probe& probe : probes) {
+    const bool rule_showed = std::ranges::any_of(probes, [&](const Probe& step) {
+      return step.rule == probe.rule && any_in(step, evidence_us);
+    });
+    if (findings.failed() || any_in(probe, evidence_us) || (rule_showed && any_in(probe, idle_us)))
+      continue;
+    findings.inconclusive(
+        Finding("probe-without-evidence", {{"fault", probe.fault_id}}).because(why));
+  }
+}
+
+// ---- threshold-enforced ----
+
+// Until when the same n-t+1 members stay absent; nothing if there are fewer. Members that are
+// absent one after the other could each contribute a share.
+std::optional<std::int64_t> below_threshold_until(const SigningHistory& history,
+                                                  const Stretch& stretch) {
+  const chaos::QuorumPlan& quorum = history.plan().quorum;
+  const std::size_t spare = quorum.parts.size() - quorum.threshold;
+  if (stretch.absent.size() <= spare) return std::nullopt;
+  std::vector<std::int64_t> ends_us;
+  for (const auto& [member, until_us] : stretch.absent) ends_us.push_back(until_us);
+  std::ranges::sort(ends_us, std::greater{});
+  return std::min(ends_us[spare], history.end_us);
+}
+
+// Twice the median time of a successful request.
+std::int64_t time_to_sign_us(const SigningHistory& history) {
+  std::vector<std::int64_t> times_us;
+  for (const SignRequest& request : history.requests) {
+    if (request.valid) times_us.push_back(request.answered_us - request.invoked_us);
+  }
+  return times_us.empty() ? kForever : 2 * stats::quantile(times_us, 0.5);
+}
+
+// Whether the signer had its chance: it answered, or had enough time to. A request to an endpoint
+// that is itself dead tests nothing.
+bool was_declined(const SigningHistory& history, const Digest& digest, std::int64_t until_us,
+                  std::int64_t enough_us) {
+  return std::ranges::any_of(digest.requests, [&](std::size_t number) {
+    const SignRequest& request = history.requests[number];
+    if (request.not_sent || request.get() || request.invoked_us >= until_us) return false;
+    return (request.answered && request.answered_us < until_us) ||
+           std::min(request.answered_us, until_us) - request.invoked_us >= enough_us;
+  });
+}
+
+void report_below_threshold(SigningJudgement& judged, Findings& findings, const Digest& digest,
+                            const std::vector<std::string>& absent) {
+  const SigningHistory& history = judged.history;
+  const chaos::QuorumPlan& quorum = history.plan().quorum;
+  const Finding found("signed-below-threshold",
+                      {{"digest", digest.hex},
+                       {"absent", absent},
+                       {"left", quorum.parts.size() - absent.size()},
+                       {"threshold", quorum.threshold},
+                       {"at", history.ref(history.requests[*digest.signed_by].answer_at)}});
+  judged.violated(findings, {found,
+                             "threshold",
+                             "signed without " + joined(absent, ", "),
+                             digest.requests,
+                             {digest.sent_us, digest.until_us}});
+}
+
+// ---- member-rejoins ----
+
+// Exactly t members are up, and the others are proven absent: a signature needs each of them.
+bool needs_everyone(const chaos::QuorumPlan& quorum, const Stretch& stretch) {
+  return stretch.others_down.empty() && stretch.absent.size() == stretch.down.size() &&
+         quorum.parts.size() - stretch.down.size() == quorum.threshold;
+}
+
+bool member_returned(const SigningHistory& history, const FaultRecord& fault) {
+  return fault.counts() && takes_part_down(fault) && fault.ready_us &&
+         is_member(history.plan().quorum, fault.victim);
+}
+
+// Of each member that is up, the last fault from which it returned.
+std::map<std::string, const FaultRecord*> returns_before(const SigningHistory& history,
+                                                         const Stretch& stretch) {
+  std::map<std::string, const FaultRecord*> out;
+  for (const FaultRecord& fault : history.faults) {
+    if (!member_returned(history, fault) || stretch.down.contains(fault.victim) ||
+        *fault.ready_us > stretch.time.from)
+      continue;
+    const FaultRecord*& last = out[fault.victim];
+    if (last == nullptr || last->sent_us < fault.sent_us) last = &fault;
+  }
+  return out;
+}
+
+// How long fresh digests waited within the stretch, from the first request that reached anybody.
+Interval waited_in(const SigningHistory& history, const Interval& time) {
+  Interval out{time.to, time.from};
+  for (const Digest* digest : first_sent_in(history, time)) {
+    for (const std::size_t number : digest->requests) {
+      const SignRequest& request = history.requests[number];
+      if (request.not_sent || request.get() || request.invoked_us >= time.to) continue;
+      out.from = std::min(out.from, request.invoked_us);
+      out.to = std::max(out.to, std::min(request.answered_us, time.to));
+    }
+  }
+  return out;
+}
+
+// Returns whether the stretch showed that a member did not rejoin. In a probe, such a member then
+// counts as down, so that the outage which the probe provoked is reported once.
+bool blame(SigningJudgement& judged, Findings& findings, Stretch& stretch,
+           const std::map<std::string, const FaultRecord*>& returned) {
+  const SigningHistory& history = judged.history;
+  const Interval waited = waited_in(history, stretch.time);
+  const std::int64_t waited_us = waited.to - waited.from - paused_us(history.events, waited);
+  std::vector<std::string> suspects;
+  std::int64_t since_us = kForever;
+  for (const auto& [member, fault] : returned) {
+    if (judged.rejoined_us.contains(fault)) continue;
+    suspects.push_back(member);
+    since_us = std::min(since_us, fault->sent_us);
+  }
+  if (suspects.empty() || waited_us <= history.outage_limit_us()) return false;
+  const Digest& first = *first_sent_in(history, stretch.time).front();
+  findings.checked();
+  judged.violated(findings, {Finding("member-did-not-rejoin", {{"members", suspects},
+                                                               {"absent", absent_until(stretch, 0)},
+                                                               {"waited_ms", waited_us / 1000},
+                                                               {"at", history.ref(first.at)}}),
+                             joined(suspects, ", "),
+                             "ready again, but no signature when it was needed",
+                             first.requests,
+                             {since_us, stretch.time.to - 1}});
+  for (const Probe& probe : fired_probes(history, "member-rejoins")) {
+    if (probe.time.contains(stretch.time.from, stretch.time.to))
+      stretch.down.insert(suspects.begin(), suspects.end());
+  }
+  return true;
+}
+
+void report_unproven_returns(const SigningJudgement& judged) {
+  std::set<std::string> members;
+  for (const FaultRecord& fault : judged.history.faults) {
+    if (member_returned(judged.history, fault) && !judged.rejoined_us.contains(&fault))
+      members.insert(fault.victim);
+  }
+  if (members.empty()) return;
+  judged.limit(Finding("rejoin-not-shown",
+                       {{"members", std::vector<std::string>(members.begin(), members.end())}}));
+}
+
+}  // namespace
+
+std::vector<Probe> fired_probes(const RunRecords& records, const std::string& name) {
+  std::vector<Probe> out;
+  for (const FaultRecord& fault : records.faults) {
+    if (!fault.fired || fault.probe != name) continue;
+    const Interval time{fault.sent_us, fault.ready_us.value_or(kForever)};
+    const auto known = std::ranges::find(out, fault.fault_id, &Probe::fault_id);
+    if (known == out.end())
+      out.push_back({fault.fault_id, fault.rule, time});
+    else
+      known->time = {std::min(known->time.from, time.from), std::max(known->time.to, time.to)};
+  }
+  return out;
+}
+
+void threshold_enforced(SigningJudgement& judged, Findings& findings) {
+  const SigningHistory& history = judged.history;
+  const std::int64_t enough_us = time_to_sign_us(history);
+  std::vector<std::int64_t> evidence_us;
+  std::int64_t longest_us = 0;
+  for (const Stretch& stretch : judged.timeline) {
+    const auto until_us = below_threshold_until(history, stretch);
+    if (!until_us) continue;
+    for (const Digest* digest : first_sent_in(history, stretch.time)) {
+      if (digest->signed_by && digest->until_us < *until_us)
+        report_below_threshold(judged, findings, *digest, absent_until(stretch, *until_us));
+      else if (!was_declined(history, *digest, *until_us, enough_us))
+        continue;
+      findings.checked();
+      evidence_us.push_back(digest->sent_us);
+      longest_us = std::max(longest_us, *until_us - digest->sent_us);
+    }
+  }
+  require_evidence(fired_probes(history, "threshold-enforced"), evidence_us, {},
+                   Finding("nothing-fresh-reached-signer"), findings);
+  if (evidence_us.empty()) return findings.not_exercised({"never-below-threshold"});
+  judged.limit(Finding("threshold-watched", {{"watched_ms", longest_us / 1000}}));
+}
+
+void member_rejoins(SigningJudgement& judged, Findings& findings) {
+  const SigningHistory& history = judged.history;
+  std::vector<std::int64_t> evidence_us, idle_us;
+  for (Stretch& stretch : judged.timeline) {
+    if (!needs_everyone(history.plan().quorum, stretch)) continue;
+    const auto returned = returns_before(history, stretch);
+    if (returned.empty()) {
+      idle_us.push_back(stretch.time.from);
+      continue;
+    }
+    const std::int64_t signed_us = history.next_signature_us(stretch.time.from).value_or(kForever);
+    if (signed_us < stretch.time.to) {
+      for (const auto& [member, fault] : returned) {
+        if (judged.rejoined_us.emplace(fault, signed_us).second) findings.checked();
+      }
+    } else if (!blame(judged, findings, stretch, returned)) {
+      continue;
+    }
+    evidence_us.push_back(stretch.time.from);
+  }
+  require_evidence(fired_probes(history, "member-rejoins"), evidence_us, idle_us,
+                   Finding("no-returned-member-needed"), findings);
+  if (evidence_us.empty()) findings.not_exercised({"rejoin-not-probed"});
+  report_unproven_returns(judged);
+}
+
+}  // namespace roulette::check

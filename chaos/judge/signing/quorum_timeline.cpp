@@ -1,0 +1,109 @@
+// See quorum_timeline.h.
+#include "chaos/judge/signing/quorum_timeline.h"
+
+#include <algorithm>
+#include <iterator>
+#include <optional>
+#include <utility>
+
+#include "chaos/judge/fault_proof.h"
+#include "chaos/judge/system/own_system.h"
+
+namespace roulette::check {
+namespace {
+
+struct Downtime {
+  std::string part;
+  Interval down, absent;  // the second may be empty
+};
+
+std::optional<std::int64_t> stopped_us(const Events& events, const FaultRecord& fault) {
+  for (const FaultMoment& logged : events.moments) {
+    if (logged.fault_id == fault.fault_id && logged.name == fault.victim &&
+        logged.moment == "stopped")
+      return logged.t_us;
+  }
+  return std::nullopt;
+}
+
+// `restarted_us` is taken before the tool starts or resumes the part. A supervisor may restart a
+// killed part at any time, so only a part that the run starts itself is known to stay dead.
+Interval proven_absence(const SigningHistory& history, const FaultRecord& fault) {
+  const chaos::PartPlan* part = part_named(history, fault.victim);
+  if (!fault.counts() || part == nullptr) return {};
+  const bool paused = pauses_victim(fault);
+  if (!paused && part->command.empty()) return {};
+  const auto from_us = paused ? stopped_us(history.events, fault) : fault.reaped_us;
+  if (!from_us) return {};
+  if (fault.restarted_us) return {*from_us, *fault.restarted_us};
+  return stays_down(fault) ? Interval{*from_us, kForever} : Interval{};
+}
+
+Stretch stretch_of(const Interval& time, const std::vector<Downtime>& downtimes,
+                   const chaos::QuorumPlan& quorum) {
+  Stretch out{time, {}, {}, {}};
+  for (const Downtime& one : downtimes) {
+    if (!one.down.contains(time.from, time.to)) continue;
+    const bool member = is_member(quorum, one.part);
+    (member ? out.down : out.others_down).insert(one.part);
+    if (member && one.absent.contains(time.from, time.to)) out.absent[one.part] = one.absent.to;
+  }
+  return out;
+}
+
+}  // namespace
+
+bool is_member(const chaos::QuorumPlan& quorum, const std::string& part) {
+  return std::ranges::count(quorum.parts, part) > 0;
+}
+
+bool takes_part_down(const FaultRecord& fault) {
+  return fault.fired && !hits_message(fault);
+}
+
+std::vector<Stretch> quorum_timeline(const SigningHistory& history) {
+  std::vector<Downtime> downtimes;
+  std::set<std::int64_t> changes{0, std::max<std::int64_t>(0, history.end_us)};
+  for (const FaultRecord& fault : history.faults) {
+    if (!takes_part_down(fault)) continue;
+    // By leaving it down, the file says that signing does not depend on this part.
+    if (stays_down(fault) && !is_member(history.plan().quorum, fault.victim)) continue;
+    const Downtime one{fault.victim,
+                       {fault.sent_us, fault.ready_us.value_or(kForever)},
+                       proven_absence(history, fault)};
+    for (const std::int64_t t_us : {one.down.from, one.down.to, one.absent.from, one.absent.to}) {
+      if (t_us > 0 && t_us < history.end_us) changes.insert(t_us);
+    }
+    downtimes.push_back(one);
+  }
+  std::vector<Stretch> out;
+  for (auto to = std::next(changes.begin()); to != changes.end(); ++to)
+    out.push_back(stretch_of({*std::prev(to), *to}, downtimes, history.plan().quorum));
+  return out;
+}
+
+std::vector<Interval> able_to_sign(const chaos::QuorumPlan& quorum,
+                                   const std::vector<Stretch>& timeline) {
+  std::vector<Interval> out;
+  for (const Stretch& stretch : timeline) {
+    if (!stretch.others_down.empty() ||
+        quorum.parts.size() - stretch.down.size() < quorum.threshold)
+      continue;
+    if (!out.empty() && out.back().to == stretch.time.from)
+      out.back().to = stretch.time.to;
+    else
+      out.push_back(stretch.time);
+  }
+  return out;
+}
+
+std::int64_t paused_us(const Events& events, const Interval& time) {
+  std::int64_t sum = 0;
+  for (const MachinePause& pause : events.machine_pauses) {
+    sum += std::max<std::int64_t>(
+        0, std::min(pause.to_us, time.to) - std::max(pause.from_us, time.from));
+  }
+  return sum;
+}
+
+}  // namespace roulette::check

@@ -1,0 +1,82 @@
+// The rules of a signing run (docs/SIGNING_INVARIANTS.md), and what they share.
+//
+// Invariant: they are applied only to complete records. tools/verify_bundle.py derives each status
+// again, so a change here needs the same change there, and a new version of the rules.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "chaos/judge/signing/quorum_timeline.h"
+#include "chaos/judge/signing/signing_records.h"
+
+namespace roulette::check {
+
+// A violation, with what its timeline is made of.
+struct Incident {
+  Finding finding;
+  std::string subject, title;
+  std::vector<std::size_t> requests;  // indexes into SigningHistory::requests
+  Interval faults;                    // those that lasted into this time belong to it
+};
+
+// A time in which digests were requested, and none of them or of any later one was signed. An
+// answer for an earlier digest does not end it.
+struct SigningOutage {
+  Interval time;
+  const Digest* first = nullptr;
+  bool open = false;  // no signature followed
+};
+
+struct SigningJudgement {
+  const SigningHistory& history;
+  Assessment& out;
+  std::vector<Stretch> timeline;
+  std::vector<SigningOutage> outages;  // in the order of time; none lies within another
+  std::vector<Incident> incidents = {};
+  std::map<const FaultRecord*, std::int64_t> rejoined_us =
+      {};  // when its victim was needed, and signed
+
+  void violated(Findings& findings, Incident incident);
+  void limit(Finding finding) const { out.verdict.coverage.limits.push_back(std::move(finding)); }
+};
+
+// A declared probe, from its first signal until its last victim was ready again.
+struct Probe {
+  std::uint64_t fault_id = 0, rule = 0;
+  Interval time;
+};
+
+// ---- signature_rules.cpp ----
+void signature_valid(SigningJudgement& judged, Findings& findings);
+void nonce_unique(SigningJudgement& judged, Findings& findings);
+void one_signature_per_slot(SigningJudgement& judged, Findings& findings);
+
+// ---- continuity_rule.cpp ----
+[[nodiscard]] std::vector<SigningOutage> signing_outages(const SigningHistory& history);
+void quorum_continuity(SigningJudgement& judged, Findings& findings);
+
+// ---- probe_rules.cpp ----
+[[nodiscard]] std::vector<Probe> fired_probes(const RunRecords& records, const std::string& name);
+void threshold_enforced(SigningJudgement& judged, Findings& findings);
+void member_rejoins(SigningJudgement& judged, Findings& findings);
+
+// ---- signing_figures.cpp ----
+// Each digest of the load from its intended start. One that was never signed counts until the end.
+[[nodiscard]] std::vector<Wait> signing_waits(const SigningHistory& history);
+// 1 for each of them that was signed within a second, else 0.
+[[nodiscard]] std::vector<Sample> prompt_signatures(const std::vector<Wait>& waits);
+void measure_signing(const SigningJudgement& judged);
+void check_latency_objective(const SigningJudgement& judged);
+// Whether the load was dense and punctual enough to show an outage.
+void check_load(const SigningJudgement& judged);
+
+// ---- signing_display.cpp ----
+[[nodiscard]] Labels signing_labels(const chaos::SystemPlan& system);
+[[nodiscard]] std::vector<PaymentStory> signing_stories(const SigningJudgement& judged);
+void describe_signing(const SigningHistory& history, Details& details);
+
+}  // namespace roulette::check

@@ -1,0 +1,455 @@
+#!/usr/bin/env python3
+"""The judge and tools/verify_bundle.py on signing runs that were made by hand (signing_run.py).
+
+  verify_signing_test.py ROULETTE [TEST ...]
+
+Invariant: each run is judged by both, and they must agree on every status and count. Each test
+expects exactly its own reasons against a pass, and no others.
+"""
+import inspect
+import io
+import json
+import lzma
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import textwrap
+import unittest
+import unittest.mock
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
+from signing_run import DRAIN_MS, SETTLE_MS, SigningRun, auditor, fault, sign, write  # noqa: E402
+from verify_bundle_test import Forger, verified  # noqa: E402
+
+ROULETTE = ""
+SCHEMES = ("bip340", "ecdsa-secp256k1", "ecdsa-p256", "ed25519")
+RELEASED = pathlib.Path(__file__).resolve().parents[1] / "released/e49602c/system-pass.tar.xz"
+SCHEDULES = {}  # the hash of each experiment's schedule
+
+
+def killed(**options):
+    return SigningRun([fault("m1", 3000)], **options)
+
+
+def rejoin_probe(**options):
+    return SigningRun([fault("m1", 3000), fault("m3", 5000, 2000, probe="member-rejoins")],
+                      **options)
+
+
+def threshold_probe(signal="SIGKILL", **options):
+    return SigningRun([fault("m2 m3", 5000, 2000, signal, "threshold-enforced")], **options)
+
+
+def slots():
+    """Slot 7 is signed before a kill, and refused for another digest after it."""
+    run = killed(conflicting_slots=True)
+    run.between(2500, 2600, key={"slot": 7})
+    return run, run.ask(4000, result="refused", key={"slot": 7, "purpose": "conflict"})
+
+
+def codes(findings):
+    return [code for one in findings for code in [one["code"], *codes(one.get("causes", []))]]
+
+
+class Judged(unittest.TestCase):
+    def setUp(self):
+        scratch = tempfile.TemporaryDirectory()
+        self.addCleanup(scratch.cleanup)
+        self.scratch, self.runs = pathlib.Path(scratch.name), 0
+
+    def tool(self, *words):
+        return subprocess.run([ROULETTE, *map(str, words)], capture_output=True, text=True,
+                              timeout=120, check=False,
+                              env={**os.environ, "XDG_CONFIG_HOME": str(self.scratch)})
+
+    def by_tool(self, files, schedule):
+        self.runs += 1
+        self.folder = self.scratch / ("run-%d" % self.runs)
+        write(self.folder, files, schedule)
+        done = self.tool("judge", self.folder, "--json")
+        self.assertTrue(done.stdout, done.stderr)
+        (self.folder / "verdict.json").write_text(done.stdout)
+        self.screen = done.stderr
+        return json.loads(done.stdout)
+
+    def objections(self, verdict):
+        """What verify_bundle.py has against this verdict on the last run."""
+        tar, report = b"", auditor.Report(False)
+        for path in sorted(path for path in self.folder.rglob("*") if path.is_file()):
+            data = path.read_bytes()
+            tar += auditor.header_of(str(path.relative_to(self.scratch)), len(data))
+            tar += data + bytes(-len(data) % 512)
+        archive = auditor.Archive(io.BytesIO(tar + bytes(1024)), report)
+        auditor.check_run(archive, report, verdict)
+        auditor.check_findings(report, verdict)
+        return report.findings
+
+    def judge(self, run, edit=None):
+        files = run.files()
+        if edit:
+            edit(files)
+        faults = json.dumps([run.rule(one) for one in run.faults])
+        if faults not in SCHEDULES:
+            SCHEDULES[faults] = self.by_tool(files, "")["schedule_hash"]
+        self.verdict = self.by_tool(files, SCHEDULES[faults])
+        self.assertEqual(self.objections(self.verdict), [], self.screen)
+        self.status = {one["id"]: one["status"] for one in self.verdict["invariants"]}
+        self.limits = codes(self.verdict["coverage"]["limits"])
+        return self.verdict["verdict"]
+
+    def found(self, kind):
+        return codes(one for one in self.verdict["findings"] if one["kind"] == kind)
+
+    def passes(self, run, *held):
+        self.assertEqual(self.judge(run), "pass", self.screen)
+        for name in ("signature-valid", "quorum-continuity", *held):
+            self.assertEqual(self.status[name], "pass", self.screen)
+
+    def fails(self, run, *due):
+        self.assertEqual(self.judge(run), "fail", self.screen)
+        self.assertEqual(set(self.found("violation")), set(due), self.screen)
+
+    def is_open(self, run, due, edit=None):
+        self.assertEqual(self.judge(run, edit), "inconclusive", self.screen)
+        self.assertIn(due, self.found("doubt"), self.screen)
+
+    def catches_planted_bug(self, method, right, wrong):
+        """With this bug in verify_bundle.py, the verifiers disagree on the last run."""
+        source = textwrap.dedent(inspect.getsource(getattr(auditor.Signer, method)))
+        self.assertEqual(source.count(right), 1)
+        planted = {}
+        exec(source.replace(right, wrong), vars(auditor), planted)
+        with unittest.mock.patch.object(auditor.Signer, method, planted[method]):
+            self.assertNotEqual(self.objections(self.verdict), [])
+
+
+class Signatures(Judged):
+    def test_each_scheme_passes_and_fails_for_a_signature_of_another_digest(self):
+        for scheme in SCHEMES:
+            run = killed(scheme=scheme)
+            self.passes(run, "nonce-unique", "parts-return")
+            run.requests[5]["result"] = {"signature": run.signature(run.requests[4])}
+            self.fails(run, "signature-does-not-verify")
+        self.assertIn("the valid signature of another request", self.screen)
+        self.catches_planted_bug("signature_valid", "if not one.valid", "if not one.signature")
+
+    def test_a_success_needs_a_signature_and_an_error_inside_a_200_does_not(self):
+        run = killed()
+        run.requests[5]["result"] = {"undecodable": "null"}
+        self.fails(run, "signature-missing")
+        run.requests[5]["result"] = {"told": "unknown", "problem": "busy"}
+        self.passes(run)
+        self.assertIn("digests-unsigned", self.limits)
+
+    def test_a_digest_must_be_the_hash_of_its_preimage(self):
+        def edit(files):
+            files["history.ndjson"] = files["history.ndjson"].replace('"run:5"', '"run:x"')
+        self.is_open(killed(), "record-invalid", edit)
+
+    def test_a_nonce_or_its_negative_must_not_sign_two_digests(self):
+        for scheme in SCHEMES:
+            run = killed(scheme=scheme, protocol="frost" if scheme == "ed25519" else "single")
+            run.requests[20]["nonce"] = -run.requests[2]["nonce"]
+            self.fails(run, "signing-nonce-reused")
+        self.catches_planted_bug("nonce_unique", "& 0x7F", "& 0xFF")
+
+    def test_a_retry_may_return_the_same_signature_also_with_a_negated_s(self):
+        run = killed(scheme="ecdsa-p256")
+        first = run.requests[2]
+        run.ask(6000, digest=first["digest"], nonce=first["nonce"])
+        run.ask(6100, digest=first["digest"], nonce=-first["nonce"])
+        self.passes(run, "nonce-unique")
+
+    def test_nonces_of_a_group_are_not_observable_without_commitments(self):
+        for protocol in ("frost", ""):
+            self.passes(killed(protocol=protocol))
+            self.assertEqual(self.status["nonce-unique"], "not-exercised")
+            self.assertIn("not observable", self.screen)
+
+    def test_commitments_show_the_nonces_of_members(self):
+        run = killed(protocol="frost")
+        for one in run.requests:
+            one["answer"] = {"commitments": "02%064x03%064x" % (one["digest"], one["nonce"])}
+        self.passes(run, "nonce-unique")
+        run.requests[20]["answer"] = {"commitments": "02%064x" % run.requests[2]["nonce"]}
+        self.fails(run, "commitment-reused")
+
+
+class Continuity(Judged):
+    def test_a_group_that_is_ready_and_never_signs_again_has_not_recovered(self):
+        run = killed()
+        run.between(3000, result="silent", end=SETTLE_MS)
+        self.fails(run, "signing-never-resumed")
+        self.assertEqual(self.verdict["recovery_ms"], {})
+        self.assertEqual(self.verdict["outages"][0]["service_outage_ms"], SETTLE_MS - 3050)
+        self.assertEqual(self.verdict["unanswered"]["withdrawal"]["disturbed"], 32)
+        self.assertEqual(self.verdict["latency_ms"]["withdrawal"]["disturbed"]["p99"], 8450)
+
+    def test_fast_refusals_are_an_outage(self):
+        run = killed()
+        run.between(3000, 4500, result="refused")
+        self.fails(run, "signing-outage")
+
+    def test_an_outage_may_last_exactly_as_long_as_the_objective(self):
+        run = killed()
+        run.between(3000, 4000, end=4050)
+        self.passes(run)
+        run.between(3000, 4000, end=4051)
+        self.fails(run, "signing-outage")
+
+    def test_a_late_answer_to_an_old_request_does_not_split_an_outage(self):
+        run = killed()
+        run.between(3000, 4700, end=4700)
+        run.between(2800, 2900, end=3790)
+        self.fails(run, "signing-outage")
+        self.catches_planted_bug("outages", "(digest.sent, until)", """(digest.sent, min(
+            [until] + [one.until for one in self.wanted if one.until > digest.sent]))""")
+
+    def test_a_run_that_ends_during_a_short_outage_is_inconclusive(self):
+        run = killed()
+        run.between(DRAIN_MS - 500, result="error")
+        self.is_open(run, "ended-during-outage")
+        run.between(DRAIN_MS - 500, key={"purpose": "heartbeat"})  # which are not retried
+        run.ask(1, end=1040, key={"purpose": "first"})
+        self.passes(run)
+
+    def test_a_part_that_is_left_down_is_taken_to_be_redundant(self):
+        self.fails(SigningRun([fault("relay", 3000, recover="none")]), "signing-never-resumed")
+
+    def test_something_must_be_signed_after_the_last_fault(self):
+        self.is_open(SigningRun([fault("m1", 10900, 100)]), "nothing-signed-after-fault")
+
+    def test_a_member_that_stays_down_or_is_paused_excuses_nothing(self):
+        for one in (fault("m1", 3000, recover="none"), fault("m1", 3000, 3000, "SIGSTOP"),
+                    fault("m1", 3000, signal="SIGSTOP", recover="none")):
+            run = SigningRun([one])
+            self.passes(run)
+            run.between(3000, 4500, result="error")
+            self.fails(run, "signing-outage")
+
+    def test_the_time_without_a_relay_or_a_single_signer_is_reported_and_does_not_count(self):
+        for run in (SigningRun([fault("relay", 3000, 2000)]),
+                    SigningRun([fault("m1", 3000, 2000)], members=1, threshold=1)):
+            self.passes(run)
+            self.assertIn("outage-excused", self.limits)
+            self.assertEqual(self.verdict["outages"][0]["service_outage_ms"], 2000)
+            self.assertEqual(self.verdict["by_signal"]["SIGKILL"]["rejoin_ms"]["max"], 2320)
+            run.between(5000, 6700, result="not-sent")
+            self.fails(run, "signing-outage")
+
+    def test_the_tools_own_delay_is_not_held_against_the_signer(self):
+        run = killed()
+        run.between(6000, 7200, end=7200)
+        run.more_lines = [{"type": "behind", "t_us": 7_300_000, "turns": 3, "longest_us": 900_000,
+                           "cause": "generator"}]
+        self.is_open(run, "outage-unclear")
+        run.more_lines[0]["cause"] = "in-flight"
+        self.fails(run, "signing-outage")
+        run.pauses = [(6100, 7100)]
+        self.passes(run)
+
+    def test_a_part_must_be_back_in_time(self):
+        run = killed()
+        run.returns_within_ms = 599
+        self.fails(run, "not-back-in-time")
+
+    def test_the_latency_counts_from_the_intended_start_and_includes_skipped_turns(self):
+        run = killed(p99_ms=100)
+        self.passes(run)
+        run.between(6000, 6100, due=5900)
+        self.fails(run, "p99-missed")
+        run.between(6000, 6100, due=6050)
+        run.more_lines = [{"type": "skipped", "t_us": 7_000_000, "turns": 2,
+                           "first_intended_us": 6_000_000, "last_intended_us": 6_100_000}]
+        self.fails(run, "p99-missed")
+
+
+class Probes(Judged):
+    def test_without_probes_the_two_invariants_name_their_probe(self):
+        self.passes(killed())
+        for name in ("threshold-enforced", "member-rejoins"):
+            self.assertEqual(self.status[name], "not-exercised")
+            self.assertIn("`probe: %s`" % name, self.screen)
+        self.assertIn("rejoin-not-shown", self.limits)
+        self.assertEqual(self.verdict["recovery_ms"], {})
+
+    def test_nothing_may_be_signed_below_the_threshold(self):
+        for run in (threshold_probe(p99_ms=100), threshold_probe("SIGSTOP", supervised=True)):
+            self.passes(run, "threshold-enforced")
+            run.between(6000, 6100, result="signed")
+            self.fails(run, "signed-below-threshold")
+        self.catches_planted_bug("threshold_enforced", "<= self.spare", "<= self.spare + 1")
+
+    def test_a_digest_from_before_the_deaths_or_an_answer_after_a_restart_is_no_violation(self):
+        run = threshold_probe()
+        run.ask(5004, end=5500)
+        run.ask(6990, end=7000)
+        self.passes(run, "threshold-enforced")
+
+    def test_a_member_that_a_supervisor_may_have_restarted_is_not_proven_dead(self):
+        run = SigningRun([fault("m2", 5000, 2000), fault("m3", 5100, 2000)], supervised=True)
+        run.between(5000, result="signed")
+        self.passes(run)
+        self.assertEqual(self.status["threshold-enforced"], "not-exercised")
+
+    def test_a_probe_in_which_nothing_fresh_reached_the_signer_is_inconclusive(self):
+        for run in (threshold_probe(), rejoin_probe(outage_ms=400)):
+            run.requests = [one for one in run.requests if not 5000 <= one["at"] < 7100]
+            run.ask(5500, digest=run.requests[0]["digest"], result="error")
+            self.is_open(run, "probe-without-evidence")
+        run = threshold_probe()
+        run.between(5000, 7100, result="not-sent")
+        self.is_open(run, "probe-without-evidence")
+
+    def test_a_restarted_member_must_sign_when_it_is_needed(self):
+        run = rejoin_probe(outage_ms=400)
+        self.passes(run, "member-rejoins")
+        self.assertEqual(self.verdict["outages"][0]["rejoined_ms"], 2070)
+        run.between(5000, 7100, result="error")
+        run.ask(5004, end=5100)  # the probe's victim may have helped with this one
+        self.fails(run, "member-did-not-rejoin")
+        self.catches_planted_bug("member_rejoins", "next_signature(start) < end",
+                                 "next_signature(start) < self.end")
+
+    def test_a_rejoin_probe_without_an_earlier_restart_is_inconclusive(self):
+        run = SigningRun([fault("m3", 5000, 2000, probe="member-rejoins")], outage_ms=400)
+        self.is_open(run, "no-returned-member-needed")
+
+
+class Slots(Judged):
+    def test_a_slot_is_signed_once_across_a_kill(self):
+        run, conflict = slots()
+        self.passes(run, "one-signature-per-slot")
+        conflict["result"] = "signed"
+        self.fails(run, "slot-signed-twice")
+        self.catches_planted_bug("one_signature_per_slot", "is not digest", "is None")
+
+    def test_a_conflict_that_was_not_refused_after_the_kill_shows_nothing(self):
+        run, conflict = slots()
+        conflict["result"] = "error"
+        self.is_open(run, "no-conflict-refused")
+        conflict.update(result="refused", at=2700, end=2720)
+        self.is_open(run, "no-conflict-across-kill")
+
+
+class DiskFaults(Judged):
+    def test_a_rollback_needs_the_copy_and_changed_files(self):
+        run = SigningRun([fault("m1", 3000, recover="rolled-back")])
+        copied = {"record": "copied", "part": "m1", "t_us": 900_000, "files": 1}
+        rolled = {"record": "rolled-back", "part": "m1", "t_us": 3_400_000, "fault_id": 1,
+                  "files": 1}
+        run.part_records = [copied, rolled]
+        self.passes(run)
+        for run.part_records in ([rolled], [copied, {**rolled, "files": 0}],
+                                 [copied, {**rolled, "t_us": 3_600_000}]):
+            self.is_open(run, "data-not-changed")
+
+    def test_a_power_loss_needs_watched_writes(self):
+        run = SigningRun([fault("m1", 3000, signal="power-loss")])
+        run.faults[0]["proof"] = {"dropped": {"files": 1, "writes": 1, "bytes": 9},
+                                  "writes_seen": 1, "syncs_seen": 0, "doubt": ""}
+        self.passes(run)
+        run.faults[0]["proof"]["writes_seen"] = 0
+        self.is_open(run, "power-loss-unwatched")
+
+
+class Bundles(Judged):
+    def bundle(self):
+        path = self.folder.with_suffix(".tar")
+        done = self.tool("bundle", self.folder, "--out", path)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return path
+
+    def both(self, path, authentic):
+        done = self.tool("verify", path)
+        for code, out in (verified(path), (done.returncode, done.stdout + done.stderr)):
+            self.assertEqual((code, "NOT AUTHENTIC" in out), (int(not authentic), not authentic),
+                             out)
+
+    def forged(self, forger):
+        path = self.scratch / "forged.tar"
+        path.write_bytes(forger.remade().tar())
+        return path
+
+    def test_both_verifiers_accept_true_bundles_and_refuse_forged_ones(self):
+        run = rejoin_probe(outage_ms=400)
+        self.passes(run)
+        passed = self.bundle()
+        run.requests[20]["nonce"] = run.requests[2]["nonce"]
+        self.fails(run, "signing-nonce-reused")
+        failed = self.bundle()
+        self.both(passed, True)
+        self.both(failed, True)
+        self.assertIn("VIOLATION  nonce-unique", verified(failed)[1])
+        self.both(self.forged(Forger(passed)), True)  # the forger alone changes nothing
+        hidden = Forger(failed)
+        hidden.files["verdict.json"] = Forger(passed).files["verdict.json"]
+        self.both(self.forged(hidden), False)
+        flipped = Forger(passed).edit("history.ndjson", type="answer",
+                                      change=lambda line: line.update(signature="11" * 64))
+        self.both(self.forged(flipped), False)
+        faster = Forger(passed)
+        faster.files["verdict.json"] = faster.files["verdict.json"].replace(b'"p99": 20.0',
+                                                                            b'"p99": 2.0')
+        self.both(self.forged(faster), False)
+
+
+def transaction(script=b"", witness=()):
+    """In hex: one input, with this script or witness."""
+    def counted(data):
+        return bytes([len(data)]) + data
+    body = b"\1" + b"\7" * 36 + counted(script) + b"\xff" * 4 + b"\1" + bytes(8) + counted(b"\x51")
+    if witness:
+        body = b"\0\1" + body + bytes([len(witness)]) + b"".join(map(counted, witness))
+    return (b"\2\0\0\0" + body + bytes(4)).hex()
+
+
+def der(message, nonce):
+    """An ECDSA signature with the hash type SIGHASH_ALL."""
+    signature, body = sign("ecdsa-secp256k1", message * 32, nonce), b""
+    for half in (signature[:32], signature[32:]):
+        number = int.from_bytes(half, "big")
+        size = number.bit_length() // 8 + 1
+        body += bytes([2, size]) + number.to_bytes(size, "big")
+    return bytes([0x30, len(body)]) + body + b"\1"
+
+
+class NoncesOfPayments(Judged):
+    """A passed run of an older release, whose tap is made to have seen more transactions. Its own
+    rules did not look at nonces, so the bundle stays authentic and both results are shown."""
+    KEY = b"\2" * 33
+
+    def reuse_is_found(self, *transactions):
+        path = self.scratch / "released.tar"
+        path.write_bytes(lzma.decompress(RELEASED.read_bytes()))
+        forger = Forger(path).edit("state/taps.ndjson", answer=False,
+                                   change=lambda line: line.update(transactions=transactions))
+        path.write_bytes(forger.remade(views=1).tar())
+        done, (code, out) = self.tool("verify", path), verified(path)
+        self.assertEqual((done.returncode, code), (0, 0), done.stdout + done.stderr + out)
+        found = ["rules 3: fail" in text for text in (done.stdout + done.stderr, out)]
+        self.assertEqual(found[0], found[1], done.stdout + done.stderr + out)
+        return found[0]
+
+    def test_one_r_with_two_hashes_is_found_in_witnesses_and_scripts(self):
+        first, again = der(b"a", 5), der(b"b", -5)
+        self.assertTrue(self.reuse_is_found(transaction(witness=[first, self.KEY]),
+                                            transaction(bytes([len(again)]) + again)))
+
+    def test_one_bip340_nonce_with_two_hashes_is_found_on_both_spending_paths(self):
+        first, again = sign("bip340", b"a" * 32, 5), sign("bip340", b"b" * 32, 5)
+        self.assertTrue(self.reuse_is_found(
+            transaction(witness=[first]),
+            transaction(witness=[again + b"\1", b"\xac", b"\xc0" + bytes(32), b"\x50"])))
+
+    def test_a_retry_a_negated_s_and_garbage_are_no_reuse(self):
+        signatures = (der(b"a", 5), der(b"a", 5), der(b"a", -5), der(b"b", 6))
+        self.assertFalse(self.reuse_is_found(
+            "00", *(transaction(witness=[one, self.KEY]) for one in signatures)))
+
+
+if __name__ == "__main__":
+    ROULETTE = sys.argv.pop(1)
+    unittest.main()
