@@ -13,8 +13,10 @@
 #include "chaos/judge/run_journal.h"
 #include "chaos/judge/verdict_summary.h"
 #include "chaos/judge/wording.h"
+#include "chaos/programme/findings_page.h"
 #include "chaos/programme/run_story.h"
 #include "common/base/json_text.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos {
 namespace {
@@ -25,7 +27,7 @@ using programme::Moment;
 
 struct ExplainOptions {
   std::string run_dir;
-  bool json = false;
+  bool json = false, findings = false;
 };
 
 constexpr std::size_t kMostLines = 80;
@@ -52,12 +54,12 @@ void print_story(const std::vector<Moment>& story) {
 
 void print_text(const check::Verdict& verdict, const std::string& run_dir,
                 const std::string& violation, const std::vector<Moment>& story) {
-  std::printf("%s\n", verdict.headline.c_str());
-  std::printf("%s: %s (%llu of %llu faults fired, %llu payments settled)\n", run_dir.c_str(),
-              check::verdict_name(verdict.verdict),
-              static_cast<unsigned long long>(verdict.faults_fired),
-              static_cast<unsigned long long>(verdict.faults_requested),
-              static_cast<unsigned long long>(verdict.load_settled));
+  std::cout << verdict.summary << ".\n"
+            << verdict.headline << "\n"
+            << run_dir << ": " << check::verdict_name(verdict.verdict) << " ("
+            << verdict.faults_fired << " of " << counted(verdict.faults_requested, "fault")
+            << " fired, " << counted(verdict.load_settled, verdict.labels.operation) << " "
+            << check::completed_word(verdict) << ")" << std::endl;
   if (verdict.reasons.empty())
     std::printf("Every required invariant was checked and holds.\n");
   for (std::size_t i = 0; i < verdict.reasons.size(); ++i) {
@@ -72,15 +74,28 @@ void print_text(const check::Verdict& verdict, const std::string& run_dir,
   for (const std::string& line : check::coverage_lines(verdict))
     std::printf("Coverage: %s\n", line.c_str());
   if (violation.empty()) return;
-  std::printf("\nTimeline of the first violation:\n  %s\n", violation.c_str());
-  if (!story.empty()) print_story(story);
-  if (!verdict.stories.empty())
+  if (verdict.stories.empty()) {
+    std::printf("\nTimeline of the first violation:\n  %s\n", violation.c_str());
+  } else {
+    const check::PaymentStory& first = verdict.stories.front();
+    std::printf("\nTimeline of %s:\n  %s\n", first.subject.c_str(), first.title.c_str());
+  }
+  if (story.empty())
+    std::printf("  (it concerns no single %s; see docs/INVARIANTS.md)\n",
+                verdict.labels.operation.c_str());
+  else
+    print_story(story);
+  if (!verdict.stories.empty() && !verdict.stories.front().remedy.empty())
     std::printf("\nTo fix it: %s\n", verdict.stories.front().remedy.c_str());
-  if (!story.empty()) return;
-  std::printf("  (it concerns no single withdrawal; see docs/INVARIANTS.md)\n");
 }
 
 Result<int> explain_command(const ExplainOptions& options) {
+  if (options.findings == !options.run_dir.empty() || (options.findings && options.json))
+    return Error{ErrorKind::Usage, "name a run folder (RUN), or give --findings alone"};
+  if (options.findings) {
+    std::cout << programme::findings_markdown();
+    return kExitPass;
+  }
   const std::string run_dir = fs::path(options.run_dir).lexically_normal().string();
   const Result<check::Verdict> verdict = check::judge_finished(run_dir);
   if (!verdict) return verdict.error();
@@ -103,7 +118,8 @@ Result<int> explain_command(const ExplainOptions& options) {
                               {"code", finding.code},
                               {"remedy", check::remedy_of(finding)}});
   }
-  for (const Moment& m : story)
+  const std::vector<Moment> records = programme::records_of(run_dir, *verdict);
+  for (const Moment& m : records.empty() ? story : records)
     out["story"].push_back(
         {{"t_us", m.t_us == 0 ? json(nullptr) : json(m.t_us)},
          {"process", m.process}, {"text", m.text}, {"record", m.where}});
@@ -116,8 +132,9 @@ const Registration kExplainCommand(Task::Results, "explain", [](Command& c) {
   c.example = "roulette explain runs/RUN";
   c.exit_codes = "0: the run was explained, whatever its verdict.";
   auto& o = c.runs(explain_command);
-  c.text("RUN", o.run_dir, "Run folder").required();
+  c.text("RUN", o.run_dir, "Run folder; required without --findings");
   c.toggle("--json", o.json, "Print the result as JSON");
+  c.toggle("--findings", o.findings, "Print the reference of all finding codes, as Markdown");
 });
 
 }  // namespace

@@ -43,8 +43,9 @@ Result<std::string> folder_to_manage(const std::string& flag) {
     return Error{ErrorKind::Preflight,
                  required.error().message + "; name the folder with --govern FOLDER"};
   if (!required->empty()) return required->front().folder.string();
-  return Error{ErrorKind::Usage,
-               std::string("which governance folder? --govern FOLDER, or ") + kGovernVariable};
+  return Error{
+      ErrorKind::Usage,
+      std::string("name the governance folder with --govern FOLDER or ") + kGovernVariable};
 }
 
 Result<std::optional<std::string>> folder_to_obey(const std::string& flag,
@@ -97,7 +98,8 @@ int run_logged(std::string_view act, const std::string& what, const std::string&
     return json{{"command", what}, {"begun", begun->entry.number}, {"exit_code", code}};
   });
   if (!ended)
-    std::cerr << "the audit log does not say how it ended: " << ended.error().message << "\n";
+    std::cerr << "the end of the run could not be written to the audit log: "
+              << ended.error().message << "\n";
   return code;
 }
 
@@ -109,7 +111,7 @@ Status refuse_under_rules(const std::string& command) {
   return Error{ErrorKind::Preflight,
                "`roulette " + command + "` writes no audit log, so it does not run under " +
                    *governed + " (" + (named_folder("") ? kGovernVariable : govern::kMachineFile) +
-                   "): `roulette run` does"};
+                   "): use `roulette run`"};
 }
 
 Status refuse_if_required_or_stopped(const std::string& command) {

@@ -192,7 +192,7 @@ Status note_found_lever(const Seat& seat) {
   const auto entry =
       write_entry(seat, acts::kLeverFound, [&](const Standing& standing) -> Result<json> {
         needed = !standing.lever();
-        if (!needed) return Error{ErrorKind::Refused, "the log has it already"};
+        if (!needed) return Error{ErrorKind::Refused, "the audit log already records it"};
         return json{{"reason", reason}};
       });
   if (entry || !needed) return {};

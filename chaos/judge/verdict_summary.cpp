@@ -2,7 +2,9 @@
 #include "chaos/judge/verdict_summary.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "chaos/judge/fault_proof.h"
 #include "chaos/judge/wording.h"
 #include "common/base/strings.h"
 
@@ -10,6 +12,9 @@ namespace roulette::check {
 namespace {
 
 constexpr std::size_t kMostPointsListed = 8;  // verdict.json has all
+constexpr std::size_t kMostSteps = 40;        // a client may retry for as long as the load lasts
+constexpr std::size_t kShownHexDigits = 12;
+constexpr char kTapRole[] = "tap";
 
 // Rounded down: a watch or a hold never looks longer than it was.
 std::string whole_tenths(std::int64_t ms) {
@@ -40,6 +45,66 @@ std::string chain_line(const ChainConditions& chain) {
          std::to_string(chain.hold_blocks_s) + ")";
 }
 
+bool is_component(const Verdict& verdict, const std::string& name) {
+  return std::ranges::count(verdict.labels.components, name, &Component::name) > 0;
+}
+
+std::string recovery_words(const Verdict& verdict, const Outage& outage) {
+  if (!is_component(verdict, outage.part)) return "affected one message at the tap " + outage.part;
+  if (!outage.returned_ms) return outage.part + " did not recover";
+  const std::string after = " after " + std::to_string(*outage.returned_ms) + " ms";
+  if (outage.signal.empty())
+    return outage.part + " recovered" + after + (outage.return_proven ? "" : " (unproven)");
+  return outage.part + " was ready" + after +
+         (outage.rejoined_ms
+              ? " and was shown to work again within " + std::to_string(*outage.rejoined_ms) + " ms"
+              : " and was not shown to work again");
+}
+
+std::string spread_words(const Quantiles& q) {
+  if (q.n == 0) return "not measured";
+  return formatted("p50 %.0f ms, max %.0f ms (n %s)", q.p50, q.max, std::to_string(q.n).c_str());
+}
+
+std::string fault_words(const FaultRecord& fault) {
+  const chaos::FaultKind* kind = chaos::find_fault(fault.signal);
+  if (kind == nullptr || kind->effect == chaos::FaultEffect::Kills) return "is killed";
+  if (kind->effect == chaos::FaultEffect::Stops) return "is asked to stop";
+  if (pauses_victim(fault)) return "is paused";
+  const auto delay = fault.parameters.find("delay_ms");
+  const std::string length =
+      delay == fault.parameters.end() ? "" : " by " + std::to_string(delay->second) + " ms";
+  if (!hits_message(fault))
+    return kind->effect == chaos::FaultEffect::Slows ? "is slowed" + length : "is disabled";
+  if (!length.empty()) return "delays a message" + length;
+  return kind->tap_fate.empty() ? "holds a message" : "drops a message and closes the connection";
+}
+
+// Counts a step, or a request with its response, that repeats the one before it.
+std::vector<StoryStep> folded(std::vector<StoryStep> steps) {
+  std::vector<StoryStep> out;
+  std::vector<std::size_t> times;
+  const auto same = [&](std::size_t a, std::size_t b) {
+    return out[a].who == out[b].who && out[a].what == out[b].what;
+  };
+  for (StoryStep& step : steps) {
+    out.push_back(std::move(step));
+    times.push_back(1);
+    for (const std::size_t length : {1U, 2U}) {
+      const std::size_t n = out.size();
+      if (n < 2 * length || !same(n - 1, n - 1 - length) || !same(n - length, n - 2 * length))
+        continue;
+      times[n - 1 - length] += times[n - 1];
+      out.resize(n - length);
+      times.resize(n - length);
+      break;
+    }
+  }
+  for (std::size_t i = 0; i < out.size(); ++i)
+    if (times[i] > 1) out[i].what += ", " + std::to_string(times[i]) + " times";
+  return out;
+}
+
 }  // namespace
 
 std::vector<std::string> coverage_lines(const Verdict& verdict) {
@@ -47,7 +112,7 @@ std::vector<std::string> coverage_lines(const Verdict& verdict) {
   std::vector<std::string> out{points_line(coverage)};
   if (coverage.watched_ms)
     out.push_back("watched for " + whole_tenths(*coverage.watched_ms) + " after the last fault");
-  out.push_back(chain_line(coverage.chain));
+  if (coverage.chain.used) out.push_back(chain_line(coverage.chain));
   for (const Finding& limit : coverage.limits) out.push_back("limit: " + text_of(limit));
   return out;
 }
@@ -63,15 +128,28 @@ std::vector<std::string> objective_lines(const Verdict& verdict) {
 std::vector<std::string> outage_lines(const Verdict& verdict) {
   std::vector<std::string> out;
   for (const Outage& outage : verdict.outages) {
-    std::string line = "fault " + std::to_string(outage.fault_id) + ": " + outage.part;
-    line += outage.returned_ms ? " was back after " + std::to_string(*outage.returned_ms) + " ms"
-                               : " did not come back";
-    if (outage.returned_ms && !outage.return_proven) line += " (unproven)";
+    std::string line = "fault " + std::to_string(outage.fault_id) +
+                       (outage.signal.empty() ? "" : " (" + outage.signal + ")") + ": " +
+                       recovery_words(verdict, outage);
     if (outage.service_outage_ms)
       line += "; service outage " + std::to_string(*outage.service_outage_ms) + " ms";
     out.push_back(std::move(line));
   }
+  for (const auto& [signal, figures] : verdict.by_signal) {
+    out.push_back(signal + ": service outage " + spread_words(figures.outage) + "; rejoin " +
+                  spread_words(figures.rejoin));
+  }
   return out;
+}
+
+std::map<std::string, Quantiles> process_recoveries(const Verdict& verdict) {
+  std::map<std::string, Quantiles> out = verdict.recovery_ms;
+  if (!is_component(verdict, kTapRole)) out.erase(kTapRole);
+  return out;
+}
+
+const char* completed_word(const Verdict& verdict) {
+  return verdict.coverage.chain.used ? "settled" : "completed";
 }
 
 std::string unanswered_line(const Quantiles& undisturbed, const Quantiles& disturbed) {
@@ -93,6 +171,34 @@ std::vector<std::string> other_result_lines(const Verdict& verdict) {
   for (const std::string& reason : other.reasons)
     out.push_back("  rules " + std::to_string(other.rules) + ": " + reason);
   return out;
+}
+
+void add_fault_steps(const FaultRecord& fault, const std::string& record,
+                     std::vector<StoryStep>& steps) {
+  const auto add = [&](std::int64_t t_us, std::string what) {
+    steps.push_back({t_us, fault.victim, std::move(what), record});
+  };
+  add(fault.sent_us, fault_words(fault) + " (" + fault.signal + ") at " + fault.point);
+  if (hits_message(fault)) return;
+  if (fault.restarted_us && (fault.recover == "wiped" || fault.recover == "rolled-back"))
+    add(*fault.restarted_us, "is restarted with its data " + fault.recover);
+  if (fault.ready_us) add(*fault.ready_us, pauses_victim(fault) ? "is resumed" : "is ready again");
+}
+
+std::vector<StoryStep> readable_timeline(std::vector<StoryStep> steps) {
+  std::ranges::stable_sort(steps, {}, &StoryStep::t_us);
+  std::vector<StoryStep> out = folded(std::move(steps));
+  if (out.size() <= kMostSteps) return out;
+  const std::size_t dropped = out.size() - kMostSteps;
+  const auto middle = out.begin() + kMostSteps / 2;
+  middle->what = "(" + std::to_string(dropped + 1) + " steps are omitted here)";
+  middle->who = "-";
+  out.erase(middle + 1, middle + 1 + static_cast<std::ptrdiff_t>(dropped));
+  return out;
+}
+
+std::string short_hash(const std::string& hex) {
+  return hex.size() > kShownHexDigits ? hex.substr(0, kShownHexDigits) + "..." : hex;
 }
 
 }  // namespace roulette::check

@@ -1,9 +1,10 @@
-// The sentences about a verdict's coverage, outages and rules that the terminal and the views
-// share.
+// The sentences about a verdict's coverage, outages, timelines and rules that the terminal and the
+// views share.
 //
 // Invariant: display only. Each line is plain text without a final period or newline.
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -11,14 +12,28 @@
 
 namespace roulette::check {
 
+struct FaultRecord;
+
 [[nodiscard]] std::vector<std::string> coverage_lines(const Verdict& verdict);
 // One for each of `Verdict::objectives`: "proven faults: 3 (at least 2): met".
 [[nodiscard]] std::vector<std::string> objective_lines(const Verdict& verdict);
-// One for each of `Verdict::outages`.
+// One for each of `Verdict::outages`, then one for each of `Verdict::by_signal`.
 [[nodiscard]] std::vector<std::string> outage_lines(const Verdict& verdict);
+// `Verdict::recovery_ms` without faults of a message, in which nothing was down.
+[[nodiscard]] std::map<std::string, Quantiles> process_recoveries(const Verdict& verdict);
+// What `Verdict::load_settled` counts: "settled" on a chain, otherwise "completed".
+[[nodiscard]] const char* completed_word(const Verdict& verdict);
 // Empty where every request in the two figures was answered.
 [[nodiscard]] std::string unanswered_line(const Quantiles& undisturbed, const Quantiles& disturbed);
 // Both results and the reasons of `Verdict::other`; none without it.
 [[nodiscard]] std::vector<std::string> other_result_lines(const Verdict& verdict);
+
+// Appends the injection of a fault that fired, and its victim's recovery. `record` is the fault's.
+void add_fault_steps(const FaultRecord& fault, const std::string& record,
+                     std::vector<StoryStep>& steps);
+// Sorts by time, counts repeated steps instead of listing them, and drops the middle of a long
+// list.
+[[nodiscard]] std::vector<StoryStep> readable_timeline(std::vector<StoryStep> steps);
+[[nodiscard]] std::string short_hash(const std::string& hex);  // "2df5a3030702..."
 
 }  // namespace roulette::check

@@ -115,7 +115,8 @@ std::span<const Wording> run_wording() {
       {"no-fault-tested", "no fault was proven, so the run says nothing about failures"},
       {"invariant-untested", "{id} was not exercised"},
       {"required-not-exercised", "{invariant} is required, but was not exercised[: {causes}]",
-       "Add a fault that exercises it, or remove it from `require`."},
+       "Add a fault or probe that exercises it. For the built-in cluster, you can also remove it "
+       "from `require`."},
       {"required-inconclusive", "{invariant} is inconclusive[: {causes}]"},
       {"required-unknown", "required invariant '{id}' is not checked in this kind of run",
        "Correct the name in `require`. docs/INVARIANTS.md lists the invariants."},

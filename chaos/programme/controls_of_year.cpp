@@ -30,7 +30,7 @@ constexpr std::array<Aspect, 5> kCcss{{
     {"1.04", "signing policy respected by each signer; consumption recorded before a share leaves",
      "BROKEN HERE, disclosed: all key shares of a run were held on one host", true},
     {"1.05", "lost or rolled-back journals are quarantined (where a test takes one)",
-     "no key was compromised, no protocol carried out by people", true},
+     "no key was compromised, and no manual procedure was tested", true},
     {"2.01", "tests of a year with their records; findings with owner, deadline and retest",
      "no audit by outsiders, no penetration test", false},
     {"2.04", "hash-chained event logs, Merkle root, signed statement", "chained after each run",

@@ -10,6 +10,7 @@
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/ustar.h"
 #include "chaos/experiment/yaml_tree.h"
+#include "chaos/judge/fault_proof.h"
 #include "chaos/judge/run_journal.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/durable_file.h"
@@ -86,6 +87,11 @@ Result<EvidenceRun> measured(const std::string& run_dir) {
   out.prompt = std::move(details.prompt);
   out.recoveries = check::recoveries(*today->records);
   out.outages = std::move(details.outages);
+  for (const check::FaultRecord& fault : today->records->faults) {
+    if (!check::hits_message(fault)) continue;  // nothing was down, so nothing recovered
+    out.recoveries.erase(fault.role);
+    out.outages.erase(fault.role);
+  }
   out.verdict = std::move(judged->verdict);
   return out;
 }

@@ -30,12 +30,14 @@ std::string clock_text(const Incident& incident, std::int64_t t_us) {
 
 std::string impact(const check::Verdict& v) {
   const std::string available = formatted("%.1f %%", 100 * v.availability);
-  std::string out = "| | |\n|---|---|\n| payments asked for | " + std::to_string(v.load_requested) +
-                    " |\n| in blocks | " + std::to_string(v.load_settled) +
-                    " |\n| accepted within a second | " + available + " |\n";
-  for (const auto& [role, q] : v.recovery_ms)
-    out +=
-        "| longest return of " + markdown_text(role) + " | " + check::seconds_text(q.max) + " |\n";
+  std::string out = "| | |\n|---|---|\n| " + v.labels.operation + "s requested | " +
+                    std::to_string(v.load_requested) + " |\n| " + check::completed_word(v) + " | " +
+                    std::to_string(v.load_settled) + " |\n| succeeded within 1 s | " + available +
+                    " |\n";
+  for (const auto& [role, q] : check::process_recoveries(v)) {
+    out += "| longest recovery of " + markdown_text(role) + " | " + check::seconds_text(q.max) +
+           " |\n";
+  }
   out += "\n";
   for (const std::string& line : check::objective_lines(v))
     out += "- " + markdown_text(line) + "\n";
@@ -47,8 +49,9 @@ std::string impact(const check::Verdict& v) {
 
 std::string timeline(const Incident& incident) {
   if (incident.story.empty())
-    return "The violation names no payment; the records of the whole run are in its folder.\n";
-  std::string out = "Times are UTC.\n\n| when | who | what | record |\n|---|---|---|---|\n";
+    return "The violation concerns no single " + incident.verdict.labels.operation +
+           ". The records of the whole run are in its folder.\n";
+  std::string out = "Times are UTC.\n\n| time | actor | event | record |\n|---|---|---|---|\n";
   for (std::size_t i = 0; i < incident.story.size() && i < kMostMoments; ++i) {
     const Moment& moment = incident.story[i];
     out += "| " + clock_text(incident, moment.t_us) + " | " + markdown_text(moment.process) +
@@ -73,7 +76,7 @@ std::string held(const check::Verdict& verdict) {
   std::string out;
   for (const check::InvariantResult& result : verdict.invariants) {
     if (result.status == check::InvariantStatus::Pass)
-      out += "- `" + result.id + "` held, " + std::to_string(result.checked) + " compared\n";
+      out += "- `" + result.id + "` held in " + counted(result.checked, "check") + "\n";
   }
   return out.empty() ? "Fill in: what limited the damage.\n" : out;
 }
@@ -94,9 +97,10 @@ Result<Incident> read_incident(const std::string& run_dir) {
   const auto verdict = check::judge_finished(run_dir);
   if (!verdict) return verdict.error();
   if (verdict->verdict != check::VerdictKind::Fail)
-    return Error{ErrorKind::Preflight,
-                 run_dir + ": its verdict is " + check::verdict_name(verdict->verdict) +
-                     ", and nothing failed that could be learnt from; `roulette explain` says why"};
+    return Error{
+        ErrorKind::Preflight,
+        run_dir + ": its verdict is " + check::verdict_name(verdict->verdict) +
+            ", and only a failed run has a post-mortem. `roulette explain` gives the reasons"};
   Result<check::JudgedRun> judged = check::judge_folder_records(run_dir);
   if (!judged) return judged.error();
   Incident out;
@@ -118,25 +122,23 @@ std::string postmortem_markdown(const Incident& incident) {
   std::string out = "# Post-mortem: " + markdown_text(incident.experiment.title) + "\n\n";
   out += "Draft, from the records of `" + incident.run + "`" +
          (incident.start_s == 0 ? "" : " of " + day_text(day_of(incident.start_s))) +
-         ". It asks what made the failure possible, not who: everybody acted on what they knew "
-         "then.\n\n";
+         ". This post-mortem is blameless: it asks what made the failure possible, not who.\n\n";
   out += "## Summary\n" + markdown_text(v.summary) + ".\n\n" + markdown_text(v.headline) +
          "\n\nFill in: in two sentences, for people who "
          "were not there.\n\n";
   out += "## Timeline\n" + timeline(incident) + "\n## Impact\n" + impact(v);
   out += "\n## What failed\n" + reasons(v);
   out += "\n## What made it possible\n";
-  if (!v.stories.empty())
+  if (!v.stories.empty() && !v.stories.front().remedy.empty())
     out += "Likely remedy: " + markdown_text(v.stories.front().remedy) + "\n\n";
   out += "Fill in: which step let this through, what hid it, and why that was reasonable then.\n";
   out += "\n## What went well\n" + held(v);
   out +=
-      "\n## Actions\n| action | owner | deadline | shown by |\n|---|---|---|---|\n"
-      "| Fill in: fix the cause | | | the same experiment passes |\n"
-      "| Fill in: notice it sooner | | | |\n\n"
-      "As a finding of the programme, whose owner and deadline are to be written:\n\n" +
+      "\n## Actions\n| action | owner | deadline | verified by |\n|---|---|---|---|\n| Fill in: "
+      "fix the cause | | | the same experiment passes |\n| Fill in: notice it sooner | | | |\n\nTo "
+      "track it, add this finding to programme.yaml, with an owner and a deadline:\n\n" +
       finding(incident);
-  out += "\n## Again\n```\nroulette run experiment.yaml --seed " + std::to_string(v.seed) +
+  out += "\n## Reproduce it\n```\nroulette run experiment.yaml --seed " + std::to_string(v.seed) +
          "\n```\n`experiment.yaml` is in the run's folder.\n";
   return out;
 }

@@ -82,7 +82,7 @@ class Maker {
   // Why a bundle is no evidence of this year; empty when it is.
   std::string defect_of(const TestEntry& entry, std::map<std::string, std::string>& seen) const {
     const auto found = found_.find(entry.bundle);
-    if (found == found_.end()) return "no such file beside programme.yaml";
+    if (found == found_.end()) return "there is no such file in the folder of programme.yaml";
     const Result<EvidenceRun>& run = found->second->run;
     if (!run) return run.error().message;
     if (!file_.trust.empty() &&
@@ -90,7 +90,7 @@ class Maker {
       return "signed by " + run->signer + ", which `trust` does not name";
     const Day day = day_of(run->start_s);
     if (day > file_.to || (day < file_.from && !found_something(entry.bundle)))
-      return "of " + day_text(day) + ", which is not in this programme's time";
+      return "it ran on " + day_text(day) + ", outside the programme's period";
     const auto [first, fresh] =
         seen.emplace(run->run + " " + std::to_string(run->start_s), entry.bundle);
     return fresh ? "" : "the same run as " + first->second;
@@ -125,7 +125,7 @@ class Maker {
     if (const auto person = same_person(entry.tested_by, operators))
       concern(Gravity::Finding, entry.service,
               entry.bundle + " was tested by " + *person +
-                  ", who operates the service: let somebody else test it");
+                  ", who operates the service: have another person test it");
     out_.tests.push_back(std::move(row));
   }
 
@@ -136,8 +136,8 @@ class Maker {
       if (!listed.contains(name))
         concern(Gravity::Missing, "",
                 name +
-                    " left out: programme.yaml does not say under tests whose it is and who "
-                    "tested");
+                    " left out: programme.yaml does not list it under `tests`, with its service "
+                    "and tester");
     }
   }
 
@@ -154,7 +154,7 @@ class Maker {
       if (!test.never_back) continue;
       never_back = true;
       concern(Gravity::Finding, name,
-              test.entry.bundle + ": something struck was not back when the run ended");
+              test.entry.bundle + ": a process had not recovered when the run ended");
     }
     judge_service(row, never_back);
     out_.services.push_back(std::move(row));
@@ -163,13 +163,14 @@ class Maker {
   void judge_service(const ServiceRow& row, bool never_back) {
     const double objective_ms = row.entry.recovery_objective_s * 1000;
     if (!row.last_test) {
-      concern(Gravity::Missing, row.name,
-              "no test of this time came to a verdict: run one, bundle it and name it under tests");
+      concern(
+          Gravity::Missing, row.name,
+          "no test in this period passed or failed: run one, bundle it and list it under `tests`");
       return;
     }
     if (!row.worst && !never_back)
       concern(Gravity::Missing, row.name,
-              "no test measured a recovery: let one kill something that comes back");
+              "no test measured a recovery: add one that kills and restarts a process");
     if (row.worst && row.worst->ms > objective_ms)
       concern(Gravity::Finding, row.name,
               "recovery took " + seconds_text(row.worst->ms) + " in " + row.worst->bundle +
@@ -185,7 +186,7 @@ class Maker {
   // Why the named run does not show that a finding is mended; empty when it does.
   [[nodiscard]] std::string retest_defect(const FindingEntry& entry) const {
     const auto found = taken_.find(entry.found_in), retest = taken_.find(entry.retested_in);
-    if (retest == taken_.end()) return entry.retested_in + " is no evidence (it was left out)";
+    if (retest == taken_.end()) return entry.retested_in + " was left out, so it is not evidence";
     if (retest->second.verdict != check::VerdictKind::Pass)
       return "the verdict of " + entry.retested_in + " is " +
              check::verdict_name(retest->second.verdict);
@@ -193,7 +194,7 @@ class Maker {
     if (retest->second.start_s <= found->second.start_s)
       return entry.retested_in + " is not later than the run that found it";
     if (found->second.plan.faults != retest->second.plan.faults)
-      return entry.retested_in + " had other faults than " + entry.found_in;
+      return entry.retested_in + " did not have the same faults as " + entry.found_in;
     return "";
   }
 
@@ -209,7 +210,7 @@ class Maker {
       concern(Gravity::Finding, entry.service,
               entry.id + (row.state == FindingState::Overdue ? " was due on " : " is open until ") +
                   day_text(entry.deadline) + " (" + entry.owner + "): " +
-                  (row.why_open.empty() ? "mend it, and name the run that shows it as retested_in"
+                  (row.why_open.empty() ? "fix it, and name the passing run in retested_in"
                                         : row.why_open));
     out_.findings.push_back(std::move(row));
   }

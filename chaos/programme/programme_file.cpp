@@ -46,7 +46,7 @@ class Fields {
     const std::string list = joined(known, ", ");
     for (const auto& [key, value] : object_.items()) {
       if (std::find(known.begin(), known.end(), key) == known.end())
-        refuse(key, "unknown key '" + key + "': " + list + " can stand here");
+        refuse(key, "unknown key '" + key + "': " + list + " are allowed here");
     }
   }
 
@@ -59,7 +59,7 @@ class Fields {
   [[nodiscard]] std::string text(const char* key, const char* example) const {
     const json& value = at(key, example);
     if (!value.is_string() || is_blank_name(value.get<std::string>()))
-      refuse(key, std::string(key) + " wants a text, such as " + example);
+      refuse(key, std::string(key) + " must be a string, such as " + example);
     return value.get<std::string>();
   }
   // One text, or a list of them.
@@ -69,22 +69,23 @@ class Fields {
     std::vector<std::string> out;
     for (const json& one : value.is_array() ? value : json::array({nullptr})) {
       if (!one.is_string() || is_blank_name(one.get<std::string>()))
-        refuse(key, std::string(key) + " wants a text or a list of them, such as " + example);
+        refuse(key,
+               std::string(key) + " must be a string or a list of strings, such as " + example);
       out.push_back(one.get<std::string>());
     }
-    if (out.empty()) refuse(key, std::string(key) + " names nobody: write " + example);
+    if (out.empty()) refuse(key, std::string(key) + " is empty: write " + example);
     return out;
   }
   [[nodiscard]] double number(const char* key, const char* example, double most) const {
     const json& value = at(key, example);
     if (!value.is_number() || value.get<double>() <= 0 || value.get<double>() > most)
-      refuse(key, std::string(key) + " wants a number above 0 and up to " +
+      refuse(key, std::string(key) + " must be a number above 0 and up to " +
                       std::to_string(static_cast<std::int64_t>(most)) + ", such as " + example);
     return value.get<double>();
   }
   [[nodiscard]] Day day(const char* key) const {
     const auto day = read_day(text(key, "2026-03-31"));
-    if (!day) refuse(key, std::string(key) + " wants a day that there is, such as 2026-03-31");
+    if (!day) refuse(key, std::string(key) + " must be a valid date, such as 2026-03-31");
     return *day;
   }
   // The objects of a list; a list that is not there is empty.
@@ -93,7 +94,7 @@ class Fields {
     if (!has(key)) return out;
     const json& all = object_.at(key);
     if (!all.is_array() || all.size() > kMostEntries)
-      refuse(key, std::string(key) + " wants a list of up to " + std::to_string(kMostEntries) +
+      refuse(key, std::string(key) + " must be a list of up to " + std::to_string(kMostEntries) +
                       " entries, each after a dash");
     for (std::size_t i = 0; i < all.size(); ++i)
       out.emplace_back(all[i], pointer_ + "/" + key + "/" + std::to_string(i), lines_, name_);
@@ -121,7 +122,7 @@ void read_services(const Fields& root, ProgrammeFile& out) {
   const Fields services = root.object("services");
   for (const std::string& name : services.keys()) {
     if (name.find('/') != std::string::npos || name.find('~') != std::string::npos)
-      services.refuse("", "'" + name + "': a service's name has no / and no ~");
+      services.refuse("", "'" + name + "': a service's name must not contain / or ~");
     const Fields fields = services.object(name);
     fields.only({"operated_by", "recovery_objective_s", "test_every_days"});
     ServiceEntry& service = out.services[name];
@@ -130,13 +131,13 @@ void read_services(const Fields& root, ProgrammeFile& out) {
     if (fields.has("test_every_days"))
       service.test_every_days = static_cast<Day>(fields.number("test_every_days", "100", 3660));
   }
-  if (out.services.empty()) root.refuse("services", "services names none");
+  if (out.services.empty()) root.refuse("services", "services is empty");
 }
 
 std::string service_of(const Fields& fields, const ProgrammeFile& file) {
   const std::string name = fields.text("service", "payouts");
   if (!file.services.contains(name))
-    fields.refuse("service", "no service '" + name + "' stands under services");
+    fields.refuse("service", "no service '" + name + "' is listed under services");
   return name;
 }
 
@@ -147,9 +148,9 @@ void read_tests(const Fields& root, ProgrammeFile& out) {
     TestEntry test;
     test.bundle = fields.text("bundle", "march.tar");
     if (test.bundle.find('/') != std::string::npos)
-      fields.refuse("bundle", "bundles lie beside this file: write the name alone");
+      fields.refuse("bundle", "bundles must be in this file's folder: write only the file name");
     if (!bundles.insert(test.bundle).second)
-      fields.refuse("bundle", test.bundle + " stands here twice");
+      fields.refuse("bundle", test.bundle + " is listed twice");
     test.service = service_of(fields, out);
     test.tested_by = fields.texts("tested_by", "Ben Example");
     test.reason = fields.text("reason", "quarterly test");
@@ -162,7 +163,8 @@ std::string test_of(const Fields& fields, const char* key, const std::string& se
   const std::string name = fields.text(key, "march.tar");
   const auto found = std::find_if(file.tests.begin(), file.tests.end(),
                                   [&](const TestEntry& test) { return test.bundle == name; });
-  if (found == file.tests.end()) fields.refuse(key, "no bundle '" + name + "' stands under tests");
+  if (found == file.tests.end())
+    fields.refuse(key, "no bundle '" + name + "' is listed under tests");
   if (found->service != service)
     fields.refuse(key, name + " is a test of " + found->service + ", not of " + service);
   return name;
@@ -174,7 +176,7 @@ void read_findings(const Fields& root, ProgrammeFile& out) {
     fields.only({"id", "service", "found_in", "what", "owner", "deadline", "retested_in"});
     FindingEntry finding;
     finding.id = fields.text("id", "F-1");
-    if (!ids.insert(finding.id).second) fields.refuse("id", finding.id + " stands here twice");
+    if (!ids.insert(finding.id).second) fields.refuse("id", finding.id + " is listed twice");
     finding.service = service_of(fields, out);
     finding.found_in = test_of(fields, "found_in", finding.service, out);
     finding.what = fields.text("what", "a payment was made twice");
@@ -183,7 +185,7 @@ void read_findings(const Fields& root, ProgrammeFile& out) {
     if (fields.has("retested_in"))
       finding.retested_in = test_of(fields, "retested_in", finding.service, out);
     if (finding.retested_in == finding.found_in)
-      fields.refuse("retested_in", "the run that found it does not retest it: name a later one");
+      fields.refuse("retested_in", "the run that found it cannot be its retest: name a later one");
     out.findings.push_back(std::move(finding));
   }
 }
@@ -208,7 +210,7 @@ ProgrammeFile read_root(const Fields& root) {
   for (const std::string& signer : out.trust) {
     if (!is_fingerprint(signer))
       root.refuse("trust", "'" + signer +
-                               "' is no fingerprint: write SHA256: and 64 digits, as "
+                               "' is not a valid fingerprint: write SHA256: and 64 hex digits, as "
                                "`roulette key show` prints it");
   }
   read_services(root, out);

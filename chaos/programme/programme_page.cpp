@@ -51,15 +51,14 @@ class Page {
   explicit Page(const Programme& programme) : p_(programme) {}
 
   std::string make() {
-    out_ =
-        std::string(kHead) + "<title>" + xml_text(p_.title) + "</title>\n</head>\n<body>\n<h1>" +
-        xml_text(p_.title) + "</h1>\n<p>" + day_text(p_.from) + " to " + day_text(p_.to) +
-        ", as of " + day_text(p_.as_of) + ". " + std::to_string(p_.tests.size()) +
-        " verified tests, " + std::to_string(p_.findings.size()) + " findings. " +
-        (p_.pinned ? "Each bundle was signed by a key that the programme trusts."
-                   : "The programme names no trusted key: each bundle is consistent, and whoever "
-                     "signed it may be anybody.") +
-        "</p>\n";
+    out_ = std::string(kHead) + "<title>" + xml_text(p_.title) + "</title>\n</head>\n<body>\n<h1>" +
+           xml_text(p_.title) + "</h1>\n<p>" + day_text(p_.from) + " to " + day_text(p_.to) +
+           ", as of " + day_text(p_.as_of) + ". " + counted(p_.tests.size(), "verified test") +
+           ", " + counted(p_.findings.size(), "finding") + ". " +
+           (p_.pinned ? "Each bundle was signed by a key that the programme trusts."
+                      : "The programme names no trusted key: each bundle is consistent, but its "
+                        "signer was not checked.") +
+           "</p>\n";
     concerns();
     services();
     tests();
@@ -82,7 +81,7 @@ class Page {
   void end_table() { out_ += "</tbody></table></div>\n"; }
 
   void concerns() {
-    out_ += "<h2>What needs somebody</h2>\n";
+    out_ += "<h2>What needs action</h2>\n";
     if (p_.concerns.empty()) {
       out_ += "<p>Nothing: every service was tested in time and met its objective.</p>\n";
       return;
@@ -98,8 +97,8 @@ class Page {
 
   void services() {
     table("Services",
-          "Recovery: of a service by its parts, of a signing cluster by the longest time in which "
-          "nothing was signed.",
+          "Recovery is the longest time that a part took to serve again. For a signing system, it "
+          "is the longest time in which nothing was signed.",
           {"Service", "Operated by", "Objective", "Worst measured", "Last test", "Scenario",
            "Reason", "Tested by", "Verdict"});
     for (const ServiceRow& service : p_.services) {
@@ -133,10 +132,12 @@ class Page {
           cell(std::string(check::verdict_name(test.verdict)) + ": " + test.headline,
                test.verdict != check::VerdictKind::Pass) +
           (test.never_back
-               ? cell("not back when the run ended", true)
+               ? cell("not recovered when the run ended", true)
                : cell(test.recovery_ms ? seconds_text(*test.recovery_ms) : "none needed")) +
           "<td>" + xml_text(test.entry.bundle) + "<br><code>" + xml_text(test.sha256) + "</code>" +
-          (test.views_checked ? "" : "<br>its views are of another build: not read") +
+          (test.views_checked
+               ? ""
+               : "<br>its report files are from another build and were not checked") +
           "</td></tr>\n";
     }
     end_table();
@@ -144,7 +145,7 @@ class Page {
 
   void findings() {
     if (p_.findings.empty()) {
-      out_ += "<h2>Findings</h2>\n<p>None was written down.</p>\n";
+      out_ += "<h2>Findings</h2>\n<p>None was recorded.</p>\n";
       return;
     }
     table("Findings", "A retest is a later run with the same faults that passed.",
@@ -168,7 +169,7 @@ class Page {
       row(control.framework + " " + control.reference,
           cell(control.subject + " (" + control.source + ")") + cell(control.evidence) +
               cell(control.limits) +
-              (control.services.empty() ? cell("none in this time")
+              (control.services.empty() ? cell("none in this period")
                                         : cell(joined(control.services, ", "))) +
               cell(control.certainty));
     end_table();

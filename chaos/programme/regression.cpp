@@ -83,10 +83,9 @@ bool surely_greater(const Blocks& before, const Blocks& now, const Statistic& st
 }
 
 std::string too_thin(const char* side, std::size_t have, std::size_t least, const char* what) {
-  return std::string(side) + " " + std::to_string(have) + " " + what + ", at least " +
+  return std::string(side) + " too few " + what + " (" + std::to_string(have) + " of " +
          std::to_string(least) +
-         " are needed: more runs (--repeat, or --baseline again) or a "
-         "longer duration_s";
+         " needed): use more runs (--repeat, or --baseline again) or a longer duration_s";
 }
 
 struct Question {
@@ -106,7 +105,7 @@ void hold(const Question& q, bool beyond, RegressionLine& line) {
   if (beyond && enough_to_fail && surely_greater(q.before, q.now, q.statistic)) {
     line.holding = q.other_machine.empty() ? Holding::Worse : Holding::Open;
     line.why = q.other_machine.empty()
-                   ? "beyond its bound, and by more than the records' own spread"
+                   ? "beyond its bound, by more than the variation within the runs"
                    : q.other_machine;
   } else if (!enough) {
     const bool baseline = before < q.least;
@@ -114,8 +113,8 @@ void hold(const Question& q, bool beyond, RegressionLine& line) {
                         q.least, q.counted);
   } else if (beyond) {
     line.why =
-        "beyond its bound, and within what seconds of the same run differ by: --repeat 3 tells "
-        "noise from a worse build";
+        "beyond its bound, but within the variation inside one run: use --repeat 3 to distinguish "
+        "noise from a regression";
   } else {
     line.holding = Holding::Holds;
   }
@@ -156,7 +155,7 @@ std::string other_machine(const std::vector<EvidenceRun>& baseline,
 RegressionLine calm(const std::vector<EvidenceRun>& baseline, const std::vector<EvidenceRun>& now) {
   const auto take = [](const EvidenceRun& run) { return run.payment_ms.undisturbed; };
   RegressionLine line = slower(
-      {"median before the first fault", "payments before the first fault",
+      {"median before the first fault", "requests before the first fault",
        by_second(baseline, take), by_second(now, take), median, kLeastCalmPayments, kLeastToFail},
       kMostTimesSlower, kLeastSlowerMs);
   const std::string other = other_machine(baseline, now);
@@ -214,7 +213,7 @@ void add_recoveries(const std::vector<EvidenceRun>& baseline, const std::vector<
     for (const auto& [role, found] : run.recoveries) roles.insert(role);
   for (const std::string& role : roles) {
     RegressionLine line =
-        slower({"recovery of " + role, "returns", returns(baseline, role), returns(now, role),
+        slower({"recovery of " + role, "recoveries", returns(baseline, role), returns(now, role),
                 median, kLeastRecoveries, kLeastRecoveries, other_machine(baseline, now)},
                kMostTimesSlower * excuse, kLeastSlowerRecoveryMs);
     if (away(baseline, role) == 0 && away(now, role) > 0) {
@@ -291,7 +290,7 @@ Regression against_baseline(const std::vector<EvidenceRun>& baseline,
   out.lines.push_back(calm(baseline, now));
   const double excuse = excused(out.lines.back());
   const auto disturbed = [](const EvidenceRun& run) { return run.payment_ms.disturbed; };
-  out.lines.push_back(slower({"p99 under faults", "payments under faults",
+  out.lines.push_back(slower({"p99 under faults", "requests under faults",
                               by_second(baseline, disturbed), by_second(now, disturbed), p99,
                               kLeastPayments, kLeastPayments, other_machine(baseline, now)},
                              kMostTimesSlower * excuse, kLeastSlowerMs));

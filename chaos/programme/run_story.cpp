@@ -35,8 +35,9 @@ class Story {
   }
 
   std::vector<Moment> tell() {
-    if (names_.empty()) return {};
-    for (const auto& file : ledgers()) widen_by_rows(file);
+    const std::vector<std::string> files = ledgers();
+    if (names_.empty() || files.empty()) return {};
+    for (const auto& file : files) widen_by_rows(file);
     widen_by_sessions();
     each_line("history.ndjson", [&](std::size_t line, const json& fields) {
       const auto op = fields.find("op");
@@ -176,11 +177,14 @@ std::string first_violation(const check::Verdict& verdict) {
   return "";
 }
 
-std::vector<Moment> story_of(const std::string& run_dir, const check::Verdict& verdict) {
-  if (!verdict.stories.empty()) return moments_of(verdict);
+std::vector<Moment> records_of(const std::string& run_dir, const check::Verdict& verdict) {
   for (const check::InvariantResult& result : verdict.invariants)
     if (!result.findings.empty()) return Story(run_dir, result.findings.front()).tell();
   return {};
+}
+
+std::vector<Moment> story_of(const std::string& run_dir, const check::Verdict& verdict) {
+  return verdict.stories.empty() ? records_of(run_dir, verdict) : moments_of(verdict);
 }
 
 }  // namespace roulette::programme

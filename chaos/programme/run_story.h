@@ -18,7 +18,11 @@ struct Moment {
 
 // Empty where nothing was violated.
 [[nodiscard]] std::string first_violation(const check::Verdict& verdict);
-// In the order of time; empty where the violation names no withdrawal.
+// Every record of the withdrawal that the first violation names, with its fields, in the order of
+// time. Empty where the run has no ledger, or the violation names no withdrawal.
+[[nodiscard]] std::vector<Moment> records_of(const std::string& run_dir,
+                                             const check::Verdict& verdict);
+// The first of the verdict's own timelines, in plain words; without one, `records_of`.
 [[nodiscard]] std::vector<Moment> story_of(const std::string& run_dir,
                                            const check::Verdict& verdict);
 }  // namespace roulette::programme

@@ -52,20 +52,23 @@ void print_lines(const std::string& heading, const std::vector<std::string>& lin
   for (const std::string& line : lines) std::cerr << "  " + line + "\n";
 }
 
-// The timeline of the first payment that went wrong, if there is one.
+// The timeline of the first operation that went wrong, if there is one.
 void print_stories(const check::Verdict& verdict) {
   if (verdict.stories.empty()) return;
   const check::PaymentStory& story = verdict.stories.front();
   std::fprintf(stderr, "\n\n%s\n  %s\n", story.subject.c_str(), story.title.c_str());
   const std::int64_t began = story.steps.empty() ? 0 : story.steps.front().t_us.value_or(0);
+  std::size_t width = 0;
+  for (const check::StoryStep& step : story.steps) width = std::max(width, step.who.size() + 1);
   for (const check::StoryStep& step : story.steps) {
     const std::string when =
         step.t_us ? formatted("%+.3f s", static_cast<double>(*step.t_us - began) / 1e6) : "";
-    std::fprintf(stderr, "  %10s  %-9s %s\n", when.c_str(), step.who.c_str(), step.what.c_str());
+    std::fprintf(stderr, "  %10s  %-*s %s\n", when.c_str(), static_cast<int>(width),
+                 step.who.c_str(), step.what.c_str());
   }
-  std::fprintf(stderr, "  To fix it: %s", story.remedy.c_str());
+  if (!story.remedy.empty()) std::fprintf(stderr, "  To fix it: %s", story.remedy.c_str());
   if (verdict.stories.size() > 1)
-    std::fprintf(stderr, "\n  and %zu more like it: `roulette report` shows each",
+    std::fprintf(stderr, "\n  and %zu more: `roulette report` shows each timeline",
                  verdict.stories.size() - 1);
 }
 
@@ -161,12 +164,13 @@ void print_verdict(const check::Verdict& v, const std::string& run_dir,
   std::cerr << "faults   " << v.faults_requested << " scheduled, " << v.faults_fired << " fired, "
             << v.faults_proven << " proven, at " << counted(v.faults_by_point.size(), "point")
             << "\n" << v.labels.operation << "s " << v.load_requested << " requested, "
-            << v.load_acknowledged << " acknowledged, " << v.load_settled << " settled, "
-            << v.load_rejected << " rejected, " << v.load_indeterminate << " indeterminate\n";
+            << v.load_acknowledged << " acknowledged, " << v.load_settled << " "
+            << check::completed_word(v) << ", " << v.load_rejected << " rejected, "
+            << v.load_indeterminate << " indeterminate\n";
   if (!v.labels.signing_latency.empty())
     print_latency(v.labels.signing_latency, v.signing_undisturbed, v.signing_disturbed);
   print_latency(v.labels.operation_latency, v.withdrawal_undisturbed, v.withdrawal_disturbed);
-  for (const auto& [role, q] : v.recovery_ms) {
+  for (const auto& [role, q] : check::process_recoveries(v)) {
     std::fprintf(stderr, "  recovery of %-16s p50 %-9s max %s (n %" PRIu64 ")\n", role.c_str(),
                  milliseconds_text(q.p50).c_str(), milliseconds_text(q.max).c_str(), q.n);
   }

@@ -98,7 +98,7 @@ class Programme(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stderr)
         postmortem, runbook = ((self.folder / name).read_text() for name in done.stdout.split())
         self.assertIn("PAID TWICE", postmortem)
-        self.assertIn("### Somebody was paid twice", runbook)
+        self.assertIn("### A payment was made twice", runbook)
         self.assertEqual(self.tool("postmortem", failed).returncode, 64, "it writes over drafts")
         self.bundle(failed, "march.tar")
         (self.folder / "programme.yaml").write_text(self.programme(""))

@@ -1,6 +1,10 @@
 // Drafts of a failed run: filled from its records, and nobody's text becomes Markdown.
+#include <algorithm>
+
 #include <catch2/catch.hpp>
 
+#include "chaos/judge/run_records.h"
+#include "chaos/judge/verdict_summary.h"
 #include "chaos/programme/markdown.h"
 #include "chaos/programme/postmortem.h"
 #include "tests/unit/finished_run.h"
@@ -28,15 +32,15 @@ TEST_CASE("a service that paid twice is told as a post-mortem and a runbook") {
   CHECK(holds(postmortem, " payments was made twice.\n"));
   CHECK(postmortem.find("## Timeline") < postmortem.find("## Impact"));
   CHECK(holds(postmortem, "1 PAID TWICE"));
-  CHECK(holds(postmortem, "| asks again, under the same id | history.ndjson"));
+  CHECK(holds(postmortem, "| retries with the same order id | history.ndjson"));
   CHECK(holds(postmortem, "Likely remedy: Store the signed transaction"));
   CHECK(holds(postmortem, "`exact-amounts` held"));
   CHECK(holds(postmortem, "found\\_in") == false);
   CHECK(holds(postmortem, "    found_in: \""));
   const std::string runbook = runbook_markdown(*incident);
-  CHECK(holds(runbook, "### Somebody was paid twice"));
-  CHECK_FALSE(holds(runbook, "### Somebody was promised a payment"));
-  CHECK(holds(runbook, "## Bring it back"));
+  CHECK(holds(runbook, "### A payment was made twice"));
+  CHECK_FALSE(holds(runbook, "### An accepted payment was not made"));
+  CHECK(holds(runbook, "## Restart the parts"));
 }
 
 TEST_CASE("a cluster's violation is told with the payment that it names") {
@@ -47,6 +51,34 @@ TEST_CASE("a cluster's violation is told with the payment that it names") {
   if (!incident) FAIL(incident.error().message);
   CHECK(holds(postmortem_markdown(*incident), "## What failed\n- no-duplicate-payment"));
   CHECK(holds(runbook_markdown(*incident), "Stop the coordinators"));
+  REQUIRE(incident->verdict.stories.size() == 1);
+  const std::vector<check::StoryStep>& steps = incident->verdict.stories.front().steps;
+  CHECK(steps.front().what.starts_with("requests "));
+  CHECK(std::ranges::count(steps, "chain", &check::StoryStep::who) == 2);
+  CHECK(holds(postmortem_markdown(*incident), "| releases a signature share for transaction "));
+}
+
+TEST_CASE("a delayed message is shown with its length, and without a recovery") {
+  check::FaultRecord fault;
+  fault.victim = "node-rpc";
+  fault.signal = "delay";
+  fault.point = "node-rpc.getblock.answer.before";
+  fault.parameters = {{"delay_ms", 1500}};
+  fault.ready_us = 1'500'000;
+  std::vector<check::StoryStep> steps;
+  check::add_fault_steps(fault, "faults.ndjson:2", steps);
+  REQUIRE(steps.size() == 1);
+  CHECK(steps[0].what == "delays a message by 1500 ms (delay) at " + fault.point);
+  check::Verdict verdict;
+  verdict.labels.components = {{"payout", "", ""}};
+  verdict.outages = {{1, "node-rpc", 1500, true, 1510}, {2, "payout", 900, true, 950}};
+  verdict.recovery_ms = {{"tap", {}}, {"payout", {}}};
+  CHECK(check::outage_lines(verdict) ==
+        std::vector<std::string>{
+            "fault 1: affected one message at the tap node-rpc; service outage 1510 ms",
+            "fault 2: payout recovered after 900 ms; service outage 950 ms"});
+  CHECK_FALSE(check::process_recoveries(verdict).contains("tap"));
+  CHECK(check::process_recoveries(verdict).contains("payout"));
 }
 
 TEST_CASE("nothing is learnt from a run that did not fail") {

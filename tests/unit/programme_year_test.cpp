@@ -146,7 +146,7 @@ TEST_CASE("a recovery beyond the objective is a finding, also when the run passe
 TEST_CASE("a part that never came back is a finding, whatever others took") {
   Year year;
   year.autumn.outages["node"].away = 1;
-  expect(year, Gravity::Finding, "was not back when the run ended");
+  expect(year, Gravity::Finding, "had not recovered when the run ended");
 }
 
 TEST_CASE("a bundle that does not verify is named and left out, not averaged in") {
@@ -174,7 +174,7 @@ TEST_CASE(
   CHECK(year.made().concerns.empty());
   Year old = year;
   old.spring.start_s = noon("2025-12-31");
-  expect(old, Gravity::Missing, "which is not in this programme's time");
+  expect(old, Gravity::Missing, "outside the programme's period");
   Year twice = year;
   twice.spring = twice.autumn;
   expect(twice, Gravity::Missing, "the same run as");
@@ -194,7 +194,7 @@ TEST_CASE("a service without a test that came to a verdict is not shown, nor is 
   Year year;
   year.file.resize(year.file.find("findings:"));
   year.spring.verdict.verdict = year.autumn.verdict.verdict = check::VerdictKind::Inconclusive;
-  expect(year, Gravity::Missing, "no test of this time came to a verdict");
+  expect(year, Gravity::Missing, "no test in this period passed or failed");
   Year calm;
   calm.spring.outages.clear();
   calm.autumn.outages.clear();
@@ -224,7 +224,7 @@ TEST_CASE(
   expect(failed, Gravity::Finding, "the verdict of autumn.tar is inconclusive");
   Year milder = year;
   milder.autumn.plan.faults = "none";
-  expect(milder, Gravity::Finding, "had other faults");
+  expect(milder, Gravity::Finding, "did not have the same faults");
   Year older = year;
   older.autumn.start_s = noon("2026-03-01");
   expect(older, Gravity::Finding, "is not later than the run that found it");
@@ -276,20 +276,20 @@ TEST_CASE("what people wrote stays text on the page") {
 }
 
 TEST_CASE("a wrong programme.yaml is refused with its line and what to write") {
-  refuse("recovery_objective_s: 10", "recovery_objective_s: soon", 9, "wants a number");
+  refuse("recovery_objective_s: 10", "recovery_objective_s: soon", 9, "must be a number");
   refuse("recovery_objective_s: 10", "recovery_objectiv_s: 10", 9, "unknown key");
   refuse("    operated_by: Ana Example\n", "", 7, "operated_by is missing");
-  refuse("operated_by: Ana Example", "operated_by: \"\u200b\"", 8, "operated_by wants a text");
+  refuse("operated_by: Ana Example", "operated_by: \"\u200b\"", 8, "operated_by must be a string");
   refuse("bundle: autumn.tar, service: payouts", "bundle: autumn.tar, service: payout", 13,
          "no service 'payout'");
-  refuse("bundle: autumn.tar", "bundle: spring.tar", 13, "stands here twice");
-  refuse("bundle: autumn.tar", "bundle: ../autumn.tar", 13, "write the name alone");
-  refuse("deadline: 2026-06-30", "deadline: 2026-06-31", 20, "a day that there is");
+  refuse("bundle: autumn.tar", "bundle: spring.tar", 13, "is listed twice");
+  refuse("bundle: autumn.tar", "bundle: ../autumn.tar", 13, "write only the file name");
+  refuse("deadline: 2026-06-30", "deadline: 2026-06-31", 20, "a valid date");
   refuse("retested_in: autumn.tar", "retested_in: winter.tar", 21, "no bundle 'winter.tar'");
   refuse("retested_in: autumn.tar", "retested_in: spring.tar", 21, "name a later one");
   refuse("to: 2026-12-31", "to: 2025-12-31", 5, "before `from`");
   refuse("version: 1", "version: 2", 2, "reads version 1");
-  refuse("services:\n", "trust: me\nservices:\n", 6, "no fingerprint");
+  refuse("services:\n", "trust: me\nservices:\n", 6, "not a valid fingerprint");
 }
 
 }  // namespace roulette::programme

@@ -1,4 +1,4 @@
-// What displays show of the built-in cluster: its labels and details. See checkers.h.
+// What displays show of the built-in cluster: its labels, details and timelines. See checkers.h.
 #include <algorithm>
 #include <array>
 #include <map>
@@ -9,12 +9,19 @@
 
 #include "chaos/judge/cluster/checkers.h"
 #include "chaos/judge/cluster/timelines.h"
+#include "chaos/judge/verdict_summary.h"
+#include "chaos/judge/wording.h"
 #include "common/base/strings.h"
 
 namespace roulette::check {
 namespace {
 
 using Json = nlohmann::ordered_json;
+
+constexpr std::size_t kMaxStories = 20;
+constexpr char kGeneralRemedy[] =
+    "Read the records that the violation names, and replay the faults in the simulator "
+    "(`roulette sim --from-run RUN`).";
 
 std::string role_in(const std::string& process) {
   return process.substr(0, process.rfind('-'));
@@ -88,9 +95,7 @@ Json cluster_words(const chaos::ClusterPlan& plan) {
       "A SIGKILL is proven by the kernel: the signal was sent through the descriptor of the "
       "process, and its exit status names signal 9. A SIGTERM is proven by an announced, clean "
       "exit. A pause is proven by the stop and the continue that the kernel reported.";
-  out["remediation"] =
-      "For each violation, read the records that it names and replay the faults in the simulator "
-      "(`roulette sim --from-run RUN`).";
+  out["remediation"] = kGeneralRemedy;
   out["not_claimed"].push_back(
       "All processes, key shares and records were on one machine. Nothing here shows that keys are "
       "kept apart from each other.");
@@ -104,7 +109,7 @@ Json cluster_words(const chaos::ClusterPlan& plan) {
        "No payment is stuck halfway; bytes sent, kept and mined are equal."},
       {"idempotency-key-respected", "The same key and payload gave the same payment everywhere."},
       {"no-conflicting-signature",
-       "Nobody signed two transactions for one coin or one withdrawal."},
+       "No signer signed two transactions for one coin or one withdrawal."},
       {"share-has-its-record", "No share left a signer without its record in the journal."},
       {"nonce-never-reused", "No nonce was used for two sessions."},
       {"signing-policy-respected", "Nothing was signed with a wrong change, fee or amount."},
@@ -113,13 +118,154 @@ Json cluster_words(const chaos::ClusterPlan& plan) {
       {"orderly-stop-finishes",
        "Each process that was asked to stop finished its work and exited."},
       {"ledger-replicas-agree", "All ledger replicas hold the same state."},
-      {"books-balance", "Postings sum to zero, and the wallet is what the chain says."},
+      {"books-balance", "Postings sum to zero, and the wallet's balance matches the chain."},
       {"chain-matches-ledger", "Every payment on the chain is in the ledger, and the reverse."},
       {"limits-respected", "Every queue and counter stayed within its bound."}};
   return out;
 }
 
+// Every text that a finding or one of its causes quotes. An outpoint names its transaction.
+void collect_names(const Finding& finding, std::set<std::string>& names) {
+  for (const auto& [name, value] : finding.arguments) {
+    if (const auto* text = std::get_if<std::string>(&value))
+      names.insert({*text, text->substr(0, text->find(':'))});
+    if (const auto* list = std::get_if<std::vector<std::string>>(&value))
+      names.insert(list->begin(), list->end());
+  }
+  for (const Finding& cause : finding.causes) collect_names(cause, names);
+}
+
+// What the records say about the payments that one violation names.
+class PaymentTimeline {
+ public:
+  PaymentTimeline(const History& history, const Finding& violation) : history_(history) {
+    collect_names(violation, names_);
+    names_.erase("");
+    for (const SessionOpened& session : history.events.opened) {
+      if (named(session.session_digest) || named(session.txid))
+        names_.insert(session.withdrawal_id);
+    }
+    const auto ids = ids_by_key(history);
+    for (const ClientKey& key : history.keys) {
+      const auto id = ids.find(key.key);
+      if (!named(key.key) && !named(key.replaces) && (id == ids.end() || !named(id->second)))
+        continue;
+      keys_.push_back(&key);
+      names_.insert(key.key);
+      if (id != ids.end()) names_.insert(id->second);
+    }
+  }
+
+  // Null where the violation concerns no payment.
+  [[nodiscard]] const ClientKey* first_key() const {
+    return keys_.empty() ? nullptr : keys_.front();
+  }
+
+  std::vector<StoryStep> steps() {
+    add_requests();
+    add_signing();
+    add_faults();
+    steps_ = readable_timeline(std::move(steps_));
+    add_chain();
+    return std::move(steps_);
+  }
+
+ private:
+  [[nodiscard]] bool named(const std::string& name) const { return names_.contains(name); }
+
+  void add(std::int64_t t_us, const std::string& who, std::string what, const At& at) {
+    steps_.push_back({t_us, who, std::move(what), history_.where(at)});
+  }
+
+  void add_requests() {
+    std::set<std::string> sent;
+    for (const Operation& op : history_.operations) {
+      if (op.get() || !named(op.key)) continue;
+      const std::string request = op.conflict() ? "sends the same key with a different payload"
+                                  : sent.insert(op.key).second
+                                      ? "requests " + std::to_string(op.amount_sat.value_or(0)) +
+                                            " sat with key " + short_hash(op.key)
+                                      : "repeats the request with the same key";
+      add(op.invoked_us, "client", request + " at " + op.coordinator, op.at);
+      if (op.answered)
+        add(op.answered_us, "client", "receives HTTP " + std::to_string(op.status), op.answer_at);
+      else if (op.unanswered)
+        add(op.answered_us, "client", op.not_sent ? "cannot connect" : "gets no response",
+            op.answer_at);
+    }
+  }
+
+  void add_signing() {
+    const auto add_all = [&](const auto& events, const char* action) {
+      for (const auto& e : events) {
+        if (named(e.withdrawal_id))
+          add(e.t_us, e.process, action + (" transaction " + short_hash(e.txid)), e.at);
+      }
+    };
+    const ClusterEvents& events = history_.events;
+    add_all(events.opened, "opens a signing session for");
+    add_all(events.released, "releases a signature share for");
+    add_all(events.aggregated, "combines the shares of");
+    add_all(events.broadcasts, "broadcasts");
+  }
+
+  // Those that were in effect at some time between the first and the last step.
+  void add_faults() {
+    if (steps_.empty()) return;
+    const auto [first, last] = std::ranges::minmax(steps_, {}, &StoryStep::t_us);
+    for (const FaultRecord& fault : history_.faults) {
+      if (fault.fired && fault.sent_us <= last.t_us &&
+          fault.ready_us.value_or(kForever) >= first.t_us)
+        add_fault_steps(fault, history_.where(fault.at), steps_);
+    }
+  }
+
+  // Blocks have no time on the run's clock, so they come last.
+  void add_chain() {
+    const std::size_t before = steps_.size();
+    const auto payments = payments_by_key(history_);
+    for (const ClientKey* key : keys_) {
+      const auto found = payments.find(key->key);
+      if (found == payments.end()) continue;
+      for (const Payment& payment : found->second) {
+        const ChainTx& tx = history_.chain.txs[payment.tx];
+        steps_.push_back({{},
+                          "chain",
+                          "pays " + std::to_string(payment.amount_sat) + " sat in " + tx.txid +
+                              ":" + std::to_string(payment.vout) + ", block " +
+                              std::to_string(tx.height),
+                          history_.where(tx.at)});
+      }
+    }
+    if (steps_.size() == before && !history_.chain.hashes.empty())
+      steps_.push_back({{}, "chain", "has no payment to this address", "state/chain.ndjson"});
+  }
+
+  const History& history_;
+  std::set<std::string> names_;  // keys, withdrawal ids, txids and sessions
+  std::vector<const ClientKey*> keys_;
+  std::vector<StoryStep> steps_;
+};
+
 }  // namespace
+
+std::vector<PaymentStory> cluster_stories(const History& history, const Verdict& verdict) {
+  std::vector<PaymentStory> out;
+  std::set<std::string> shown;
+  for (const InvariantResult& result : verdict.invariants) {
+    for (const Finding& violation : result.findings) {
+      if (out.size() == kMaxStories) return out;
+      PaymentTimeline timeline(history, violation);
+      const ClientKey* key = timeline.first_key();
+      if (key == nullptr || !shown.insert(key->key).second) continue;
+      const std::string remedy = remedy_of(violation);
+      out.push_back({violation.code, key->key,
+                     "payment of " + std::to_string(key->amount_sat) + " sat violates " + result.id,
+                     timeline.steps(), remedy.empty() ? kGeneralRemedy : remedy});
+    }
+  }
+  return out;
+}
 
 Labels cluster_labels(const chaos::ClusterPlan& plan) {
   Labels out;

@@ -57,6 +57,11 @@ class Timelines {
 // Key -> withdrawal id, by the ledger or an answer.
 [[nodiscard]] std::map<std::string, std::string> ids_by_key(const History& history);
 
+// ---- cluster_display.cpp ----
+// The timeline of each payment that a violation names, in the order of the violations.
+[[nodiscard]] std::vector<PaymentStory> cluster_stories(const History& history,
+                                                        const Verdict& verdict);
+
 // ---- latencies.cpp ----
 // Withdrawal id -> when a node was first known to hold its transaction, by an answer to a
 // coordinator.

@@ -6,9 +6,9 @@
 #include <tuple>
 #include <utility>
 
-#include "chaos/judge/fault_proof.h"
 #include "chaos/judge/system/records.h"
 #include "chaos/judge/system/system_records.h"
+#include "chaos/judge/verdict_summary.h"
 #include "chaos/judge/wording.h"
 
 namespace roulette::check {
@@ -18,21 +18,12 @@ using system::Outcome;
 using system::Wrong;
 
 constexpr std::size_t kMaxStories = 20;
-constexpr std::size_t kMostSteps = 40;    // a client may ask for as long as the load lasts
-constexpr std::size_t kShownDigits = 12;  // of a txid that the last steps have in full
 
 const char* title_of(Wrong rule) {
   constexpr std::array kNames{"paid more than once", "accepted and never paid",
                               "refused but paid",    "paid but reported as failed",
-                              "paid another amount", "not back in time"};
+                              "paid a wrong amount", "did not recover in time"};
   return kNames.at(static_cast<std::size_t>(rule));
-}
-
-std::string what_it_does(const FaultRecord& fault) {
-  const chaos::FaultKind* kind = chaos::find_fault(fault.signal);
-  if (kind == nullptr || kind->ends_victim()) return "is killed";
-  if (pauses_victim(fault)) return "is paused";
-  return kind->tap_fate.empty() ? "has a " + kind->noun : "cuts the connection";
 }
 
 class Teller {
@@ -50,16 +41,14 @@ class Teller {
       out.subject = finding_.part;
       add_faults(finding_.part);
     } else {
-      out.title += ": " + std::to_string(finding_.asked_sat) + " sat asked, " +
+      out.title += ": " + std::to_string(finding_.asked_sat) + " sat requested, " +
                    std::to_string(finding_.paid_sat) + " sat paid";
       add_requests();
       add_messages();
       add_faults("");
       add_state();
     }
-    std::stable_sort(steps_.begin(), steps_.end(),
-                     [](const StoryStep& a, const StoryStep& b) { return a.t_us < b.t_us; });
-    fold();
+    steps_ = readable_timeline(std::move(steps_));
     if (finding_.rule != Wrong::NotBackInTime) add_chain();
     out.steps = std::move(steps_);
     return out;
@@ -79,19 +68,20 @@ class Teller {
       if (op.key != finding_.order || op.get()) continue;
       const Outcome outcome = outcome_of(op, plan);
       if (outcome == Outcome::NotSent) {
-        add(op.answered_us, "client", "reaches nobody", op.answer_at);
+        add(op.answered_us, "client", "cannot connect to the service", op.answer_at);
         continue;
       }
       add(op.invoked_us, "client",
           std::exchange(asked, true)
-              ? "asks again, under the same id"
-              : "asks for " + std::to_string(finding_.asked_sat) + " sat to " + finding_.address,
+              ? "retries with the same order id"
+              : "requests " + std::to_string(finding_.asked_sat) + " sat to " + finding_.address,
           op.at);
-      const std::string http = "HTTP " + std::to_string(op.status);
-      const std::string heard = outcome == Outcome::Accepted  ? "is told yes (" + http + ")"
-                                : outcome == Outcome::Refused ? "is told no (" + http + ")"
-                                : op.answered ? "is told neither yes nor no (" + http + ")"
-                                              : "gets no answer";
+      // A driver reports no status.
+      const std::string http = op.status == 0 ? "a response" : "HTTP " + std::to_string(op.status);
+      const std::string heard = outcome == Outcome::Accepted  ? "receives " + http + " (accepted)"
+                                : outcome == Outcome::Refused ? "receives " + http + " (refused)"
+                                : op.answered ? "receives " + http + " (outcome unknown)"
+                                              : "gets no response";
       add(op.answered_us, "client", heard, op.answer_at);
     }
   }
@@ -104,25 +94,23 @@ class Teller {
     for (const TapSeen& seen : history_.taps) {
       if (!ours.contains(seen.txid) || !told.emplace(seen.txid, seen.method, seen.fate).second)
         continue;
-      const std::string done =
-          seen.method + " is done, transaction " + seen.txid.substr(0, kShownDigits) + "...";
+      const char* fate = seen.fate == "passed" ? "forwarded"
+                         : seen.fate == "lost" ? "dropped"
+                                               : "held";
       add(seen.t_us, seen.tap,
-          done + (seen.fate == "passed" ? ", and the answer goes on"
-                                        : ", and the answer is held back"),
+          seen.method + " returns transaction " + short_hash(seen.txid) + "; the response is " +
+              fate,
           seen.at);
     }
   }
 
-  // Of one part; or whoever was struck while this payment was under way.
+  // Of one part, or of every part while this payment was in flight.
   void add_faults(const std::string& part) {
     const std::int64_t from = from_us_.value_or(0), to = to_us_;
     for (const FaultRecord& fault : history_.faults) {
       const bool meanwhile = fault.sent_us >= from && fault.sent_us <= to;
       if (!fault.fired || (part.empty() ? !meanwhile : fault.victim != part)) continue;
-      add(fault.sent_us, fault.victim,
-          what_it_does(fault) + " (" + fault.signal + ") at " + fault.point, fault.at);
-      if (fault.ready_us && !hits_message(fault))
-        add(*fault.ready_us, fault.victim, "serves again", fault.at);
+      add_fault_steps(fault, history_.where(fault.at), steps_);
     }
   }
 
@@ -132,7 +120,7 @@ class Teller {
       if (answer.order != finding_.order || answer.told == last) continue;
       last = answer.told;
       steps_.push_back({answer.at_us, "service",
-                        std::string("says that this payment is ") + system::told_name(answer.told),
+                        std::string("reports this payment as ") + system::told_name(answer.told),
                         system::kStatusesRecord.path});
     }
   }
@@ -150,7 +138,7 @@ class Teller {
     if (finding_.arrivals.empty())
       steps_.push_back({{},
                         "chain",
-                        "has nothing for this address, up to block " +
+                        "has no payment to this address, up to block " +
                             std::to_string(payments_.chain.tip.height),
                         system::kBlocksRecord.path});
   }
@@ -160,39 +148,6 @@ class Teller {
     const bool known = number >= 0 && static_cast<std::size_t>(number) < history_.blocks.size();
     return known ? history_.where(history_.blocks[static_cast<std::size_t>(number)])
                  : system::kBlocksRecord.path;
-  }
-
-  // Who asks every 300 ms while the service is away says one thing, not fifty, be it a step or a
-  // question and its answer; of what is left the ends tell the story.
-  void fold() {
-    std::vector<StoryStep> out;
-    std::vector<std::size_t> times;
-    const auto same = [&](std::size_t a, std::size_t b) {
-      return out[a].who == out[b].who && out[a].what == out[b].what;
-    };
-    for (StoryStep& step : steps_) {
-      out.push_back(std::move(step));
-      times.push_back(1);
-      for (const std::size_t length : {1U, 2U}) {
-        const std::size_t n = out.size();
-        if (n < 2 * length || !same(n - 1, n - 1 - length) || !same(n - length, n - 2 * length))
-          continue;
-        times[n - 1 - length] += times[n - 1];
-        out.resize(n - length);
-        times.resize(n - length);
-        break;
-      }
-    }
-    for (std::size_t i = 0; i < out.size(); ++i)
-      if (times[i] > 1) out[i].what += ", " + std::to_string(times[i]) + " times";
-    if (out.size() > kMostSteps) {
-      const std::size_t gone = out.size() - kMostSteps;
-      const auto middle = out.begin() + kMostSteps / 2;
-      middle->what = "(" + std::to_string(gone + 1) + " steps are left out here)";
-      middle->who = "-";
-      out.erase(middle + 1, middle + 1 + static_cast<std::ptrdiff_t>(gone));
-    }
-    steps_ = std::move(out);
   }
 
   const SystemHistory& history_;

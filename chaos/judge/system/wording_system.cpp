@@ -133,12 +133,12 @@ std::span<const Wording> system_wording() {
        "Write `target: sender`, or `other_instance: true` if this is intended."},
       {"sender-unknown", "it is not known whether the target sent the message",
        "List every instance of the service under `parts`, and write `target: sender`."},
-      {"part-not-back", "{part} had not recovered {away_ms} ms after the fault",
-       "Read its log to see why it does not start. Set returns_within_ms to make this a failure."},
+      {"part-not-back", "the fault on {part} was not over after {away_ms} ms",
+       "A part did not recover, or a message was still delayed when the run ended. Read the part's "
+       "log; set returns_within_ms to make a slow recovery a failure."},
       {"return-not-shown",
-       "{part} has no `http` or `command` readiness probe, and the service accepted no order "
-       "within its objective of {objective_ms} ms[; the first one was accepted after {accepted_ms} "
-       "ms]",
+       "{part} has no `http` or `command` readiness probe, and no request succeeded within its "
+       "objective of {objective_ms} ms[; the first one succeeded after {accepted_ms} ms]",
        "Give the part `ready: {http: URL}` or `ready: {command: [...]}`."},
 
       // ---- the run
