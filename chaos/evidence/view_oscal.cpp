@@ -146,7 +146,7 @@ class Documents {
     for (const auto& one : facts_.verdict.invariants) {
       const json part{{"id", objective_of(one)},
                       {"name", "objective"},
-                      {"prose", "Invariant " + one.id + " as docs/INVARIANTS.md words it."}};
+                      {"prose", "Invariant " + one.id + " as defined in docs/INVARIANTS.md."}};
       out.push_back({{"control-id", one.id}, {"parts", json::array({part})}});
     }
     return out;
@@ -165,9 +165,10 @@ class Documents {
 
   [[nodiscard]] json activity() const {
     return {{"uuid", id("activity")},
-            {"title", "Kill processes under load"},
-            {"description", "The experiment's faults are sent while clients ask for payments; the "
-                            "verdict is derived from the records that are left."},
+            {"title", "Inject faults under load"},
+            {"description",
+             "Faults are injected while clients send requests. The verdict is "
+             "derived from the records of the run."},
             {"props", json::array({prop("method", "TEST")})}};
   }
 

@@ -163,6 +163,7 @@ Json faults_json(const check::RunRecords& run, const EventLines& lines, const Ru
                    {"role", fault.role},
                    {"signal", fault.signal},
                    {"kills", check::has_effect(fault, chaos::FaultEffect::Kills)},
+                   {"of_message", check::hits_message(fault)},
                    {"recover", fault.recover},
                    {"point", fault.point},
                    {"occurrence", fault.occurrence},
@@ -252,7 +253,7 @@ Json indeterminate_json(const Facts& facts, const RunSpan& span) {
                     {"resolved_by", one.resolved_by},
                     {"resolved_record", resolved ? facts.records.where(one.resolved_at) : ""},
                     {"txid", one.result},
-                    {"state", resolved ? one.state : "unknown to the client to the end"}});
+                    {"state", resolved ? one.state : "never known to the client"}});
   }
   return {{"total", facts.details.unknown.size()}, {"rows", std::move(rows)}};
 }
@@ -283,6 +284,12 @@ std::vector<std::string> run_reasons(const check::Verdict& verdict) {
   for (std::size_t i = 0; i < verdict.reasons.size(); ++i) {
     if (i >= fail.size() || fail[i].invariant.empty()) out.push_back(verdict.reasons[i]);
   }
+  return out;
+}
+
+std::vector<std::string> recovered_roles(const check::Verdict& verdict) {
+  std::vector<std::string> out;
+  for (const auto& [role, times] : check::process_recoveries(verdict)) out.push_back(role);
   return out;
 }
 
@@ -328,6 +335,9 @@ std::string report_json(const Facts& facts) {
               {"summary", facts.verdict.summary},
               {"headline", facts.verdict.headline},
               {"objectives", check::objective_lines(facts.verdict)},
+              {"outages", check::outage_lines(facts.verdict)},
+              {"recovered", recovered_roles(facts.verdict)},
+              {"operation", facts.verdict.labels.operation},
               {"stories", stories_json(facts.verdict, span)},
               {"steps", facts.details.steps},
               {"labels", parsed(facts.verdict.labels.report_json)}};

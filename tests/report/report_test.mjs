@@ -65,10 +65,13 @@ async function live(browser) {
   await page.pdf({path: `${folder}/report.pdf`, format: "A4"});
 }
 
-// What a reader sees without scrolling: how many payments there were when, and the kills.
+// What a reader sees without scrolling: the start of a failure's timeline, or else the overview.
 async function first_screen(page, size) {
-  const box = await page.locator('figure[data-chart="overview"] svg').boundingBox();
-  check(`${size.width} px: the first screen shows payments and kills`,
+  const steps = page.locator(".story tbody tr");
+  const failed_run = await steps.count() > 0;
+  const box = await (failed_run ? steps.first() : page.locator('figure[data-chart="overview"] svg'))
+      .boundingBox();
+  check(`${size.width} px: the first screen shows ${failed_run ? "the timeline" : "the overview"}`,
         box !== null && box.y + box.height <= size.height, JSON.stringify(box));
 }
 

@@ -8,12 +8,12 @@
 const STEP_COLOURS = {
   answer: "#8c8c8c", session: "#56b4e9", share: "#0072b2", aggregate: "#009e73",
   broadcast: "#e69f00", checkpoint: "#cc79a7",
-  promise: "#009e73", message: "#56b4e9", held: "#e69f00",
+  promise: "#009e73", message: "#56b4e9", held: "#e69f00", signature: "#009e73",
 };
 const STEP_WORDS = {
   answer: "client answered", session: "session opened", share: "share released",
   aggregate: "signature aggregated", broadcast: "transaction sent", checkpoint: "digest reported",
-  promise: "payment accepted", message: "messages", held: "message held back",
+  promise: "payment accepted", message: "messages", held: "message held", signature: "valid signature",
 };
 const SIGNAL_SHAPES = {
   SIGKILL: "path://M0,2 L2,0 L5,3 L8,0 L10,2 L7,5 L10,8 L8,10 L5,7 L2,10 L0,8 L3,5 Z",
@@ -51,7 +51,7 @@ function seconds(ms) {
 }
 
 function phaseMarks(data, width) {
-  const wanted = {undisturbed: "undisturbed", disturbed: "faults begin", drain: "load ends",
+  const wanted = {undisturbed: "baseline", disturbed: "faults begin", drain: "load ends",
                   settle: "settling"};
   const marks = [];
   for (const phase of data.phases) {
@@ -132,7 +132,7 @@ function awaySeries(data, names) {
                          "rgba(179, 0, 27, 0.4)"),
     data: data.lanes.flatMap((lane) => lane.away.map(([from, to, why, line]) => ({
       value: [names.indexOf(lane.process), from, to], rec: recordOf(lane, line),
-      text: `${lane.process} away from ${seconds(from)} to ${seconds(to)} (${why})`,
+      text: `${lane.process} down from ${seconds(from)} to ${seconds(to)} (${why})`,
     }))),
   };
 }
@@ -163,7 +163,7 @@ function wrongSpans(data) {
 function wrongSeries(data) {
   const spans = wrongSpans(data);
   return spans.length === 0 ? [] : [{
-    type: "custom", name: "payment gone wrong", encode: {x: [1, 2], y: 0}, itemStyle: {color: INK}, z: 4,
+    type: "custom", name: "violation", encode: {x: [1, 2], y: 0}, itemStyle: {color: INK}, z: 4,
     renderItem: laneRect(0.94, {fill: "rgba(0, 0, 0, 0.06)", stroke: INK, lineWidth: 1.6}),
     data: spans.map(({from, to, rec, text}) => ({value: [0, from, to], rec, text})),
   }];
@@ -208,11 +208,11 @@ function quorumSeries(data) {
   };
 }
 
-// The first thing on the page: payments by the second, and over them what was done to whom.
+// Operations by the second, with the faults above them.
 function overview(data, size) {
   const struck = data.faults.filter((fault) => fault.fired && fault.sent_ms !== null);
   const series = [
-    {type: "bar", name: `${data.labels.operations} ${data.labels.done} a second`, itemStyle: {color: "#56b4e9"}, barMaxWidth: 40,
+    {type: "bar", name: `${data.labels.operations} ${data.labels.done} per second`, itemStyle: {color: "#56b4e9"}, barMaxWidth: 40,
      data: data.latency.seconds.map((row) => [row[0] * 1000 + 500, row[1]])},
     ...[[true, "kills"], [false, "other faults"]].map(([kills, name]) => ({
       type: "scatter", name, yAxisIndex: 1, symbolSize: 10, itemStyle: {color: BAD}, z: 5,
@@ -224,7 +224,7 @@ function overview(data, size) {
                 fault.proven ? "" : ", NOT PROVEN"}`,
           }))})).filter((one) => one.data.length > 0),
     ...(wrongSpans(data).length === 0 ? [] : [{
-      type: "scatter", name: "payments gone wrong", yAxisIndex: 1, symbol: "diamond", symbolSize: 13, z: 4,
+      type: "scatter", name: "violations", yAxisIndex: 1, symbol: "diamond", symbolSize: 13, z: 4,
       itemStyle: {color: INK},
       data: wrongSpans(data).map(({to, rec, text}) => ({value: [to, 0.5], rec, text}))}]),
   ];
@@ -232,7 +232,7 @@ function overview(data, size) {
   return {
     animation: false, textStyle: {fontFamily: FONT}, legend,
     tooltip: {trigger: "item", confine: true, formatter: (mark) =>
-        mark.data?.text === undefined ? `${mark.value[1]} payments in this second` :
+        mark.data?.text === undefined ? `${data.labels.operations} in this second: ${mark.value[1]}` :
             `${mark.data.text}<br>${mark.data.rec}`},
     grid: [{left: 44, right: 24, top: 32, bottom: 48 + room},
            {left: 44, right: 24, top: 4, height: 24}],
@@ -320,7 +320,7 @@ function pace(data, size) {
                   data: faults};
   const series = [
     line("p50, ms", 2, "#0072b2", "solid"), p99,
-    {type: "bar", name: "payments a second", xAxisIndex: 1, yAxisIndex: 1,
+    {type: "bar", name: `${data.labels.operations} per second`, xAxisIndex: 1, yAxisIndex: 1,
      itemStyle: {color: "#56b4e9"}, barMaxWidth: 12,
      data: rows.map((row) => [row[0] * 1000 + 500, row[1]])}];
   const {legend, room} = legendOf(series, size.width);

@@ -6,7 +6,7 @@
 
 const MEANING = {
   pass: "Every planned fault was injected and proven, and the load reached its minimum.",
-  fail: "The findings name the records that show it.",
+  fail: "",
   inconclusive: "Evidence is missing. This is not a pass.",
 };
 const STATUS_SIGNS = {"pass": "✔", "fail": "✖", "inconclusive": "?", "not-exercised": "–"};
@@ -34,7 +34,10 @@ td.pass, td.fail, td.open { color: var(--colour); font-weight: 600; white-space:
 .facts { display: grid; grid-template-columns: repeat(auto-fit, minmax(150px, 1fr)); gap: .8rem; margin: 1rem 0; padding: 0; list-style: none; }
 .facts li { border: 1px solid var(--rule); padding: .5rem .7rem; }
 .facts b { display: block; font-size: 1.25rem; }
-.story td:nth-child(-n+2) { white-space: nowrap; }
+.story td:nth-child(-n+2), .story td:last-child code { white-space: nowrap; }
+.story td:last-child { color: var(--faint); }
+.story h3 { font-size: 1.05rem; margin-bottom: 0; } .story > p.note { margin: 0; }
+summary { cursor: pointer; margin: .6rem 0; font-weight: 600; }
 .remedy { border-left: 8px solid var(--pass); background: #f6f6f6; padding: .6rem 1rem; margin: .6rem 0; }
 .wide { overflow-x: auto; }
 table { border-collapse: collapse; width: 100%; font-size: .86rem; margin: .6rem 0; }
@@ -64,9 +67,11 @@ const escape = (value) => String(value ?? "").replaceAll("&", "&amp;").replaceAl
     .replaceAll(">", "&gt;").replaceAll('"', "&quot;");
 const code = (value) => value === "" || value == null ? "" : `<code>${escape(value)}</code>`;
 const list = (items) => items.length === 0 ? "" :
-    `<ul>${items.map((item) => `<li>${escape(item)}</li>`).join("")}</ul>`;
+    `<ul>${items.map((item) => `<li>${withCode(item)}</li>`).join("")}</ul>`;
 const figures = (value, digits = 1) => value == null ? "–" : Number(value).toFixed(digits);
 const whole = (value) => Number(value).toLocaleString("en-US");
+const counted = (count, noun) => `${whole(count)} ${noun}${count === 1 ? "" : "s"}`;
+const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 const inSeconds = (ms) => ms == null ? "–" : (ms / 1000).toFixed(3);
 const tone = (status) => status === "pass" ? "pass" : status === "fail" ? "fail" : "open";
 
@@ -100,12 +105,12 @@ function byStatus(data, status) {
   return data.verdict.invariants.filter((one) => one.status === status);
 }
 
-// For somebody who knows neither the tool nor its words.
+// For a reader who knows neither the tool nor its terms.
 function summary(data) {
-  const {load, faults} = data.verdict, {subject, operations, completed} = data.labels;
-  return `${subject} was asked for ${whole(load.requested)} ${operations} while faults were injected on purpose. ${
-      whole(faults.proven)} of ${whole(faults.requested)} planned faults were injected and proven. The run ended with ${
-      whole(load.settled)} ${completed}.`;
+  const {load, faults} = data.verdict, {subject, completed} = data.labels;
+  return `${subject} was asked for ${counted(load.requested, data.operation)} while faults were injected. ` +
+      `Faults injected and proven: ${whole(faults.proven)} of ${whole(faults.requested)} planned. ` +
+      `${capital(completed)}: ${whole(load.settled)}.`;
 }
 
 // The rule in words, before its name.
@@ -113,33 +118,35 @@ function ruled(data, one, text) {
   return `${data.labels.invariants[one.id] ?? ""} (${one.id}) ${text}`.trim();
 }
 
-// Of each victim the last fault counts: who was never ready again after it stayed away to the end.
+// The processes that were never ready again after their last fault.
 function stayedAway(data) {
   const last = new Map();
-  for (const fault of data.faults.filter((one) => one.fired).sort((a, b) => a.sent_ms - b.sent_ms))
+  for (const fault of data.faults.filter((one) => one.fired && !one.of_message).sort((a, b) => a.sent_ms - b.sent_ms))
     last.set(fault.victim, fault);
   return [...last.values()].filter((fault) => fault.ready_ms === null)
       .map((fault) => `${fault.victim} (${fault.signal}, recovery: ${fault.recover})`);
 }
 
-// Addresses and outputs in a type that tells their letters apart. A transaction id is shortened;
-// the findings have all of it.
+// Escapes a text and shortens its hashes and addresses. The full value is the tooltip.
 function withCode(text) {
-  return text.split(/(\bbcrt1[0-9a-z]+|\b[0-9a-f]{64}:\d+)/).map((part, i) => i % 2 === 0 ? escape(part) :
-      `<code title="${part}">${part.replace(/^([0-9a-f]{12})[0-9a-f]{52}/, "$1…")}</code>`).join("");
+  return String(text).split(/(\bbcrt1[0-9a-z]{20,}|\b[0-9a-f]{32,}(?::\d+)?\b)/).map((part, i) => i % 2 === 0 ?
+      escape(part) : `<code title="${part}">${part.replace(/^(\w{12})\w+/, "$1…")}</code>`).join("");
 }
 
-// The timeline of each operation that went wrong, and what to change.
+// The timeline of each operation that went wrong, and what to change. Only the first is unfolded.
 function stories(data) {
-  if (data.stories.length === 0) return "";
-  const shown = data.stories.map((story, i) => {
+  const [first, ...others] = data.stories.map((story, i) => {
     const rows = story.steps.map((step) => [step.ms === null ? "" : `${inSeconds(step.ms)} s`, escape(step.who),
                                             withCode(step.what), code(step.record)]);
-    return `<section class="story" aria-labelledby="story-${i}"><h3 id="story-${i}">${escape(story.subject)}: ${
-        escape(story.title)}</h3>${table("What happened, in order", ["#at", "who", "what", "record"], rows)}` +
-        `<p class="remedy"><b>To fix it:</b> ${escape(story.remedy)}</p></section>`;
+    const remedy = story.remedy === "" ? "" : `<p class="remedy"><b>To fix it:</b> ${escape(story.remedy)}</p>`;
+    return `<section class="story" aria-labelledby="story-${i}"><h3 id="story-${i}">${
+        withCode(capital(story.title))} (${withCode(story.subject)})</h3>${
+        table(`Timeline ${i + 1}, in seconds since the load began`, ["#time", "actor", "event", "record"], rows)}${
+        remedy}</section>`;
   });
-  return `<h2 id="stories">What went wrong, step by step</h2>${shown.join("")}`;
+  if (first === undefined) return "";
+  return `<h2 id="stories">What went wrong, step by step</h2>${first}${others.length === 0 ? "" :
+      `<details><summary>${counted(others.length, "more timeline")}</summary>${others.join("")}</details>`}`;
 }
 
 // Of a run that an earlier release judged, where today's rules give another result.
@@ -158,33 +165,41 @@ function verdictPage(data, tools) {
   const unexercised = byStatus(data, "not-exercised");
   const word = verdict.verdict;
   return `<div class="verdict ${tone(word)}"><strong>${STATUS_SIGNS[word]} ${escape(word)}</strong>` +
-      `<p><b>${escape(data.summary)}.</b><br>${escape(data.headline)}. ${escape(MEANING[word])}</p></div>` +
-      otherRules(data) +
-      chart("overview", tools, `Payments in each second of the run, and ${data.faults.length} faults; the ` +
-                "fault log below lists each",
-            "Payments by the second in which their clients wanted them; above them, when each fault was injected.") +
-      stories(data) +
+      `<p><b>${withCode(data.summary)}.</b><br>${escape(data.headline)}. ${escape(MEANING[word])}</p></div>` +
+      otherRules(data) + stories(data) +
+      chart("overview", tools, `${capital(data.labels.operations)} in each second of the run, and ${
+                counted(data.faults.length, "fault")}; the fault log below lists each`,
+            `${capital(data.labels.operations)} by the second in which they were requested. The marks above ` +
+            "show when each fault was injected.") +
       `<p>${escape(summary(data))}</p>` +
-      (verdict.reasons.length === 0 ? "" : `<h3>Why ${escape(word)}</h3>${list(verdict.reasons)}`) +
+      (verdict.reasons.length === 0 ? "" : `<h3>Why the verdict is ${escape(word)}</h3>${list(verdict.reasons)}`) +
       `<ul class="facts"><li><b>${whole(verdict.load.settled)}</b>${escape(data.labels.completed)}</li>` +
       `<li><b>${verdict.faults.proven} / ${verdict.faults.requested}</b>faults proven / planned</li>` +
-      `<li><b>${held.length} / ${verdict.invariants.length - unexercised.length}</b>rules (invariants) held / exercised</li>` +
-      `<li><b>${figures(verdict.availability * 100, 2)} %</b>of new requests answered within 1 s, repeats under their key counted</li>` +
-      `<li><b>${whole(data.indeterminate.total)}</b>requests whose outcome a client did not see at first</li></ul>` +
+      `<li><b>${held.length} / ${verdict.invariants.length - unexercised.length}</b>invariants held / exercised</li>` +
+      `<li><b>${figures(verdict.availability * 100, 2)} %</b>of new requests succeeded within 1 s, including retries</li>` +
+      `<li><b>${whole(data.indeterminate.total)}</b>requests with an unknown outcome at first</li></ul>` +
       (stayedAway(data).length === 0 ? "" : `<p><b>Never ready again after its last fault: ${
-          escape(stayedAway(data).join(", "))}.</b> What was done without it is what was judged.</p>`) +
+          escape(stayedAway(data).join(", "))}.</b> The verdict covers the run without it.</p>`) +
       (data.objectives.length === 0 ? "" : `<h3>Objectives</h3>${list(data.objectives)}`) +
       `<h3>Coverage (rules ${escape(verdict.rules)})</h3>${list(data.coverage)}` +
       '<div class="columns"><section><h3>What held</h3>' +
       `${list(held.map((one) => data.labels.invariants[one.id] ?? one.id))}</section><section>` +
-      `<h3>What did not hold</h3>${failed.length === 0 ? "<p>Nothing that was judged failed.</p>" :
-          `<ul>${failed.map((one) => `<li>Broken: ${escape(data.labels.invariants[one.id] ?? "")} <a href="#invariant-${
+      `<h3>What did not hold</h3>${failed.length === 0 ? "<p>No invariant was violated.</p>" :
+          `<ul>${failed.map((one) => `<li>Violated: ${escape(data.labels.invariants[one.id] ?? "")} <a href="#invariant-${
               escape(one.id)}">${escape(one.id)}</a>, ${data.stories.length > 0 ?
               `see <a href="#stories">what went wrong</a>` :
-              `first finding: ${escape(one.violations[0])}`}</li>`).join("")}</ul>`}` +
+              `first finding: ${withCode(one.violations[0])}`}</li>`).join("")}</ul>`}` +
       (open.length === 0 ? "" : "<h3>What was not shown</h3>" +
           list(open.map((one) => ruled(data, one, `${one.status}: ${one.note}`)))) +
       `</section><section><h3>What is not claimed</h3>${list(data.labels.not_claimed)}</section></div>`;
+}
+
+function loadSentences(workload) {
+  const share = (value, what) => value > 0 ? ` ${figures(value * 100, 0)} % of the requests were ${what}.` : "";
+  return `Load: ${counted(workload.clients, "client")} in a closed loop and ${
+      counted(workload.rate_per_s, "request")} per second at a fixed rate, for ${workload.duration_s} s. ` +
+      `The first ${workload.undisturbed_s} s had no faults.${share(workload.duplicate_share, "sent twice at once")}${
+          share(workload.conflict_share, "followed by a conflicting request")}`;
 }
 
 function hypothesis(data) {
@@ -194,13 +209,9 @@ function hypothesis(data) {
   const {workload, floor} = data.plan;
   return `<p>${escape(data.plan.description)}</p>` +
       (rows.length === 0 ? "" : table("Steady state: what had to hold, and what was measured",
-                                      ["probe", "metric", "#least", "#most", "#measured"], rows)) +
-      `<p>Load: ${workload.clients} clients in a closed loop and ${workload.rate_per_s} requests a ` +
-      `second at a fixed rate, for ${workload.duration_s} s, the first ${workload.undisturbed_s} s ` +
-      `without faults; ${figures(workload.duplicate_share * 100, 0)} % of the requests were sent twice ` +
-      `at once, ${figures(workload.conflict_share * 100, 0)} % were followed by another payload ` +
-      `under the same key. The run is inconclusive below ${floor.settled} ${escape(data.labels.completed)}, ${
-          floor.kills} proven faults or ${floor.points} different points.</p>`;
+                                      ["probe", "metric", "#minimum", "#maximum", "#measured"], rows)) +
+      `<p>${loadSentences(workload)} The run is inconclusive below these minimums: ${escape(data.labels.completed)}, ${
+          floor.settled}; proven faults, ${floor.kills}; different points, ${floor.points}.</p>`;
 }
 
 function system(data) {
@@ -215,7 +226,7 @@ function system(data) {
           escape(environment.fdatasync_p50_us)} µs (median).</p>`) +
       (labels.tables ?? []).map(([caption, heads, rows]) =>
           table(caption, heads, rows.map((row) => row.map(escape)))).join("") +
-      (programs.length === 0 ? "" : table("Programs, as they ran", ["program", "version", "SHA-256"], programs)) +
+      (programs.length === 0 ? "" : table("Programs that ran", ["program", "version", "SHA-256"], programs)) +
       (processes.length === 0 ? "" : table("Processes at the start", ["part", "program", "#pid"], processes)) +
       `<h3>What this does not prove</h3>${list(labels.not_claimed)}`;
 }
@@ -225,8 +236,8 @@ function preflight(data) {
   return `<p>${escape(labels.preflight)} This run ` +
       (journal?.interrupted ? `was interrupted: ${escape(journal.interruption)}.` :
                               "started and ran to its end.") + "</p>" +
-      `${(journal?.problems ?? []).length === 0 ? "<p>Every step of its end was done.</p>" :
-          `<p>Steps of its end that failed:</p>${list(journal.problems)}`}` +
+      `${(journal?.problems ?? []).length === 0 ? "<p>Every shutdown and export step succeeded.</p>" :
+          `<p>Shutdown or export steps that failed:</p>${list(journal.problems)}`}` +
       (exits.length === 0 ? `<p>${escape(labels.no_exits)}</p>` :
                             `<p>Processes that exited unexpectedly:</p>${list(exits)}`);
 }
@@ -237,9 +248,9 @@ function scenario(data) {
   const {points_observed: observed, points_tested: tested} = data.verdict.coverage;
   const untested = Object.entries(observed).filter(([point]) => !Object.hasOwn(tested, point))
       .map(([point, count]) => [code(point), escape(count)]);
-  return table("Where this run's faults were injected", ["place", "#faults"], rows) +
+  return table("Where this run's faults were injected", ["point", "#faults"], rows) +
       (untested.length === 0 ? "" :
-          table("Points that were observed and not tested", ["place", "#times"], untested));
+          table("Points that were observed and not tested", ["point", "#times"], untested));
 }
 
 // ---- what is attached: results of other runs ----
@@ -249,7 +260,7 @@ function provenance(attached, ofWhat) {
   return "<p class=\"note\"><b>Not of this run.</b> " + ofWhat + ` The file ${code(attached.file)} was ` +
       `given when this report was made (SHA-256 ${code(attached.sha256)}). The bundle's hashes and the ` +
       "operator's signature cover it, and <code>verify</code> checks that the figures in this page's data are " +
-      "its; its results are <b>not derived again</b>: their own records are not in this bundle.</p>";
+      "taken from it. Its results are <b>not derived again</b>: their own records are not in this bundle.</p>";
 }
 
 function elsewhere(what, commands) {
@@ -275,8 +286,8 @@ function matrixTable(matrix) {
             html: found.map((word) => `${CELL_SIGNS[word]} ${of[word]}${
                 word === "exercised" ? "" : ` ${escape(word)}`}`).join("<br>")};
   };
-  return table("Cells of the matrix by place and fault (✔: injected, and every invariant held)",
-               ["place", ...matrix.blows],
+  return table("Cells of the matrix by point and fault (✔: injected, and every invariant held)",
+               ["point", ...matrix.blows],
                matrix.rows.map((row, r) => [code(row), ...counts[r].map(cell)]));
 }
 
@@ -296,7 +307,7 @@ function matrixReasons(matrix) {
 function matrixSection(data, tools) {
   const {matrix} = data.attached;
   if (matrix === null)
-    return elsewhere("Every place at which a fault can be injected, with every kind of fault.",
+    return elsewhere("Every point at which a fault can be injected, with every kind of fault.",
                      ["roulette matrix --live --out M", "roulette report RUN --matrix M/matrix.json"]);
   const {counts} = matrix;
   const where = matrix.kind === "simulated" ? "the simulator, in virtual time (the same source and seed " +
@@ -304,9 +315,9 @@ function matrixSection(data, tools) {
   return provenance(matrix, `A matrix of ${escape(where)}, seed ${escape(matrix.seed)}.`) +
       `<p>${matrix.cells.length} cells: ${counts.exercised} exercised, ${counts.failed} failed, ${
           counts.unproven} unproven, ${counts.unreachable} unreachable, ${counts["not-run"]} not run.</p>` +
-      chart("matrix", tools, `Heat map of ${matrix.cells.length} cells: ${matrix.rows.length} places by ${
+      chart("matrix", tools, `Heat map of ${matrix.cells.length} cells: ${matrix.rows.length} points by ${
                 matrix.blows.length} faults; the table below has the same`,
-            "A box is one cell: this fault at this place, of these victims, at this pass. Green: " +
+            "A box is one cell: this fault at this point, on these targets, at this occurrence. Green: " +
             "injected, and every invariant held. Red: one was violated. Hatched: unreachable (grey) or " +
             "unproven (yellow); the reasons are below.") +
       matrixTable(matrix) + matrixReasons(matrix);
@@ -326,9 +337,9 @@ function comparisonSection(data) {
   return provenance(compare, `A comparison: ${escape(compare.title)} (${code(compare.experiment)}, seed ${
       escape(compare.seed)}), ${escape(compare.verdict)}.`) +
       table(`The same load and faults for each way of signing; late: signed more than ${
-                compare.late_ms} ms after the client's intention`,
+                compare.late_ms} ms after its scheduled start`,
             ["signing", "#settled", "#failed", "#late", "#answered within 1 s", "#longest outage ms",
-             "#p50 ms under faults", "#p99 ms under faults", "#CPU µs a signature", "verdicts"], rows) +
+             "#p50 ms under faults", "#p99 ms under faults", "#CPU µs per signature", "verdicts"], rows) +
       list(compare.schemes.map((one) => one.sentence).filter((text) => text !== "")) +
       (compare.not_run.length === 0 ? "" :
           `<p>Not run:</p>${list(compare.not_run.map((one) => `${one.name}: ${one.why}`))}`);
@@ -346,8 +357,8 @@ function mutantsSection(data) {
     escape(one.schedules ?? "–"), escape(one.judged)]);
   const bugs = mutants.rows.filter((one) => !one.control).length;
   return provenance(mutants, `A hunt for ${bugs} planted bugs with ${
-      mutants.rows.length - bugs} controls: ${mutants.pass ? "every one was judged as it must be" :
-                                                            "NOT every one was judged as it must be"}.`) +
+      mutants.rows.length - bugs} controls: ${mutants.pass ? "every one had the expected result" :
+                                                            "NOT every one had the expected result"}.`) +
       table("Planted bugs: which invariant had to find each, and which did",
             ["planted bug", "in", "must be found by", "found by", "#schedules tried", "judged"], rows);
 }
@@ -362,8 +373,8 @@ function firstTrouble(data) {
 
 function timeline(data, tools) {
   return chart("timeline", tools,
-               `Timeline of ${data.lanes.length} processes over ${figures(data.duration_ms / 1000)} ` +
-               `seconds with ${data.faults.length} faults; the fault log below lists each`,
+               `Timeline of the processes over ${figures(data.duration_ms / 1000)} ` +
+               `seconds with ${counted(data.faults.length, "fault")}; the fault log below lists each`,
                "One lane for each process, in seconds since the load began. Colour: the latest step in each " +
                "slice. Cross, triangle, bars: SIGKILL, SIGTERM, pause, at the moment of the signal. " +
                "Hatched red: the process was down; hatched orange: a client did not know the outcome. " +
@@ -376,7 +387,7 @@ function timeline(data, tools) {
 function faultLog(data) {
   const rows = data.faults.map((fault) => [
     String(fault.id), `${escape(fault.victim)}<br>${escape(fault.signal)}`,
-    `${code(fault.point)}${fault.occurrence > 1 ? ` (pass ${fault.occurrence})` : ""}`,
+    `${code(fault.point)}${fault.occurrence > 1 ? ` (occurrence ${fault.occurrence})` : ""}`,
     inSeconds(fault.sent_ms), inSeconds(fault.ready_ms),
     {tone: fault.proven ? "pass" : fault.fired ? "fail" : "open",
      html: fault.proven ? "✔ proven" : `${fault.fired ? "✖ not proven" : "– not fired"}: ${
@@ -385,8 +396,8 @@ function faultLog(data) {
         code(moment.record)} ${code(moment.hash.slice(0, 16))}`).join("")}`]);
   return `<p>${escape(data.labels.fault_proof)}</p>` +
       "<p>Hashes are leaves of the Merkle root in <code>chains.json</code>.</p>" +
-      table("Faults, each with its records", ["#fault", "victim, signal", "place", "#injected at s",
-                                               "#ready again s", "proof", "records"], rows,
+      table("Faults, each with its records", ["#fault", "target, fault", "point", "#injected at s",
+                                               "#over at s", "proof", "records"], rows,
             data.faults.map((fault) => `fault-${fault.id}`));
 }
 
@@ -394,19 +405,25 @@ function invariants(data) {
   const rows = data.verdict.invariants.map((one) => [
     `${code(one.id)}<br>${escape(data.labels.invariants[one.id] ?? "")}`,
     {tone: tone(one.status), html: `${STATUS_SIGNS[one.status]} ${escape(one.status)}`},
-    escape(one.checked), `${list(one.violations)}${escape(one.note)}`]);
-  return table("Invariants: how many comparisons each rests on, and what was found",
-               ["invariant", "status", "#compared", "findings"], rows,
+    escape(one.checked), `${list(one.violations)}${withCode(one.note)}`]);
+  return table("Invariants, with the number of checks and the findings of each",
+               ["invariant", "status", "#checks", "findings"], rows,
                data.verdict.invariants.map((one) => `invariant-${one.id}`));
 }
 
+// Without faults of a message, in which nothing was down.
+function recoveries(data) {
+  return data.recovered.map((role) => [role, data.verdict.recovery_ms[role]]);
+}
+
 function latency(data, tools) {
-  const row = (what, when, q) => [escape(what), escape(when), escape(q.n),
+  const names = {withdrawal: data.operation, undisturbed: "before faults", disturbed: "under faults"};
+  const row = (what, when, q) => [escape(names[what] ?? what), escape(names[when] ?? when), escape(q.n),
                                   escape(data.verdict.unanswered[what][when]), figures(q.p50),
                                   figures(q.p95), figures(q.p99), figures(q.max)];
   const rows = Object.entries(data.verdict.latency_ms).flatMap(([what, phases]) =>
       Object.entries(phases).filter(([, q]) => q.n > 0).map(([when, q]) => row(what, when, q)));
-  const recovery = Object.entries(data.verdict.recovery_ms).map(([role, q]) =>
+  const recovery = recoveries(data).map(([role, q]) =>
       [escape(role), escape(q.n), figures(q.p50), figures(q.p99), figures(q.max)]);
   const words = {before: "before the first fault", during: "under faults",
                  after: "after the last fault was over"};
@@ -416,38 +433,34 @@ function latency(data, tools) {
                 figures(q.signed_within_1_s * 100, 1)] :
                [words[phase], "0", "–", "–", "–", "–"];
   });
-  const {done, done_noun: until} = data.labels;
-  return chart("distribution", tools, `Share of payments ${done} within so many milliseconds, by phase`,
-               `From a client's intended start to the ${until}. Counted from the ` +
-               "intention, so an outage counts for everybody who waited.") +
-      chart("pace", tools, "Latency quantiles and payments for each second of the run",
-            "By the second of the intended start; red lines are faults.") +
-      table(`Request to ${until}, ms, and who was ${done} within 1 s: before, during and after ` +
-            "(who never came back is still away then). Of fewer than 100 payments the 99th percentile is the slowest one.",
-            ["phase", "#payments", "#p50", "#p99", "#max", "#% within 1 s"], phases) +
+  const {operations, done, done_noun: until} = data.labels;
+  return chart("distribution", tools, `Latency distribution of the ${operations} ${done}, by phase`,
+               `From a request's scheduled start to the ${until}, so an outage counts for every ` +
+               "request that had to wait.") +
+      chart("pace", tools, `Latency quantiles and ${operations} for each second of the run`,
+            "By the second of the scheduled start; red lines are faults.") +
+      table(`Request to ${until} in ms, before, during and after the faults. A process that never recovered ` +
+            `is still down afterwards. With fewer than 100 ${operations}, p99 is the slowest one.`,
+            ["phase", `#${operations}`, "#p50", "#p99", "#max", "#% within 1 s"], phases) +
       table("Latency, ms. From rules 2 on, a request that was never answered counts until the run ended.",
             ["what", "phase", "#n", "#unanswered", "#p50", "#p95", "#p99", "#max"], rows) +
-      table("Recovery, ms: signal to ready again, restart delay included",
+      table(data.labels.recovery ?? "Recovery, ms: from the fault until ready again, including the restart delay",
             ["role", "#n", "#p50", "#p99", "#max"], recovery) + outages(data);
 }
 
 function outages(data) {
-  const rows = data.verdict.outages.map((one) => [
-    escape(one.fault_id), escape(one.part), escape(one.returned_ms ?? "never"),
-    one.return_proven ? "yes" : "no", escape(one.service_outage_ms ?? "not measured")]);
-  return rows.length === 0 ? "" :
-      table("Each fault, ms: until its part was back, and how long no operation succeeded while clients waited",
-            ["#fault", "part", "#back after", "return proven", "#service outage"], rows);
+  return data.outages.length === 0 ? "" : `<h3>Outage of each fault</h3>${list(data.outages)}` +
+      '<p class="note">A service outage is the longest time in which clients waited and no request succeeded.</p>';
 }
 
 function indeterminate(data) {
   const {rows, total} = data.indeterminate;
   const shown = rows.map((row) => [
-    code(row.key), inSeconds(row.ms), escape(row.status ?? "no answer"), inSeconds(row.resolved_ms),
-    escape(row.resolved_by), `${escape(row.state)} ${code(row.txid)}`,
+    withCode(row.key), inSeconds(row.ms), escape(row.status ?? "no answer"), inSeconds(row.resolved_ms),
+    escape(row.resolved_by), `${escape(row.state)} ${withCode(row.txid)}`,
     `${code(row.record)} ${code(row.resolved_record)}`]);
-  return `<p>${total} requests ended without an answer that tells the outcome (none came, or a 5xx; what could ` +
-      "not even be sent is among them). Each was asked again under its key; none may be paid twice, and that is judged from the chain." +
+  return `<p>${counted(total, "request")} ended with an unknown outcome: no connection, no response, or an error ` +
+      "such as a 5xx status. The client retries such requests, and the invariants cover the retries too." +
       `${total > rows.length ? ` The first ${rows.length} are listed; <code>operations.csv</code> has every request.` : ""}</p>` +
       table("Operations of unknown outcome, and how each was resolved",
             ["key", "#asked at s", "answer", "#resolved at s", "by", "as", "records"], shown);
@@ -460,10 +473,10 @@ function findings(data) {
     ...byStatus(data, "inconclusive").map((one) => ["medium", one.id, one.note]),
     ...byStatus(data, "not-exercised").map((one) => ["low", one.id, `not exercised: ${one.note}`]),
   ];
-  return "<p>Made from the verdict. Owner, deadline and retest are for the organisation to fill in; " +
+  return "<p>These findings come from the verdict. Owner, deadline and retest are for the organisation to fill in; " +
       "the tool knows none of them.</p>" +
       table("Findings", ["severity", "subject", "finding", "owner", "deadline", "retest"],
-            rows.map((row) => [...row.map(escape), "not assigned", "not set", "not made"]));
+            rows.map((row) => [...row.map(withCode), "not assigned", "not set", "not done"]));
 }
 
 function remediation(data) {
@@ -474,16 +487,17 @@ function remediation(data) {
 }
 
 function lessons(data) {
-  const slow = Object.entries(data.verdict.recovery_ms).sort((a, b) => b[1].max - a[1].max)[0];
-  const {withdrawal} = data.verdict.latency_ms;
+  const [slow] = recoveries(data).sort((a, b) => b[1].max - a[1].max);
+  const {undisturbed, disturbed} = data.verdict.latency_ms.withdrawal ?? {};
   const said = [];
-  if (slow) said.push(`The longest absence that ended was of a ${slow[0]}: ${figures(slow[1].max, 0)} ms, with the ` +
-                      "delay that the experiment asks for.");
-  if (withdrawal?.undisturbed?.n > 0 && withdrawal?.disturbed?.n > 0)
-    said.push(`Faults took the 99th percentile of a withdrawal from ${
-        figures(withdrawal.undisturbed.p99)} to ${figures(withdrawal.disturbed.p99)} ms.`);
-  said.push(`${data.indeterminate.total} requests had to be asked again under their key: clients ` +
-      "need keys that they keep before they send.");
+  if (slow) said.push(`The longest recovery was that of ${slow[0]}: ${figures(slow[1].max, 0)} ms, including ` +
+                      "any restart delay that the experiment sets.");
+  if (undisturbed?.n > 0 && disturbed?.n > 0)
+    said.push(`The p99 latency of a ${data.operation} was ${figures(undisturbed.p99)} ms before the faults and ${
+        figures(disturbed.p99)} ms under them.`);
+  if (data.indeterminate.total > 0)
+    said.push(`${counted(data.indeterminate.total, "request")} had an unknown outcome at first, so clients ` +
+        "must be able to retry safely.");
   return list(said);
 }
 
@@ -501,24 +515,23 @@ function controls(data) {
 }
 
 function verifying(data) {
-  return "<p>The bundle of this run is checked without trusting who made it:</p><ul>" +
+  return "<p>You can check the bundle of this run without trusting its author:</p><ul>" +
       `<li>${code(`roulette verify ${data.run}.tar --trust FINGERPRINT`)} checks every byte and ` +
       "derives the verdict again from the raw records;</li>" +
-      `<li>${code(`python3 verify_bundle.py ${data.run}.tar --trust FINGERPRINT`)} checks bytes, chains, signatures, every transaction ` +
-      "and the rules about money with code of its own, in one file that can be read;</li>" +
+      `<li>${code(`python3 verify_bundle.py ${data.run}.tar --trust FINGERPRINT`)} checks bytes, chains, signatures ` +
+      "and the main invariants with independent code, in one readable file;</li>" +
       `<li>${code("roulette run experiment.yaml")} with the seed ${code(data.verdict.seed)} draws the ` +
       `same faults (schedule ${code(data.verdict.schedule_hash)}).</li></ul>` +
-      "<p>The fingerprint comes from the operator, by another way than the bundle: without it anybody " +
-      "may have signed.</p><p>Every figure of this page is in <code>report.json</code>, which <code>verify</code> makes " +
-      "again from the records. This page is a presentation of it: it is covered by the bundle's " +
-      "hashes and signature only.</p>";
+      "<p>Get the fingerprint from the operator, separately from the bundle. Without it, anyone could " +
+      "have signed.</p><p>Every figure on this page is in <code>report.json</code>, which <code>verify</code> derives " +
+      "again from the records. The page's presentation is covered only by the bundle's hashes and signature.</p>";
 }
 
 // Results of other runs: those that the labels name.
 function attachments(data, tools) {
-  return [["matrix", "Every place, every fault: the matrix", matrixSection],
+  return [["matrix", "Fault matrix", matrixSection],
           ["comparison", "Single signer against threshold", comparisonSection],
-          ["mutants", "Would these checks notice?", mutantsSection]]
+          ["mutants", "Planted bugs", mutantsSection]]
       .filter(([id]) => data.labels.attachments?.includes(id))
       .map(([id, title, section]) => [id, title, section(data, tools)]);
 }
@@ -527,7 +540,7 @@ export function page(data, tools) {
   const sections = [
     ["hypothesis", "Hypothesis and steady state", hypothesis(data)],
     ["system", "System under test", system(data)],
-    ["preflight", "Before and after", preflight(data)],
+    ["preflight", "Pre-flight and shutdown", preflight(data)],
     ["scenarios", "Scenarios", scenario(data)],
     ["timeline", "Timeline", timeline(data, tools)],
     ["faults", "Fault log", faultLog(data)],
@@ -544,6 +557,7 @@ export function page(data, tools) {
   const contents = sections.map(([id, title]) => `<li><a href="#${id}">${escape(title)}</a></li>`);
   const body = sections.map(([id, title, html]) =>
       `<section aria-labelledby="${id}"><h2 id="${id}">${escape(title)}</h2>\n${html}</section>`);
+  const version = data.environment?.programs?.roulette?.version;
   const title = `${data.verdict.verdict}: ${data.plan.title}`;
   return `<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><title>${escape(title)}</title>
@@ -553,11 +567,12 @@ export function page(data, tools) {
 <a class="skip" href="#verdict-page">To the verdict</a>
 <header><h1>${escape(data.plan.title)}</h1>
 <p class="note">Run ${code(data.run)}, ${escape(utc(data.journal.start))} to ${
-  escape(utc(data.journal.end))}, seed ${escape(data.verdict.seed)}.</p></header>
+  escape(utc(data.journal.end))}, seed ${escape(data.verdict.seed)}${
+  version ? `, ${escape(version)}` : ""}.</p></header>
 <main><div id="verdict-page">${verdictPage(data, tools)}</div>
 <nav aria-label="Contents"><h2>Contents</h2><ol>${contents.join("")}</ol></nav>
 ${body.join("\n")}</main>
-<footer><p class="note">Made by Quorum Roulette from the run's records. No network, no trackers.</p></footer>
+<footer><p class="note">Generated by Quorum Roulette from the run's records. This page loads nothing from the network.</p></footer>
 <script type="application/json" id="report-data">${tools.embedded}</script>
 ${tools.scripts.map((text) => `<script>${text}</script>`).join("\n")}
 </body></html>
