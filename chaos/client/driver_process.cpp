@@ -72,6 +72,7 @@ Status DriverProcess::start(const std::vector<std::string>& command, const std::
   request.argv = command;
   request.environment = chaos::own_environment();
   request.lookup = chaos::Lookup::Shell;
+  request.stdin_fd = input_.read.get();  // stays open here too, so no write raises SIGPIPE
   request.stdout_fd = output_.write.get();
   request.stderr_fd = errors_.write.get();
   request.control_fd = lifeline_.read.get();

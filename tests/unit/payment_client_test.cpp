@@ -17,7 +17,6 @@
 using namespace roulette;
 using namespace roulette::system;
 using runtime::test::ScriptedServer;
-using Reply = ScriptedServer::Reply;
 
 namespace {
 
@@ -50,7 +49,9 @@ CurlRequest filled_in(const std::string& request) {
 }
 
 ScriptedServer::Script always(int status, const std::string& body) {
-  return [=](std::size_t) { return Reply{ScriptedServer::response(status, body), true}; };
+  return [=](std::size_t) {
+    return ScriptedServer::Reply{ScriptedServer::response(status, body), true};
+  };
 }
 
 struct Client {
@@ -200,7 +201,7 @@ TEST_CASE("the payer reports an error under HTTP 200 as unknown, without the fil
 }
 
 TEST_CASE("a payment without {id} that may have left is not sent again") {
-  const ScriptedServer server([](std::size_t) { return Reply{"", true}; });
+  const ScriptedServer server([](std::size_t) { return ScriptedServer::Reply{"", true}; });
   Client client(experiment_with("{url: '" + server.url() + "/{address}'}"));
   CHECK_FALSE(CurlClient::not_sent(client.pay().error()));
   CHECK(CurlClient::not_sent(client.pay().error()));

@@ -1,0 +1,355 @@
+// Requests of several steps, and drivers: what is sent again, and what a faulty driver can cause.
+#include "chaos/client/service_client.h"
+
+#include <csignal>
+#include <cstdlib>
+#include <fstream>
+
+#include <sys/wait.h>
+#include <catch2/catch.hpp>
+
+#include "chaos/client/limits.h"
+#include "chaos/experiment/payment_plan.h"
+#include "chaos/process/proc_files.h"
+#include "tests/unit/runtime_fixture.h"
+#include "tests/unit/scripted_server.h"
+
+using namespace roulette;
+using Catch::Contains;
+using Catch::StartsWith;
+using nlohmann::json;
+using runtime::test::ScriptedServer;
+
+namespace {
+
+// `keys`: those of `payment`, with SERVER for the server's URL.
+chaos::PaymentPlan payment_with(std::string keys, const std::string& server = "http://a") {
+  for (std::size_t at = 0; (at = keys.find("SERVER")) != std::string::npos;)
+    keys.replace(at, 6, server);
+  return chaos::read_payment(json::parse("{" + keys + "}"));
+}
+
+// Create without {id}, then these steps.
+std::string create_then(const std::string& steps, const std::string& more = "") {
+  return R"("request": {"url": "SERVER/new/{address}", "save": {"job": "/id"}, "then": [)" + steps +
+         "]}" + more;
+}
+
+constexpr const char* kApprove = R"({"url": "/jobs/{job}/approve"})";
+constexpr const char* kGreeting = R"(echo '{"protocol":"roulette-driver","version":1}'; )";
+
+// Status 0 closes the connection without a response.
+ScriptedServer::Script responses(const std::vector<std::pair<int, std::string>>& all) {
+  return [all](std::size_t number) {
+    const auto& [status, body] = all.at(std::min(number, all.size() - 1));
+    if (status == 0) return ScriptedServer::Reply{"", true};
+    std::string bytes = ScriptedServer::response(status, body);
+    return ScriptedServer::Reply{bytes.insert(bytes.find('\n') + 1, "Connection: close\r\n"), true};
+  };
+}
+
+std::vector<std::string> request_lines(const ScriptedServer& server) {
+  std::vector<std::string> out = server.requests();
+  for (std::string& request : out) request.erase(request.find(" HTTP/"));
+  return out;
+}
+
+chaos::PaymentPlan driver_plan(const std::string& script, int timeout_ms = 60'000) {
+  const json driver{
+      {"command", {"sh", "-c", script}}, {"timeout_ms", timeout_ms}, {"status", true}};
+  return chaos::read_payment({{"driver", driver}});
+}
+
+// Outcomes are texts: "accepted HANDLE", "refused PROBLEM", "unknown PROBLEM", or the error.
+struct Caller {
+  explicit Caller(const chaos::ClientPlan& plan) {
+    const auto defect = chaos::client_defect(plan, "");
+    REQUIRE((defect ? defect->what : "").empty());
+    client = system::open_client(loop, plan).value();
+  }
+
+  system::ServiceClient::Replied note() {
+    return [this](const Result<system::Reply>& reply) {
+      if (!reply) return outcomes.push_back(reply.error().message);
+      if (reply->told == chaos::Told::Accepted)
+        return outcomes.push_back("accepted " + reply->handle);
+      const bool refused = reply->told == chaos::Told::Refused;
+      outcomes.push_back((refused ? "refused " : "unknown ") + reply->problem);
+    };
+  }
+  void wait_until(const std::function<bool()>& done) {
+    REQUIRE(loop.run_until(done, seconds(120)));
+  }
+  std::string next() {
+    const std::size_t before = outcomes.size();
+    wait_until([&] { return outcomes.size() > before; });
+    return outcomes.at(before);
+  }
+  void begin(const std::string& key, std::size_t endpoint = 0) {
+    client->submit(endpoint, {key, {{"address", "bc"}, {"amount_sat", 7}}}, note());
+  }
+  std::string pay(const std::string& key = "k", std::size_t endpoint = 0) {
+    begin(key, endpoint);
+    return next();
+  }
+  std::string status() {
+    client->ask_status(0, {"k", {}}, note());
+    return next();
+  }
+
+  runtime::EventLoop loop;
+  std::unique_ptr<system::ServiceClient> client;
+  std::vector<std::string> outcomes;
+};
+
+using Lines = std::vector<std::string>;
+
+bool ends_soon(pid_t pid) {
+  runtime::EventLoop loop;
+  const auto ended = [pid] {
+    const auto stat = system::proc_stat(pid);
+    return !stat || stat->state == 'Z';
+  };
+  for (int i = 0; i < 3000 && !ended(); ++i)
+    (void)loop.run_until([] { return false; }, milliseconds(10));
+  return ended();
+}
+
+}  // namespace
+
+TEST_CASE("a retry continues at the step that got no answer, at any URL, and status has the id") {
+  const ScriptedServer first(responses({{201, R"({"id":"a/b c"})"}, {0, ""}, {200, "{}"}}));
+  const ScriptedServer second(responses({{200, "{}"}}));
+  Caller caller(
+      payment_with(R"("request": {"urls": ["SERVER/new/{address}", ")" + second.url() +
+                       R"(/new/{address}"], "save": {"job": "/id"}, "then": [)" + kApprove +
+                       R"(]}, "status": {"url": "/jobs/{job}", "paid": {"/state": "done"}})",
+                   first.url()));
+  CHECK_THAT(caller.status(), StartsWith("not sent: no response has given {job}"));
+  CHECK_THAT(caller.pay(), StartsWith("step 2: "));
+  CHECK(caller.pay("k", 1) == "accepted a/b c");
+  CHECK(caller.status() == "accepted ");
+  CHECK(request_lines(first) ==
+        Lines{"POST /new/bc", "POST /jobs/a%2Fb%20c/approve", "GET /jobs/a%2Fb%20c"});
+  CHECK(request_lines(second) == Lines{"POST /jobs/a%2Fb%20c/approve"});
+  CHECK_THAT(caller.pay(), StartsWith("not sent: "));
+}
+
+TEST_CASE("a step that the service could not recognise is sent once") {
+  for (const char* step :
+       {R"({"url": "/pay", "body": {"quote": "{job}"}})", R"({"url": "/{job}/pay/{amount_sat}"})",
+        R"({"method": "GET", "url": "/pay/{address}"})",
+        R"({"url": "/jobs/{job}/approve", "idempotent": false})"}) {
+    CAPTURE(step);
+    const ScriptedServer server(responses({{200, R"({"id":7})"}, {0, ""}}));
+    Caller caller(payment_with(create_then(step), server.url()));
+    caller.begin("k");
+    caller.begin("k");  // while the first attempt is open
+    caller.wait_until([&] { return caller.outcomes.size() == 2; });
+    CHECK_THAT(caller.outcomes[0], StartsWith("not sent: "));
+    CHECK_THAT(caller.outcomes[1], StartsWith("step 2: "));
+    CHECK_THAT(caller.pay(), StartsWith("not sent: "));
+    CHECK(server.requests().size() == 2);
+  }
+  CHECK_FALSE(payment_with(R"("request": {"url": "SERVER/{address}", "idempotent": true})")
+                  .can_duplicate());
+}
+
+TEST_CASE("an order that was created is neither unsent nor refused by a status alone") {
+  const std::string refused = R"(, "refused": [409, {"status": 200, "body": {"/state": "no"}}])";
+  const ScriptedServer server(
+      responses({{200, R"({"id":7})"}, {409, "late"}, {200, R"({"state":"no"})"}, {409, "taken"}}));
+  Caller caller(payment_with(create_then(kApprove, refused), server.url()));
+  CHECK(caller.pay() == "unknown step 2: late");
+  CHECK_THAT(caller.pay(), StartsWith("refused step 2: "));
+  CHECK(caller.pay("other") == "refused step 1: taken");
+
+  const runtime::test::TemporaryFolder folder;
+  const ScriptedServer creates(responses({{200, R"({"id":7})"}}));
+  const json absent{{"url", "/jobs/{job}"}, {"unix_socket", (folder / "absent").string()}};
+  Caller cut_off(payment_with(create_then(absent.dump()), creates.url()));
+  CHECK_THAT(cut_off.pay(), StartsWith("step 2: "));
+  CHECK_THAT(cut_off.pay(), StartsWith("not sent: "));
+}
+
+TEST_CASE("a saved value cannot change the request that it goes into") {
+  const std::string step =
+      R"({"url": "/{job}", "headers": {"A": "{job}"}, "body": {"n": "{job|number}"}})";
+  for (const std::string& body :
+       Lines{R"({"id":"a\r\nB: c"})", R"({"id":".."})", R"({"id":""})", R"({"id":{}})", "{}", "<p>",
+             R"({"id":1e30})", R"({"id":"1,\"to\":2"})", std::string(100'000, '['),
+             json{{"id", std::string(system::kMaxSavedBytes + 1, '1')}}.dump()}) {
+    CAPTURE(body.substr(0, 40));
+    const ScriptedServer server(responses({{200, body}}));
+    const std::string outcome = Caller(payment_with(create_then(step), server.url())).pay();
+    CHECK_THAT(outcome, StartsWith("unknown step 1: `save`") || Contains("is not a number"));
+    CHECK(server.requests().size() == 1);
+  }
+  const ScriptedServer server(responses({{200, R"({"id":"\"{env:HOME}"})"}}));
+  Caller caller(payment_with(create_then(R"({"url": "/", "body": ["{job}"]})"), server.url()));
+  CHECK(caller.pay() == "accepted ");
+  CHECK_THAT(server.requests().at(1), Catch::EndsWith(R"(["\"{env:HOME}"])"));
+}
+
+TEST_CASE("a later step gets neither the idempotency key nor credentials for another server") {
+  const ScriptedServer server(responses({{200, R"({"id":"Sesame99"})"}}));
+  const ScriptedServer other(responses({{500, "bad Sesame99"}}));
+  Caller caller(payment_with(
+      R"("request": {"url": "SERVER/{address}", "headers": {"Key": "{id}", "Who": "me"},
+         "save": {"ticket": "/id"}, "then": [{"url": "/two"}, {"url": ")" +
+          other.url() + R"(", "body": ["{ticket}"]}]})",
+      server.url()));
+  CHECK(caller.pay() == "unknown step 3: bad ***");
+  CHECK_THAT(server.requests().at(1), Contains("Who: me") && !Contains("Key:"));
+  CHECK_THAT(other.requests().at(0), !Contains("Who:"));
+}
+
+TEST_CASE("a step is polled until its test holds or its time is up") {
+  const std::string poll = R"({"url": "/{job}", "until": {"/state": "done"}, "every_ms": 1)";
+  const ScriptedServer server(
+      responses({{202, R"({"id":7})"}, {202, "{}"}, {200, "{}"}, {200, R"({"state":"done"})"}}));
+  const std::string accepted = R"(, "accepted": [202])";
+  CHECK(Caller(payment_with(create_then(poll + "}", accepted), server.url())).pay() ==
+        "accepted 7");
+  CHECK(request_lines(server) == Lines{"POST /new/bc", "GET /7", "GET /7", "GET /7"});
+  const ScriptedServer never(responses({{200, R"({"id":7})"}}));
+  Caller caller(payment_with(create_then(poll + R"(, "timeout_ms": 50})"), never.url()));
+  CHECK_THAT(caller.pay(), Contains("step 2: ") && Contains("within"));
+}
+
+TEST_CASE("an entry of `unknown` overrides an accepted or refused status") {
+  const ScriptedServer server(
+      responses({{400, R"({"code":"busy"})"}, {202, "later"}, {400, "no"}}));
+  Caller caller(payment_with(R"("request": {"url": "SERVER/{id}/{address}"}, "refused": [400],
+      "unknown": [202, {"status": 400, "body": {"/code": "busy"}}])",
+                             server.url()));
+  CHECK_THAT(caller.pay(), StartsWith("unknown "));
+  CHECK(caller.pay() == "unknown later");
+  CHECK(caller.pay() == "refused no");
+}
+
+TEST_CASE("a request or driver that cannot work is refused at its place") {
+  const std::string driver = R"("driver": {"command": ["d"]})";
+  for (const auto& [keys, place] : std::vector<std::pair<std::string, std::string>>{
+           {"", ""},
+           {create_then(kApprove, ", " + driver), ""},
+           {driver + R"(, "accepted": [200])", "/accepted"},
+           {driver + R"(, "status": {"paid": {"/a": 1}})", "/status"},
+           {R"("request": {"body": ["{address}"]})", "/request"},
+           {R"("request": {"urls": ["SERVER/{address}", "ftp://b"]})", "/request/urls/1"},
+           {R"("request": {"urls": ["SERVER/{id}/{address}", "SERVER/{address}"]})",
+            "/request/urls"},
+           {R"("request": {"url": "SERVER/{address}", "save": {"id": "/id"}})", "/request/save"},
+           {R"("request": {"url": "SERVER/{address}/{job}", "save": {"job": "/id"}})",
+            "/request/url"},
+           {create_then(R"({"url": "http://{job}/"})"), "/request/then/0/url"},
+           {create_then(R"({"urls": ["SERVER", "SERVER"]})"), "/request/then/0/urls"},
+           {create_then(R"({"method": "POST", "url": "/pay", "until": {"/a": 1}})"),
+            "/request/then/0/until"},
+           {create_then(kApprove, R"(, "status": {"url": "/all", "paid": {"/a": 1}})"), "/status"},
+           {create_then(kApprove, R"(, "accepted": [200], "unknown": [200])"), "/unknown"}}) {
+    CAPTURE(keys);
+    CHECK(chaos::payment_defect(payment_with(keys)).value_or(chaos::PlanDefect{}).pointer ==
+          "/payment" + place);
+  }
+}
+
+TEST_CASE("a driver answers in any order, gets its handle back, and is not asked twice") {
+  ::setenv("DRIVER_TEST_TOKEN", "Sesame99", 1);
+  Caller caller(driver_plan(std::string(kGreeting) + R"(read a; read b
+      echo '{"id":2,"outcome":"refused","error":"bad '$DRIVER_TEST_TOKEN'"}'
+      echo '{"id":1,"outcome":"ok","handle":"h1"}'
+      read c; case $c in *'"handle":"h1"'*'"op":"status"'*)
+        echo '{"id":3,"outcome":"ok","result":{"state":"paid"}}';; *) exit 1;; esac; read d)"));
+  caller.begin("k");
+  caller.begin("other");
+  caller.wait_until([&] { return caller.outcomes.size() == 2; });
+  CHECK(caller.outcomes == Lines{"refused bad ***", "accepted h1"});
+  CHECK(caller.status() == "accepted ");
+  CHECK_THAT(caller.pay(), StartsWith("not sent: "));
+  CHECK(caller.client->problem().empty());
+}
+
+TEST_CASE("a driver that dies, floods or breaks the protocol gives no answer and a problem") {
+  const std::string ok = R"('{"id":1,"outcome":"ok"}')";
+  for (const auto& [script, problem] : std::vector<std::pair<std::string, std::string>>{
+           {"echo Sesame >&2; exit 3", "exited with status 3"},
+           {"sleep 600 & kill -9 $$", "was killed by signal 9"},
+           {"exec >&-", "closed its standard output"},
+           {"echo Sesame", "is not a JSON object"},
+           {"yes ''", "is not a JSON object"},
+           {"cat /dev/zero", "wrote a line of more than"},
+           {"cat /dev/zero >&2", "to its standard error"},
+           {"yes " + ok, "answers request 1 again"},
+           {R"(echo '{"id":3,"outcome":"ok"}')", "does not have the `id` of a request"},
+           {R"(echo '{"id":2,"outcome":"fine"}')", "has an `outcome` other than"},
+           {R"(echo '{"id":2,"outcome":"ok","handle":[]}')", "has a `handle` that"}}) {
+    CAPTURE(script);
+    Caller caller(driver_plan(kGreeting + ("read a; read b; " + script) + "; sleep 600"));
+    caller.begin("a");
+    caller.begin("b");
+    caller.wait_until([&] { return caller.client->broken(); });
+    CHECK_THAT(caller.client->problem(), Contains(problem) && !Contains("Sesame"));
+    REQUIRE(caller.outcomes.size() == 2);
+    CHECK(caller.outcomes.back() == caller.client->problem());
+    CHECK_THAT(caller.pay("c"), StartsWith("not sent: "));
+  }
+}
+
+TEST_CASE("a driver that hangs is a problem until it answers again") {
+  Caller caller(
+      driver_plan(std::string(kGreeting) + R"(read a; read b; echo '{"id":1,"outcome":"ok"}'
+      echo '{"id":2,"outcome":"unknown"}'; read c)",
+                  1));
+  CHECK(caller.pay("a") == "no answer from the driver within 1 ms");
+  CHECK_THAT(caller.client->problem(), StartsWith("the driver stopped answering"));
+  caller.begin("b");
+  caller.wait_until(
+      [&] { return caller.outcomes.size() == 2 && caller.client->problem().empty(); });
+  CHECK_THAT(caller.outcomes.back(), !StartsWith("accepted"));
+}
+
+TEST_CASE("a driver that stops reading takes bounded memory and time") {
+  Caller caller(driver_plan(std::string(kGreeting) + "sleep 600", 1));
+  for (std::size_t i = 0; i <= system::kMaxOpenCalls; ++i)
+    caller.begin(std::string(600, 'k') + std::to_string(i));
+  caller.wait_until([&] { return caller.outcomes.size() > system::kMaxOpenCalls; });
+  CHECK(caller.client->problem() == "the driver stopped reading its standard input");
+  CHECK(std::ranges::count(caller.outcomes, "not sent: 2048 requests are waiting for the driver") ==
+        1);
+}
+
+TEST_CASE("a driver that does not greet keeps the run from starting") {
+  runtime::EventLoop loop;
+  const auto error = [&](const std::string& script) {
+    return system::open_client(loop, driver_plan(script)).error().message;
+  };
+  CHECK_THAT(error("echo no module, password=$0 >&2; exit 1"),
+             Catch::EndsWith("no module, password=***"));
+  CHECK_THAT(error(R"(echo '{"protocol":"roulette-driver","version":2}'; sleep 600)"),
+             Contains("is not the greeting"));
+  CHECK_FALSE(system::check_client(payment_with(R"("driver": {"command": ["./absent"]})")).ok());
+}
+
+TEST_CASE("a driver's children end with the client, also when the tool is killed") {
+  const runtime::test::TemporaryFolder folder;
+  const std::string file = (folder / "pid").string();
+  const auto plan = driver_plan("sleep 600 & echo $! >" + file + "; " + kGreeting + "wait");
+  const auto grandchild = [&] {
+    pid_t pid = 0;
+    REQUIRE(static_cast<bool>(std::ifstream(file) >> pid));
+    return pid;
+  };
+  { const Caller caller(plan); }
+  CHECK(ends_soon(grandchild()));
+  std::filesystem::remove(file);
+  const pid_t tool = ::fork();
+  REQUIRE(tool >= 0);
+  if (tool == 0) {
+    runtime::EventLoop loop;
+    const auto client = system::open_client(loop, plan);
+    ::kill(::getpid(), SIGKILL);
+  }
+  ::waitpid(tool, nullptr, 0);
+  CHECK(ends_soon(grandchild()));
+}
