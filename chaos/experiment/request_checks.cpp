@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/experiment/signing_plan.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/text/secret_text.h"
@@ -29,6 +30,12 @@ Found other_sending_defect(const std::string& url, const json& object, const std
   RequestTemplate request = read_request(object);
   request.url = url;
   return sending_defect(request, at);
+}
+
+Found workload_sending_defect(const SystemPlan& plan) {
+  if (plan.signing) return client_sending_defect(plan.signing->client, "/system/signing");
+  if (Found defect = client_sending_defect(plan.payment, "/system/payment")) return defect;
+  return other_sending_defect(plan.chain.rpc, json::object(), "/system/chain/rpc");
 }
 
 bool is_secret_header(const std::string& name, const json& value) {
@@ -89,12 +96,7 @@ Status check_requests(const Experiment& experiment) {
   json document;
   const Result<LineMap> lines = parse_yaml(experiment.text, experiment.path, document);
   if (!lines) return lines.error();
-  const bool pays = experiment.system && !experiment.system->signing;
-  Found defect =
-      pays ? client_sending_defect(experiment.system->payment, "/system/payment") : Found{};
-  if (pays && !defect)
-    defect =
-        other_sending_defect(experiment.system->chain.rpc, json::object(), "/system/chain/rpc");
+  Found defect = experiment.system ? workload_sending_defect(*experiment.system) : Found{};
   const json stop = document.at(json::json_pointer(kOurExtension)).value("stop", json::array());
   for (std::size_t i = 0; i < stop.size() && !defect; ++i) {
     const std::string url = stop[i].value("http", stop[i].value("prometheus", ""));
