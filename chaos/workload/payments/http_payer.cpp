@@ -106,6 +106,7 @@ void ServicePayer::ask_in_round(const std::shared_ptr<Round>& round, const Order
     if (!has_state && tries_left > 0)
       return ask_in_round(round, order, (endpoint + 1) % round->urls, tries_left - 1);
     if (has_state) status_endpoint_ = endpoint;
+    no_state_[order.id] = answer ? answer->problem : answer.error().message;
     for (const Told told : kTolds) {
       if (has_state && answer->state == told_name(told))
         round->told({order.id, told, loop_.now().us});
@@ -113,6 +114,11 @@ void ServicePayer::ask_in_round(const std::shared_ptr<Round>& round, const Order
     --round->open;
     go_on(round);
   });
+}
+
+std::string ServicePayer::why_no_state(const std::string& id) const {
+  const auto found = no_state_.find(id);
+  return found == no_state_.end() ? "" : found->second;
 }
 
 void ServicePayer::go_on(const std::shared_ptr<Round>& round) {

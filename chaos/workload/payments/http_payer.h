@@ -39,6 +39,8 @@ class ServicePayer final : public chaos::Client {
   void ask_states(std::vector<Order> orders, std::function<void(const StatusAnswer&)> told,
                   std::function<void()> done);
 
+  // Why the latest ask_states() got no state for this order; empty if it got one.
+  [[nodiscard]] std::string why_no_state(const std::string& id) const;
   [[nodiscard]] const ServiceClient& service() const { return *service_; }
 
  private:
@@ -55,9 +57,10 @@ class ServicePayer final : public chaos::Client {
   std::unique_ptr<ServiceClient> service_;  // its callbacks end with it
   std::vector<std::string> endpoints_;
   std::vector<Order> asked_, accepted_;
-  std::map<std::string, std::size_t> listed_;  // id -> its place in `asked_`
-  std::set<std::string> taken_;                // the ids of `accepted_`
-  std::size_t status_endpoint_ = 0;            // the last one that reported a state
+  std::map<std::string, std::size_t> listed_;    // id -> its place in `asked_`
+  std::set<std::string> taken_;                  // the ids of `accepted_`
+  std::map<std::string, std::string> no_state_;  // id -> why
+  std::size_t status_endpoint_ = 0;              // the last one that reported a state
   NotSent not_sent_{loop_};
 };
 

@@ -207,7 +207,10 @@ void SystemPayments::follow_recent_orders() {
 void SystemPayments::ask_complete(std::function<void(Result<bool>)> done) {
   recent_.cancel();
   const OpenOrders::Look look = orders_->look();
-  if (!look.gave_up.empty()) system_.trouble(look.gave_up);
+  if (!look.gave_up.empty()) {
+    const std::string why = payer_->why_no_state(look.open.front().id);
+    system_.trouble(look.gave_up + (why.empty() ? "" : "; `status` of the first failed: " + why));
+  }
   // The first round asks about every order: one without an answer may be open at the service.
   if (!look.over && ask_open(asked_all_ ? look.open : payer_->asked())) asked_all_ = true;
   const bool over = (look.over || payer_->service().broken()) && !hold_->active();
