@@ -3,6 +3,7 @@
 # One run to its verdict, which tools/run builds before the rest of the tool.
 add_executable(roulette-first-run first_run.cpp)
 target_link_libraries(roulette-first-run PRIVATE roulette_one_run ${ROULETTE_ALLOCATOR})
+target_compile_definitions(roulette-first-run PRIVATE ROULETTE_VERSION="${PROJECT_VERSION}")
 set_target_properties(roulette-first-run PROPERTIES ROULETTE_CLUSTER_ONLY TRUE)
 
 # Listing a file here registers its command (command.h).

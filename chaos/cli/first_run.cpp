@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <exception>
 #include <iostream>
+#include <string_view>
 
 #include <sys/prctl.h>
 
@@ -29,6 +30,10 @@ Result<chaos::UnderTest> make_payment_system(runtime::EventLoop&, const chaos::E
 int main(int argc, char** argv) {
   roulette::chaos::filter_terminal_output();
   using namespace roulette::chaos;
+  if (argc == 2 && std::string_view(argv[1]) == "--version") {  // for environment.json
+    std::cout << "roulette " ROULETTE_VERSION "\n";
+    return kExitPass;
+  }
   if (argc != 3) {
     std::cerr << "usage: roulette-first-run EXPERIMENT PROGRAM (which its last words name)\n";
     return kExitUsage;

@@ -34,10 +34,11 @@ Found workload_defect(const Experiment& e) {
   if (e.system->signing) return std::nullopt;
   if (e.system->most_members_down > 0)
     return PlanDefect{"/blast_radius", "it limits a signing quorum, and this file has none"};
-  if (w.duplicate_share > 0 && !e.system->payment.request.names_payment())
+  if (w.duplicate_share > 0 && !e.system->payment.can_duplicate())
     return PlanDefect{"/workload/duplicate_share",
-                      "the payment request has no {id}, so the service cannot recognise a "
-                      "duplicate: add {id} to the request, or remove duplicate_share"};
+                      "the service could not recognise a duplicate, and would rightly pay it: add "
+                      "{id} to the request or `idempotent: true` to the driver, or remove "
+                      "duplicate_share"};
   if (w.min_amount_sat <= 2 * e.system->payment.fee_from_amount_sat)
     return PlanDefect{"/workload/min_amount_sat",
                       "it must be more than twice fee_from_amount_sat, or one payment cannot be "
@@ -171,6 +172,9 @@ Found probe_defect(const FaultRule& rule, const SystemPlan& system) {
     return PlanDefect{"/probe",
                       "every signature needs all members, so each one shows that they have "
                       "rejoined: remove this probe"};
+  if (!rejoin && quorum.threshold == 1)
+    return PlanDefect{"/probe",
+                      "with a threshold of 1, no member would be left to ask: remove this probe"};
   for (const auto& victims : victim_sets(rule, system)) {
     const bool are_members = std::ranges::all_of(
         victims, [&](const std::string& one) { return std::ranges::count(quorum.parts, one) > 0; });

@@ -4,6 +4,7 @@
 add_library(roulette_one_run STATIC one_run.cpp progress.cpp)
 target_link_libraries(roulette_one_run PUBLIC roulette_chaos_run
   PRIVATE nlohmann_json::nlohmann_json)
+target_compile_definitions(roulette_one_run PRIVATE ROULETTE_VERSION="${PROJECT_VERSION}")
 set_target_properties(roulette_one_run PROPERTIES ROULETTE_CLUSTER_ONLY TRUE)
 
 add_library(roulette_chaos_strategy STATIC cell_grid.cpp compare_strategy.cpp

@@ -121,6 +121,7 @@ std::string duration_text(double seconds) {
 
 void Progress::began(const Experiment& experiment, const std::string& run_dir) {
   duration_s_ = experiment.workload.duration_s;
+  say("roulette " ROULETTE_VERSION);
   say("run folder: " + run_dir);
 }
 

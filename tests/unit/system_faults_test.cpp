@@ -77,7 +77,7 @@ TEST_CASE("a probe leaves exactly the threshold, or one member less") {
   CHECK(victims_of(valid(group(5, 3, probe(kRejoinProbe, R"(, "member": "m4")")))) ==
         Names{"m2+m3"});
   CHECK(victims_of(valid(group(5, 3, probe(kRejoinProbe)))) == Names{"m4+m5", "m2+m3"});
-  CHECK(victims_of(valid(group(1, 1, probe(kThresholdProbe)))) == Names{"m1"});
+  CHECK_FALSE(parsed(group(1, 1, probe(kThresholdProbe))).ok());
 }
 
 TEST_CASE("a probe pauses members that something else could restart") {

@@ -8,3 +8,4 @@ target_link_libraries(roulette_chaos_system PUBLIC roulette_chaos_experiment rou
   roulette_chaos_judge roulette_chaos_process roulette_chaos_tap roulette_chaos_target
   roulette_chaos_text roulette_chaos_workload roulette_runtime
   PRIVATE nlohmann_json::nlohmann_json Threads::Threads)
+target_compile_definitions(roulette_chaos_system PRIVATE ROULETTE_VERSION="${PROJECT_VERSION}")

@@ -67,6 +67,7 @@ std::string SystemSubject::environment_json() const {
   ::uname(&kernel);  // latencies are comparable only on the same kind of machine
   out["kernel"] = std::string(kernel.sysname) + " " + kernel.release;
   out["machine"] = kernel.machine;
+  out["programs"]["roulette"]["version"] = "roulette " ROULETTE_VERSION;
   out["cores"] = std::thread::hardware_concurrency();
   out["terms"] = json::parse(chaos::terms_json(plan));
   for (const auto& [part, member] : parts_.members()) {

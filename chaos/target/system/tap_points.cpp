@@ -71,6 +71,7 @@ Status TapPoints::start_tap(const std::string& program, const chaos::TapPlan& ta
   auto held = TapHolder::hold(system_.loop, tap.name, *control, hooks());
   if (!held) return held.error();
   taps_[tap.name] = std::move(held).value();
+  taps_[tap.name]->define(tap.points);
   return {};
 }
 
