@@ -7,7 +7,6 @@
 
 #include <filesystem>
 #include <fstream>
-#include <iostream>
 
 #include <nlohmann/json.hpp>
 
@@ -18,6 +17,8 @@
 #include "chaos/target/cluster/node.h"
 #include "chaos/text/exit_code.h"
 #include "chaos/text/shell_word.h"
+#include "chaos/text/terminal_text.h"
+#include "common/base/strings.h"
 #include "common/runtime/ports.h"
 
 namespace roulette::chaos {
@@ -84,7 +85,8 @@ Status fund_at(std::uint16_t port, const fs::path& cookie, pid_t process) {
   for (deadline = loop.now() + kStartLimit; loop.now() < deadline; pause()) {
     if (ended()) return {};
   }
-  return Error{ErrorKind::Preflight, "process " + std::to_string(process) + " does not end"};
+  return Error{ErrorKind::Preflight, "bitcoind (pid " + std::to_string(process) +
+                                         ") did not exit after `stop`: kill it and run this again"};
 }
 
 // At a port that nobody knows, and ended once: who reaches the node finds coins, and a kill takes
@@ -114,7 +116,18 @@ std::string cli_line(const fs::path& folder, std::uint16_t port) {
   if (!cli) return "";
   return "try: " + shell_word(cli->string()) + " -regtest " +
          shell_word("-datadir=" + folder.string()) + " -rpcport=" + std::to_string(port) +
-         " getbalance\n";
+         " getbalance";
+}
+
+// This process becomes bitcoind, so only bitcoind knows when it serves. It runs the command of
+// -startupnotify (Bitcoin Core 0.21 and later) in a shell, after it has loaded the wallet.
+std::string announce_flag(const fs::path& folder, std::uint16_t port) {
+  std::vector<std::string> lines = {
+      "regtest node at http://127.0.0.1:" + std::to_string(port) + ", its wallet has coins",
+      "cookie: " + (folder / "regtest/.cookie").string()};
+  if (const std::string cli = cli_line(folder, port); !cli.empty()) lines.push_back(cli);
+  return "-startupnotify=printf '%s\\n' " +
+         joined(lines, " ", [](const std::string& line) { return shell_word(visible_line(line)); });
 }
 
 }  // namespace
@@ -129,14 +142,13 @@ Result<int> node_command(const NodeOptions& options) {
   const fs::path funded = folder / "funded";
   if (!fs::exists(funded, error)) {
     if (const Status done = fund_first(*found, folder); !done)
-      return done.error().with_context("the node's wallet");
+      return done.error().with_context("funding the node's wallet");
     if (!(std::ofstream(funded) << "its wallet has coins\n"))
       return Error{ErrorKind::Preflight, funded.string() + " cannot be written"};
   }
-  std::cout << "regtest node at http://127.0.0.1:" << options.port << ", its wallet has coins\n"
-            << "cookie: " << (folder / "regtest/.cookie").string() << "\n"
-            << cli_line(folder, options.port) << std::flush;
-  return become_program(words_of(*found, folder, options.port));
+  std::vector<std::string> words = words_of(*found, folder, options.port);
+  words.push_back(announce_flag(folder, options.port));
+  return become_program(words);
 }
 
 }  // namespace roulette::chaos
