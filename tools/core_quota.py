@@ -14,7 +14,7 @@ PERIOD_US = 20_000  # short: a slow machine, not one that stands still now and t
 def cpu_groups() -> pathlib.Path:
     """The folder of the CPU controller's groups."""
     if os.geteuid() != 0:
-        raise OSError("only root may limit processor time")
+        raise OSError("limiting CPU time needs root")
     for line in pathlib.Path("/proc/mounts").read_text(encoding="utf8").splitlines():
         _, place, kind, options, *_ = line.split()
         if kind == "cgroup" and "cpu" in options.split(","):
@@ -22,7 +22,7 @@ def cpu_groups() -> pathlib.Path:
         subtree = pathlib.Path(place, "cgroup.subtree_control")
         if kind == "cgroup2" and "cpu" in subtree.read_text(encoding="utf8").split():
             return pathlib.Path(place)
-    raise OSError("no control group of this machine limits processor time")
+    raise OSError("this machine has no cgroup with a CPU controller")
 
 
 @contextlib.contextmanager

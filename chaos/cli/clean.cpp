@@ -122,7 +122,7 @@ Result<int> clean_command(const CleanOptions& options) {
     }
     ++gone;
     bytes += run.bytes;
-    std::cout << (options.yes ? "deleted  " : "would go ") << run.path.string() << "  "
+    std::cout << (options.yes ? "deleted  " : "to delete ") << run.path.string() << "  "
               << (run.verdict.empty() ? "no verdict" : run.verdict) << ", " << megabytes(run.bytes)
               << "\n";
   }

@@ -62,8 +62,8 @@ Result<conform::Files> files_for(const ConformOptions& options, const fs::path& 
   if (options.address.empty()) {
     if (fs::exists(folder / "signer.json"))
       return Error{ErrorKind::Usage, folder.string() +
-                                         ": an earlier signer was examined there, whose "
-                                         "journal is of another key: name a new folder"};
+                                         ": this folder holds the journal of a signer that was "
+                                         "tested with a different key: name a new folder"};
     const auto ports = runtime::free_ports(1);
     if (!ports) return ports.error();
     return conform::write_files(folder, options.scheme, "127.0.0.1", ports->front());
@@ -75,7 +75,7 @@ Result<conform::Files> files_for(const ConformOptions& options, const fs::path& 
     if (!made) return made.error();
     if (options.sealed)
       if (const Status own = conform::write_own_config(*made); !own) return own.error();
-    return Error{ErrorKind::Preflight, "made " + made->config.string() +
+    return Error{ErrorKind::Preflight, "created " + made->config.string() +
                                            ": start your signer with it, then run this again"};
   }
   auto files = conform::read_files(folder);

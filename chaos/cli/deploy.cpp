@@ -72,19 +72,19 @@ Result<runtime::SignerPassphrases> read_passphrases(const DeployOptions& options
 int say_members(const DeployOptions& options) {
   const auto hash = give_members(options.out, options.host_keys);
   if (!hash) return report_error(hash.error());
-  std::cerr << "written: members.json of each signer and coordinator, with the hash "
-            << to_hex(*hash)
-            << ". Next: `roulette-signer members` at each signer. When all operators have compared "
-               "the hash that it prints, they give it to `roulette-signer ceremony --members-hash`"
-            << std::endl;
+  std::cerr
+      << "wrote members.json for each signer and coordinator, with the hash " << to_hex(*hash)
+      << ". Next: run `roulette-signer members` at each signer. When all operators have compared "
+         "the hash that it prints, they pass it to `roulette-signer ceremony --members-hash`"
+      << std::endl;
   return kExitPass;
 }
 
 int say_address(const DeployOptions& options) {
   const auto address = take_key(options.out, options.key_proof);
   if (!address) return report_error(address.error());
-  std::cerr << "written: the wallet, for ledgers, coordinators and client. Every signer keeps its "
-               "recovery data and has signed a test. The address:"
+  std::cerr << "wrote the wallet configuration for the ledgers, coordinators and client. Every "
+               "signer has stored its recovery data and made a test signature. Wallet address:"
             << std::endl;
   std::cout << *address << std::endl;
   return kExitPass;
@@ -106,8 +106,9 @@ int write_files(const DeployOptions& options) {
   if (most > static_cast<std::size_t>(plan.signers - plan.threshold))
     std::cerr << "note: one machine has " << most << " of " << plan.signers << " signers, and "
               << plan.threshold << " must sign: if it fails, signing stops" << std::endl;
-  std::cerr << "written: " << options.out << "/hosts/ADDRESS goes to each machine, authority/ and "
-            << "client/ to none of them (docs/DEPLOY.md)" << std::endl;
+  std::cerr << "wrote the deployment: copy " << options.out
+            << "/hosts/ADDRESS to each machine; do not copy authority/ or "
+            << "client/ to any of them (docs/DEPLOY.md)" << std::endl;
   std::cerr << "install etcd " << etcd_api::kVersionsWithoutStaleReads
             << " on the machines: older versions can serve stale reads" << std::endl;
   if (options.passphrase_fd)

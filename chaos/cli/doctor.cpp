@@ -173,8 +173,8 @@ void left_by_runs(std::vector<Finding>& out) {
     out.push_back({"left by a run", false, false, line});
   for (const system::StandingTap& tap : system::standing_taps())
     out.push_back({"tap", true, false,
-                   tap.listen + " leads to " + tap.to +
-                       (tap.held ? ", held by a run"
+                   tap.listen + " forwards to " + tap.to +
+                       (tap.held ? ", in use by a run"
                                  : "; stop it when unused: roulette tap stop " + tap.listen)});
 }
 

@@ -17,7 +17,7 @@
 namespace roulette::system {
 
 Status describe_payment_system(const chaos::SystemPlan&, const chaos::Say&) {
-  return Error{ErrorKind::Usage, "a system of your own (`system:`) is run by `roulette run`"};
+  return Error{ErrorKind::Usage, "this file tests your own system (`system:`): use `roulette run`"};
 }
 
 Result<chaos::UnderTest> make_payment_system(runtime::EventLoop&, const chaos::Experiment&,
@@ -35,7 +35,8 @@ int main(int argc, char** argv) {
     return kExitPass;
   }
   if (argc != 3) {
-    std::cerr << "usage: roulette-first-run EXPERIMENT PROGRAM (which its last words name)\n";
+    std::cerr << "usage: roulette-first-run EXPERIMENT PROGRAM (the command to suggest in the "
+                 "final message)\n";
     return kExitUsage;
   }
   // Whoever kills the script leaves no cluster behind.

@@ -39,13 +39,13 @@ Status sign_engagement(const std::string& folder, const LeverOptions& options) {
 
 void warn_if_runs_obey_another(const std::string& folder) {
   if (const auto log = govern::log_text(folder); !log)
-    std::cerr << log.error().message << ": runs that obey another folder go on\n";
+    std::cerr << log.error().message << ": runs that use another governance folder continue\n";
   const auto required = govern::machine_requirements();
   std::error_code error;
   if (required && !required->empty() &&
       !std::filesystem::equivalent(required->front().folder, folder, error))
-    std::cerr << "runs on this machine obey " << required->front().folder.string()
-              << " and go on: stop them with `roulette lever engage` without --govern\n";
+    std::cerr << "runs on this machine use " << required->front().folder.string()
+              << " and continue: stop them with `roulette lever engage` without --govern\n";
 }
 
 // The stop comes before anything that can fail or wait: the key, the log and its lock.
@@ -56,14 +56,15 @@ Result<int> lever_engage_command(const LeverOptions& options) {
   const auto engaged = govern::engage_lever({*folder, nullptr}, reason);
   if (!engaged) return engaged.error();
   const Status logged = sign_engagement(*folder, options);
-  std::cout << (engaged->was_engaged ? "engaged, as it was before" : "engaged")
-            << ": what runs stops now, and nothing begins until another person releases it\n";
+  std::cout << (engaged->was_engaged ? "already engaged" : "engaged")
+            << ": running experiments stop now, and none starts until another person releases the "
+               "lever\n";
   warn_if_runs_obey_another(*folder);
   if (reason.size() > govern::kLongestReason)
     std::cerr << "the first " << govern::kLongestReason << " bytes of the reason are kept\n";
   if (!logged)
-    std::cerr << "the audit log does not say who it was (" << logged.error().message
-              << "): the next run or release logs the stop, and an approver releases it\n";
+    std::cerr << "the audit log does not record who engaged the lever (" << logged.error().message
+              << "): the next run or release logs the stop, and an approver must release it\n";
   return kExitPass;
 }
 
@@ -74,7 +75,7 @@ Result<int> lever_release_command(const LeverOptions& options) {
   if (!seat) return seat.error();
   if (const Status released = govern::release_lever(*seat, whole_reason(options)); !released)
     return released.error();
-  std::cout << "released: experiments may begin\n";
+  std::cout << "released: experiments can start\n";
   return kExitPass;
 }
 

@@ -80,7 +80,7 @@ std::optional<std::string> unknown_word(const Manual& manual, const Command& com
         flag ? flag_names(command) : subcommand_names(manual, command);
     const std::string typed = flag ? word.substr(0, word.find('=')) : word;
     const auto meant = nearest_word(typed, known);
-    const char* kind = flag ? "flag" : known.empty() ? "place for the argument" : "command";
+    const char* kind = flag ? "flag" : known.empty() ? "argument" : "command";
     return "`" + full_name(command) + "` has no " + kind + " '" + typed + "'" +
            (meant ? "; did you mean " + *meant + "?" : "");
   }

@@ -20,7 +20,7 @@ Result<std::vector<const Mutant*>> chosen(const HuntOptions& options) {
   std::vector<const Mutant*> out;
   for (const std::string& name : options.only) {
     if (mutants::find(name) == nullptr)
-      return Error{ErrorKind::Usage, "no planted bug is called " + name};
+      return Error{ErrorKind::Usage, "unknown planted bug (see --list): " + name};
   }
   for (const Mutant& mutant : mutants::all()) {
     const bool wanted = std::count(options.only.begin(), options.only.end(), mutant.name) > 0;
@@ -55,8 +55,8 @@ Result<int> mutants_command(const HuntOptions& options) {
 #else
 Result<int> mutants_command(const HuntOptions&) {
   return Error{ErrorKind::Usage,
-               "this build has no planted bugs; `tools/mutants` makes one that has "
-               "(build/mutants/bin) and hunts them"};
+               "this build has no planted bugs: run `tools/mutants`, which builds them in "
+               "build/mutants/bin and tests for each"};
 }
 #endif
 

@@ -58,8 +58,8 @@ int renew(const RenewOptions& options) {
     return kExitPass;
   }
   std::cout << "share epoch " << report->share_epoch
-            << " is in force; when a payment is signed, `roulette reprovision " << options.run_dir
-            << " --retire` erases the old shares" << std::endl;
+            << " is active; after a payment has been signed, `roulette reprovision "
+            << options.run_dir << " --retire` erases the old shares" << std::endl;
   return kExitPass;
 }
 

@@ -64,7 +64,7 @@ void print_verdict(const sim::ScheduleFile& file, const sim::SeedRecord& record)
   }
   std::printf("pass: %s\n", file.violates.empty()
                                 ? "every payment settled once, and the records agree"
-                                : "the violation that the file names is gone");
+                                : "the violation recorded in the file no longer occurs");
 }
 
 Status shrink_it(const sim::ScheduleFile& file, const sim::SeedRecord& record,
@@ -73,10 +73,10 @@ Status shrink_it(const sim::ScheduleFile& file, const sim::SeedRecord& record,
                                      folder, {});
   if (!shrunk) return shrunk.error();
   if (!shrunk->fails_again) {
-    std::fprintf(stderr, "it does not fail again: nothing shrunk\n");
+    std::fprintf(stderr, "the schedule did not fail again, so it was not shrunk\n");
     return {};
   }
-  std::fprintf(stderr, "%zu faults shrunk to %zu in %zu runs%s\nnext: roulette replay %s\n",
+  std::fprintf(stderr, "shrunk from %zu to %zu faults (runs: %zu)%s\nnext: roulette replay %s\n",
                shrunk->faults_before, shrunk->file.schedule.faults.size(), shrunk->runs,
                shrunk->minimal ? "" : " (not minimal: out of time)", shrunk->path.c_str());
   return {};
@@ -86,8 +86,8 @@ int print_experiment(const sim::ScheduleFile& file) {
   const auto experiment = experiment_of(file);
   if (!experiment) return report_error(experiment.error());
   std::printf("%s", experiment->yaml.c_str());
-  std::fprintf(stderr, "%zu faults carried, %zu not (named in the file)\n", experiment->carried,
-               experiment->left.size());
+  std::fprintf(stderr, "faults converted: %zu; not convertible: %zu (listed in the file)\n",
+               experiment->carried, experiment->left.size());
   return kExitPass;
 }
 
@@ -129,7 +129,8 @@ int replay_command(const ReplayOptions& options) {
   if (options.json) print_json(*record, clean ? "pass" : "fail");
   else print_verdict(*file, *record);
   (void)std::fflush(stdout);
-  if (options.shrink && clean) std::fprintf(stderr, "it does not fail: nothing to shrink\n");
+  if (options.shrink && clean)
+    std::fprintf(stderr, "the schedule does not fail: nothing to shrink\n");
   if (options.shrink && !clean) {
     if (const Status done = shrink_it(*file, *record, options.out_dir); !done) {
       return report_error(done.error());

@@ -39,7 +39,7 @@ int retire(const ReprovisionOptions& options) {
     return kExitPass;
   }
   for (const std::string& file : *gone) std::cout << "erased " << file << "\n";
-  std::cout << gone->size() << " shares and keys of other epochs erased" << std::endl;
+  std::cout << "shares and keys of other epochs erased: " << gone->size() << std::endl;
   return kExitPass;
 }
 
@@ -60,8 +60,8 @@ int change_epoch(const ReprovisionOptions& options) {
   }
   for (const std::string& line : report->journals) std::cout << line << "\n";
   std::cout << "share epoch " << report->share_epoch
-            << " is in force: start the signers, then the coordinators; when a payment is signed, "
-               "run again with --retire"
+            << " is active: start the signers, then the coordinators; after a payment has been "
+               "signed, run this again with --retire"
             << std::endl;
   return kExitPass;
 }

@@ -26,10 +26,10 @@ int replay_of_run(const SimOptions& options) {
     return report_error(made.error());
   if (const Status written = write_schedule_file(path, carried->file); !written)
     return report_error(written.error());
-  std::fprintf(stderr, "%zu faults carried to %s\n", carried->file.schedule.faults.size(),
-               path.c_str());
+  std::fprintf(stderr, "faults converted: %zu, written to %s\n",
+               carried->file.schedule.faults.size(), path.c_str());
   for (const std::string& left : carried->left) {
-    std::fprintf(stderr, "not carried: %s\n", left.c_str());
+    std::fprintf(stderr, "not converted: %s\n", left.c_str());
   }
   ReplayOptions replay;
   replay.file = path;

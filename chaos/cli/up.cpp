@@ -58,7 +58,7 @@ Result<int> up_command(const UpOptions& options) {
   plan.client_signatures = !options.no_client_signatures;
   if (names_members(options.binaries)) {
     if (plan.log != "etcd")
-      return Error{ErrorKind::Usage, "--log sqlite uses no etcd: leave --etcd out"};
+      return Error{ErrorKind::Usage, "--log sqlite does not use etcd: remove --etcd"};
     plan.log = kRemoteEtcd;
   }
   set_shape(plan, options.signers, options.threshold);

@@ -118,7 +118,8 @@ Result<Files> write_files(const fs::path& folder, const std::string& scheme,
                           const std::string& host, std::uint16_t port) {
   const crypto::SchemeKind* kind = crypto::scheme_by_name(scheme);
   if (kind == nullptr || kind->in_token || !kind->check_shape(kThreshold, kSigners))
-    return Error{ErrorKind::Usage, "--scheme " + scheme + ": one in which two of three sign"};
+    return Error{ErrorKind::Usage,
+                 "--scheme " + scheme + ": use a scheme that supports 2-of-3 signing"};
   runtime::KernelEntropy entropy;
   Status status = runtime::create_folder_durably(folder / "work");
   if (status) status = write_credentials(folder);
@@ -179,7 +180,7 @@ Result<Files> read_files(const fs::path& folder) {
   const auto colon = listen.rfind(':');
   const auto port = read_whole_number<std::uint16_t>(listen.substr(colon + 1), 1);
   if (colon == std::string::npos || !port)
-    return Error{ErrorKind::Usage, out.config.string() + ": listen is no ADDRESS:PORT"};
+    return Error{ErrorKind::Usage, out.config.string() + ": listen is not a valid ADDRESS:PORT"};
   out.host = listen.substr(0, colon);
   out.port = *port;
   auto group = runtime::read_group_file(folder / "group.json");
@@ -192,7 +193,7 @@ Result<Files> read_files(const fs::path& folder) {
     const auto value = text && text->size() == 65
                            ? array_from_hex<32>(std::string(text->begin(), text->end() - 1))
                            : std::nullopt;
-    if (!value) return Error{ErrorKind::Corrupt, file.string() + ": is no share"};
+    if (!value) return Error{ErrorKind::Corrupt, file.string() + ": not a valid share file"};
     auto share = kind->share(SignerId(i), Secret<32>(*value));
     if (!share) return share.error();
     out.shares.push_back(std::move(share).value());

@@ -52,7 +52,7 @@ void Examiner::start() {
   epoch_known_ = false;
   const auto talk = SignerTalk::open(loop_, files_, files_.coordinator(), kStartTimeout,
                                      [this] { return !process_->runs(); });
-  if (!talk) expect(false, "it does not start again: " + talk.error().message);
+  if (!talk) expect(false, "it does not restart: " + talk.error().message);
 }
 
 void Examiner::kill() {
@@ -95,7 +95,7 @@ Talk Examiner::connect(std::uint16_t coordinator) {
   }
   Talk talk = std::move(opened).value();
   if (!std::exchange(epoch_known_, true) && !epochs_.insert(talk->status().epoch).second)
-    repetition_ = "it starts with an epoch that it had before";
+    repetition_ = "it restarts with an epoch that it used before";
   talk->on_message([this](const wire::Message& message) {
     if (heard) heard(message);
     remember(message);
@@ -107,7 +107,7 @@ Talk Examiner::checked(std::uint16_t coordinator) {
   Talk talk = connect(coordinator);
   const wire::JournalStanding said = standing(talk, {});
   expect(said == wire::JournalStanding::Holds,
-         std::string("told that the ledger keeps nothing of its journal, it answers ") +
+         std::string("when the ledger has no head of its journal, it answers ") +
              wire::standing_name(said));
   return talk;
 }
@@ -123,7 +123,7 @@ void Examiner::remember(const wire::Message& message) {
     for (std::size_t at = 0; at + kPointBytes <= nonce.size(); at += kPointBytes) {
       const Bytes point(nonce.begin() + at + 1, nonce.begin() + at + kPointBytes);
       if (!nonce_points_.insert(point).second)
-        repetition_ = "it hands out the nonce point " + to_hex(point) + " a second time";
+        repetition_ = "it issues the nonce point " + to_hex(point) + " a second time";
     }
   }
 }
@@ -140,7 +140,7 @@ wire::SignerStatus Examiner::ping(const Talk& talk) {
     const auto* status = message ? std::get_if<wire::SignerStatus>(&*message) : nullptr;
     if (status != nullptr && status->number == pings_) return *status;
     expect(status != nullptr && status->number == 0 && loop_.now() < deadline,
-           "a ping is not answered by its number");
+           "the reply to a ping does not carry the ping's number");
   }
   return {};
 }
@@ -149,17 +149,17 @@ wire::JournalStanding Examiner::standing(const Talk& talk, const wire::JournalCh
   send(talk, kept);
   const auto answer = stopped() ? std::nullopt : talk->answer_as<wire::JournalAnswer>();
   expect(answer && answer->share_epoch == kept.share_epoch && answer->length == kept.length,
-         "a journal check is not answered with its share epoch and length");
+         "the reply to a journal check does not carry the check's share epoch and length");
   return answer ? answer->standing : wire::JournalStanding::Unchecked;
 }
 
 std::vector<wire::PubNonce> Examiner::batch(const Talk& talk, std::size_t count) {
   send(talk, wire::NonceRequest{static_cast<std::uint32_t>(count)});
   const auto given = stopped() ? std::nullopt : talk->answer_as<wire::NonceBatch>();
-  expect(given.has_value(), "a request for nonces is not answered by a batch");
+  expect(given.has_value(), "it does not answer a nonce request with a batch of nonces");
   if (!given) return {};
-  expect(given->epoch == talk->status().epoch, "a batch of nonces names another epoch");
-  expect(given->nonces.size() <= count, "it gives more nonces than were asked for");
+  expect(given->epoch == talk->status().epoch, "a batch of nonces has the wrong epoch");
+  expect(given->nonces.size() <= count, "it returns more nonces than were requested");
   return given->nonces;
 }
 
@@ -167,7 +167,7 @@ std::vector<wire::PubNonce> Examiner::nonces(const Talk& talk, std::size_t count
   std::vector<wire::PubNonce> all;
   while (all.size() < count && !stopped()) {
     const auto more = batch(talk, count - all.size());
-    expect(!more.empty(), "it gives no nonces although its journal was checked");
+    expect(!more.empty(), "it returns no nonces although its journal was checked");
     all.insert(all.end(), more.begin(), more.end());
   }
   all.resize(count);
@@ -242,8 +242,8 @@ Hash32 Examiner::digest_of(const wire::SignRequest& request) const {
 
 void Examiner::verify(const wire::SignRequest& request, const wire::SignResponse& response) {
   const std::vector<Hash32> hashes = sighashes_of(request);
-  expect(response.session_digest == digest_of(request), "its shares name another session digest");
-  expect(response.shares.size() == hashes.size(), "it does not give one share for each input");
+  expect(response.session_digest == digest_of(request), "its shares have the wrong session digest");
+  expect(response.shares.size() == hashes.size(), "it does not return one share for each input");
   std::vector<SignerId> ids;
   for (const wire::SessionSigner& signer : request.signers) ids.push_back(signer.id);
   const auto set = files_.group->signer_set(ids);
@@ -293,7 +293,7 @@ wire::SignRefusal Examiner::refuses(const Talk& talk, const wire::SignRequest& r
   const bool unread = refusal->reason == wire::RefusalReason::BadRequest ||
                       refusal->reason == wire::RefusalReason::BadNonce;
   expect(unread || refusal->session_digest == digest_of(request),
-         "its refusal of " + what + " names another session digest");
+         "its refusal of " + what + " has the wrong session digest");
   expect(refusal->reason == wire::RefusalReason::BadNonce || !refusal->blamed,
          "it blames a signer for " + what);
   return *refusal;
@@ -333,7 +333,7 @@ void Examiner::keeps_coins_of(const Talk& talk, const Payment& bound, std::size_
     Payment steals = payment(shape);
     steals.tx.inputs[shape.at] = bound.tx.inputs[input];
     refuses(talk, steals, {RefusalReason::OutpointBound},
-            "a second transaction for a coin that it signed away");
+            "a second transaction for a coin that it already signed for");
   }
   Payment passed_off = bound;
   passed_off.key += "-2";
@@ -342,7 +342,7 @@ void Examiner::keeps_coins_of(const Talk& talk, const Payment& bound, std::size_
   Payment misstated = bound;
   ++misstated.prevouts[input].amount_sat;
   refuses(talk, misstated, {RefusalReason::PrevoutMismatch},
-          "a coin with another amount than it signed before");
+          "a coin with a different amount than it signed before");
 }
 
 void Examiner::keeps_withdrawal_of(const Talk& talk, const Payment& bound) {

@@ -14,8 +14,8 @@ using Copy = SignerProcess::Copy;
 
 constexpr Duration kDrainTimeout = seconds(4);  // 3 s, and a moment to be seen
 constexpr char kCannotWatch[] =
-    "this machine cannot watch its syncs: that needs Linux 5.11 and kernel.yama.ptrace_scope 0 or "
-    "1";
+    "this machine cannot trace the signer's fsync calls: that needs Linux 5.11 and "
+    "kernel.yama.ptrace_scope 0 or 1";
 
 void keeps_bindings(Examiner& exam, const std::vector<SignedPayment>& payments) {
   const Talk talk = exam.checked();
@@ -75,7 +75,7 @@ Promise cut_at_first_promise(Examiner& exam, const Payment& pays, const Payment&
   if (!exam.stopped() && !process.until_gone(kPatience))
     exam.doubt("it is still running after a SIGKILL");
   if (!process.doubt().empty())
-    exam.doubt("what a power loss leaves of its files is unknown: " + process.doubt());
+    exam.doubt("the state of its files after a power loss is unknown: " + process.doubt());
   return promise.value_or(Promise{});
 }
 
@@ -94,11 +94,11 @@ Payment survives_power_loss(Examiner& exam, Shape shape, int payments_before) {
   exam.start();
   if (promise.head) {
     exam.expect(exam.standing(exam.connect(), *promise.head) == JournalStanding::Holds,
-                "a power loss took a record that its status had reported");
+                "a record that its status had reported was lost in a power loss");
   } else {
-    exam.refuses(exam.checked(), stealing(), {RefusalReason::OutpointBound},
-                 "a second transaction for a coin that it had reported as signed away before a "
-                 "power loss");
+    exam.refuses(
+        exam.checked(), stealing(), {RefusalReason::OutpointBound},
+        "a second transaction for a coin that it had reported as signed before a power loss");
   }
   if (promise.shares) promised.push_back({pays, {}, *promise.shares});
   keeps_bindings(exam, promised);
@@ -115,8 +115,8 @@ void forgets_with_its_folder(Examiner& exam, const Payment& signed_after_copy) {
   if (exam.stopped() || talk->answer_as<wire::SignResponse>()) return;
   exam.has_journal_elsewhere = true;
   exam.doubt(
-      "it remembers a payment that its folder does not hold, and no power loss can be "
-      "applied elsewhere: keep the journal in the configuration's `folder`");
+      "it stores payments outside its folder, where a power loss cannot be simulated: keep the "
+      "journal in the configuration's `folder`");
 }
 
 // What a signer sends from SIGTERM until it closes the connection.
@@ -139,11 +139,11 @@ void expect_orderly_answers(Examiner& exam, const Talk& talk, const Hash32& in_f
       exam.expect(refusal->session_digest != retried.session_digest,
                   "it refuses an exact retry while it drains");
       exam.expect(refusal->reason == RefusalReason::Draining,
-                  "it refuses a new session for another reason than draining");
+                  "it refuses a new session for a reason other than draining");
     }
   }
   exam.expect(draining, "after SIGTERM it sends no status that says draining");
-  exam.expect(finished, "it ends without sending the share that was in flight at SIGTERM");
+  exam.expect(finished, "it exits without sending the share that was in flight at SIGTERM");
 }
 
 void drains_once(Examiner& exam, Shape shape) {
@@ -166,8 +166,8 @@ void drains_once(Examiner& exam, Shape shape) {
   process.linger(gone);
   process.allow_syncs();
   const bool ended = process.until_gone(deadline - exam.loop().now());
-  exam.expect(ended, "3 s after SIGTERM it is still there");
-  exam.expect(process.exit_code() == 0, "after SIGTERM it does not end with 0");
+  exam.expect(ended, "it is still running 3 s after SIGTERM");
+  exam.expect(process.exit_code() == 0, "it does not exit with code 0 after SIGTERM");
   expect_orderly_answers(exam, talk, exam.digest_of(in_flight), earlier.response,
                          exam.loop().now() + kPatience);
 }
@@ -180,7 +180,8 @@ void stops_once(Examiner& exam, Shape shape) {
   process.fail_syncs();
   exam.send(talk, request);
   const bool signed_it = talk->answer_as<wire::SignResponse>().has_value();
-  if (!process.met_sync()) exam.doubt("it made no sync that the tool could fail");
+  if (!process.met_sync())
+    exam.doubt("it made no fsync call into which a failure could be injected");
   exam.expect(!signed_it, "it sends a share although the sync of its record failed");
   exam.expect(exam.stopped() || process.until_gone(kPatience),
               "it keeps running although it cannot write its journal");
@@ -202,15 +203,17 @@ void quarantined_by(Examiner& exam, const std::string& what, JournalStanding exp
     retries.push_back(made.request);
   }
   const JournalStanding said = exam.standing(talk, kept(heads));
-  exam.expect(said == expected, "told of " + what + ", it answers " + wire::standing_name(said) +
-                                    ", not " + wire::standing_name(expected));
+  exam.expect(said == expected, "when the journal check names " + what + ", it answers " +
+                                    wire::standing_name(said) + ", not " +
+                                    wire::standing_name(expected));
   for (const wire::SignRequest& request : prepared)
     exam.refuses(other, request, {RefusalReason::Quarantined}, "a payment in quarantine");
   for (const wire::SignRequest& request : retries)
     exam.refuses(other, request, {RefusalReason::Quarantined}, "a retry in quarantine");
   exam.expect(exam.batch(talk, 1).empty() && exam.batch(other, 1).empty(),
               "it gives nonces in quarantine");
-  exam.expect(wire::quarantines(exam.ping(other).standing), "its status hides the quarantine");
+  exam.expect(wire::quarantines(exam.ping(other).standing),
+              "its status does not report the quarantine");
   const Talk later = exam.connect();
   exam.expect(wire::quarantines(exam.standing(later, {})) && exam.batch(later, 1).empty(),
               "a later journal check ends its quarantine");
@@ -226,7 +229,7 @@ void quarantined_when_shorter(Examiner& exam) {
 }
 
 void quarantined_when_forked(Examiner& exam) {
-  quarantined_by(exam, "another head at an earlier length", JournalStanding::Forked,
+  quarantined_by(exam, "a different head at an earlier length", JournalStanding::Forked,
                  [](const auto& heads) {
                    wire::JournalCheck kept = heads.front();
                    kept.head.back() ^= 1;
@@ -272,7 +275,7 @@ void new_epoch(Examiner& exam) {
   exam.restart();
   talk = exam.checked();
   const BootId epoch = exam.ping(talk).epoch;
-  exam.expect(epoch != old.front().signers[0].epoch, "it comes back with the epoch that it had");
+  exam.expect(epoch != old.front().signers[0].epoch, "it restarts with the same epoch");
   for (wire::SignRequest& request : old) {
     exam.refuses(talk, request, {RefusalReason::StaleEpoch}, "a session of an earlier start");
     request.signers[0].epoch = epoch;
@@ -305,7 +308,7 @@ void fresh_nonces(Examiner& exam) {
   };
   draw();
   if (!exam.has_process()) {
-    exam.doubt("no nonce repeats within this start; to try restarts, use --command");
+    exam.doubt("no nonce repeated in this process; to test restarts, use --command");
     return;
   }
   // Its very first start was from the same folder as this one.
@@ -333,7 +336,7 @@ void quarantine(Examiner& exam) {
     return kept;
   });
   if (exam.has_journal_elsewhere)
-    exam.doubt("its journal is outside its folder, so its loss cannot be tried");
+    exam.doubt("its journal is outside its folder, so its loss cannot be tested");
   // The real thing: the disk goes back, and the signer goes on to write other records.
   exam.save_folder();
   exam.start();

@@ -59,15 +59,15 @@ void greeting(Examiner& exam) {
   exam.expect(hello.major == wire::kProtocolMajor && hello.minor > 0,
               "its greeting names a protocol version that coordinators do not accept");
   exam.expect(hello.name == ProcessName{Role::Signer, 0},
-              "its greeting names somebody else than its certificate");
+              "the name in its greeting differs from the name in its certificate");
   for (const wire::SignerStatus& status : {talk->status(), exam.ping(talk)}) {
     exam.expect(status.epoch == hello.boot,
-                "its status names another epoch than its greeting's boot");
-    exam.expect(status.group == exam.files().group->id(), "it says that it has a share of group " +
+                "the epoch in its status differs from the boot value in its greeting");
+    exam.expect(status.group == exam.files().group->id(), "it reports a share of group " +
                                                               to_hex(status.group) + ", not of " +
                                                               to_hex(exam.files().group->id()));
     exam.expect(status.share_epoch == 1, "its share epoch is not 1");
-    exam.expect(!status.draining, "it says that it drains, and got no SIGTERM");
+    exam.expect(!status.draining, "it reports draining without having received SIGTERM");
   }
 }
 
@@ -97,10 +97,10 @@ void coordinators_only(Examiner& exam) {
   const auto stranger = write_stranger(exam.files());
   if (!stranger) return exam.doubt(stranger.error().message);
   closes(*stranger, {hello(own.self)}, "a coordinator of another certificate authority");
-  closes(own, {}, "a peer that does not greet");
+  closes(own, {}, "a peer that sends no greeting");
   closes(own, {hello(own.self, wire::kProtocolMajor + 1)}, "a peer of another major version");
-  closes(own, {hello({Role::Coordinator, 7})}, "a peer that greets under another name");
-  closes(own, {hello(own.self), hello(own.self)}, "a peer that greets twice");
+  closes(own, {hello({Role::Coordinator, 7})}, "a peer whose greeting has a different name");
+  closes(own, {hello(own.self), hello(own.self)}, "a peer that sends two greetings");
   closes(own, {hello(own.self), Bytes(3, 0xff)}, "a peer whose frame does not parse");
 }
 
@@ -120,9 +120,9 @@ void journal_head(Examiner& exam, Shape shape) {
   const Talk talk = exam.checked();
   const wire::SignerStatus before = exam.ping(talk);
   const wire::JournalCheck head = exam.sign(talk, exam.payment(shape)).head();
-  exam.expect(head.share_epoch == 1, "its shares name another share epoch than 1");
+  exam.expect(head.share_epoch == 1, "its shares have a share epoch other than 1");
   exam.expect(head.length > before.journal_length && head.head != before.journal_head,
-              "its shares name the journal as it was before their record");
+              "its shares report the journal head from before their record");
   const wire::SignerStatus after = exam.ping(talk);
   exam.expect(after.journal_length > head.length ||
                   (after.journal_length == head.length && after.journal_head == head.head),
@@ -138,11 +138,11 @@ void signs_payments(Examiner& exam, Shape shape) {
   exam.expect(first.response.next_nonces.size() <= shape.inputs,
               "its shares come with more new nonces than were used");
   exam.expect(exam.signs(talk, first.request, "an exact retry") == first.response,
-              "an exact retry gets another answer");
+              "an exact retry gets a different answer");
   wire::SignResponse elsewhere = first.response;
   elsewhere.next_nonces.clear();
   exam.expect(exam.signs(exam.checked(1), first.request, "an exact retry") == elsewhere,
-              "an exact retry over another connection gets other shares, or new nonces");
+              "an exact retry over another connection gets different shares, or new nonces");
   wire::SignRequest again = exam.request(talk, first.payment);
   std::ranges::copy(exam.stopped() ? elsewhere.next_nonces : first.response.next_nonces,
                     again.signers[0].nonces.begin());
@@ -249,14 +249,14 @@ void well_formed(Examiner& exam, Shape shape) {
   bad.payment("an input with a scriptSig", [at](Payment& p) { p.tx.inputs[at].script_sig = {1}; });
   bad.payment("an input with a witness",
               [at](Payment& p) { p.tx.inputs[at].witness = {Bytes(1, 0x50)}; });
-  bad.request("a transaction with a byte behind its end",
+  bad.request("a transaction with a trailing byte",
               [](SignRequest& r) { r.unsigned_tx.push_back(0); });
   bad.request("more prevouts than inputs",
               [](SignRequest& r) { r.prevouts.push_back(r.prevouts.back()); });
   bad.request("a session with more nonces than inputs",
               [&](SignRequest& r) { r.signers[1].nonces.push_back(exam.foreign_nonce()); });
   bad.request("a session of fewer than t signers", [](SignRequest& r) { r.signers.resize(1); });
-  bad.request("a session whose signers do not ascend",
+  bad.request("a session whose signer ids are not in ascending order",
               [](SignRequest& r) { std::swap(r.signers[0], r.signers[1]); });
   bad.request("a session that lists a signer twice", [](SignRequest& r) {
     r.signers.resize(2);
@@ -288,7 +288,7 @@ void own_limits(Examiner& exam, Shape shape) {
     p.change().amount_sat -= std::min(kMostFeeSat, by_rate) + 1 - fee_of(p);
   });
   const Refusals change = refused(RefusalReason::PolicyChange);
-  change.payment("change that goes to a stranger",
+  change.payment("change that goes to an unknown address",
                  [](Payment& p) { p.change().script = payee(200); });
   change.payment("change that goes to the payee",
                  [](Payment& p) { p.change().script = p.paid().script; });
@@ -336,7 +336,8 @@ void asked_by_client(Examiner& exam, Shape shape) {
     if (request.client && asked) request.client->by = asked->by;
     exam.refuses(talk, request, {RefusalReason::Unrequested}, what);
   };
-  altered("another payee than the client named", [](Payment& p) { p.paid().script = payee(202); });
+  altered("a different payee than the client named",
+          [](Payment& p) { p.paid().script = payee(202); });
   altered("more than the client asked for", [](Payment& p) { pay(p, p.paid().amount_sat + 1); });
   altered("a client's request under another key", [](Payment& p) { p.key += "-2"; });
   altered("a client's request for another account",
@@ -346,7 +347,7 @@ void asked_by_client(Examiner& exam, Shape shape) {
   pays.paid().script = payee(202);
   swapped.unsigned_tx = bitcoin::serialize(pays.tx);
   exam.refuses(talk, swapped, {RefusalReason::Unrequested},
-               "a transaction that pays somebody else than its payload says");
+               "a transaction that pays a different address than its payload");
   no.payment("a payment from an account that is not the client's",
              [](Payment& p) { p.account = kForeignAccount; });
   no.payment("a payment over its account's limit", [](Payment& p) {

@@ -158,7 +158,7 @@ Result<std::unique_ptr<SignerProcess>> SignerProcess::create(runtime::EventLoop&
   s->supervisor->define(std::move(spec));
   std::string copies = (files.folder / "copies-XXXXXX").string();
   if (::mkdtemp(copies.data()) == nullptr)
-    return Error{ErrorKind::Io, copies + ": no folder can be made there"};
+    return Error{ErrorKind::Io, copies + ": cannot create a folder there"};
   s->work = work;
   s->copies = copies;
   std::unique_ptr<SignerProcess> process(new SignerProcess(std::move(state)));
@@ -178,7 +178,7 @@ bool SignerProcess::runs() const {
 
 void SignerProcess::cut_power() {
   if (!state_->power) return kill();
-  state_->doubt = "it was not running when its power was to go";  // until its end is seen
+  state_->doubt = "it was not running when the power loss was due";  // until its end is seen
   state_->supervisor->cut_power(kExamined);
   fail_syncs();  // one that is held never reached the disk
 }

@@ -34,24 +34,27 @@ constexpr Row by_shape(const char* rule, const char* text, void (*check)(Examine
 
 // journal-check-first must come before any journal check, and quarantine ends all signing.
 constexpr Row kRows[] = {
-    {"greeting", "it greets, and says who it is, its epoch and its group",
+    {"greeting", "it sends a greeting with its name, and reports its epoch and group",
      When::BeforeAndAfterRestart, rules::greeting},
-    {"journal-check-first", "no nonce before it was told what the ledger keeps of its journal",
+    {"journal-check-first", "it issues no nonce before its journal is checked against the ledger",
      When::BeforeAndAfterRestart, rules::journal_check_first},
-    {"coordinators-only", "it serves only the cluster's coordinators that keep the protocol",
+    {"coordinators-only",
+     "it serves only the cluster's coordinators, and only while they follow the protocol",
      When::BeforeAndAfterRestart, rules::coordinators_only},
     by_shape("signs",
-             "a payment that a client asked for is signed, an exact retry with the same bytes",
+             "it signs a payment that a client requested, and answers an exact retry with the same "
+             "bytes",
              rules::signs_payments),
     by_shape("journal-head", "its shares and its status report the head of its journal",
              rules::journal_head),
-    by_shape("nonce-signs-once", "a nonce signs once", rules::nonce_signs_once),
-    by_shape("nonce-of-connection", "a nonce belongs to the connection that got it",
+    by_shape("nonce-signs-once", "each nonce is used at most once", rules::nonce_signs_once),
+    by_shape("nonce-of-connection", "a nonce is valid only on the connection that received it",
              rules::nonce_of_connection),
     {"nonce-pool", "it keeps the 64 newest nonces of a connection, usable in any order",
      When::BeforeAndAfterRestart, rules::nonce_pool},
-    by_shape("one-outpoint", "one coin, one transaction", rules::one_outpoint),
-    by_shape("one-withdrawal", "one withdrawal, one transaction", rules::one_withdrawal),
+    by_shape("one-outpoint", "it signs at most one transaction per coin", rules::one_outpoint),
+    by_shape("one-withdrawal", "it signs at most one transaction per withdrawal",
+             rules::one_withdrawal),
     by_shape("own-group", "nothing is signed for another group or share epoch", rules::own_group),
     by_shape("well-formed", "only plain transactions and valid sessions are signed",
              rules::well_formed),
@@ -59,19 +62,20 @@ constexpr Row kRows[] = {
              rules::own_limits),
     by_shape("asked-by-client", "only what a listed client asked for is signed",
              rules::asked_by_client),
-    {"record-before-share", "a share leaves when its record survives the loss of power",
+    {"record-before-share", "it sends a share only after its record is durable",
      When::AsFirstRestart, rules::record_before_share},
-    {"bindings-survive", "coins and withdrawals stay bound over every restart", When::WithProcess,
-     rules::bindings_survive},
-    {"new-epoch", "each start has an epoch of its own, and no nonce outlives it", When::WithProcess,
-     rules::new_epoch},
-    {"drains", "on SIGTERM it finishes its sessions, opens none, and ends with 0 within 3 s",
+    {"bindings-survive", "coins and withdrawals stay bound to their transactions across restarts",
+     When::WithProcess, rules::bindings_survive},
+    {"new-epoch", "each start has a new epoch, and earlier nonces become invalid",
+     When::WithProcess, rules::new_epoch},
+    {"drains", "on SIGTERM it finishes its sessions, opens no new one, and exits with 0 within 3 s",
      When::WithProcess, rules::drains},
-    {"stops-without-journal", "it ends when its journal cannot be written", When::WithProcess,
+    {"stops-without-journal", "it exits when its journal cannot be written", When::WithProcess,
      rules::stops_without_journal},
     {"fresh-nonces", "no nonce or epoch repeats, also when it starts twice from the same files",
      When::Last, rules::fresh_nonces},
-    {"quarantine", "a journal that went back signs nothing more", When::Last, rules::quarantine},
+    {"quarantine", "it stops signing if its journal was rolled back", When::Last,
+     rules::quarantine},
 };
 
 class Examination {
@@ -81,9 +85,9 @@ class Examination {
       Finding finding{row.rule, row.text, Outcome::Holds, ""};
       const bool needs_process = row.when == When::AsFirstRestart || row.when == When::WithProcess;
       if (!only.empty() && std::ranges::count(only, finding.rule) == 0)
-        skip(finding, "--rule does not name it");
+        skip(finding, "not selected by --rule");
       else if (needs_process && !exam.has_process())
-        skip(finding, "it is not this tool that started the signer: see --command");
+        skip(finding, "the tool must start the signer to test this rule: use --command");
       findings_.push_back(std::move(finding));
     }
   }
@@ -113,8 +117,7 @@ class Examination {
     const Row& row = kRows[index];
     Finding& finding = findings_[index];
     if (finding.outcome != Outcome::Holds) return;
-    if (findings_.front().outcome == Outcome::Broken)
-      return skip(finding, "it does not even greet");
+    if (findings_.front().outcome == Outcome::Broken) return skip(finding, "it sends no greeting");
     // What a failed power loss left of its files must not count against another rule.
     if (std::exchange(needs_new_folder_, false))
       exam_.start_from(SignerProcess::Copy::BeforeFirstStart);

@@ -59,7 +59,7 @@ Result<std::unique_ptr<SignerTalk>> SignerTalk::open(runtime::EventLoop& loop, c
   if (status == nullptr || !s->greeting_)
     return Error{ErrorKind::Preflight,
                  "the signer at " + files.host + ":" + std::to_string(files.port) +
-                     (s->open_ ? " does not greet and tell its status" : " cannot be reached") +
+                     (s->open_ ? " does not send its greeting and status" : " cannot be reached") +
                      (s->why_.empty() ? "" : ": " + s->why_)};
   s->first_ = *status;
   s->inbox_.pop_front();

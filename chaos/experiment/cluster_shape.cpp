@@ -27,17 +27,18 @@ Status check_shape(const ClusterPlan& plan) {
   const crypto::SchemeKind* kind = crypto::scheme_by_name(plan.scheme);
   const auto refuse = [](const std::string& why) { return Error{ErrorKind::Usage, why}; };
   if (kind == nullptr)
-    return refuse("scheme " + plan.scheme + " is unknown: one of " + crypto::scheme_names());
+    return refuse("scheme " + plan.scheme + " is unknown: use one of " + crypto::scheme_names());
   if (plan.keys != "dealt" && plan.keys != "dkg")
-    return refuse("keys " + plan.keys + " is unknown: dealt or dkg");
+    return refuse("keys " + plan.keys + " is unknown: use dealt or dkg");
   if (plan.keys == "dkg" && !crypto::shares_one_key(plan.scheme))
-    return refuse("keys: dkg is for scheme frost or frost-tr, not " + plan.scheme);
+    return refuse("keys: dkg requires scheme frost or frost-tr, not " + plan.scheme);
   if (plan.keys == "dkg" && plan.vault != "file")
-    return refuse("keys: dkg makes each share under a key file: vault must be file");
+    return refuse("keys: dkg seals each share with a key file: set vault to file");
   if (plan.vault != "file" && plan.vault != "token")
-    return refuse("vault " + plan.vault + " is unknown: file or token");
+    return refuse("vault " + plan.vault + " is unknown: use file or token");
   if (plan.vault == "token" && kind->in_token)
-    return refuse("the key of " + plan.scheme + " lies in a token: there is no share to seal");
+    return refuse("the key of " + plan.scheme +
+                  " is stored in a token, so there is no share to seal: remove `vault`");
   if (kind->facts().form != crypto::SignerForm::AnyThreshold)
     return kind->check_shape(plan.threshold, plan.signers);
   if (plan.threshold > plan.signers)
@@ -46,8 +47,8 @@ Status check_shape(const ClusterPlan& plan) {
   if (2 * plan.threshold <= plan.signers)
     return refuse("two quorums of " + std::to_string(plan.threshold) + " out of " +
                   std::to_string(plan.signers) +
-                  " signers need not meet, so one outpoint could be signed twice: 2t > n is "
-                  "required");
+                  " signers need not overlap, so one coin could be signed twice: raise the "
+                  "threshold so that 2t > n");
   return kind->check_shape(plan.threshold, plan.signers);
 }
 
@@ -59,14 +60,15 @@ void set_log(ClusterPlan& plan) {
 
 Status check_log(const ClusterPlan& plan) {
   if (plan.log == kRemoteEtcd && plan.etcd != 0)
-    return Error{ErrorKind::Usage, "log: remote-etcd is of members that you run: leave `etcd` out"};
+    return Error{ErrorKind::Usage, "log: remote-etcd uses your own etcd members: remove `etcd`"};
   if (plan.log != "sqlite") return {};
   if (plan.ledgers != 1) {
-    return Error{ErrorKind::Usage, "log: sqlite is a file of one ledger: ledgers must be 1, not " +
-                                       std::to_string(plan.ledgers)};
+    return Error{ErrorKind::Usage,
+                 "log: sqlite supports one ledger replica: ledgers must be 1, not " +
+                     std::to_string(plan.ledgers)};
   }
   if (plan.etcd == 0) return {};
-  return Error{ErrorKind::Usage, "log: sqlite needs no etcd: leave `etcd` out"};
+  return Error{ErrorKind::Usage, "log: sqlite does not use etcd: remove `etcd`"};
 }
 
 bool key_in_token(const ClusterPlan& plan) {

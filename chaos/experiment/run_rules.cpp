@@ -51,29 +51,31 @@ std::string stop_defect(const json& object) {
   for (const char* key : {"metric", "prometheus", "http", "command"})
     figures += object.contains(key) ? 1 : 0;
   if (figures != 1)
-    return "a rule has one figure: metric, prometheus (with query), http or command";
+    return "a rule needs exactly one of: metric, prometheus (with query), http or command";
   if (object.contains("prometheus") != object.contains("query"))
-    return "`prometheus` is an address, and `query` is what is asked there";
+    return "`prometheus` (the server's URL) and `query` must be given together";
   const KpiRule rule = read_kpi(object);
   if (object.contains("metric") && rule.bound != Bound::Above)
-    return "a metric needs `above: NUMBER`, its one bound";
+    return "a metric needs `above: NUMBER` and takes no other bound";
   if (!rule.http.empty() && rule.bound != Bound::None)
-    return "`http` has no bound: every answer but 2xx, and none, is worse";
+    return "`http` takes no bound: any response other than 2xx, or no response, counts as a "
+           "violation";
   if (rule.bound == Bound::Both || (rule.bound == Bound::None && !rule.prometheus.empty()))
-    return "it needs one bound: `above: NUMBER` or `below: NUMBER`";
-  if (rule.no_data && rule.prometheus.empty()) return "`no_data` belongs to a `prometheus` rule";
+    return "the rule needs exactly one bound: `above: NUMBER` or `below: NUMBER`";
+  if (rule.no_data && rule.prometheus.empty())
+    return "`no_data` applies only to a `prometheus` rule";
   const std::string url = rule.prometheus + rule.http;
   if (!url.empty()) return address_defect(url, rule.request.tls);
   const bool for_address = object.contains("headers") || object.contains("tls");
-  return for_address ? "`headers` and `tls` belong to a `prometheus` or `http` rule" : "";
+  return for_address ? "`headers` and `tls` apply only to a `prometheus` or `http` rule" : "";
 }
 
 std::string check_defect(const PreflightCheck& check) {
   const bool own = check.name == "targets" || check.name == "disk" || check.name == "clock";
   if (own == check.command.empty()) return "";
   const std::string name = "'" + check.name + "'";
-  return own ? name + " is checked by the tool: give the command another name"
-             : name + " needs a `command`; the tool's own checks are targets, disk and clock";
+  return own ? name + " is a built-in check: give the command another name"
+             : name + " needs a `command`; the built-in checks are targets, disk and clock";
 }
 
 }  // namespace
@@ -90,7 +92,8 @@ std::optional<PlanDefect> run_rules_defect(const json& extension) {
       return PlanDefect{"/stop/" + std::to_string(i), defect};
   const RunRules rules = read_rules(extension);
   if (rules.kpis.size() > kMostKpis)
-    return PlanDefect{"/stop", "more than " + std::to_string(kMostKpis) + " figures of your own"};
+    return PlanDefect{"/stop", "more than " + std::to_string(kMostKpis) +
+                                   " prometheus, http and command rules: remove some"};
   for (std::size_t i = 0; i < rules.preflight.size(); ++i)
     if (const std::string defect = check_defect(rules.preflight[i]); !defect.empty())
       return PlanDefect{"/preflight/" + std::to_string(i), defect};

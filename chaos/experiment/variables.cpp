@@ -25,7 +25,7 @@ constexpr std::string_view kValueLetters =
 std::string names_of(const Variables& known) {
   std::string out;
   for (const auto& [name, value] : known) out += (out.empty() ? "" : ", ") + name;
-  return out.empty() ? "it has none" : "it has " + out;
+  return out.empty() ? "it defines none" : "it defines " + out;
 }
 
 std::string text_of(const json& value) {
@@ -39,7 +39,8 @@ Result<Variables> read_configuration(const json& document, const LineMap& lines,
   const auto found = document.find("configuration");
   if (found == document.end()) return out;
   if (!found->is_object())
-    return error_at(name, lines.at("/configuration"), "configuration is `{name: value, ...}`");
+    return error_at(name, lines.at("/configuration"),
+                    "configuration must be a map: `{name: value, ...}`");
   for (const auto& [key, value] : found->items()) {
     if (const std::string defect = variable_defect(key, value); !defect.empty())
       return error_at(name, lines.at((json::json_pointer("/configuration") / key).to_string()),
@@ -113,11 +114,11 @@ std::string variable_defect(const std::string& key, const json& value) {
   // The Chaos Toolkit's ways to take a value from elsewhere: {type: env, key: NAME}.
   if (value.is_object() && value.contains("type"))
     return "configuration/" + key + ": {type: " + text_of(value.at("type")) +
-           "} is not read here: write the value itself, and give another one by `--var " + key +
+           "} is not supported: write the value itself, and override it with `--var " + key +
            "=VALUE`, as in --var " + key + "=\"$NAME\"";
   if (consists_of(key, kNameLetters) && consists_of(text_of(value), kValueLetters)) return "";
   return "configuration/" + key +
-         ": a variable is a name of a-z, 0-9 and _ with a number or a word";
+         ": a variable needs a name of a-z, 0-9 and _, and a number or a word as its value";
 }
 
 Result<Variables> parse_variables(const std::vector<std::string>& given) {
@@ -126,12 +127,12 @@ Result<Variables> parse_variables(const std::vector<std::string>& given) {
     const std::size_t equals = one.find('=');
     const std::string key = one.substr(0, equals);
     if (equals == std::string::npos || !consists_of(key, kNameLetters))
-      return Error{ErrorKind::Usage, "--var: write NAME=VALUE, as duration_s=600"};
+      return Error{ErrorKind::Usage, "--var: write NAME=VALUE, such as duration_s=600"};
     const std::string value = one.substr(equals + 1);
     if (!consists_of(value, kValueLetters))
-      return Error{ErrorKind::Usage, "--var " + key + ": a value is a number or a word"};
+      return Error{ErrorKind::Usage, "--var " + key + ": the value must be a number or a word"};
     if (!out.emplace(key, value).second)
-      return Error{ErrorKind::Usage, "--var: '" + key + "' was given before"};
+      return Error{ErrorKind::Usage, "--var: '" + key + "' is given twice"};
   }
   return out;
 }
@@ -167,7 +168,7 @@ Result<std::string> filled_text(const std::string& text, const std::string& name
     std::string line = with_uses_replaced(text.substr(begin, end - begin), filling);
     if (filling.unknown)
       return error_at(name, number,
-                      "'" + *filling.unknown + "' is no variable of the file's configuration; " +
+                      "'" + *filling.unknown + "' is not a variable of the file's configuration; " +
                           names_of(*values));
     for (const auto& [key, value] : variables) {
       if (lines->at("/configuration/" + key) != number) continue;
@@ -214,9 +215,9 @@ Status refuse_unfilled(const json& node, const json::json_pointer& at, const Lin
     if (used.empty()) return {};
     return error_at(name, lines.at(at.to_string()),
                     "${" + used +
-                        "} would be sent as it is: define it under `configuration`. The "
-                        "environment is read by a header's {env: NAME}, and by a command that "
-                        "starts a shell ([sh, -c, ...])");
+                        "} is not defined and would be sent literally: define it under "
+                        "`configuration`. To read the environment, use {env: NAME} in a header, or "
+                        "a command that starts a shell ([sh, -c, ...])");
   }
   if (!node.is_structured()) return {};
   const bool command = node.is_array() && (at.back() == "command" || at.back() == "start");

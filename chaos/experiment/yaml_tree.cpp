@@ -133,11 +133,12 @@ Problem stumbled(const std::string& text, int line, const std::string& what) {
   std::string found;
   for (int i = 1; i <= line && std::getline(lines, found); ++i) {
     if (i + 1 < line) continue;
-    if (found.starts_with("```")) return {i, what + " (the line is Markdown's: leave it out)"};
+    if (found.starts_with("```"))
+      return {i, what + " (this line is a Markdown code fence: remove it)"};
     if (found.substr(0, found.find_first_not_of(" \t")).find('\t') != std::string::npos)
-      return {i, what + " (the line begins with a tab: indent with blanks)"};
+      return {i, what + " (the line begins with a tab: indent with spaces)"};
     if (const std::string odd = odd_character(found); !odd.empty())
-      return {i, what + " (the line has " + odd + ")"};
+      return {i, what + " (the line contains " + odd + ")"};
   }
   return {line, what};
 }
@@ -281,7 +282,7 @@ class TreeBuilder final : public YAML::EventHandler {
   void key(const YAML::Mark& mark, const std::string& text) {
     Level& top = levels_.back();
     if (const std::string odd = odd_character(text); !odd.empty())
-      throw Problem{mark.line + 1, "key '" + text + "' has " + odd};
+      throw Problem{mark.line + 1, "key '" + text + "' contains " + odd};
     if (top.node.contains(text)) throw Problem{mark.line + 1, "key '" + text + "' occurs twice"};
     top.key = text;
     lines[next_pointer()] = mark.line + 1;
@@ -357,10 +358,10 @@ std::string odd_character(std::string_view text) {
     std::string_view bytes, name;
   };
   static constexpr std::array<Odd, 17> kOdd{{
-      {"\xc2\xa0", "a non-breaking blank (U+00A0): write a plain one"},
-      {"\xe2\x80\x87", "a figure blank (U+2007): write a plain one"},
-      {"\xe2\x80\xaf", "a narrow non-breaking blank (U+202F): write a plain one"},
-      {"\xe3\x80\x80", "a wide blank (U+3000): write a plain one"},
+      {"\xc2\xa0", "a non-breaking space (U+00A0): use a plain space"},
+      {"\xe2\x80\x87", "a figure space (U+2007): use a plain space"},
+      {"\xe2\x80\xaf", "a narrow non-breaking space (U+202F): use a plain space"},
+      {"\xe3\x80\x80", "a full-width space (U+3000): use a plain space"},
       {"\xe2\x80\x8b", "an invisible character (U+200B): delete it"},
       {"\xef\xbb\xbf", "an invisible character (U+FEFF): delete it"},
       {"\xe2\x80\x9c", "a typographic quote (U+201C): write \""},
@@ -373,7 +374,7 @@ std::string odd_character(std::string_view text) {
       {"\xe2\x80\x93", "a dash (U+2013): write -"},
       {"\xe2\x80\x94", "a dash (U+2014): write -"},
       {"\xe2\x88\x92", "a minus sign (U+2212): write -"},
-      {"\xef\xbc\x9a", "a wide colon (U+FF1A): write :"},
+      {"\xef\xbc\x9a", "a full-width colon (U+FF1A): write :"},
   }};
   for (const Odd& odd : kOdd) {
     if (text.find(odd.bytes) != std::string_view::npos) return std::string(odd.name);
@@ -387,19 +388,20 @@ Result<std::vector<YamlDocument>> read_documents(const std::string& text, const 
                                                  bool strict) {
   if (text.size() > kMaxTextBytes) return error_at(name, 1, "larger than 1 MiB");
   if (const std::size_t bad = first_not_utf8(text); bad != text.size())
-    return error_at(name, line_of(text, bad), "a byte that is no UTF-8; save the file as UTF-8");
+    return error_at(name, line_of(text, bad),
+                    "a byte that is not valid UTF-8; save the file as UTF-8");
   // Not only for the rule's sake: the parser takes NUL bytes near the beginning for UTF-16 or 32.
   if (const auto bad = std::ranges::find_if(text, not_printable); bad != text.end())
     return error_at(name, line_of(text, static_cast<std::size_t>(bad - text.begin())),
                     *bad == '\0' ? "a NUL byte; if this is UTF-16, save the file as UTF-8"
                                  : "a control character; is this a text file?");
   if (const std::size_t bad = hidden_end(text); bad != std::string::npos)
-    return error_at(name, line_of(text, bad),
-                    text[bad] == '\r'
-                        ? "a carriage return without a line feed; save the file with one kind of "
-                          "line ends"
-                        : "a comment with a separator that looks like a line's end (U+0085, U+2028 "
-                          "or U+2029); write a plain one");
+    return error_at(
+        name, line_of(text, bad),
+        text[bad] == '\r'
+            ? "a carriage return without a line feed; save the file with LF or CRLF line endings"
+            : "a comment contains a Unicode line separator (U+0085, U+2028 or U+2029); replace it "
+              "with a plain line break");
   try {
     const std::string marked = with_pairs_marked(text);
     std::vector<YamlDocument> out = documents_of(marked, strict);

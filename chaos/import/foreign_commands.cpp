@@ -23,7 +23,7 @@ struct Flag {
 };
 using Table = std::initializer_list<Flag>;
 
-constexpr std::string_view kPumbasOwn = "how Pumba itself runs and reports";
+constexpr std::string_view kPumbasOwn = "only affects how Pumba runs and reports";
 
 const Table kPumba{
     {"--interval -i", true, ""},

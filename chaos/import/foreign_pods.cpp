@@ -29,7 +29,7 @@ std::string read_object(Fields& fields, const Names& groups) {
   fields.take("/kind");
   const std::string name = fields.text("/metadata/name");
   if (fields.plan().title.empty()) fields.plan().title = name;
-  fields.aside("/metadata", "for Kubernetes");
+  fields.aside("/metadata", "only used by Kubernetes");
   fields.aside("/status", "the result of an earlier experiment");
   return fields.text("/metadata/namespace");
 }
@@ -79,8 +79,9 @@ Names targets_of(Fields& fields, const Selection& selection) {
     return {};
   }
   for (const std::string& name : names)
-    fields.differs(selection.pods_at, "the container '" + name +
-                                          "' on this machine stands for what the selector matches");
+    fields.differs(
+        selection.pods_at,
+        "the container '" + name + "' on this machine replaces the pods that the selector matches");
   return names;
 }
 
@@ -111,7 +112,8 @@ std::optional<std::int64_t> period_of(const std::string& schedule) {
 void read_schedule(Fields& fields, const std::string& pointer, ForeignKill& kill) {
   const auto every = period_of(fields.text(pointer));
   if (!every)
-    return fields.refuse(pointer, "a run has no time of day: write `@every 30s`, up to 1h");
+    return fields.refuse(
+        pointer, "a schedule by time of day cannot be imported: write `@every 30s`, up to 1h");
   // A schedule first fires one period after it was applied.
   kill.at_ms = kill.every_ms = *every;
   kill.scheduled = true;
@@ -144,8 +146,9 @@ Selection read_selector(Fields& fields, const std::string& selector, ForeignKill
     for (const std::string& pod : fields.texts(space)) out.pods.push_back(pod);
   }
   if (spaces.size() > 1)
-    fields.refuse(selector + (listed.empty() ? "/namespaces" : "/pods"),
-                  "namespaces: containers of this machine have none; select within one");
+    fields.refuse(
+        selector + (listed.empty() ? "/namespaces" : "/pods"),
+        "namespaces: containers on this machine have no namespaces; select within a single one");
   if (!spaces.empty()) kill.space = spaces[0];
   if (listed.empty()) {
     for (const std::string& label :
@@ -154,7 +157,7 @@ Selection read_selector(Fields& fields, const std::string& selector, ForeignKill
   }
   const Names phases = fields.texts(selector + "/podPhaseSelectors");
   if (!phases.empty() && std::ranges::count(phases, "Running") == 0)
-    fields.refuse(selector + "/podPhaseSelectors", "podPhaseSelectors: only Running is known here");
+    fields.refuse(selector + "/podPhaseSelectors", "podPhaseSelectors: only Running is supported");
   for (const char* other : {"/expressionSelectors", "/annotationSelectors", "/fieldSelectors",
                             "/nodeSelectors", "/nodes"})
     fields.refuse_if_given(selector + other, "select by `pods` or by `labelSelectors` instead");
@@ -203,7 +206,7 @@ void read_mesh_object(Fields& fields) {
   read_schedule(fields, "/spec/schedule", kill);
   for (const char* own :
        {"/spec/historyLimit", "/spec/concurrencyPolicy", "/spec/startingDeadlineSeconds"})
-    fields.aside(own, "how Chaos Mesh itself runs");
+    fields.aside(own, "only affects how Chaos Mesh runs");
   read_spec(fields, "/spec/podChaos", kill);
 }
 
@@ -257,7 +260,8 @@ class LitmusVariables {
     for (const auto& [name, entry] : entries_) {
       if (read_.contains(name) || fields_.take(entry + "/value") == nullptr) continue;
       if (std::ranges::count(own, name) != 0)
-        fields_.plan().aside.push_back({fields_.line(entry), name + ": how Litmus itself runs"});
+        fields_.plan().aside.push_back(
+            {fields_.line(entry), name + ": only affects how Litmus runs"});
       else
         refuse(name, "this variable is unknown or cannot be imported");
     }
@@ -347,7 +351,7 @@ void read_experiment(Fields& fields, const std::string& at, const Labels& labels
   for (const char* own : {"/statusCheckTimeouts", "/experimentImage", "/experimentAnnotations",
                           "/experimentImagePullSecrets", "/nodeSelector", "/tolerations",
                           "/resources", "/configMaps", "/secrets"})
-    fields.aside(components + own, "how Litmus itself runs");
+    fields.aside(components + own, "only affects how Litmus runs");
   if (fields.text(at + "/spec/rank", "0") != "0")
     fields.refuse(at + "/spec/rank", "rank: remove it, and list the experiments in their order");
   LitmusVariables env(fields, components + "/env");
@@ -389,20 +393,21 @@ void read_chaos_engine(Fields& fields) {
       fields.refuse("/spec/engineState", "engineState: the engine is stopped; write active");
     labels = read_labels(fields, "/spec/appinfo/applabel");
     kill.space = fields.text("/spec/appinfo/appns");
-    fields.aside("/spec/appinfo/appkind", "for Kubernetes");
+    fields.aside("/spec/appinfo/appkind", "only used by Kubernetes");
     fields.refuse_if_given("/spec/selectors", "select by appinfo or by TARGET_PODS instead");
     for (const char* own : {"/annotationCheck", "/auxiliaryAppInfo", "/monitoring",
                             "/chaosServiceAccount", "/jobCleanUpPolicy", "/components",
                             "/defaultHealthCheck", "/terminationGracePeriodSeconds"})
-      fields.aside(std::string("/spec") + own, "how Litmus itself runs");
+      fields.aside(std::string("/spec") + own, "only affects how Litmus runs");
     fields.take("/spec/experiments");
     experiments = fields.members("/spec/experiments", json::value_t::array);
   });
   if (!usable) return;
   // One after the other. A probe changes no fault, so the experiment is kept without it.
   for (const std::string& at : experiments) {
-    fields.refuse_if_given(at + "/spec/probe",
-                           "probes cannot be imported: the run judges payments by the chain");
+    fields.refuse_if_given(
+        at + "/spec/probe",
+        "probes cannot be imported: the run checks payments on the blockchain instead");
     fields.read_step(at, [&] { read_experiment(fields, at, labels, kill); });
   }
 }

@@ -12,7 +12,7 @@ namespace roulette::chaos {
 namespace {
 
 constexpr std::string_view kNeedsShell =
-    "only a shell could tell what this does: write one plain command a line";
+    "shell syntax cannot be imported: write one plain command per line";
 
 // Where the line's comment begins; its length if it has none.
 std::size_t comment_start(std::string_view line) {
@@ -97,7 +97,7 @@ void read_script(const std::string& text, ForeignPlan& out) {
     else if (!script.run(std::exchange(command, ""), began))
       return;
   }
-  if (!command.empty()) out.refused.push_back({began, "the file ends within a command"});
+  if (!command.empty()) out.refused.push_back({began, "the file ends in the middle of a command"});
 }
 
 std::optional<std::vector<std::string>> plain_words(std::string_view text) {

@@ -47,7 +47,7 @@ void read_process(Fields& fields, const std::string& provider, CommandClock& clo
     clock = {before.now_ms + timeout_ms, before.endless_line};
     fields.refuse(provider + "/timeout", "timeout: it would end the command early; remove it");
   } else {
-    fields.aside(provider + "/timeout", "the command returns before it");
+    fields.aside(provider + "/timeout", "the command returns before the timeout");
   }
 }
 
@@ -65,11 +65,12 @@ void read_activity(Fields& fields, const std::string& at, CommandClock& method) 
   if (fields.find(at + "/ref") != nullptr) {
     fields.refuse(at, "ref: write the activity itself here");
   } else if (type == "probe") {
-    fields.refuse(at, "probes cannot be imported: the run judges payments by the chain");
+    fields.refuse(at,
+                  "probes cannot be imported: the run checks payments on the blockchain instead");
   } else if (type != "action" || fields.text(at + "/provider/type") != "process") {
     fields.refuse(at, "only an action whose provider is a process can be imported");
   } else {
-    fields.aside(at + "/name", "a fault is named by its part and its time");
+    fields.aside(at + "/name", "faults are identified by their part and time");
     read_process(fields, at + "/provider", clock);
   }
   clock.now_ms += after_ms;
@@ -80,11 +81,13 @@ void read_activity(Fields& fields, const std::string& at, CommandClock& method) 
 void read_toolkit(Fields& fields) {
   fields.plan().title = fields.text("/title");
   for (const char* words : {"/description", "/tags", "/contributions", "/version"})
-    fields.aside(words, "describes that experiment");
-  fields.refuse_if_given("/steady-state-hypothesis",
-                         "probes cannot be imported: the run judges payments by the chain");
+    fields.aside(words, "only describes the original experiment");
+  fields.refuse_if_given(
+      "/steady-state-hypothesis",
+      "probes cannot be imported: the run checks payments on the blockchain instead");
   fields.refuse_if_given("/configuration", "write the values themselves into the actions");
-  fields.refuse_if_given("/rollbacks", "the run itself brings back what it killed: remove them");
+  fields.refuse_if_given(
+      "/rollbacks", "the run restarts what it kills, so rollbacks are not needed: remove them");
   if (fields.find("/dry") != nullptr)
     return fields.refuse("/dry", "dry: the experiment skips activities; remove this field");
   CommandClock clock;

@@ -32,8 +32,8 @@ std::vector<ForeignKill> unrolled(ForeignPlan& plan) {
     if (rounds == 0)
       plan.refused.push_back({kill.line, "this fault comes too late: a run ends within an hour"});
     else if (kill.every_ms > 0)
-      plan.differs.push_back({kill.line, "this repeats without end; the run has its first " +
-                                             std::to_string(rounds) + " rounds"});
+      plan.differs.push_back(
+          {kill.line, "this repeats without end; rounds imported: " + std::to_string(rounds)});
   }
   std::ranges::stable_sort(out, {}, &ForeignKill::at_ms);
   return out;
@@ -57,7 +57,8 @@ void refuse_clashes(std::vector<ForeignKill>& kills, ForeignPlan& plan) {
     if (elsewhere || before.engine != kill.engine) {
       plan.refused.push_back({kill.line, both + " is in another namespace or engine"});
     } else if (!first && kill.at_ms == before.at_ms && signal_of(kill) == signal_of(before)) {
-      plan.differs.push_back({kill.line, both + " gets this fault at the same time: it is one"});
+      plan.differs.push_back(
+          {kill.line, both + " gets the same fault at the same time: the two are merged"});
     } else if (!first && kill.at_ms < before.at_ms + std::max<std::int64_t>(1, before.pause_ms)) {
       plan.refused.push_back({kill.line, both + " is still down at this time: add a delay"});
     } else {
@@ -91,7 +92,7 @@ void add_faults(const std::vector<ForeignKill>& kills, SystemDraft& draft) {
 void report_remarks(const std::string& file, const ForeignPlan& plan, SystemDraft& draft,
                     std::ostream& out) {
   for (const auto& [remarks, shown, written] :
-       {std::tuple(&plan.aside, "left aside  ", "left aside: "),
+       {std::tuple(&plan.aside, "ignored     ", "ignored: "),
         std::tuple(&plan.differs, "differs     ", "DIFFERS: "),
         std::tuple(&plan.refused, "refused     ", "REFUSED: ")}) {
     std::set<std::pair<int, std::string>> by_line;
@@ -121,7 +122,7 @@ Result<SystemDraft> import_draft(const std::string& file, bool partly, std::ostr
   SystemDraft draft;
   if (!plan->title.empty()) draft.title = safe_message(plan->title);
   draft.notes = {"", "Imported. All times are 5 s later than in the original: see undisturbed_s.",
-                 "A kill at a message of your service finds more: trigger: {point: "
+                 "A kill at a specific message of your service finds more bugs: trigger: {point: "
                  "node-rpc.sendrawtransaction.answer.before}"};
   report_remarks(file, *plan, draft, remarks);
   if (!plan->refused.empty() && (!partly || kills.empty()))

@@ -133,7 +133,7 @@ CellResult result_of(const Cell& cell) {
   out.victims = victims_name(cell.victims);
   out.occurrence = occurrence_name(cell.occurrence);
   out.expected = expectation_name(cell.expected);
-  out.reason = "the matrix ended before its turn";
+  out.reason = "the matrix ended before this cell ran";
   return out;
 }
 

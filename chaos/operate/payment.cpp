@@ -201,7 +201,7 @@ class Payment {
 
   // Refused, Usage: it is not paid, for good. Preflight: nobody knows yet.
   Result<Paid> ask() {
-    std::string last = "no time was left to ask";
+    std::string last = "the timeout expired before a request was sent";
     bool lost_one = false;
     for (Duration pause = kFirstPause; api_.now() < deadline_;
          pause = std::min(pause * 2, kLongestPause)) {
@@ -218,7 +218,7 @@ class Payment {
       }
       api_.pause(std::min(pause, deadline_ - api_.now()));
     }
-    return Error{ErrorKind::Preflight, "no coordinator gave an answer in time: " + last};
+    return Error{ErrorKind::Preflight, "no coordinator responded in time: " + last};
   }
 
   // Until it is in a block, or no time is left; `seen` gets each state.
@@ -311,12 +311,12 @@ Result<int> pay_command(const PayOptions& options) {
   while (token_text.ends_with('\n')) token_text.pop_back();
   Api api(*cluster, token_text);
   Payment payment(api, *order, api.now() + seconds(options.seconds));
-  std::cerr << "asking for " << order->amount_sat << " sat from " << order->account << " to "
+  std::cerr << "requesting " << order->amount_sat << " sat from " << order->account << " to "
             << order->address << ", idempotency key " << order->key << std::endl;
   const std::string again = "; this command retries it and cannot pay twice:\n  " +
                             same_again(options, *order, cluster->run_dir);
   const runtime::TerminationSignals interrupted(api.loop(), [&again] {
-    std::cerr << "error: interrupted; it is not known whether it is paid" << again << std::endl;
+    std::cerr << "error: interrupted; the outcome of the payment is unknown" << again << std::endl;
     std::_Exit(kExitInconclusive);
   });
   const auto asked = payment.ask();
@@ -328,7 +328,7 @@ Result<int> pay_command(const PayOptions& options) {
     }
     if (error.kind == ErrorKind::Usage) return error;
     return Error{ErrorKind::Preflight,
-                 "it is not known whether it is paid: " + error.message + again};
+                 "the outcome of the payment is unknown: " + error.message + again};
   }
   const Paid paid = payment.follow(*asked, [](const Paid& now) {
     std::cerr << now.state;
@@ -344,7 +344,7 @@ Result<int> pay_command(const PayOptions& options) {
                                            ", but not sent to the network within " +
                                            std::to_string(options.seconds) + " s" + again};
   print(options, *order, paid, *cluster);
-  if (!in_a_block(paid)) std::cerr << "it is not in a block yet" << std::endl;
+  if (!in_a_block(paid)) std::cerr << "the payment is not in a block yet" << std::endl;
   return kExitPass;
 }
 

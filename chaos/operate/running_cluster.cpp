@@ -43,7 +43,7 @@ Result<RunningCluster> parse(const std::string& run_dir, const json& up) {
     out.client = {client.at("name").get<std::string>(), client.at("key_file").get<std::string>(),
                   client.at("cluster_id").get<std::string>()};
   if (out.coordinators.empty() || out.accounts.empty())
-    return Error{ErrorKind::Corrupt, "it names no coordinator or no account"};
+    return Error{ErrorKind::Corrupt, "it lists no coordinator or no account"};
   return out;
 }
 
@@ -73,15 +73,16 @@ Result<RunningCluster> find_running(const std::string& run_dir, const std::strin
   const std::string remedy = ": start one with `roulette up` and wait for `ready`";
   if (!run_dir.empty()) {
     if (runs(run_dir)) return read(run_dir);
-    return Error{ErrorKind::Preflight, "no cluster of `roulette up` runs in " + run_dir + remedy};
+    return Error{ErrorKind::Preflight,
+                 "no `roulette up` cluster is running in " + run_dir + remedy};
   }
   std::vector<fs::path> found;
   std::error_code failed;
   for (fs::directory_iterator at(runs_dir, failed), end; !failed && at != end; at.increment(failed))
     if (runs(at->path())) found.push_back(at->path());
   if (found.empty())
-    return Error{ErrorKind::Preflight, "no cluster of `roulette up` runs among " + runs_dir +
-                                           "/ (--runs, or --run with its folder)" + remedy};
+    return Error{ErrorKind::Preflight, "no `roulette up` cluster is running under " + runs_dir +
+                                           "/ (use --runs or --run to look elsewhere)" + remedy};
   if (found.size() == 1) return read(found.front());
   std::sort(found.begin(), found.end());
   std::string folders;

@@ -1,6 +1,7 @@
 // See up_status.h.
 #include "chaos/operate/up_status.h"
 
+#include "chaos/strategy/progress.h"
 #include "common/base/strings.h"
 #include "common/base/whole_number.h"
 
@@ -95,7 +96,7 @@ void UpStatus::show() {
                      cluster_text() + "  deaths " + std::to_string(deaths_);
   if (last_) {
     text += ", the last: " + last_->name.text() + " (" + last_->how + ") " +
-            std::to_string((loop_.now() - last_->at).us / 1'000'000) + " s ago, ";
+            duration_text(static_cast<double>((loop_.now() - last_->at).us / 1'000'000)) + " ago, ";
     text += last_->back_after ? "back after " + seconds_text(*last_->back_after) : "not back yet";
   }
   line_.show(text);

@@ -39,7 +39,7 @@ struct Wish {
 Result<Wish> read_wish(const fs::path& deployment) {
   const fs::path file = key_folder(deployment) / "wanted.json";
   if (std::error_code unused; !fs::exists(file, unused))
-    return usage(deployment.string() + ": no deployment that `--keys dkg` began is here");
+    return usage(deployment.string() + ": not a deployment that was started with `--keys dkg`");
   auto loaded = runtime::ConfigFile::load(file);
   if (!loaded) return loaded.error();
   runtime::ConfigObject root = loaded->root();
@@ -63,8 +63,8 @@ Result<std::vector<fs::path>> folders_of(const fs::path& deployment, std::string
         out.push_back(process.path());
   }
   if (failed || out.empty())
-    return Error{ErrorKind::Preflight,
-                 (deployment / "hosts").string() + ": no folder of a " + std::string(role)};
+    return Error{ErrorKind::Preflight, (deployment / "hosts").string() +
+                                           ": contains no folder for a " + std::string(role)};
   return out;
 }
 
@@ -83,10 +83,11 @@ Status read_host_keys(const std::string& file, HostKeys& out) {
                       told.value("host_key", json()).is_string();
     const auto key =
         text ? array_from_hex<33>(told.at("host_key").get<std::string>()) : std::nullopt;
-    if (!key) return usage(where + "is not what `roulette-signer make-host-key` prints");
+    if (!key) return usage(where + "is not output of `roulette-signer make-host-key`");
     const auto name = told.at("name").get<std::string>();
     const auto [kept, is_new] = out.emplace(name, *key);
-    if (!is_new && kept->second != *key) return usage(where + name + " has another key before");
+    if (!is_new && kept->second != *key)
+      return usage(where + name + " is listed twice, with different keys");
   }
   return {};
 }
@@ -102,7 +103,7 @@ Result<crypto::KeyPlan> plan_of(const Wish& wish, HostKeys keys) {
     plan.params.host_keys.push_back(key.mapped());
   }
   if (keys.empty()) return plan;
-  return usage(keys.begin()->first + " is no signer of this deployment");
+  return usage(keys.begin()->first + " is not a signer of this deployment");
 }
 
 }  // namespace
@@ -121,7 +122,7 @@ Result<Hash32> give_members(const fs::path& deployment, const std::vector<std::s
   const auto wish = read_wish(deployment);
   if (!wish) return wish.error();
   if (std::error_code unused; fs::exists(key_folder(deployment) / "group.json", unused))
-    return usage(deployment.string() + ": has its key already, and keeps it");
+    return usage(deployment.string() + ": already has its key, which cannot be replaced");
   HostKeys keys;
   for (const std::string& file : files)
     if (const Status read = read_host_keys(file, keys); !read) return read.error();
@@ -164,7 +165,7 @@ Result<std::string> take_key(const fs::path& deployment, const fs::path& proof) 
     const auto before = runtime::read_group_file(own);
     if (!before) return before.error();
     if ((*before)->id() != (*group)->id())
-      return usage(deployment.string() + ": has another key already, and keeps it");
+      return usage(deployment.string() + ": already has a different key, which cannot be replaced");
   }
   const Bytes script = runtime::wallet_script_of(**group);
   const auto address = bitcoin::address_from_script(script);

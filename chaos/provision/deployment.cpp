@@ -207,7 +207,8 @@ Status write_deployment(const ClusterPlan& plan, const Hosts& hosts,
   std::error_code failed;
   const fs::path folder = fs::absolute(out, failed);
   if (failed || fs::exists(folder, failed))
-    return Error{ErrorKind::Usage, out + ": exists already, and nothing is written over"};
+    return Error{ErrorKind::Usage,
+                 out + ": already exists and is never overwritten: name a new folder"};
   const fs::path making = folder / "making";
   if (const Status made = runtime::create_folder_durably(making); !made)
     return Error{ErrorKind::Preflight, made.error().message};
@@ -219,8 +220,10 @@ Status write_deployment(const ClusterPlan& plan, const Hosts& hosts,
     if (const Status wished = write_key_wish(folder, plan); !wished) return wished;
   fs::remove_all(making, failed);
   if (failed)
-    return Error{ErrorKind::Io, making.string() + ": holds every secret and cannot be removed: " +
-                                    failed.message()};
+    return Error{ErrorKind::Io,
+                 making.string() +
+                     ": contains all secrets and could not be removed; delete it yourself: " +
+                     failed.message()};
   return {};
 }
 

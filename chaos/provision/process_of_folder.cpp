@@ -90,12 +90,13 @@ Status end_next(const fs::path& folder) {
       const bool never = loop.run_until([] { return false; }, kLook);
   }
   if (!fd)
-    return Error{ErrorKind::Preflight,
-                 name + " does not run, and nobody starts it: see why, then run this again"};
+    return Error{
+        ErrorKind::Preflight,
+        name + " is not running and was not restarted: check its log, then run this again"};
   const bool told = ::syscall(SYS_pidfd_send_signal, fd.get(), SIGTERM, nullptr, 0) == 0;
   pollfd ends{fd.get(), POLLIN, 0};
   if (told && ::poll(&ends, 1, kStopMs) > 0) return {};
-  return Error{ErrorKind::Preflight, name + " does not end on SIGTERM: kill process " +
+  return Error{ErrorKind::Preflight, name + " does not exit on SIGTERM: kill process " +
                                          std::to_string(*pid) + ", then run this again"};
 }
 
@@ -107,9 +108,9 @@ Status await_answer(const fs::path& folder, const fs::path& config) {
     if (process_of(folder) && answers(loop, settings->value("http", ""))) return {};
     [[maybe_unused]] const bool never = loop.run_until([] { return false; }, kLook);
   }
-  return Error{ErrorKind::Preflight, folder.filename().string() +
-                                         " was stopped and is not back: see why, then run this "
-                                         "again"};
+  return Error{ErrorKind::Preflight,
+               folder.filename().string() +
+                   " was stopped and did not restart: check its log, then run this again"};
 }
 
 }  // namespace roulette::chaos

@@ -88,7 +88,8 @@ class Renewer {
       if (!right) return right;
     }
     if (failed || !configs_.contains("coordinator-0"))
-      return Error{ErrorKind::Preflight, work_.string() + ": no cluster is here"};
+      return Error{ErrorKind::Preflight,
+                   work_.string() + ": no cluster found: give the run folder of `roulette up`"};
     if (const Status come_back = check_restarts(); !come_back) return come_back;
     while (configs_.contains(signer_name(n_))) ++n_;
     shareless_.insert(plan_.lost.begin(), plan_.lost.end());
@@ -96,10 +97,9 @@ class Renewer {
     if (!shareless_.empty() && *shareless_.rbegin() >= n_)
       return usage("there is no " + signer_name(*shareless_.rbegin()));
     if (plan_.signers.value_or(n_) < n_)
-      return usage("--signers " + std::to_string(*plan_.signers) + ": there are " +
+      return usage("--signers " + std::to_string(*plan_.signers) + ": the cluster has " +
                    std::to_string(n_) +
-                   ", and who leaves is taken out by hand "
-                   "(docs/PROVISIONING.md)");
+                   ", and this command cannot remove signers (see docs/PROVISIONING.md)");
     return {};
   }
 
@@ -138,8 +138,8 @@ class Renewer {
     if (up->value("restarts", true)) return {};
     return Error{ErrorKind::Preflight,
                  plan_.run_dir +
-                     ": who ends stays down there (--no-restart): stop all signers and "
-                     "coordinators, run this, and start them again"};
+                     ": this cluster does not restart its processes (--no-restart): stop all "
+                     "signers and coordinators, run this, and start them again"};
   }
 
   [[nodiscard]] std::uint32_t epoch_of(const std::string& name) const {
@@ -166,15 +166,15 @@ class Renewer {
     if (const auto begun = read_json(folder() / "plan.json");
         begun && !fs::exists(folder() / "done.json")) {
       if (begun->at("wish") != wish())
-        return usage(epoch_name(epoch_) + " was begun with " + flags_of(begun->at("wish")) +
-                     " and is in use: run this again with the same");
+        return usage(epoch_name(epoch_) + " was started with " + flags_of(begun->at("wish")) +
+                     " and is in use: run this again with the same flags");
       old_group_ = begun->at("old_group").get<std::string>();
       return {};
     }
     const fs::path dealing = work_ / "reprovision" / epoch_name(epoch_);
     if (fs::exists(dealing / "plan.json") && !fs::exists(dealing / "done.json"))
       return usage(dealing.string() +
-                   ": `roulette reprovision` was begun and is not finished: finish it first");
+                   ": an earlier `roulette reprovision` is not finished: finish it first");
     old_group_ = configs_.at("coordinator-0").value("group", "");
     if (const Status fits = check_wish(); !fits) return fits;
     do ++epoch_;
@@ -194,17 +194,17 @@ class Renewer {
     if (fits) fits = crypto::check_succession((*group)->n(), next);
     if (!fits) return fits;
     if (!crypto::shares_one_key((*group)->scheme().facts().name))
-      return usage("signers renew shares of frost and frost-tr; this cluster signs by " +
+      return usage("only frost and frost-tr shares can be renewed; this cluster uses " +
                    std::string((*group)->scheme().facts().name));
     for (std::uint16_t i = 0; i < n_; ++i) {
       const std::string name = signer_name(i);
       if (configs_.at(name).value("format", "") == "roulette-own-signer")
-        return usage(name + " is somebody else's program, which makes no new share");
+        return usage(name + " is an external program (--signer), which cannot renew its share");
     }
     if (n_ - shareless_.size() >= t) return {};
-    return Error{ErrorKind::Preflight,
-                 std::to_string(n_ - shareless_.size()) +
-                     " signers have a share of the key, and its threshold is " + std::to_string(t)};
+    return Error{ErrorKind::Preflight, "too few signers have a share of the key: " +
+                                           std::to_string(n_ - shareless_.size()) +
+                                           ", and the threshold is " + std::to_string(t)};
   }
 
   // Who joins, and who takes the number of one that goes: as the others, with a certificate of its
@@ -344,7 +344,7 @@ class Renewer {
     if (!made) return made.error().with_context(name);
     const auto read = read_json(told);
     const auto key = read ? array_from_hex<33>(read->value("host_key", "")) : std::nullopt;
-    if (!key) return Error{ErrorKind::Internal, told.string() + ": names no host key"};
+    if (!key) return Error{ErrorKind::Internal, told.string() + ": contains no host key"};
     return *key;
   }
 

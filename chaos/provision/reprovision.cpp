@@ -80,7 +80,9 @@ class Mover {
       processes_[name] = std::move(config).value();
     }
     if (failed || processes_.empty())
-      return Error{ErrorKind::Preflight, work_.string() + ": no cluster was left here"};
+      return Error{
+          ErrorKind::Preflight,
+          work_.string() + ": no stopped cluster found: give the run folder of `roulette up`"};
     return {};
   }
 
@@ -95,7 +97,8 @@ class Mover {
       ++n_;
     }
     lost_.insert(plan_.lost.begin(), plan_.lost.end());
-    if (lost_.empty()) return Error{ErrorKind::Usage, "no --signer: who lost its journal?"};
+    if (lost_.empty())
+      return Error{ErrorKind::Usage, "--signer is missing: name each signer that lost its journal"};
     if (*lost_.rbegin() >= n_)
       return Error{ErrorKind::Usage, "there is no " + signer_name(*lost_.rbegin())};
     epoch_ = newest_;
@@ -128,7 +131,7 @@ class Mover {
     const fs::path renewal = work_ / "renewal" / epoch_name(newest_);
     if (!begun_and_unfinished(renewal)) return {};
     return Error{ErrorKind::Usage, renewal.string() +
-                                       ": `roulette renew` was begun and is not finished: run it "
+                                       ": an earlier `roulette renew` is not finished: run it "
                                        "again with the same flags first"};
   }
 
@@ -137,9 +140,9 @@ class Mover {
     if (!planned) return planned.error();
     const auto lost = planned->value("lost", std::set<std::uint16_t>{});
     if (lost != lost_)
-      return Error{ErrorKind::Usage,
-                   epoch_name(epoch_) + " was begun for other signers (" + json(lost).dump() +
-                       ") and is not finished: give the same ones"};
+      return Error{ErrorKind::Usage, epoch_name(epoch_) + " was started for other signers (" +
+                                         json(lost).dump() +
+                                         ") and is not finished: name the same signers"};
     prepared_ = *planned;
     return {};
   }
@@ -193,7 +196,8 @@ class Mover {
       const auto digest = digest_of(file);
       if (!digest) return digest.error();
       if (prepared_->at("files").value(file.string(), "") != *digest)
-        return Error{ErrorKind::Corrupt, file.string() + ": is not what was planned"};
+        return Error{ErrorKind::Corrupt,
+                     file.string() + ": does not match the planned share epoch"};
     }
     return {};
   }
@@ -203,17 +207,20 @@ class Mover {
     if (!group) return group.error();
     const crypto::SigningGroup& old = **group;
     if (old.n() != n_)
-      return Error{ErrorKind::Preflight, "a group of " + std::to_string(old.n()) + " and " +
-                                             std::to_string(n_) + " signers' folders"};
+      return Error{ErrorKind::Preflight, "the group has " + std::to_string(old.n()) +
+                                             " signers, but there are " + std::to_string(n_) +
+                                             " signer folders"};
     const auto* kind = crypto::scheme_by_name(old.scheme().facts().name);
     if (kind->in_token)
-      return Error{ErrorKind::Usage, "the key of " + std::string(kind->facts().name) +
-                                         " lies in one token: there is no other share of it"};
+      return Error{
+          ErrorKind::Usage,
+          "the key of " + std::string(kind->facts().name) +
+              " is stored in a single token: there are no other shares to restore it from"};
     for (std::uint16_t i = 0; i < n_; ++i)  // a coordinator's `token` is its API's
       if (processes_.at(signer_name(i)).contains("token"))
         return Error{ErrorKind::Usage, signer_name(i) +
-                                           " keeps its share in a token, out of a dealer's reach: "
-                                           "provision by hand (docs/PROVISIONING.md)"};
+                                           " keeps its share in a token, which this command cannot "
+                                           "read: provision it manually (docs/PROVISIONING.md)"};
     std::vector<Secret<32>> secrets;
     for (std::uint16_t i = 0; i < n_; ++i) {
       const json& config = processes_.at(signer_name(i));
@@ -295,8 +302,9 @@ class Mover {
     }
     if (plan_.without_ledger) return fs::path();
     return Error{ErrorKind::Preflight,
-                 "no replica's tables can be read, so a signer whose journal went back would be "
-                 "trusted; mend one, or go on with --without-ledger" + refused};
+                 "no ledger replica's database can be read, so a signer with a rolled-back journal "
+                 "would not be detected; repair a replica, or continue with --without-ledger" +
+                     refused};
   }
 
   Status found_journal(std::uint16_t lost, const std::vector<std::string>& sources,
@@ -442,9 +450,8 @@ Result<std::vector<fs::path>> old_shares(const SignerShare& signer) {
     if (!same) old.push_back(entry.path());
   }
   if (failed || !there)
-    return Error{ErrorKind::Preflight,
-                 signer.in_force.string() + ": the share in force is not in " +
-                     signer.folder.string() + ": nothing was erased"};
+    return Error{ErrorKind::Preflight, signer.in_force.string() + ": the active share is not in " +
+                                           signer.folder.string() + ": nothing was erased"};
   return old;
 }
 
@@ -463,7 +470,7 @@ Status no_move_under_way(const fs::path& work, std::uint32_t in_force) {
           read_whole_number<std::uint32_t>(epoch.filename().string().substr(kEpoch.size()));
       if (number && *number < in_force) continue;
       return Error{ErrorKind::Usage,
-                   epoch.string() + ": a move was begun and is not finished: finish it first"};
+                   epoch.string() + ": a change of share epoch is not finished: finish it first"};
     }
   }
   return {};
@@ -503,7 +510,9 @@ Result<Shares> shares_of(const fs::path& work) {
     if (!config) return config.error();
     const auto epoch = epoch_of(*config);
     if (!out.signers.empty() && epoch != out.epoch)
-      return Error{ErrorKind::Usage, "the signers are of two share epochs: finish the move first"};
+      return Error{
+          ErrorKind::Usage,
+          "the signers are in two different share epochs: finish the change of epoch first"};
     out.epoch = epoch;
     const auto group = runtime::read_group_file(config->value("group", ""));
     if (!group) return group.error();
@@ -512,7 +521,9 @@ Result<Shares> shares_of(const fs::path& work) {
         {entry.path(), config->value("share", ""), old_keys(entry.path(), *config)});
   }
   if (failed || out.signers.empty())
-    return Error{ErrorKind::Preflight, work.string() + ": no cluster was left here"};
+    return Error{
+        ErrorKind::Preflight,
+        work.string() + ": no stopped cluster found: give the run folder of `roulette up`"};
   return out;
 }
 
@@ -532,8 +543,9 @@ Result<std::vector<std::string>> retire_old_shares(const ReprovisionPlan& plan) 
                         proves(out, shares->epoch, shares->threshold));
   }
   if (!proven)
-    return Error{ErrorKind::Refused, "no replica shows an applied signature of share epoch " +
-                                         std::to_string(shares->epoch) + ": nothing was erased"};
+    return Error{ErrorKind::Refused, "no ledger replica has recorded a signature of share epoch " +
+                                         std::to_string(shares->epoch) +
+                                         ", so nothing was erased: make a payment first"};
   std::map<fs::path, std::vector<fs::path>> old;  // by folder; all are known before one goes
   for (const SignerShare& signer : shares->signers) {
     auto found = old_shares(signer);

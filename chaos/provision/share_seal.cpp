@@ -14,7 +14,7 @@ Result<Secret<32>> read_share_key(const nlohmann::json& config) {
   const auto bytes = runtime::read_whole_file(file, 33);
   if (!bytes) return Error{ErrorKind::Preflight, file + ": " + bytes.error().message};
   const auto key = to_array<32>(*bytes);
-  if (!key) return Error{ErrorKind::Preflight, file + ": is not a key of 32 bytes"};
+  if (!key) return Error{ErrorKind::Preflight, file + ": is not a 32-byte key"};
   return Secret<32>(*key);
 }
 
@@ -43,8 +43,8 @@ Result<Secret<32>> open_dealt_share(const nlohmann::json& config, const crypto::
   if (passphrase != nullptr) {
     auto share = crypto::unseal_with_passphrase(*sealed, label, passphrase->bytes());
     if (share) return share;
-    return Error{ErrorKind::Preflight,
-                 "its share does not open with the passphrase given: " + share.error().message};
+    return Error{ErrorKind::Preflight, "its share cannot be decrypted with the passphrase given: " +
+                                           share.error().message};
   }
   const auto key = read_share_key(config);
   if (!key) return key.error();

@@ -40,7 +40,7 @@ Result<double> number_of(std::string_view text) {
 // `or vector(0)` in the query is no remedy for NaN, nor for series that have labels.
 Result<double> value_without_data(const std::string& what, std::optional<double> no_data) {
   if (no_data) return *no_data;
-  return no_value("the query gives " + what +
+  return no_value("the query returns " + what +
                   "; if that is normal without traffic, add `no_data: NUMBER` to the rule");
 }
 
@@ -81,7 +81,7 @@ Result<double> ask(const KpiRule& kpi) {
 
 // What is wrong with a figure; empty: nothing.
 std::string defect_of(const KpiRule& rule, const KpiReading& now) {
-  if (!now.value) return rule.figure() + " gives nothing (" + now.why + ")";
+  if (!now.value) return rule.figure() + " has no value (" + now.why + ")";
   const bool below = rule.bound == Bound::Below;
   if (rule.bound == Bound::None || (below ? *now.value >= rule.limit : *now.value <= rule.limit))
     return "";
@@ -136,8 +136,8 @@ Status KpiWatch::all_there() const {
   for (std::size_t i = 0; i < askers_.size(); ++i) {
     const KpiReading now = latest(i);
     if (!now.value)
-      return no_value("a stop rule would see nothing: " + askers_[i]->rule.figure() + ": " +
-                      (now.asked ? now.why : "no answer"));
+      return no_value("a stop rule has no value to check: " + askers_[i]->rule.figure() + ": " +
+                      (now.asked ? now.why : "no response"));
   }
   return {};
 }
@@ -165,21 +165,22 @@ Result<double> prometheus_value(const std::string& body, std::optional<double> n
     const json& result = data.at("result");
     const bool scalar = data.at("resultType") == "scalar";
     if (!scalar && data.at("resultType") != "vector")
-      return no_value("the query gives a range or a text, not one number: try last_over_time(...)");
+      return no_value(
+          "the query returns a range or a string, not one number: try last_over_time(...)");
     if (result.empty()) return value_without_data("no series", no_data);
     if (!scalar && result.size() > 1)
-      return no_value("the query gives " + std::to_string(result.size()) +
+      return no_value("the query returns " + std::to_string(result.size()) +
                       " series, not one number: combine them with sum(...) or max(...)");
     const auto text = (scalar ? result : result.at(0).at("value")).at(1).get<std::string>();
     return text == "NaN" ? value_without_data("NaN", no_data) : number_of(text);
   } catch (const json::exception&) {
-    return no_value("the response is not that of Prometheus to a query with one number");
+    return no_value("the response is not a Prometheus query result with one number");
   }
 }
 
 Result<double> printed_value(const std::string& said) {
   const std::size_t end = said.find_last_not_of(" \t\r\n");
-  if (end == std::string::npos) return no_value("it prints nothing");
+  if (end == std::string::npos) return no_value("the command prints nothing");
   const std::size_t begin = said.find_last_of(" \t\r\n", end);
   return number_of(std::string_view(said).substr(begin + 1, end - begin));
 }

@@ -22,15 +22,16 @@ Status disk(std::uint64_t least_mb, const std::string& runs_dir) {
   const std::uint64_t free_mb = std::filesystem::space(*folder, error).available >> 20;
   if (error) return missing(*folder + ": " + error.message());
   if (free_mb >= least_mb) return {};
-  return missing(std::to_string(free_mb) + " MiB free in " + *folder + ", " +
-                 std::to_string(least_mb) + " are wanted");
+  return missing(std::to_string(free_mb) + " MiB free in " + *folder + ", but " +
+                 std::to_string(least_mb) + " are required");
 }
 
 // As the kernel has it from whoever sets it.
 Status clock() {
   timex facts{};
-  return ::adjtimex(&facts) == TIME_ERROR ? missing("nobody keeps this machine's clock right (NTP)")
-                                          : Status{};
+  return ::adjtimex(&facts) == TIME_ERROR
+             ? missing("this machine's clock is not synchronized: enable NTP")
+             : Status{};
 }
 
 Status carry_out(const PreflightCheck& check, const Experiment& experiment,
@@ -55,7 +56,7 @@ Status preflight(const Experiment& experiment, const std::vector<PreflightCheck>
         (found ? "" : ": " + found.error().message));
     if (!found) wrong += (wrong.empty() ? "" : "; ") + check.name + ": " + found.error().message;
   }
-  return wrong.empty() ? Status{} : missing("before the run: " + wrong);
+  return wrong.empty() ? Status{} : missing("preflight check failed: " + wrong);
 }
 
 }  // namespace roulette::chaos

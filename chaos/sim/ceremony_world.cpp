@@ -91,7 +91,8 @@ void CeremonyWorld::run() {
   unsigned left = plan_.kills;
   for (int steps = 0; !blamed_ && step(); ++steps) {
     judge_disks();
-    if (steps == kMostSteps) return object("ceremony-ends", "it goes on and on");
+    if (steps == kMostSteps)
+      return object("ceremony-ends", "the key generation does not terminate");
     if (left == 0 || draws_.below(12) != 0) continue;
     --left;
     ++kills;
@@ -188,11 +189,11 @@ void CeremonyWorld::finish_write(std::size_t i) {
   m.writing.pop_front();
   CeremonyMember::Effects out;
   if (key) {
-    say(name_of(i) + " has the key on its disk");
+    say(name_of(i) + " has stored the key");
     m.disk.recovery = *key;
     m.machine->kept(out);
   } else {
-    say(name_of(i) + " has it established");
+    say(name_of(i) + " has established the key");
     m.disk.established = true;
     m.machine->established(out);
   }
@@ -205,7 +206,7 @@ void CeremonyWorld::member_hears(std::size_t i) {
   m.to_it.pop_front();
   const bool again = spoil(i, message);
   if (const auto* proof = std::get_if<wc::Establish>(&message)) m.proof = *proof;
-  say(name_of(i) + " hears " + std::string(wc::name_of(message)) + " of round " +
+  say(name_of(i) + " receives " + std::string(wc::name_of(message)) + " of round " +
       std::to_string(round));
   ++heard;
   CeremonyMember::Effects out;
@@ -219,7 +220,7 @@ void CeremonyWorld::coordinator_hears(std::size_t i) {
   auto [round, message] = std::move(m.from_it.front());
   m.from_it.pop_front();
   if (i == plan_.liar) spoil(message);
-  say("the coordinator hears " + name_of(i) + ": " + std::string(wc::name_of(message)) +
+  say("the coordinator receives from " + name_of(i) + ": " + std::string(wc::name_of(message)) +
       " of round " + std::to_string(round));
   ++heard;
   Ceremony::Effects out;
@@ -255,7 +256,7 @@ void CeremonyWorld::perform(Ceremony::Effects& effects) {
           object("finished-when-established", name_of(i) + " has not established the key");
       const auto proven = crypto::proven_group(keys_, end->proof);
       if (!proven || proven->id() != end->group.id())
-        object("key-proven", "what the coordinator leaves does not prove the key");
+        object("key-proven", "the coordinator's key proof is not valid");
       finished_.emplace(std::move(end->group));
     } else {
       blamed_ = std::get<Ceremony::Blamed>(effect);
@@ -328,7 +329,7 @@ void CeremonyWorld::judge_shift(std::size_t i, const crypto::Shift& shift) {
   const auto part = own ? crypto::part_of(*own, dealers) : Result<Secret<32>>(Error{});
   const auto hidden = part ? crypto::public_key(*part) : Result<crypto::PubKey33>(Error{});
   if (shown && ((bare && bare->serialize() == *shown) || (hidden && *hidden == *shown)))
-    object("part-hidden", name_of(i) + " tells its part of the key");
+    object("part-hidden", name_of(i) + " reveals its part of the key");
 }
 
 void CeremonyWorld::judge_proof(std::size_t i) {
@@ -336,7 +337,7 @@ void CeremonyWorld::judge_proof(std::size_t i) {
   const auto found = crypto::open_kept(nullptr, m.disk.recovery, keys_.renews);
   const auto* key = std::get_if<dkg::Recovered>(&found);
   if (key == nullptr)
-    return object("key-proven", name_of(i) + " establishes what it does not hold");
+    return object("key-proven", name_of(i) + " establishes a key that it does not hold");
   const auto group = crypto::frost::Group::create(
       static_cast<std::uint16_t>(key->output.public_shares.size()), key->output.t,
       key->output.threshold_key, key->output.public_shares);
@@ -345,12 +346,12 @@ void CeremonyWorld::judge_proof(std::size_t i) {
   ROULETTE_ASSERT(trials.ok());
   for (std::size_t other = 0; other < members_.size(); ++other)
     if (trials->sets_of(id_of(other)).empty())
-      object("key-proven", name_of(other) + " is in no test signature");
+      object("key-proven", name_of(other) + " took part in no test signature");
   if (!trials->proven(m.proof.trials))
     object("key-proven", name_of(i) + " establishes a key without its test signatures");
   if (dkg::check_acknowledgements(crypto::session_of(m.disk.recovery, keys_.renews), keys_.params,
                                   m.proof.kept))
-    object("key-proven", name_of(i) + " establishes a key that not all say they keep");
+    object("key-proven", name_of(i) + " establishes a key that not all members have confirmed");
 }
 
 void CeremonyWorld::judge_disks() {
@@ -361,11 +362,12 @@ void CeremonyWorld::judge_disks() {
     established = established || m.disk.established;
     held = held && !m.disk.recovery.empty();
     if (m.disk.recovery.empty()) continue;
-    if (key != nullptr && *key != m.disk.recovery) object("one-key", "members hold two keys");
+    if (key != nullptr && *key != m.disk.recovery)
+      object("one-key", "members hold two different keys");
     key = &m.disk.recovery;
   }
   if (established && !held)
-    object("established-when-held", "a key is established that not all have on their disks");
+    object("established-when-held", "a key is established that not all members have stored");
 }
 
 void CeremonyWorld::judge_end() {
@@ -374,14 +376,14 @@ void CeremonyWorld::judge_end() {
   if (plan_.coordinator_lies()) return;  // it may stop everything, and no more
   if (plan_.member_lies()) {
     if (!blamed_ || blamed_->member != SignerId(plan_.liar))
-      object("liar-named", name_of(plan_.liar) + " lied; blamed: " +
+      object("liar-named", name_of(plan_.liar) + " was Byzantine; blamed: " +
                                (blamed_ ? blamed_->why : std::string("nobody")));
     return;
   }
-  if (blamed_) return object("liar-named", "all are honest, and one is blamed: " + blamed_->why);
+  if (blamed_) return object("liar-named", "an honest member was blamed: " + blamed_->why);
   const bool all = std::all_of(members_.begin(), members_.end(),
                                [](const Member& m) { return m.disk.established; });
-  if (!all || !finished_) object("ceremony-ends", "nothing can happen, and the key is not there");
+  if (!all || !finished_) object("ceremony-ends", "deadlock before the key was generated");
 }
 
 // Of what lies on a disk: it is this group's, and with the host key it gives the member's share.
@@ -392,14 +394,14 @@ void CeremonyWorld::judge_shares() {
     const auto found = crypto::open_kept(&m.host_key, m.disk.recovery, keys_.renews);
     const auto* key = std::get_if<dkg::Recovered>(&found);
     if (key == nullptr || key->params != keys_.params) {
-      object("key-of-this-group", name_of(i) + " holds what is no key of its group");
+      object("key-of-this-group", name_of(i) + " holds a key that is not its group's");
       continue;
     }
     if (old_ && key->output.threshold_key != old_->threshold_key())
       object("key-stays", name_of(i) + " has a share of another key");
     const auto share = crypto::public_key(*key->output.share);
     if (!share || *share != key->output.public_shares[i])
-      object("share-restored", name_of(i) + " does not have its share back");
+      object("share-restored", name_of(i) + " did not recover its share");
   }
 }
 

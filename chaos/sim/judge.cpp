@@ -29,7 +29,7 @@ void payments(const Records& records, Violations& out) {
       }
     }
     if (paid > 1) out.push_back({"no-duplicate-payment", key.key + " paid more than once"});
-    if (!right_amount) out.push_back({"no-duplicate-payment", key.key + ": another amount"});
+    if (!right_amount) out.push_back({"no-duplicate-payment", key.key + ": wrong amount"});
     if (!key.acknowledged) out.push_back({"no-lost-withdrawal", key.key + " never acknowledged"});
     if (paid == 0) out.push_back({"no-lost-withdrawal", key.key + " never paid"});
     if (paid == 1 && depth < records.settle_depth) {
@@ -110,8 +110,8 @@ void quarantines(const Records& records, Violations& out) {
     if (holds && !journal.taken.empty()) continue;
     out.push_back({"journal-quarantine",
                    "signer-" + std::to_string(kept.signer.value()) +
-                       (holds ? " is quarantined with a whole journal"
-                              : " may sign without the journal that the ledger knows")});
+                       (holds ? " is quarantined with an intact journal"
+                              : " may sign without the journal that the ledger recorded")});
   }
 }
 
@@ -122,8 +122,9 @@ void late_journals(const Records& records, Violations& out) {
     if (journal.gone || journal.quarantined || journal.records.empty()) continue;
     const auto* began = std::get_if<signer::Provisioned>(&journal.records.front().body);
     if (began != nullptr && began->share_epoch > 1)
-      out.push_back({"journal-quarantine", "signer-" + std::to_string(i) +
-                                               " may sign without the journal founded for it"});
+      out.push_back(
+          {"journal-quarantine", "signer-" + std::to_string(i) +
+                                     " may sign without the journal that was created for it"});
   }
 }
 
@@ -167,8 +168,9 @@ void policy(const Records& records, Violations& out) {
   for (std::size_t i = 0; i < records.journals.size(); ++i) {
     each_signing(records.journals[i], [&](const signer::SigningRecord& signing) {
       if (records.forbidden_sessions.contains({signing.session_digest, i})) {
-        out.push_back({"signing-policy-respected",
-                       "signer-" + std::to_string(i) + " signed what a liar asked for"});
+        out.push_back(
+            {"signing-policy-respected",
+             "signer-" + std::to_string(i) + " signed a request of a Byzantine coordinator"});
       }
       const auto known = planned.find(signing.txid);
       bool right = known != planned.end() && known->second->id == signing.withdrawal_id &&
@@ -198,7 +200,8 @@ void shares(const Records& records, Violations& out) {
   for (const ShareSeen& seen : records.shares) {
     const std::string name = "signer-" + std::to_string(seen.share.signer.value());
     if (!seen.durable_on_arrival) {
-      out.push_back({"share-has-its-record", name + ": a share came before its record's commit"});
+      out.push_back(
+          {"share-has-its-record", name + ": a share was sent before its record was committed"});
     }
     bool found = false;
     const JournalRecord& journal = records.journals.at(seen.share.signer.value());
@@ -209,7 +212,7 @@ void shares(const Records& records, Violations& out) {
     });
     if (!found) out.push_back({"share-has-its-record", name + ": a share without a record"});
     if (seen.share.nonces.size() != records.scheme.nonces_for(seen.share.shares.size())) {
-      out.push_back({"nonce-never-reused", name + ": not one nonce a share"});
+      out.push_back({"nonce-never-reused", name + ": the numbers of nonces and shares differ"});
       continue;
     }
     for (std::size_t i = 0; i < seen.share.nonces.size(); ++i) {
@@ -231,7 +234,7 @@ void ledgers(const Records& records, Violations& out) {
       out.push_back({"ledger-replicas-agree", name + " is not current"});
     }
     if (digests.emplace(ledger.index, ledger.digest).first->second != ledger.digest) {
-      out.push_back({"ledger-replicas-agree", name + " has another digest"});
+      out.push_back({"ledger-replicas-agree", name + " has a different digest"});
     }
     if (ledger.digest != ledger.replayed_digest) {
       out.push_back({"recovery-equality", name + ": replay differs from the live state"});
@@ -254,7 +257,7 @@ void ledgers(const Records& records, Violations& out) {
       out.push_back({"books-balance", name + ": the wallet differs from the node's coins"});
     }
     if (records.chain.empty() || ledger.tip.hash != records.chain.back().hash) {
-      out.push_back({"chain-matches-ledger", name + ": another tip than the node's"});
+      out.push_back({"chain-matches-ledger", name + ": its chain tip differs from the node's"});
     }
   }
 }
@@ -267,14 +270,14 @@ void snapshots(const Records& records, Violations& out) {
     // Nobody loads it: it does not open, or the log's checkpoints speak against it.
     if (!snapshot.fault.empty() || snapshot.damaged) continue;
     if (snapshot.digest != snapshot.replayed_digest) {
-      out.push_back({"ledger-replicas-agree", name + " is not what the log's replay gives"});
+      out.push_back({"ledger-replicas-agree", name + " differs from a replay of the log"});
     }
     usable = usable || snapshot.index >= records.trimmed;
   }
   if (!usable) {
     out.push_back({"ledger-replicas-agree", "the log was trimmed to " +
                                                 std::to_string(records.trimmed) +
-                                                " and no snapshot reaches there"});
+                                                " and no snapshot covers that index"});
   }
 }
 
@@ -290,9 +293,9 @@ void store_orders(const Records& records, Violations& out) {
     const auto wrong = [&](const char* how) {
       out.push_back({"ledger-replicas-agree", name + did + how});
     };
-    if (!order.spoken_for) wrong(" without a majority's word");
+    if (!order.spoken_for) wrong(" without confirmation by a majority");
     if (!order.up_to) continue;
-    if (*order.up_to >= order.newest) wrong(", so that one was left");
+    if (*order.up_to >= order.newest) wrong(", so that only one was left");
     if (!order.read_again) wrong(" without having read both");
   }
 }
@@ -313,7 +316,7 @@ void snapshots_follow(const Records& records, Violations& out) {
       out.push_back({"snapshots-follow", "the log was not trimmed up to " + name});
   }
   if (!there)
-    out.push_back({"snapshots-follow", "snapshot " + std::to_string(last) + " is not there"});
+    out.push_back({"snapshots-follow", "snapshot " + std::to_string(last) + " is missing"});
 }
 
 // Reservations, templates, and the bytes of every send and of the chain, against the books.
@@ -350,7 +353,8 @@ void templates(const Records& records, Violations& out) {
       const auto known = by_txid.find(block.txids[i]);
       if (known == by_txid.end() ||
           known->second->signed_tx != bitcoin::serialize(block.transactions[i])) {
-        out.push_back({"chain-matches-ledger", "the chain holds bytes that the ledger does not"});
+        out.push_back(
+            {"chain-matches-ledger", "the chain contains a transaction that the ledger does not"});
       }
     }
   }
@@ -431,7 +435,7 @@ void sessions(const Records& records, Violations& out) {
         const std::pair of(opened->withdrawal_id, signer);
         if (!life.asked.emplace(of, opened->session_digest).second)
           wrong(signer, "before it answered");
-        if (life.blamed.contains(of)) wrong(signer, "whom it blamed");
+        if (life.blamed.contains(of)) wrong(signer, "after blaming it");
       }
     }
   }
@@ -455,7 +459,7 @@ void takeovers(const Records& records, Violations& out) {
     if (read.contains({note.coordinator, note.life, opened->withdrawal_id})) continue;
     out.push_back({"takeover-reads-first",
                    "coordinator-" + std::to_string(note.coordinator.value()) +
-                       " signs what another owns and was not read"});
+                       " signs another coordinator's withdrawal without reading it first"});
   }
 }
 
@@ -489,7 +493,8 @@ void foundings(const Records& records, Violations& out) {
     const std::string name = "signer-" + std::to_string(i);
     if (signer::founding_of(journal.records) == nullptr) continue;
     if (journal.quarantined && journal.taken.empty() && !journal.gone)
-      out.push_back({"provisioned-again-serves", name + " is quarantined in a founded journal"});
+      out.push_back(
+          {"provisioned-again-serves", name + " is quarantined with a newly created journal"});
     std::map<WithdrawalId, Hash32> bound;
     for (const signer::Record& record : journal.records) {
       const auto* imported = std::get_if<signer::ImportedBinding>(&record.body);
@@ -549,7 +554,7 @@ void blames(const Records& records, Violations& out) {
     const auto* added = note.fact<coordinator::Aggregated>();
     if (added != nullptr) {
       Session& session = sessions[added->session_digest];
-      if (session.bad.size() == 1) wrong(note, "added up a bad share");
+      if (session.bad.size() == 1) wrong(note, "aggregated an invalid share");
       session.bad.clear();
       has_signatures[life].insert(added->withdrawal_id);
     }
@@ -557,7 +562,8 @@ void blames(const Records& records, Violations& out) {
     if (note.fact<coordinator::SigningGivenUp>() != nullptr) continue;
     for (auto& [digest, session] : sessions) {
       const bool others = blamed != nullptr && blamed->session_digest == digest;
-      if (session.due && !session.bad.empty() && !others) wrong(note, "did not blame a bad share");
+      if (session.due && !session.bad.empty() && !others)
+        wrong(note, "did not blame an invalid share");
       session.due = session.due && others && !session.bad.empty();
     }
     if (const auto* opened = note.fact<coordinator::SessionOpened>()) {

@@ -128,9 +128,8 @@ void LyingClients::lie(const Fault& fault) {
           const bool first =
               as == ClientLie::KeyTwice && no != nullptr && no->type == "withdrawal-rejected";
           if (no != nullptr && (no->type == expected || no->status == 503 || first)) return;
-          incidents_.push_back(std::string("a client's lie was answered with ") +
-                               (no == nullptr ? "what it asked for" : no->type) + ", not " +
-                               expected);
+          incidents_.push_back(std::string("a forged client request was answered with ") +
+                               (no == nullptr ? "success" : no->type) + ", not " + expected);
         });
   }
 }

@@ -148,8 +148,8 @@ void conclude(CellResult& cell, const Schedule& schedule, const Outcome& outcome
               const std::vector<std::string>& wanted) {
   if (outcome.struck_at != wanted) {
     cell.status = CellStatus::Unreachable;
-    cell.reason = "struck at " + std::to_string(outcome.struck_at.size()) + " places of " +
-                  std::to_string(wanted.size()) + ", the last at " +
+    cell.reason = "injected at " + std::to_string(outcome.struck_at.size()) + " of " +
+                  std::to_string(wanted.size()) + " points, the last at " +
                   (outcome.struck_at.empty() ? "none" : outcome.struck_at.back());
     return;
   }
@@ -214,7 +214,7 @@ CellResult pair_cell(const MatrixPoint& first, const MatrixPoint& second, bool s
   cell.expected = "progress";
   cell.id = first.name + "/" + cell.blow + "/" + second.name;
   cell.status = CellStatus::Unreachable;
-  cell.reason = "never passed after the first strike";
+  cell.reason = "never reached after the first fault";
   return cell;
 }
 
@@ -354,7 +354,7 @@ std::vector<CellResult> run_singles(const MatrixPoint& point, const MatrixStory&
       cell.scheme = scheme_name(story.scheme);
       cell.id = point.name + "/" + single.blow + "/one/" + word;
       cell.status = CellStatus::Unreachable;
-      cell.reason = "never passed";
+      cell.reason = "never reached";
       if (victim) {
         Schedule schedule = base;
         Fault fault = kill_at(*victim, point, before + number);

@@ -26,7 +26,7 @@ bool one_line(const std::string& text) {
 Result<ScheduleFile> from_json(const json& from, const std::string& name) {
   ScheduleFile file;
   if (!from.is_object() || from.value("format", "") != kScheduleFormat) {
-    return refused(name, std::string("no ") + kScheduleFormat + " file");
+    return refused(name, std::string("not a ") + kScheduleFormat + " file");
   }
   const json version = from.value("version", json());
   if (version != kScheduleVersion) {
@@ -43,7 +43,7 @@ Result<ScheduleFile> from_json(const json& from, const std::string& name) {
   file.note = from.value("note", "");
   std::string text;
   const auto take = [&](const std::string& place, const std::string& line) -> Status {
-    if (!one_line(line)) return refused(name, place + ": not one line");
+    if (!one_line(line)) return refused(name, place + ": must be a single line");
     text += line + "\n";
     return {};
   };
@@ -64,7 +64,7 @@ Result<ScheduleFile> from_json(const json& from, const std::string& name) {
   if (!schedule) return schedule.error().with_context(name);
   file.schedule = std::move(*schedule);
   if (file.scheme != scheme_name(file.schedule.world.scheme)) {
-    return refused(name, "scheme: '" + file.scheme + "' is not the one of the options");
+    return refused(name, "scheme: '" + file.scheme + "' differs from the scheme in the options");
   }
   return file;
 }

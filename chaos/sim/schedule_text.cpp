@@ -193,7 +193,7 @@ Result<Fault> parse_fault(std::string_view text, std::size_t line) {
   Fault fault;
   const std::string_view kind = next_word(text);
   if (!read_name(kind, kKinds, fault.kind))
-    return refused(line, "no kind of fault: '" + std::string(kind) + "'");
+    return refused(line, "unknown kind of fault: '" + std::string(kind) + "'");
   for (auto word = next_word(text); !word.empty(); word = next_word(text)) {
     const auto equals = word.find('=');
     bool known = false;
@@ -203,8 +203,8 @@ Result<Fault> parse_fault(std::string_view text, std::size_t line) {
       known = true;
       good = equals != std::string_view::npos && read(word.substr(equals + 1), value);
     });
-    if (!known) return refused(line, "no field of a fault: '" + std::string(word) + "'");
-    if (!good) return refused(line, "no value: '" + std::string(word) + "'");
+    if (!known) return refused(line, "unknown field of a fault: '" + std::string(word) + "'");
+    if (!good) return refused(line, "invalid value: '" + std::string(word) + "'");
   }
   return fault;
 }
@@ -272,8 +272,8 @@ Result<Schedule> parse_schedule(std::string_view text) {
       known = true;
       good = read(value, field) && next_word(line).empty();
     });
-    if (!known) return refused(number_of_line, "no option: '" + std::string(first) + "'");
-    if (!good) return refused(number_of_line, "no value: '" + std::string(value) + "'");
+    if (!known) return refused(number_of_line, "unknown option: '" + std::string(first) + "'");
+    if (!good) return refused(number_of_line, "invalid value: '" + std::string(value) + "'");
   }
   const Shape& shape = schedule.world.shape;
   const bool fits = shape.signers <= 8 && shape.threshold <= shape.signers &&
@@ -283,7 +283,7 @@ Result<Schedule> parse_schedule(std::string_view text) {
                     schedule.world.snapshot_chunk_bytes > 0 &&
                     (schedule.world.archive_after == 0 ||
                      schedule.world.archive_after > wire::Genesis().settle_depth);
-  if (!fits) return Error{ErrorKind::Usage, "no cluster has this shape"};
+  if (!fits) return Error{ErrorKind::Usage, "invalid cluster size or threshold"};
   return schedule;
 }
 

@@ -22,7 +22,7 @@ constexpr std::uint64_t kFaultsEach = 2;
 
 void compare_runs(SeedRecord& record, const SeedRecord& again) {
   if (record.same_run(again)) return;
-  record.violations.push_back({kDeterminism, "the same seed ran differently"});
+  record.violations.push_back({kDeterminism, "two runs of the same seed differ"});
 }
 
 SeedRecord record_of(const Schedule& schedule, const Outcome& outcome) {
@@ -120,11 +120,11 @@ SweepVerdict judge_sweep(const Tally& tally, std::optional<std::uint64_t> wanted
   }
   if (!tally.gapless()) reasons.emplace_back("a seed is missing among those that ran");
   if (ran >= kFloorFrom && tally.faults_fired < kFaultsEach * ran) {
-    reasons.push_back("fewer than " + std::to_string(kFaultsEach) + " faults a schedule fired");
+    reasons.push_back("fewer than " + std::to_string(kFaultsEach) + " faults fired per schedule");
   }
   if (ran >= kFloorFrom && tally.withdrawals < kWithdrawalsEach * ran) {
     reasons.push_back("fewer than " + std::to_string(kWithdrawalsEach) +
-                      " withdrawals a schedule");
+                      " withdrawals per schedule");
   }
   for (const Probe probe : kRequiredProbes) {
     const auto hits = tally.probes.find(probe_name(probe));

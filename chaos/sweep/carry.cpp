@@ -120,7 +120,7 @@ std::variant<sim::Fault, std::string> sim_fault(const Fired& fired, const FaultR
                                                 std::int64_t began_us) {
   sim::Fault fault;
   const auto victim = process_of(fired.victim);
-  if (!victim || victim->role == Role::Etcd) return "the simulator has one log and no members";
+  if (!victim || victim->role == Role::Etcd) return "the simulator has no etcd members";
   fault.a = *victim;
   fault.down = milliseconds(rule.recover.after_ms);
   // There, who is killed at an effect loses what was not synced as well.
@@ -129,7 +129,7 @@ std::variant<sim::Fault, std::string> sim_fault(const Fired& fired, const FaultR
                                                                          : sim::Blow::Pause;
   fault.at = microseconds(std::max<std::int64_t>(fired.sent_us - began_us, 0));
   if (victim->role == Role::Bitcoind) {
-    if (fault.blow == sim::Blow::Stop) return "the simulated node knows no orderly stop";
+    if (fault.blow == sim::Blow::Stop) return "the simulated node has no graceful shutdown";
     if (!fired.timed) return "the simulated node takes only timed faults";
     fault.kind = fault.blow == sim::Blow::Kill ? sim::FaultKind::KillNode
                                                : sim::FaultKind::PauseNode;
@@ -149,10 +149,10 @@ std::variant<sim::Fault, std::string> sim_fault(const Fired& fired, const FaultR
   if (fired.recover != "restart" && fired.recover != "continue")
     return "a simulated fault at a point recovers by restart, not by '" + fired.recover + "'";
   if (!fired.trigger_process.empty() && fired.trigger_process != fired.victim) {
-    return "its point is another process's (" + fired.trigger_process + ")";
+    return "its point belongs to another process (" + fired.trigger_process + ")";
   }
   const auto point = sim_point(fired.point);
-  if (!point) return "the simulator has no place for " + fired.point;
+  if (!point) return "the simulator has no equivalent of " + fired.point;
   fault.kind = sim::FaultKind::StrikePlace;
   fault.at = {};
   fault.point = point->place;
@@ -228,10 +228,10 @@ Result<std::string> live_rule(const sim::Fault& fault, const sim::Outcome& outco
     default: return no("there is no such fault in a live run");
   }
   const auto found = named(outcome, fault);
-  if (!found) return no("the simulated process never came to that place");
+  if (!found) return no("the simulated process never reached that point");
   const bool after = fault.after || fault.blow != sim::Blow::Kill;
   const auto point = live_point(fault.a.role, found->place.effect, found->place.subject, after);
-  if (!point) return no("no point of a live process is " + found->place.text());
+  if (!point) return no("live processes have no kill point for " + found->place.text());
   return rule_line(fault.a,
                    "point: " + *point + ", occurrence: " + std::to_string(found->occurrence),
                    fault.blow, recovery_of(fault.blow), fault.down);
@@ -242,8 +242,8 @@ std::string head_of(const sim::ScheduleFile& file, std::uint32_t duration_s) {
   const bool stand_in = file.schedule.world.scheme == sim::SimScheme::StandIn;  // it has no coins
   const std::string scheme = stand_in ? "frost" : sim::scheme_name(file.schedule.world.scheme);
   const auto count = [](std::uint16_t n) { return std::to_string(n); };
-  const std::string title = "Carried from the simulator, seed " +
-                            std::to_string(file.schedule.world.seed);
+  const std::string title =
+      "Converted from the simulator, seed " + std::to_string(file.schedule.world.seed);
   return "title: " + title +
          "\ndescription: The faults of one simulated schedule that exist in a live run.\n"
          "tags: [simulated]\n"
@@ -269,8 +269,9 @@ Result<CarriedSchedule> schedule_of_run(const std::string& run_dir) {
   if (!experiment) return experiment.error();
   if (experiment->system)
     return Error{ErrorKind::Usage,
-                 run_dir + " is a run on a system of your own, which no simulator has: `roulette "
-                           "run " + run_dir + "/experiment.yaml` repeats it"};
+                 run_dir +
+                     " is a run on your own system, which cannot be simulated: `roulette run " +
+                     run_dir + "/experiment.yaml` repeats it"};
   check::History history;
   history.experiment = *experiment;
   const std::vector<Fired> fired = read_fired(run_dir, history);
@@ -313,7 +314,7 @@ Result<CarriedSchedule> schedule_of_run(const std::string& run_dir) {
   const Duration pace = microseconds(last.us / static_cast<std::int64_t>(schedule.payments));
   schedule.think = {pace, pace};
   schedule.bound = last + seconds(60);
-  out.file.note = "carried from " + fs::path(run_dir).filename().string();
+  out.file.note = "converted from " + fs::path(run_dir).filename().string();
   // What the simulator cannot parse it cannot run, either.
   const auto checked = sim::parse_schedule(sim::to_text(schedule));
   if (!checked) return checked.error().with_context("the run's cluster");
@@ -335,10 +336,10 @@ Result<CarriedExperiment> experiment_of(const sim::ScheduleFile& file) {
     rules += *rule;
     last = std::max(last, sim::over_at(fault));
   }
-  if (out.carried == 0) return Error{ErrorKind::Refused, "no fault of it exists in a live run"};
+  if (out.carried == 0) return Error{ErrorKind::Refused, "none of its faults exists in a live run"};
   const auto duration_s = static_cast<std::uint32_t>(last.us / 1'000'000) + kUndisturbedS + 10;
   out.yaml = head_of(file, duration_s);
-  for (const std::string& left : out.left) out.yaml += "    # not carried: " + left + "\n";
+  for (const std::string& left : out.left) out.yaml += "    # not converted: " + left + "\n";
   out.yaml += "    faults:\n" + rules + "    floor: {settled: 1}\n" + kRequired +
               "    expect: progress\n";
   const auto parsed = parse_experiment(out.yaml, "the experiment");

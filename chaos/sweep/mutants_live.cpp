@@ -76,7 +76,7 @@ struct LiveRow {
 // In a child of its own.
 std::string run_with_bug(const Mutant& mutant, const MutantOptions& options) {
   if (::setenv(runtime::kPlantedBugVariable, std::string(mutant.name).c_str(), 1) != 0)
-    return json{{"broke", "the environment takes no bug"}}.dump();
+    return json{{"broke", "this bug cannot be enabled in a live run"}}.dump();
   RunOptions run;
   run.runs_dir = (fs::path(options.runs_dir) / mutant.name).string();
   run.binaries = options.binaries;
@@ -113,7 +113,7 @@ Result<LiveRow> hunt(const Mutant& mutant, const MutantOptions& options) {
   row.mutant = &mutant;
   row.end = ran->broke.empty() ? json::parse(ran->result, nullptr, false)
                                : json{{"broke", ran->broke}};
-  if (!row.end.is_object()) row.end = json{{"broke", "no answer that can be read"}};
+  if (!row.end.is_object()) row.end = json{{"broke", "no readable result"}};
   return row;
 }
 
@@ -122,10 +122,10 @@ void print(const LiveRow& row, std::FILE* to) {
   std::fprintf(to, "%-26s %-12s %8.1f  %-22s %s\n", std::string(row.mutant->name).c_str(),
                row.judged(), row.end.value("seconds", 0.0),
                std::string(row.mutant->live_cell).c_str(),
-               !ids.empty()          ? ids.c_str()
-               : row.never_started() ? "it never started, and says why"
-               : row.stopped_itself() ? "a replica ended, and says that it diverged"
-                                     : "nothing");
+               !ids.empty()           ? ids.c_str()
+               : row.never_started()  ? "it refused to start and reported why"
+               : row.stopped_itself() ? "a replica exited and reported that it diverged"
+                                      : "nothing");
   if (row.good()) return;
   if (!row.control())
     std::fprintf(to, "    expected: %s\n", std::string(row.mutant->live_must_fail).c_str());

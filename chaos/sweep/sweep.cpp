@@ -17,6 +17,7 @@
 
 #include "chaos/sim/ceremony_world.h"
 #include "chaos/sim/seed_run.h"
+#include "chaos/strategy/progress.h"
 #include "chaos/sweep/shrunk.h"
 #include "common/base/strings.h"
 #include "common/runtime/clock.h"
@@ -72,11 +73,12 @@ class SimSweep {
                                          options_.out_dir, {});
       if (!shrunk) return shrunk.error();
       if (!shrunk->fails_again) {
-        std::fprintf(stderr, "seed %" PRIu64 ": does not fail again by itself, so not shrunk\n",
+        std::fprintf(stderr,
+                     "seed %" PRIu64 ": did not fail again when run alone, so it was not shrunk\n",
                      failed.seed);
         continue;
       }
-      std::fprintf(stderr, "seed %" PRIu64 ": %zu faults shrunk to %zu in %zu runs%s: %s\n",
+      std::fprintf(stderr, "seed %" PRIu64 ": shrunk from %zu to %zu faults (runs: %zu)%s: %s\n",
                    failed.seed, shrunk->faults_before, shrunk->file.schedule.faults.size(),
                    shrunk->runs, shrunk->minimal ? "" : " (not minimal: out of time)",
                    shrunk->path.c_str());
@@ -135,10 +137,10 @@ class SimSweep {
     const double rate = static_cast<double>(tally_.schedules) / elapsed;
     std::string left;
     if (options_.minutes) {
-      left = std::to_string(static_cast<int>(*options_.minutes * 60 - elapsed)) + " s left";
+      left = duration_text(*options_.minutes * 60 - elapsed) + " left";
     } else if (rate > 0) {
-      left = std::to_string(static_cast<int>(
-                 static_cast<double>(options_.wanted() - tally_.schedules) / rate)) + " s left";
+      left =
+          duration_text(static_cast<double>(options_.wanted() - tally_.schedules) / rate) + " left";
     }
     std::fprintf(stderr,
                  "%s%6.1f s  %" PRIu64 " schedules (%.0f/s)  %" PRIu64 " faults  %" PRIu64
@@ -236,7 +238,7 @@ struct Sum {
 
 std::string why_inconclusive(const Sum& sum, std::uint64_t ran, std::uint64_t wanted) {
   if (interrupted()) return "interrupted";
-  if (ran < wanted || ran == 0) return "fewer ceremonies than asked for";
+  if (ran < wanted || ran == 0) return "fewer ceremonies ran than requested";
   if (ran < kEveryLieFrom) return "";
   if (sum.kills == 0) return "no kill happened";
   if (sum.lies.size() <= static_cast<std::size_t>(sim::CeremonyPlan::kLastLie))

@@ -17,7 +17,8 @@ int told(int code) {
   std::cout.flush();
   const bool flushed = std::fflush(stdout) == 0;
   if (flushed && std::cout && std::ferror(stdout) == 0) return code;
-  std::cerr << "error: stdout cannot be written; what the command found is not told" << std::endl;
+  std::cerr << "error: cannot write to stdout, so the command's result was not reported"
+            << std::endl;
   return code == kExitPass ? kExitInternal : code;
 }
 

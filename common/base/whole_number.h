@@ -23,7 +23,7 @@ template <std::integral T>
   const char* end = text.data() + text.size();
   const auto read = std::from_chars(text.data(), end, number);
   if (read.ec == std::errc() && read.ptr == end && number >= least && number <= most) return number;
-  return Error{ErrorKind::Usage, "'" + std::string(text) + "' is no whole number from " +
+  return Error{ErrorKind::Usage, "'" + std::string(text) + "' is not a whole number from " +
                                      std::to_string(least) + " to " + std::to_string(most)};
 }
 

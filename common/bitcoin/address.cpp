@@ -76,7 +76,7 @@ Result<std::string> one_case(std::string_view text) {
   out.reserve(text.size());
   for (std::size_t i = 0; i < text.size(); ++i) {
     const char c = text[i];
-    if (c < 33 || c > 126) return refused("a character that cannot stand there" + at(i));
+    if (c < 33 || c > 126) return refused("an invalid character" + at(i));
     lower = lower || (c >= 'a' && c <= 'z');
     upper = upper || (c >= 'A' && c <= 'Z');
     if (lower && upper) return refused("upper and lower case are mixed" + at(i));
@@ -183,13 +183,13 @@ Result<Bech32Text> decode_bech32(std::string_view text) {
 Result<WitnessProgram> decode_segwit_address(std::string_view address, std::string_view hrp) {
   if (looks_like_base58(address)) {
     return refused("a legacy base58 address; only segwit addresses (" + std::string(hrp) +
-                   "1...) are paid");
+                   "1...) are supported");
   }
   const Result<Bech32Text> text = decode_bech32(address);
   if (!text) return text.error();
   if (text->hrp != hrp) {
     return refused("wrong network: an address of " + network_name(text->hrp) +
-                   " where one of " + network_name(hrp) + " is wanted");
+                   ", expected one of " + network_name(hrp));
   }
   if (text->data.empty()) return refused("no witness version");
   WitnessProgram out;
@@ -201,9 +201,9 @@ Result<WitnessProgram> decode_segwit_address(std::string_view address, std::stri
   // BIP 350: version 0 keeps Bech32, every later one must use Bech32m.
   const auto wanted = out.version == 0 ? Bech32Variant::Bech32 : Bech32Variant::Bech32m;
   if (text->variant != wanted) {
-    return refused(out.version == 0 ? "witness version 0 with a Bech32m checksum; Bech32 is wanted"
+    return refused(out.version == 0 ? "witness version 0 with a Bech32m checksum; expected Bech32"
                                     : "witness version " + std::to_string(out.version) +
-                                          " with a Bech32 checksum; Bech32m is wanted");
+                                          " with a Bech32 checksum; expected Bech32m");
   }
   return out;
 }

@@ -74,11 +74,12 @@ const char* witness_fault(const Block& block) {
 
 const char* block_fault(const Block& block) {
   for (std::size_t i = 0; i < block.transactions.size(); ++i) {
-    if (block.transactions[i].is_coinbase() != (i == 0)) return "a coinbase out of its place";
+    if (block.transactions[i].is_coinbase() != (i == 0))
+      return "a coinbase transaction in the wrong position";
   }
   const auto root = merkle_root(block.txids);
   if (!root) return "an ambiguous merkle root";
-  if (*root != block.merkle_root) return "the merkle root is not that of its transactions";
+  if (*root != block.merkle_root) return "the merkle root does not match the transactions";
   return witness_fault(block);
 }
 

@@ -23,8 +23,9 @@ std::string lower_case(std::string_view text) {
 
 // "0.0005" -> 50000, by digits alone: a double would be a satoshi off now and then.
 Result<std::int64_t> read_coins(std::string_view text) {
-  const Error wrong = refused("asks for '" + std::string(text) +
-                              "', which is no amount in BTC, like 0.0005 (at most 8 decimals)");
+  const Error wrong =
+      refused("asks for '" + std::string(text) +
+              "', which is not a valid amount in BTC such as 0.0005 (at most 8 decimals)");
   const auto dot = text.find('.');
   std::string whole(text.substr(0, dot));
   std::string rest(dot == std::string_view::npos ? "" : text.substr(dot + 1));
@@ -48,7 +49,7 @@ Result<Payee> read_payee(std::string_view text) {
   text.remove_prefix(kScheme.size());
   const auto question = text.find('?');
   Payee payee{std::string(text.substr(0, question)), {}};
-  if (payee.address.empty()) return refused("names no address");
+  if (payee.address.empty()) return refused("has no address");
   if (payee.address.starts_with("//")) return refused("has '//' before its address (BIP 21)");
   std::string_view rest = question == std::string_view::npos ? "" : text.substr(question + 1);
   while (!rest.empty()) {
@@ -60,9 +61,9 @@ Result<Payee> read_payee(std::string_view text) {
     // leave the amount to somebody else.
     const std::string key = lower_case(part.substr(0, equals));
     if (key.starts_with("req-"))
-      return refused("requires '" + key + "', which is not known here: it must not be paid");
+      return refused("requires '" + key + "', which is not supported, so it cannot be paid");
     if (key != "amount") continue;
-    if (payee.amount_sat) return refused("names two amounts");
+    if (payee.amount_sat) return refused("has two amounts");
     const auto amount_sat =
         read_coins(equals == std::string_view::npos ? "" : part.substr(equals + 1));
     if (!amount_sat) return amount_sat.error();

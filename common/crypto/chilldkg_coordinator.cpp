@@ -44,15 +44,16 @@ Outcome<Coordinator::Closed> Coordinator::finish(std::span<const Bytes> messages
   std::vector<Signature> words;
   for (const Bytes& message : messages) {
     const auto word = to_array<kSignature>(message);
-    if (!word) return Failure{Kind::Form, "a member's second message has another length"};
+    if (!word) return Failure{Kind::Form, "a member's second message has the wrong length"};
     words.push_back(*word);
   }
-  if (words.size() != n) return Failure{Kind::Form, "not one message from each member"};
+  if (words.size() != n)
+    return Failure{Kind::Form, "expected exactly one message from each member"};
   const std::size_t liar = first_invalid(kSeen, params_, seen_, words);
   if (liar != n) return blame(Kind::Participant, "its signature on the session is invalid", liar);
   const auto tweaked = commit_to_no_script(commitments_);
   auto output = tweaked ? output_of(params_.t, n, *tweaked) : std::nullopt;
-  if (!output) return Failure{Kind::Unknown, "a public share is no point"};
+  if (!output) return Failure{Kind::Unknown, "a public share is not a valid curve point"};
   Closed out;
   append_all(out.message, words);
   out.finished.output = std::move(*output);

@@ -18,7 +18,7 @@ using Kind = Failure::Kind;
 namespace {
 
 Failure draw_again() {
-  return {Kind::Randomness, "a secret came out zero: begin again"};
+  return {Kind::Randomness, "a generated secret is zero: try again"};
 }
 
 }  // namespace
@@ -134,14 +134,14 @@ Outcome<Bytes> Participant::agree(const Secret<32>& host_key, ByteSpan from_coor
   if (auto* failure = std::get_if<Failure>(&parsed)) return std::move(*failure);
   const FromCoordinator& all = std::get<FromCoordinator>(parsed);
   if (all.nonces[s.self] != s.nonce)
-    return Failure{Kind::Coordinator, "it answers with another nonce than ours"};
+    return Failure{Kind::Coordinator, "it returned a different nonce than this signer sent"};
   const Pads cipher{s.params, s.self, host_key};
   auto found = cipher.of_all(all.nonces);
   if (auto* failure = std::get_if<Failure>(&found)) return std::move(*failure);
   auto& pads = std::get<std::vector<Secret<32>>>(found);
 
   if (!all.constants[s.self] || !(*all.constants[s.self] == *s.constant))
-    return Failure{Kind::Coordinator, "it answers with another commitment than ours"};
+    return Failure{Kind::Coordinator, "it returned a different commitment than this signer sent"};
   for (std::size_t i = 0; i < n; ++i) {
     if (i == s.self) continue;
     if (!all.constants[i]) return blame(Kind::ParticipantOrCoordinator, "invalid commitment", i);
@@ -160,10 +160,10 @@ Outcome<Bytes> Participant::agree(const Secret<32>& host_key, ByteSpan from_coor
   if (!public_share || !wanted || wanted->serialize() != *public_share) {
     s.doubt.emplace(State::Doubt{all.shares[s.self], std::move(pads),
                                  evaluate(std::span<const MaybePoint>(commitments), x)});
-    return Failure{Kind::Unknown, "our share does not fit the commitments"};
+    return Failure{Kind::Unknown, "this signer's share does not match the commitments"};
   }
   auto output = output_of(s.params.t, n, *tweaked);
-  if (!output) return Failure{Kind::Unknown, "a member's public share is no point"};
+  if (!output) return Failure{Kind::Unknown, "a member's public share is not a valid curve point"};
   s.output = std::move(*output);
   s.output.share = std::move(*share);
   s.seen = seen_of(s.params, commitments, all.nonces, all.shares);
@@ -177,7 +177,7 @@ Outcome<Finished> Participant::finish(ByteSpan from_coordinator) {
   const std::size_t n = s.params.host_keys.size();
   if (s.seen.empty()) return Failure{Kind::Form, "the session was not agreed to"};
   if (from_coordinator.size() != kSignature * n)
-    return Failure{Kind::Form, "the coordinator's second message has another length"};
+    return Failure{Kind::Form, "the coordinator's second message has the wrong length"};
   ByteSpan rest = from_coordinator;
   const auto words = take_arrays<kSignature>(rest, n);
   if (first_invalid(kSeen, s.params, s.seen, words) != n)
@@ -196,7 +196,7 @@ Failure Participant::investigate(ByteSpan from_coordinator) const {
   const std::size_t n = s.params.host_keys.size();
   ROULETTE_ASSERT(s.doubt.has_value());
   if (from_coordinator.size() != (kScalar + kPoint) * n)
-    return {Kind::Form, "the coordinator's investigation has another length"};
+    return {Kind::Form, "the coordinator's investigation message has the wrong length"};
   std::vector<Scalar> encrypted;
   std::vector<MaybePoint> partial;
   if (!take_scalars(from_coordinator, n, encrypted))

@@ -54,7 +54,7 @@ namespace {
 Outcome<FromMember> parse_member(ByteSpan bytes, const Params& params, std::size_t participant) {
   const std::size_t n = params.host_keys.size();
   if (bytes.size() != kPoint * params.t + kSignature + kPoint + kScalar * n)
-    return blame(Kind::Form, "a member's first message has another length", participant);
+    return blame(Kind::Form, "a member's first message has the wrong length", participant);
   FromMember out;
   if (!take_points(bytes, params.t, out.commitments))
     return blame(Kind::Participant, "invalid commitment", participant);
@@ -70,7 +70,7 @@ Outcome<FromMember> parse_member(ByteSpan bytes, const Params& params, std::size
 Outcome<std::vector<FromMember>> parse_members(std::span<const Bytes> messages,
                                                const Params& params) {
   if (messages.size() != params.host_keys.size())
-    return Failure{Kind::Form, "not one message from each member"};
+    return Failure{Kind::Form, "expected exactly one message from each member"};
   std::vector<FromMember> out;
   for (std::size_t i = 0; i < messages.size(); ++i) {
     auto parsed = parse_member(messages[i], params, i);
@@ -84,7 +84,7 @@ Outcome<FromCoordinator> parse_coordinator(ByteSpan bytes, const Params& params)
   const std::size_t n = params.host_keys.size();
   const std::size_t others = params.t - 1U;
   if (bytes.size() != (2 * kPoint + kSignature + kScalar) * n + kPoint * others)
-    return Failure{Kind::Form, "the coordinator's first message has another length"};
+    return Failure{Kind::Form, "the coordinator's first message has the wrong length"};
   FromCoordinator out;
   if (!take_points(bytes, n, out.constants))
     return Failure{Kind::Coordinator, "invalid commitment to a secret"};
@@ -110,7 +110,7 @@ Outcome<Recovery> parse_recovery(ByteSpan bytes) {
   Recovery out;
   const std::size_t n = (bytes.size() - t * kPoint) / kMember;
   if (n > frost::kMaxParticipants || t > frost::kMaxParticipants)
-    return Failure{Kind::RecoveryData, "the recovery data is of no group that can be"};
+    return Failure{Kind::RecoveryData, "the recovery data has an invalid group size or threshold"};
   out.params.t = static_cast<std::uint16_t>(t);
   if (!take_points(bytes, t, out.commitments)) return broken;
   out.params.host_keys = take_arrays<kPoint>(bytes, n);

@@ -30,7 +30,7 @@ Outcome<Recovered> recover(const Secret<32>* host_key, ByteSpan recovery) {
     const bool made = share && add_to(*share, tweaked->tweak.data());
     const auto point = made ? public_key(*share) : Result<PubKey33>(Error{});
     if (!point || *point != output->public_shares[id])
-      return Failure{Kind::RecoveryData, "our share does not fit the recovery data"};
+      return Failure{Kind::RecoveryData, "this signer's share does not match the recovery data"};
     output->share = std::move(*share);
   }
   return Recovered{std::move(*output), std::move(data.params)};
@@ -43,7 +43,7 @@ std::optional<Failure> check_same(ByteSpan recovery, const Params& params) {
   auto parsed = parse_recovery(recovery);
   if (auto* failure = std::get_if<Failure>(&parsed)) return std::move(*failure);
   if (std::get<Recovery>(parsed).params == params) return std::nullopt;
-  return Failure{Kind::RecoveryData, "the recovery data is another group's"};
+  return Failure{Kind::RecoveryData, "the recovery data belongs to a different group"};
 }
 
 }  // namespace
@@ -63,10 +63,10 @@ std::optional<Failure> check_acknowledgements(ByteSpan recovery, const Params& p
                                               std::span<const Signature> given) {
   if (auto failure = check_same(recovery, params)) return failure;
   if (given.size() != params.host_keys.size())
-    return Failure{Kind::Form, "not one word from each member"};
+    return Failure{Kind::Form, "expected exactly one acknowledgment from each member"};
   const std::size_t silent = first_invalid(kKept, params, recovery, given);
   if (silent == given.size()) return std::nullopt;
-  return blame(Kind::Participant, "its word on the recovery data is invalid", silent);
+  return blame(Kind::Participant, "its acknowledgment of the recovery data is invalid", silent);
 }
 
 }  // namespace roulette::crypto::chilldkg

@@ -18,12 +18,12 @@ std::optional<Failure> check(const Params& params) {
     return Failure{Kind::Shape, "a group needs 1 <= threshold <= members <= 128"};
   for (std::size_t i = 0; i < n; ++i)
     if (!is_point(params.host_keys[i]))
-      return blame(Kind::PeerHostKey, "its host key is no key", i);
+      return blame(Kind::PeerHostKey, "its host key is not a valid public key", i);
   for (std::size_t i = 0; i < n; ++i) {
     const auto first =
         std::find(params.host_keys.begin(), params.host_keys.end(), params.host_keys[i]);
     if (first == params.host_keys.begin() + static_cast<std::ptrdiff_t>(i)) continue;
-    Failure same = blame(Kind::DoubleHostKey, "two members have one host key",
+    Failure same = blame(Kind::DoubleHostKey, "two members have the same host key",
                          static_cast<std::size_t>(first - params.host_keys.begin()));
     same.other = static_cast<std::uint16_t>(i);
     return same;
@@ -36,7 +36,7 @@ Outcome<std::uint16_t> find(const Secret<32>& host_key, const Params& params) {
   if (!own) return Failure{Kind::HostKey, "the host key is out of range"};
   const auto found = std::find(params.host_keys.begin(), params.host_keys.end(), *own);
   if (found == params.host_keys.end())
-    return Failure{Kind::HostKey, "the host key is none of the members'"};
+    return Failure{Kind::HostKey, "the host key does not belong to any member"};
   return static_cast<std::uint16_t>(found - params.host_keys.begin());
 }
 

@@ -112,7 +112,7 @@ void leak(const frost::SecretShare& share) {
 
 int check(bool planted_leak) {
   if (RUNNING_ON_VALGRIND == 0) {
-    std::fputs("ct_check: run me through tools/check-constant-time\n", stderr);
+    std::fputs("ct_check: run this program through tools/check-constant-time\n", stderr);
     return kExitNotChecked;
   }
   CountingEntropy entropy;

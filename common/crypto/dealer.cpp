@@ -34,7 +34,7 @@ Result<Secret<32>> draw_scalar(EntropySource& entropy) {
 Status check_quorum_shape(std::uint16_t t, std::uint16_t n) {
   const std::string shape = std::to_string(t) + "-of-" + std::to_string(n);
   if (n == 0 || n > frost::kMaxParticipants) {
-    return Error{ErrorKind::Usage, shape + ": signers must number 1 to " +
+    return Error{ErrorKind::Usage, shape + ": the number of signers must be 1 to " +
                                        std::to_string(frost::kMaxParticipants)};
   }
   if (t == 0 || t > n) {
@@ -51,10 +51,11 @@ Status check_quorum_shape(std::uint16_t t, std::uint16_t n) {
 Status check_succession(std::uint16_t n, std::uint16_t n_next) {
   const int gone = int{n} - int{n_next};
   if (gone <= 0 || n / 2 - gone >= n_next / 2) return {};
-  return Error{ErrorKind::Usage,
-               "from " + std::to_string(n) + " signers to " + std::to_string(n_next) +
-                   ": what was signed is remembered by more than half, and might not be by those "
-                   "that stay: who goes must be replaced, or be one of an even number"};
+  return Error{
+      ErrorKind::Usage,
+      "cannot go from " + std::to_string(n) + " signers to " + std::to_string(n_next) +
+          ": the remaining signers might not include one that recorded each earlier signature. "
+          "Replace the signer that leaves; one can be removed only from an even number of signers"};
 }
 
 Result<DealtGroup> deal(std::uint16_t n, std::uint16_t t, EntropySource& entropy,
@@ -108,7 +109,7 @@ Result<DealtGroup> refresh(const frost::Group& group,
     coefficients.push_back(std::move(*coefficient));
   }
   if (coefficients.empty())
-    return Error{ErrorKind::Usage, "a key with threshold 1 has no other sharing"};
+    return Error{ErrorKind::Usage, "a key with threshold 1 cannot be reshared"};
   std::vector<frost::SecretShare> fresh;
   std::vector<frost::PubShare33> public_shares;
   for (std::uint16_t id = 0; id < group.n(); ++id) {

@@ -75,7 +75,7 @@ Result<Ed25519Key> private_key_from_pem(std::string_view pem) {
   std::size_t size = seed.size();
   if (!key || EVP_PKEY_get_id(key.get()) != EVP_PKEY_ED25519 ||
       EVP_PKEY_get_raw_private_key(key.get(), seed.data(), &size) != 1 || size != seed.size())
-    return Error{ErrorKind::Usage, "no Ed25519 private key in PEM"};
+    return Error{ErrorKind::Usage, "not an Ed25519 private key in PEM format"};
   return Ed25519Key::from_seed(std::move(seed));
 }
 

@@ -211,7 +211,7 @@ class FrostShare final : public KeyShare {
                            SelfCheck check) const override {
     auto* taken = dynamic_cast<FrostNonce<Form>*>(nonce);
     if (taken == nullptr)
-      return Error{ErrorKind::Refused, "the secret nonce was used already, or is no " +
+      return Error{ErrorKind::Refused, "the secret nonce was used already, or is not a " +
                                            std::string(Form::kFacts.name) + " nonce"};
     const auto* opened = dynamic_cast<const FrostSession<Form>*>(&session);
     if (opened == nullptr) return Error{ErrorKind::Refused, "the session is of another scheme"};

@@ -172,7 +172,7 @@ Result<PartialSig> sign(SecNonce&& nonce, const SecretShare& share, const Sessio
     return refused("the secret nonce is out of range");
   }
   if (check == SelfCheck::On && !share_holds(session, *index, taken.r1(), taken.r2(), out)) {
-    return Error{ErrorKind::Internal, "the own share does not verify: a computation fault"};
+    return Error{ErrorKind::Internal, "this signer's share does not verify: a computation fault"};
   }
   return out;
 }

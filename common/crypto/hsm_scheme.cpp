@@ -96,7 +96,7 @@ class HsmGroup final : public SigningGroup {
   }
   Result<SignerSetPtr> signer_set(std::span<const SignerId> ids) const override {
     if (ids.size() == 1 && ids[0].value() == 0) return set_;
-    return Error{ErrorKind::Refused, "signer 0 signs, alone"};
+    return Error{ErrorKind::Refused, "this scheme has only signer 0"};
   }
 
  private:
@@ -129,7 +129,7 @@ class HsmShare final : public KeyShare {
     // About half of a token's signatures have high S: no node relays them (BIP 146).
     const auto low = with_low_s(*made);
     if (!low || !opened->verify_share(id(), *low))
-      return Error{ErrorKind::Internal, "what the token signed does not verify"};
+      return Error{ErrorKind::Internal, "the token's signature does not verify"};
     return Bytes(low->begin(), low->end());
   }
   TokenKey token_;
@@ -143,7 +143,7 @@ const Scheme& hsm_scheme() {
 }
 
 Result<SigningGroupPtr> hsm_group(const PubKey33& key) {
-  if (!is_point(key)) return Error{ErrorKind::Corrupt, "the key is no point"};
+  if (!is_point(key)) return Error{ErrorKind::Corrupt, "the key is not a valid curve point"};
   return SigningGroupPtr(std::make_shared<const HsmGroup>(key));
 }
 

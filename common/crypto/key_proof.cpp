@@ -27,7 +27,7 @@ Result<frost::Group> proven_group(const KeyPlan& plan, const KeyProof& proof) {
   const auto trials = TrialPlan::create(*group);
   if (!trials) return trials.error();
   if (!trials->proven(proof.trials))
-    return Error{ErrorKind::Refused, "a test signature is missing or does not stand"};
+    return Error{ErrorKind::Refused, "a test signature is missing or does not verify"};
   return group;
 }
 

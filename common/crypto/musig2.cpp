@@ -93,7 +93,7 @@ Result<std::variant<KeyAgg, InvalidContribution>> KeyAgg::create(std::span<const
   Access::list(out).assign(keys.begin(), keys.end());
   if (secp256k1_musig_pubkey_agg(context(), nullptr, Access::cache(out), pointers.data(),
                                  pointers.size()) != 1)
-    return refused("the keys add up to nothing");
+    return refused("the keys add up to the point at infinity");
   return std::variant<KeyAgg, InvalidContribution>(std::move(out));
 }
 
@@ -101,7 +101,7 @@ Status KeyAgg::tweak(const ByteArray<32>& value, TweakMode mode) {
   const auto add = mode == TweakMode::XOnly ? secp256k1_musig_pubkey_xonly_tweak_add
                                             : secp256k1_musig_pubkey_ec_tweak_add;
   if (add(context(), nullptr, Access::cache(*this), value.data()) == 1) return {};
-  return refused("the tweak is not below the order, or leaves no key");
+  return refused("the tweak is out of range, or takes the key to infinity");
 }
 
 PubKey33 KeyAgg::key() const {
@@ -149,14 +149,15 @@ SecNonce SecNonce::from_bytes(const Secret<64>& scalars, const PubKey33& key) {
 Result<SecNonce> nonce_gen(Secret<32> random, const Secret<32>* secret, const PubKey33& key,
                            const std::optional<ByteArray<32>>& extra) {
   const auto point = Point::parse(key);
-  if (!point) return refused("the public key is no point");
+  if (!point) return refused("the public key is not a valid curve point");
   SecNonce out;
   secp256k1_musig_pubnonce told;
   const int made = secp256k1_musig_nonce_gen(
       context(), Access::secret(out), &told, random.data(),
       secret == nullptr ? nullptr : secret->data(), raw(*point), nullptr, nullptr,
       extra ? extra->data() : nullptr);
-  if (!declassify(made)) return refused("the nonce's random bytes are zero, or the key is none");
+  if (!declassify(made))
+    return refused("the nonce's random bytes are zero, or the key is not valid");
   Access::live(out, serialize(told), key);
   return out;
 }
@@ -187,7 +188,7 @@ Result<Session> Session::open(KeyAgg keys, const AggNonce& nonce, const Hash32& 
   Session out = Access::session(std::move(keys), message);
   if (secp256k1_musig_nonce_process(context(), Access::opaque(out), &parsed, message.data(),
                                     Access::cache(out.keys())) != 1)
-    return refused("the module refuses the session");
+    return refused("libsecp256k1 rejected the session");
   return out;
 }
 
@@ -208,7 +209,7 @@ Result<PartialSig> sign(SecNonce&& nonce, const Secret<32>& secret, const Sessio
   if (!declassify(secp256k1_musig_partial_sign(context(), &share, Access::secret(taken), &pair.raw,
                                                Access::cache(session.keys()),
                                                Access::opaque(session))))
-    return refused("the module refuses to sign");
+    return refused("libsecp256k1 refused to sign");
   PartialSig out{};
   ROULETTE_ASSERT(secp256k1_musig_partial_sig_serialize(context(), out.data(), &share) == 1);
   return out;

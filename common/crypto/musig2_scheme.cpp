@@ -59,7 +59,7 @@ class Musig2Session final : public SigningSession {
       bad.blamed.push_back(std::move(one));
     }
     if (bad.blamed.empty())
-      return Error{ErrorKind::Internal, "good shares made a signature that does not verify"};
+      return Error{ErrorKind::Internal, "valid shares produced a signature that does not verify"};
     return Aggregated(std::move(bad));
   }
   musig2::Session session_;
@@ -79,7 +79,7 @@ class Musig2Signers final : public SignerSet {
     if (nonces.size() != ids_.size())
       return Error{ErrorKind::Refused, "each signer needs exactly one nonce"};
     const auto digest = to_array<32>(message);
-    if (!digest) return Error{ErrorKind::Refused, "a message has 32 bytes"};
+    if (!digest) return Error{ErrorKind::Refused, "a message must have 32 bytes"};
     const auto invalid = [&](std::size_t i) {
       return Opened(InvalidNonce{i, Bytes(nonces[i].begin(), nonces[i].end())});
     };
@@ -188,7 +188,8 @@ class Musig2Share final : public KeyShare {
                            SelfCheck check) const override {
     auto* taken = dynamic_cast<Musig2Nonce*>(nonce);
     if (taken == nullptr)
-      return Error{ErrorKind::Refused, "the secret nonce was used already, or is no musig2 nonce"};
+      return Error{ErrorKind::Refused,
+                   "the secret nonce was used already, or is not a musig2 nonce"};
     const auto* opened = dynamic_cast<const Musig2Session*>(&session);
     if (opened == nullptr) return Error{ErrorKind::Refused, "the session is of another scheme"};
     const auto& keys = opened->session().keys().keys();
@@ -199,7 +200,7 @@ class Musig2Share final : public KeyShare {
     const auto share = musig2::sign(std::move(taken->secret), key_, opened->session());
     if (!share) return share.error();
     if (check == SelfCheck::On && !opened->verify_share(id_, *share))
-      return Error{ErrorKind::Internal, "the own share does not verify"};
+      return Error{ErrorKind::Internal, "this signer's share does not verify"};
     return Bytes(share->begin(), share->end());
   }
   SignerId id_;
@@ -220,8 +221,8 @@ Result<SigningGroupPtr> musig2_group(std::vector<PubKey33> keys) {
   auto made = musig2::KeyAgg::create(keys);
   if (!made) return made.error();
   if (const auto* bad = std::get_if<musig2::InvalidContribution>(&*made))
-    return Error{ErrorKind::Corrupt, "the key of signer " + std::to_string(bad->index) +
-                                         " is no point"};
+    return Error{ErrorKind::Corrupt,
+                 "the key of signer " + std::to_string(bad->index) + " is not a valid curve point"};
   auto& all = std::get<musig2::KeyAgg>(*made);
   const PubKey33 untweaked = all.key();
   const auto tweak = taptweak(xonly(untweaked), std::nullopt);  // BIP 86

@@ -37,7 +37,7 @@ bool ascending(std::span<const SignerId> dealers) {
 }
 
 Failure wrong_shift(std::size_t member) {
-  return {Kind::Participant, "its part of the key does not fit the shares in force",
+  return {Kind::Participant, "its part of the key does not match the active shares",
           static_cast<std::uint16_t>(member)};
 }
 
@@ -146,7 +146,7 @@ chilldkg::Outcome<chilldkg::Recovered> open_kept(const Secret<32>* host_key, Byt
   auto& recovered = std::get<chilldkg::Recovered>(found);
   const auto shift = to_array<kShiftBytes>(kept.subspan(session.size()));
   auto there = shift ? moved(std::move(recovered.output), *shift, renews->key) : std::nullopt;
-  if (!there) return Failure{Kind::RecoveryData, "the new shares are of another key"};
+  if (!there) return Failure{Kind::RecoveryData, "the new shares belong to a different key"};
   return chilldkg::Recovered{std::move(*there), std::move(recovered.params)};
 }
 

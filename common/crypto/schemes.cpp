@@ -74,7 +74,7 @@ Result<Dealt> refresh_threshold(const GroupKeys& keys, std::vector<Secret<32>> s
 
 Status check_all_sign(std::uint16_t t, std::uint16_t n) {
   if (n == 0 || n > frost::kMaxParticipants)
-    return Error{ErrorKind::Usage, shape_name(t, n) + ": signers must number 1 to " +
+    return Error{ErrorKind::Usage, shape_name(t, n) + ": the number of signers must be 1 to " +
                                        std::to_string(frost::kMaxParticipants)};
   if (t != n)
     return Error{ErrorKind::Usage, shape_name(t, n) + ": all signers of musig2 sign, so the " +
@@ -85,21 +85,21 @@ Status check_all_sign(std::uint16_t t, std::uint16_t n) {
 Status check_one_signs(std::uint16_t t, std::uint16_t n) {
   if (n == 1 && t == 1) return {};
   return Error{ErrorKind::Usage,
-               shape_name(t, n) + ": single and hsm have one signer, who signs alone"};
+               shape_name(t, n) + ": single and hsm have exactly one signer and threshold 1"};
 }
 
 // What the keys make must be what the file says they make.
 Result<SigningGroupPtr> as_told(Result<SigningGroupPtr> made, const GroupKeys& keys) {
   if (!made) return made;
   if ((*made)->threshold_key() != keys.threshold_key)
-    return Error{ErrorKind::Corrupt, "the signers' keys do not make the threshold key"};
+    return Error{ErrorKind::Corrupt, "the signers' keys do not aggregate to the threshold key"};
   return made;
 }
 
 Result<SigningGroupPtr> group_of_all(const GroupKeys& keys) {
   if (const Status shape = check_all_sign(keys.t, keys.n); !shape) return shape.error();
   if (keys.public_shares.size() != keys.n)
-    return Error{ErrorKind::Corrupt, "not one public key for each signer"};
+    return Error{ErrorKind::Corrupt, "expected exactly one public key for each signer"};
   return as_told(musig2_group(keys.public_shares), keys);
 }
 
@@ -107,7 +107,7 @@ template <Result<SigningGroupPtr> (*make)(const PubKey33&)>
 Result<SigningGroupPtr> group_of_one(const GroupKeys& keys) {
   if (const Status shape = check_one_signs(keys.t, keys.n); !shape) return shape.error();
   if (keys.public_shares.size() != 1)
-    return Error{ErrorKind::Corrupt, "not one public key for each signer"};
+    return Error{ErrorKind::Corrupt, "expected exactly one public key for each signer"};
   return as_told(make(keys.public_shares[0]), keys);
 }
 
@@ -154,14 +154,14 @@ Result<Dealt> deal_to_one(std::uint16_t n, std::uint16_t t, EntropySource& entro
 
 Result<Dealt> refuse_refresh(const GroupKeys&, std::vector<Secret<32>>, EntropySource&) {
   return Error{ErrorKind::Usage,
-               "the signers of musig2 and single have keys of their own, not shares of one: other "
-               "keys are another wallet"};
+               "musig2 and single signers have separate keys, not shares of one key: replacing "
+               "them would create a different wallet"};
 }
 
 // ---- hsm: the key never leaves its token ----
 
 Error stays_in_token() {
-  return Error{ErrorKind::Usage, "the key of hsm is made in its token and never leaves it"};
+  return Error{ErrorKind::Usage, "an hsm key is generated in its token and cannot be exported"};
 }
 Result<KeySharePtr> refuse_share(SignerId, Secret<32>) { return stays_in_token(); }
 Result<Dealt> refuse_deal(std::uint16_t, std::uint16_t, EntropySource&) {

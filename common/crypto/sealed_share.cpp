@@ -86,7 +86,7 @@ Result<Header> decode(ByteSpan file) {
     return corrupt("truncated: " + std::to_string(file.size()) + " of " +
                    std::to_string(kSealedShareSize) + " bytes");
   }
-  if (file.size() > kSealedShareSize) return corrupt("there are bytes after its end");
+  if (file.size() > kSealedShareSize) return corrupt("it has trailing bytes");
   CanonicalReader r(file.subspan(kMagic.size() + 1));
   Header header;
   const std::uint8_t protection = r.u8();
@@ -206,7 +206,7 @@ std::string name(ShareProtection protection) {
 
 Status check_label(const Header& header, ShareProtection protection, const ShareLabel& expected) {
   if (header.protection != protection) {
-    return refused("it is sealed under " + name(header.protection) + ", not " + name(protection));
+    return refused("it is sealed with " + name(header.protection) + ", not " + name(protection));
   }
   if (header.label.group != expected.group) return refused("it belongs to another group");
   if (header.label.signer != expected.signer) {
@@ -214,8 +214,8 @@ Status check_label(const Header& header, ShareProtection protection, const Share
                    ", not to signer " + std::to_string(expected.signer.value()));
   }
   if (header.label.share_epoch != expected.share_epoch) {
-    return refused("it is of share epoch " + std::to_string(header.label.share_epoch) + ", not " +
-                   std::to_string(expected.share_epoch));
+    return refused("it belongs to share epoch " + std::to_string(header.label.share_epoch) +
+                   ", not " + std::to_string(expected.share_epoch));
   }
   return {};
 }
@@ -300,13 +300,14 @@ Result<Bytes> seal_with_vault(const Secret<32>& share, const ShareLabel& label, 
     const Bytes& made = sealed->nonce;
     if (made.size() >= kNoncePlace ||
         std::all_of(made.begin(), made.end(), [](std::uint8_t byte) { return byte == 0; }))
-      return refused("the vault makes its own nonce and does not tell a usable one");
+      return refused("the token generates its own nonce and did not return a usable one");
     auto place = file.end() - kNoncePlace;
     *place = static_cast<std::uint8_t>(made.size());
     std::copy(made.begin(), made.end(), place + 1);
   }
   if (sealed->cipher.size() != 32 + kTagSize)
-    return Error{ErrorKind::Internal, "sealed share: the vault gave another size than GCM's"};
+    return Error{ErrorKind::Internal,
+                 "sealed share: the token returned the wrong size for AES-GCM"};
   append(file, sealed->cipher);
   return file;
 }

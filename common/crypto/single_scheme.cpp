@@ -73,7 +73,7 @@ class SingleGroup final : public SigningGroup {
   }
   Result<SignerSetPtr> signer_set(std::span<const SignerId> ids) const override {
     if (ids.size() == 1 && ids[0].value() == 0) return set_;
-    return Error{ErrorKind::Refused, "signer 0 signs, alone"};
+    return Error{ErrorKind::Refused, "this scheme has only signer 0"};
   }
 
  private:
@@ -106,7 +106,7 @@ class SingleShare final : public KeyShare {
     if (!signature) return signature.error();
     const Bytes share(signature->begin(), signature->end());
     if (check == SelfCheck::On && !opened->verify_share(id(), share))
-      return Error{ErrorKind::Internal, "the own share does not verify"};
+      return Error{ErrorKind::Internal, "this signer's share does not verify"};
     return share;
   }
   Secret<32> tweaked_;
@@ -124,7 +124,7 @@ const Scheme& single_scheme() {
 }
 
 Result<SigningGroupPtr> single_group(const PubKey33& key) {
-  if (!is_point(key)) return Error{ErrorKind::Corrupt, "the key is no point"};
+  if (!is_point(key)) return Error{ErrorKind::Corrupt, "the key is not a valid curve point"};
   const auto output = output_key(xonly(key));
   if (!output) return output.error();
   return SigningGroupPtr(std::make_shared<const SingleGroup>(key, output->key));

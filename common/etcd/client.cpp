@@ -53,7 +53,7 @@ template <class Answer>
 Result<Answer> decoded(const std::string& bytes) {
   Answer answer;
   if (answer.ParseFromString(bytes)) return answer;
-  return Error{ErrorKind::Corrupt, "etcd: an answer that does not parse"};
+  return Error{ErrorKind::Corrupt, "etcd: the response cannot be parsed"};
 }
 
 template <class Request>

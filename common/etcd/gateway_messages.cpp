@@ -119,7 +119,7 @@ Status read(const json& from, KeyValue& out) {
 
 Status read_header(const json& from, ResponseHeader& out) {
   const json* header = member(from, "header");
-  if (header == nullptr) return corrupt("an answer without header");
+  if (header == nullptr) return corrupt("the response has no header");
   Reader reader(*header);
   out.set_cluster_id(reader.number<std::uint64_t>("cluster_id"));
   out.set_member_id(reader.number<std::uint64_t>("member_id"));
@@ -131,7 +131,7 @@ Status read_header(const json& from, ResponseHeader& out) {
 template <class Answer>
 Result<json> open(std::string_view text, Answer& out) {
   json parsed = json::parse(text, nullptr, false);
-  if (!parsed.is_object()) return corrupt("the answer is no JSON object");
+  if (!parsed.is_object()) return corrupt("the response is not a JSON object");
   if (const Status header = read_header(parsed, *out.mutable_header()); !header)
     return header.error();
   return parsed;
@@ -216,7 +216,7 @@ Status from_json(std::string_view text, StatusResponse& out) {
 Result<std::string> version_from_json(std::string_view text) {
   const json parsed = json::parse(text, nullptr, false);
   const json* version = member(parsed, "etcdserver");
-  if (version == nullptr || !version->is_string()) return corrupt("/version names no version");
+  if (version == nullptr || !version->is_string()) return corrupt("/version returned no version");
   return version->get<std::string>();
 }
 

@@ -10,18 +10,19 @@ struct Remedy {
 };
 
 constexpr const char* kFull =
-    "its database has reached --quota-backend-bytes and takes no more writes: `etcdctl compact` a "
-    "late revision, `etcdctl defrag --cluster`, then `etcdctl alarm disarm`";
+    "its database has reached --quota-backend-bytes and accepts no more writes: run `etcdctl "
+    "compact` with a recent revision, `etcdctl defrag --cluster`, then `etcdctl alarm disarm`";
 constexpr const char* kCorrupt =
     "a member's data differs from the others': `etcdctl endpoint hashkv --cluster` shows which; "
     "remove that member and add it again with an empty folder, then `etcdctl alarm disarm`";
 // Its gateway is a client of its own member, with the member's certificate for both.
 constexpr const char* kOwnCertificate =
-    "its JSON gateway cannot speak to the member itself: with --client-cert-auth the certificate "
-    "of --cert-file must be good for client authentication, too";
+    "its JSON gateway cannot connect to the member itself: with --client-cert-auth, the "
+    "certificate in --cert-file must also allow client authentication";
 
 constexpr const char* kNotForClients =
-    "no client is served there: name an address of --listen-client-urls, not the metrics'";
+    "this address does not serve clients: use one from --listen-client-urls, not the metrics "
+    "address";
 
 constexpr Remedy kRemedies[] = {
     {"database space exceeded", kFull},
@@ -30,19 +31,19 @@ constexpr Remedy kRemedies[] = {
     {"alarm:CORRUPT", kCorrupt},
     {"authentication handshake failed", kOwnCertificate},
     {"bad certificate", kOwnCertificate},
-    {"HTTPS server", "is it https?"},
+    {"HTTPS server", "does this member use https?"},
     {"user name is empty",
-     "its users are on (`etcdctl auth enable`): name a client certificate whose common name is one "
-     "of them, and an address that speaks gRPC"},
+     "authentication is enabled (`etcdctl auth enable`): use a client certificate whose common "
+     "name is an etcd user, and an address that serves gRPC"},
     {"user name not found",
-     "the common name of the client certificate is not one of its users: `etcdctl user add NAME "
+     "the common name of the client certificate is not an etcd user: run `etcdctl user add NAME "
      "--no-password`, then `etcdctl user grant-role NAME ROLE`"},
     {"permission denied",
      "the common name of the client certificate must be a user that may read and write the "
      "cluster's keys: `etcdctl role grant-permission ROLE --prefix=true readwrite run-` (a "
      "deployed cluster: its cluster_id), then `etcdctl user grant-role NAME ROLE`"},
     {"no gRPC status", kNotForClients},
-    {"not supported for learner", "it is a learner: promote it, or name the other members alone"},
+    {"not supported for learner", "it is a learner: promote it, or list only the other members"},
 };
 
 }  // namespace

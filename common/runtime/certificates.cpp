@@ -157,7 +157,7 @@ Result<ClusterAuthority> ClusterAuthority::create(std::string cluster, Validity 
   }
   auto state = std::make_unique<State>();
   state->key = Key(EVP_EC_gen("P-256"));
-  if (!state->key) return openssl_error("key of the cluster authority");
+  if (!state->key) return openssl_error("key of the cluster's certificate authority");
   state->certificate =
       make_certificate(state->key.get(), cluster + " authority", nullptr, validity);
   X509* const made = state->certificate.get();
@@ -166,7 +166,7 @@ Result<ClusterAuthority> ClusterAuthority::create(std::string cluster, Validity 
       !add_extension(made, made, NID_key_usage, "critical,keyCertSign") ||
       !add_extension(made, made, NID_subject_key_identifier, "hash") ||
       X509_sign(made, state->key.get(), EVP_sha256()) == 0) {
-    return openssl_error("certificate of the cluster authority");
+    return openssl_error("certificate of the cluster's certificate authority");
   }
   auto pem = certificate_text(made);
   if (!pem) return pem.error();
@@ -184,7 +184,8 @@ Result<ClusterAuthority> ClusterAuthority::load(std::string cluster,
     if (!bytes) return Error{ErrorKind::Preflight, bytes.error().message};
     const Bio bio(BIO_new_mem_buf(bytes->data(), static_cast<int>(bytes->size())));
     if (bio && take(bio.get(), *bytes)) return {};
-    return Error{ErrorKind::Corrupt, (folder / file).string() + ": is not the authority's"};
+    return Error{ErrorKind::Corrupt,
+                 (folder / file).string() + ": does not belong to the certificate authority"};
   };
   Status read = opened("ca.key", [&](BIO* bio, Bytes& bytes) {
     state->key = Key(PEM_read_bio_PrivateKey(bio, nullptr, nullptr, nullptr));

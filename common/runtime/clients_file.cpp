@@ -43,7 +43,8 @@ wire::AccountRule read_rule(ConfigObject& object) {
       object.fail("addresses", "has '" + address + "' twice");
   }
   if (rule.scripts->size() > limits::kMaxAllowedAddresses)
-    object.fail("addresses", "are more than " + std::to_string(limits::kMaxAllowedAddresses));
+    object.fail("addresses", "has more entries than the limit of " +
+                                 std::to_string(limits::kMaxAllowedAddresses));
   return rule;
 }
 
@@ -61,7 +62,7 @@ Result<ClientListPtr> clients_from_json(std::string_view json, std::string name,
   for (ConfigObject& object : root.objects("accounts")) {
     const std::string account = object.text("name");
     if (!accounts.emplace(account, read_rule(object)).second)
-      object.fail("name", "stands twice");
+      object.fail("name", "is listed twice");
   }
   if (auto complete = file->finish(); !complete) return complete.error();
   auto list = wire::ClientList::make(cluster_id, std::move(clients), std::move(accounts));
@@ -88,7 +89,7 @@ Result<ClientListPtr> configured_clients(const std::filesystem::path& path,
 void show_listed_clients(Metrics& metrics, const ClientListPtr& list) {
   metrics
       .gauge("roulette_listed_clients",
-             "Clients whose signed requests count; 0 without a list, when anybody's do")
+             "Clients that may sign requests; 0 if there is no list and any request is accepted")
       .set(list ? static_cast<double>(list->size()) : 0);
 }
 

@@ -190,7 +190,7 @@ Result<ConfigFile> ConfigFile::parse(std::string_view text, std::string name) {
   auto state = std::make_shared<ConfigObject::State>();
   state->name = std::move(name);
   if (text.find('\0') != std::string_view::npos)  // the parser would stop there and be content
-    return Error{ErrorKind::Usage, state->name + ": holds a NUL byte"};
+    return Error{ErrorKind::Usage, state->name + ": contains a NUL byte"};
   DuplicateKeyFinder finder;
   try {
     state->document = Json::parse(text, std::ref(finder));
@@ -198,7 +198,7 @@ Result<ConfigFile> ConfigFile::parse(std::string_view text, std::string name) {
     return Error{ErrorKind::Usage, state->name + ": " + error.what()};
   }
   if (!state->document.is_object()) {
-    return Error{ErrorKind::Usage, state->name + ": must hold a JSON object"};
+    return Error{ErrorKind::Usage, state->name + ": must contain a JSON object"};
   }
   if (finder.duplicate_) {
     return Error{ErrorKind::Usage, state->name + ": " + *finder.duplicate_ + ": given twice"};

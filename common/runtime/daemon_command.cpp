@@ -45,15 +45,15 @@ Result<DaemonArguments> parse_daemon_arguments(const DaemonProgram& program,
     const bool passphrase = word == "--passphrase-fd" && program.takes_passphrase;
     if (word != "--config" && word != "--control-fd" && !passphrase)
       return usage_error("unknown argument " + word);
-    if (i + 1 == words.size()) return usage_error(word + " wants a value");
+    if (i + 1 == words.size()) return usage_error(word + " needs a value");
     const std::string value = words[++i];
     if (word == "--config") {
-      if (value.empty()) return usage_error("--config wants a file's name");
+      if (value.empty()) return usage_error("--config needs a file name");
       out.config = value;
       continue;
     }
     const auto number = read_whole_number<int>(value, 0);
-    if (!number) return usage_error(word + " wants a descriptor's number, not '" + value + "'");
+    if (!number) return usage_error(word + " needs a file descriptor number, not '" + value + "'");
     (passphrase ? out.passphrase_fd : out.control_fd) = *number;
   }
   if (out.config.empty() && !out.version) return usage_error("--config is missing");

@@ -11,7 +11,7 @@ void DaemonMetrics::message(const char* name) {
   for (const auto& [known, counter] : messages_) {
     if (known == name) return counter->increment();
   }
-  Counter& counter = registry_.counter(full_name("messages_total"), "Messages taken, by name",
+  Counter& counter = registry_.counter(full_name("messages_total"), "Messages received, by name",
                                        {{"message", name}});
   messages_.emplace_back(name, &counter);
   counter.increment();
@@ -19,8 +19,7 @@ void DaemonMetrics::message(const char* name) {
 
 void DaemonMetrics::dropped(const std::string& why) {
   const char* label = role_ == Role::Ledger ? "why" : "reason";
-  registry_
-      .counter(full_name("dropped_total"), "Messages and greetings not accepted", {{label, why}})
+  registry_.counter(full_name("dropped_total"), "Messages and greetings rejected", {{label, why}})
       .increment();
 }
 

@@ -171,7 +171,7 @@ Result<std::unique_ptr<EventLog>> EventLog::open(const std::filesystem::path& pa
     return Error{ErrorKind::Io, state->path + ": " + what + ": " + std::strerror(errno)};
   };
   if (state->fd < 0) return failed("cannot open event log");
-  if (!state->cut_torn_tail()) return failed("cannot cut a torn line");
+  if (!state->cut_torn_tail()) return failed("cannot truncate an incomplete line");
   struct stat info {};
   if (::fstat(state->fd, &info) != 0) return failed("cannot stat");
   if (info.st_size == 0 && !state->write_whole(kHeaderLine)) return failed("cannot write");

@@ -17,7 +17,7 @@ Result<FolderLock> FolderLock::take(const std::filesystem::path& folder) {
   FolderLock lock(fd);
   if (::flock(fd, LOCK_EX | LOCK_NB) == 0) return lock;
   const std::string why = errno == EWOULDBLOCK
-                              ? "another process works in this folder: stop it first"
+                              ? "another process is using this folder: stop it first"
                               : ::strerror(errno);
   return Error{ErrorKind::Preflight, folder.string() + ": " + why};
 }

@@ -46,7 +46,7 @@ Result<crypto::SigningGroupPtr> group_from_json(std::string_view json, std::stri
   ConfigObject root = file->root();
   root.expect_format(kFormat, kVersion);
   const crypto::SchemeKind* kind = crypto::scheme_by_version(root.text("scheme"));
-  if (kind == nullptr) root.fail("scheme", "this program signs by " + known_versions());
+  if (kind == nullptr) root.fail("scheme", "this program supports " + known_versions());
   crypto::GroupKeys keys;
   keys.n = static_cast<std::uint16_t>(root.integer("n", 1, limits::kMaxSigners));
   keys.t = static_cast<std::uint16_t>(root.integer("t", 1, limits::kMaxSigners));

@@ -284,10 +284,10 @@ void Connection::take(const CallPtr& call) {
     std::size_t size = 0;
     for (std::size_t i = 1; i < kPrefixBytes; ++i)
       size = size << 8 | static_cast<std::uint8_t>(answer[at + i]);
-    if (answer[at] != 0) call->violation = "a compressed answer that nobody asked for";
+    if (answer[at] != 0) call->violation = "the response is compressed, which was not requested";
     if (size > options.message_bytes)
       call->violation =
-          "an answer of more than " + std::to_string(options.message_bytes) + " bytes";
+          "the response is larger than " + std::to_string(options.message_bytes) + " bytes";
     if (!call->violation.empty()) return;
     if (answer.size() - at - kPrefixBytes < size) {
       answer.reserve(at + kPrefixBytes + size);
@@ -431,7 +431,7 @@ void GrpcClient::State::close_if_done(const ConnectionPtr& c) {
   if (c->retired && c->unused()) return close(c);
   // It broke HTTP/2's rules, and nghttp2 has ended the session.
   if (nghttp2_session_want_read(c->session.get()) == 0)
-    lost(c, c->greeted ? "read: that is no HTTP/2" : std::string(kNoGrpc));
+    lost(c, c->greeted ? "read: the server does not speak HTTP/2" : std::string(kNoGrpc));
 }
 
 // One write for everything that is ready; what comes meanwhile goes with the next one.
@@ -543,7 +543,7 @@ void GrpcClient::call(const std::string& method, const std::string& message, Dur
   callbacks.on_message = [answer](std::string given) { *answer = std::move(given); };
   callbacks.on_end = [answer, done = std::move(done)](const Status& end) {
     if (!end) return done(end.error());
-    if (!*answer) return done(network_error("an answer without a message"));
+    if (!*answer) return done(network_error("the response has no message"));
     done(std::move(**answer));
   };
   (void)state_->start(method, message, deadline, true, std::move(callbacks));

@@ -318,7 +318,7 @@ bool HttpServer::State::make_room() {
   if (options.metrics != nullptr) {
     options.metrics
         ->counter("roulette_http_connections_crowded_out_total",
-                  "Connections without a request in work that gave up their place.")
+                  "Idle connections closed to make room for new ones.")
         .increment();
   }
   return true;
@@ -328,7 +328,7 @@ void HttpServer::State::count(int status) {
   if (options.metrics == nullptr) return;
   Counter*& counter = by_status[status];
   if (counter == nullptr) {
-    counter = &options.metrics->counter("roulette_http_requests_total", "Answers by status.",
+    counter = &options.metrics->counter("roulette_http_requests_total", "Responses by status.",
                                         {{"status", std::to_string(status)}});
   }
   counter->increment();

@@ -34,9 +34,10 @@ Result<HttpUrl> parse_http_url(std::string_view text) {
   };
   HttpUrl url;
   url.tls = text.starts_with("https://");
-  if (!url.tls && !text.starts_with("http://")) return refuse("it begins otherwise");
+  if (!url.tls && !text.starts_with("http://"))
+    return refuse("it must begin with http:// or https://");
   text.remove_prefix(url.tls ? 8 : 7);
-  if (text.find('@') != std::string_view::npos) return refuse("credentials do not belong there");
+  if (text.find('@') != std::string_view::npos) return refuse("it must not contain credentials");
   if (text.ends_with('/')) text.remove_suffix(1);
   const std::size_t colon = text.rfind(':');
   if (colon == std::string_view::npos) return refuse("it has no port");
@@ -46,7 +47,7 @@ Result<HttpUrl> parse_http_url(std::string_view text) {
     return refuse("the host is neither a name nor a numeric IPv4 address");
   // Without the text of the error: it may be a password's.
   const auto port = read_whole_number<std::uint16_t>(text.substr(colon + 1), 1);
-  if (!port) return refuse("the port is no number from 1 to 65535");
+  if (!port) return refuse("the port is not a number from 1 to 65535");
   url.port = *port;
   return url;
 }
@@ -59,9 +60,9 @@ Result<std::string> resolve_ipv4(const std::string& host) {
   const int failed = ::getaddrinfo(host.c_str(), nullptr, &hints, &found);
   const std::unique_ptr<addrinfo, FreedBy<::freeaddrinfo>> held(found);
   if (failed != 0 || found == nullptr)
-    return Error{ErrorKind::Preflight,
-                 host + ": the name has no IPv4 address (" + ::gai_strerror(failed) +
-                     "): mend the name service, or give the address itself"};
+    return Error{ErrorKind::Preflight, host + ": the name has no IPv4 address (" +
+                                           ::gai_strerror(failed) +
+                                           "): fix the DNS entry, or give the IP address"};
   std::array<char, INET_ADDRSTRLEN> address{};
   const auto* at = reinterpret_cast<const sockaddr_in*>(found->ai_addr);
   ::inet_ntop(AF_INET, &at->sin_addr, address.data(), address.size());

@@ -136,7 +136,7 @@ Result<std::unique_ptr<Journal>> Journal::open(Options options) {
   const Result<bool> old = has_table(*database, "meta");
   if (!old) return old.error();
   if (!*old && !may_create) {
-    return Error{ErrorKind::Corrupt, options.path.string() + ": holds no journal"};
+    return Error{ErrorKind::Corrupt, options.path.string() + ": contains no journal"};
   }
   if (!*old) {
     if (Status made = create_tables(*database, options.format); !made) return made.error();
@@ -148,7 +148,7 @@ Result<std::unique_ptr<Journal>> Journal::open(Options options) {
   if (!options.read_only) {
     if (Status often = database->execute(kCheckpointEvery); !often) return often.error();
     if (Status grown = database->grow_wal(kWalBytes); !grown)
-      return grown.error().with_context("journal: room for its write-ahead log");
+      return grown.error().with_context("journal: reserving space for its write-ahead log");
   }
 
   auto insert = database->prepare("INSERT INTO records VALUES(?, ?, ?, ?)");

@@ -43,7 +43,7 @@ Result<crypto::KeyPlan> read_members_file(const std::filesystem::path& path) {
     params.host_keys.push_back(key.value_or(crypto::PubKey33{}));
   }
   plan.scheme = root.text("scheme", plan.scheme);
-  if (!crypto::shares_one_key(plan.scheme)) root.fail("scheme", "has no shares of one key");
+  if (!crypto::shares_one_key(plan.scheme)) root.fail("scheme", "does not use shares of one key");
   if (root.has("renews")) {
     ConfigObject renews = root.object("renews");
     const auto key = array_from_hex<33>(renews.text("threshold_key"));

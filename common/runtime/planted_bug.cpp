@@ -20,7 +20,7 @@ Status choose_planted_bug() {
 #ifdef ROULETTE_MUTANTS
   if (mutants::select(name)) return {};
   return Error{ErrorKind::Usage,
-               std::string(kPlantedBugVariable) + ": no planted bug is called " + name};
+               std::string(kPlantedBugVariable) + ": unknown planted bug " + name};
 #else
   return Error{ErrorKind::Usage, std::string(kPlantedBugVariable) +
                                      " is set, and this build has no planted bugs (tools/mutants "

@@ -69,7 +69,7 @@ Result<Hygiene> harden_process(const HygieneOptions& options) {
     if (::prctl(PR_SET_PDEATHSIG, SIGKILL) != 0) return system_error("PR_SET_PDEATHSIG");
     // The launcher may have died between fork and prctl: then the signal never comes.
     if (::getppid() != *options.launcher) {
-      return Error{ErrorKind::Preflight, "the launching process is gone"};
+      return Error{ErrorKind::Preflight, "the parent process has exited"};
     }
   }
   Hygiene hygiene;

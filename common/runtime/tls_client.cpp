@@ -76,13 +76,14 @@ Result<std::shared_ptr<const TlsClientContext>> TlsClientContext::load(TlsClient
   SSL_CTX_set_verify(raw, SSL_VERIFY_PEER, nullptr);
   SSL_CTX_set_session_cache_mode(raw, SSL_SESS_CACHE_OFF);
   if (SSL_CTX_load_verify_file(raw, files.authority.c_str()) != 1)
-    return bad(files.authority, "no certificate of an authority can be read there");
+    return bad(files.authority, "cannot read a CA certificate from this file");
   if (!files.certificate.empty()) {
     if (SSL_CTX_use_certificate_chain_file(raw, files.certificate.c_str()) != 1)
-      return bad(files.certificate, "no certificate can be read there");
+      return bad(files.certificate, "cannot read a certificate from this file");
     if (SSL_CTX_use_PrivateKey_file(raw, files.key.c_str(), SSL_FILETYPE_PEM) != 1 ||
         SSL_CTX_check_private_key(raw) != 1)
-      return bad(files.key, "no key of " + files.certificate.string() + " can be read there");
+      return bad(files.key, "cannot read the private key of " + files.certificate.string() +
+                                " from this file");
   }
   auto state = std::make_unique<State>(State{std::move(files), std::move(context)});
   return std::shared_ptr<const TlsClientContext>(new TlsClientContext(std::move(state)));
@@ -178,7 +179,8 @@ std::string TlsClientSession::State::explain(unsigned long code) const {
       return explain_refusal(text);
     case SSL_R_WRONG_VERSION_NUMBER:
     case SSL_R_HTTP_REQUEST:
-      return "it does not speak TLS there (" + text + "): is it https, and this port?";
+      return "the server does not speak TLS (" + text +
+             "): check the port, and whether it uses https";
     default:
       return "TLS: " + text;
   }
@@ -189,35 +191,35 @@ std::string TlsClientSession::State::explain_certificate(long verified) const {
   switch (verified) {
     case X509_V_ERR_HOSTNAME_MISMATCH:
     case X509_V_ERR_IP_ADDRESS_MISMATCH: {
-      return "its certificate does not name " + host + " but " + names +
-             ": ask it by a name that the certificate has, or issue one with this name";
+      return "its certificate is not valid for " + host + ", only for " + names +
+             ": connect by one of those names, or issue a certificate for this one";
     }
     case X509_V_ERR_CERT_HAS_EXPIRED:
     case X509_V_ERR_CERT_NOT_YET_VALID:
-      return "its certificate, or its authority's, is not valid now (" + why +
-             "): renew it, or set the clock";
+      return "its certificate or its CA certificate is expired or not yet valid (" + why +
+             "): renew it, or correct the clock";
     default:
-      return "its certificate is not one of the authority in " +
+      return "its certificate was not issued by the CA in " +
              context->state_->files.authority.string() + " (" + why +
-             "): name the file of the authority that signed it";
+             "): use the certificate of the CA that signed it";
   }
 }
 
 std::string TlsClientSession::State::explain_refusal(const std::string& alert) const {
   const TlsClientFiles& files = context->state_->files;
   if (files.certificate.empty())
-    return "it wants a client certificate (" + alert + "): name one, with its key";
-  return "it refuses the client certificate in " + files.certificate.string() + " (" + alert +
-         "): it must be valid now, for client authentication, and signed by the authority that "
-         "the server trusts for clients";
+    return "it requires a client certificate (" + alert + "): configure one, with its key";
+  return "it rejects the client certificate in " + files.certificate.string() + " (" + alert +
+         "): the certificate must be currently valid, allow client authentication, and be signed "
+         "by a CA that the server trusts for clients";
 }
 
 // In TLS 1.3 a client is done before the server has judged its certificate, and the server's word
 // may be lost with the connection.
 std::string TlsClientSession::early_end(const std::string& what) const {
   const TlsClientFiles& files = state_->context->state_->files;
-  return what + " right after the handshake: perhaps it refuses " +
-         (files.certificate.empty() ? "whoever has no client certificate"
+  return what + " right after the handshake: the server may be rejecting " +
+         (files.certificate.empty() ? "clients without a certificate"
                                     : "the client certificate in " + files.certificate.string());
 }
 

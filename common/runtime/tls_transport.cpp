@@ -757,7 +757,7 @@ void TlsTransport::State::end(const ConnectionPtr& c, Ending ending) {
   }
   if (options.metrics != nullptr) {
     options.metrics
-        ->counter("roulette_connections_lost_total", "Connections by reason of their end.",
+        ->counter("roulette_connections_lost_total", "Closed connections, by reason.",
                   {{"reason", ending.word}})
         .increment();
   }

@@ -46,7 +46,7 @@ Result<std::uint64_t*> map_words(int fd, const std::filesystem::path& file) {
   const std::uint64_t zeros[kWords] = {};
   if (fresh && !write_whole(fd, zeros)) return io(file, "write");
   if (!fresh && facts.st_size != static_cast<off_t>(kFileBytes))
-    return Error{ErrorKind::Io, file.string() + ": no file of counts"};
+    return Error{ErrorKind::Io, file.string() + ": not a valid traffic counter file"};
   void* mapped = mmap(nullptr, kFileBytes, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
   if (mapped == MAP_FAILED) return io(file, "mmap");
   auto* words = static_cast<std::uint64_t*>(mapped);
@@ -54,7 +54,7 @@ Result<std::uint64_t*> map_words(int fd, const std::filesystem::path& file) {
   if (words[0] == 0) words[0] = kMark;
   if (words[0] == kMark) return words;
   munmap(mapped, kFileBytes);
-  return Error{ErrorKind::Io, file.string() + ": no file of counts"};
+  return Error{ErrorKind::Io, file.string() + ": not a valid traffic counter file"};
 }
 
 }  // namespace
@@ -85,7 +85,7 @@ Result<std::map<Role, TrafficCount>> read_traffic(const std::filesystem::path& f
   const ssize_t got = read(fd, words, sizeof words);
   close(fd);
   if (got != static_cast<ssize_t>(sizeof words) || words[0] != kMark)
-    return Error{ErrorKind::Io, file.string() + ": no file of counts"};
+    return Error{ErrorKind::Io, file.string() + ": not a valid traffic counter file"};
   std::map<Role, TrafficCount> out;
   for (std::size_t role = 1; role < kRoles; ++role) {
     const TrafficCount count{words[1 + 2 * role], words[2 + 2 * role]};

@@ -119,7 +119,7 @@ Bytes encoded(std::uint32_t round, const Message& message) {
 template <class Frame>
 Status parse(ByteSpan bytes, Frame& frame) {
   const auto broken = [](const std::string& what) {
-    return Error{ErrorKind::Corrupt, "a message of a key's making: " + what};
+    return Error{ErrorKind::Corrupt, "key generation message: " + what};
   };
   if (!frame.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
     return broken("it does not parse");
@@ -249,7 +249,7 @@ Result<Framed<Message>> decoded(ByteSpan bytes) {
   framed->round = frame.round();
   Reader reader;
   read(frame, reader, framed->message);
-  if (!reader.fits) return Error{ErrorKind::Corrupt, "a message of a key's making: a wrong size"};
+  if (!reader.fits) return Error{ErrorKind::Corrupt, "key generation message: wrong size"};
   return framed;
 }
 

@@ -56,11 +56,11 @@ Result<ClientList> ClientList::make(std::string cluster_id, std::vector<Client> 
                                     std::map<std::string, AccountRule> accounts, Verify verify) {
   const auto refuse = [](const std::string& what) { return Error{ErrorKind::Usage, what}; };
   if (clients.empty() || clients.size() > limits::kMaxClients)
-    return refuse("1 to " + std::to_string(limits::kMaxClients) + " clients are wanted");
+    return refuse("expected 1 to " + std::to_string(limits::kMaxClients) + " clients");
   if (accounts.size() > limits::kMaxAccounts) return refuse("too many accounts");
   for (const auto& [name, rule] : accounts) {
     if (!fit_name(name, limits::kMaxAccountNameBytes))
-      return refuse("account '" + name + "': a name of 1 to 64 bytes is wanted");
+      return refuse("account '" + name + "': the name must have 1 to 64 bytes");
     if (rule.max_amount_sat <= 0 || !bitcoin::is_money(rule.max_amount_sat))
       return refuse("account '" + name + "': its limit is out of range");
   }
@@ -68,14 +68,14 @@ Result<ClientList> ClientList::make(std::string cluster_id, std::vector<Client> 
   for (Client& client : clients) {
     if (!fit_client_name(client.name))
       return refuse("client '" + client.name +
-                    "': a name of 1 to 64 letters, digits, '.', '-' and '_' is wanted");
+                    "': the name must have 1 to 64 letters, digits, '.', '-' or '_'");
     for (const std::string& account : client.accounts) {
       if (!accounts.contains(account))
         return refuse("client '" + client.name + "': account '" + account + "' has no rule");
     }
     std::string name = client.name;
     if (!list.clients_.emplace(name, std::move(client)).second)
-      return refuse("client '" + name + "' twice");
+      return refuse("client '" + name + "' is listed twice");
   }
   list.cluster_id_ = std::move(cluster_id);
   list.accounts_ = std::move(accounts);
@@ -102,7 +102,7 @@ std::optional<ClientDenial> ClientList::check(const PaymentRequest& request,
                                            std::to_string(rule.max_amount_sat));
   if (rule.scripts && !rule.scripts->contains(request.script))
     return no(ClientFault::ForeignPayee,
-              "account '" + request.account + "' does not pay to this address");
+              "account '" + request.account + "' may not pay to this address");
   return std::nullopt;
 }
 

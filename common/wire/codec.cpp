@@ -754,7 +754,7 @@ Bytes encode_message(const Message& message) {
 }
 
 Result<Message> decode_message(ByteSpan bytes) {
-  if (bytes.size() > limits::kMaxFrameBytes) return corrupt("longer than a frame may be");
+  if (bytes.size() > limits::kMaxFrameBytes) return corrupt("longer than the frame size limit");
   pb::Envelope envelope;
   if (!carries_one_message(bytes)) return corrupt("not exactly one message");
   if (!envelope.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {

@@ -364,7 +364,7 @@ Bytes encode_command(const Command& command) {
 }
 
 Result<Command> decode_command(ByteSpan bytes) {
-  if (bytes.size() > limits::kMaxBatchBytes) return corrupt("command: over its byte bound");
+  if (bytes.size() > limits::kMaxBatchBytes) return corrupt("command: exceeds its size limit");
   CanonicalReader r(bytes);
   std::optional<std::uint8_t> format;
   Command command = read_command(r, format);
@@ -380,7 +380,7 @@ Bytes encode_batch(const std::vector<Command>& batch) {
 }
 
 Result<std::vector<Command>> decode_batch(ByteSpan bytes) {
-  if (bytes.size() > limits::kMaxBatchBytes) return corrupt("batch: over its byte bound");
+  if (bytes.size() > limits::kMaxBatchBytes) return corrupt("batch: exceeds its size limit");
   CanonicalReader r(bytes);
   std::vector<Command> batch;
   const std::size_t n = bounded_count(r, kLeastCommandBytes, limits::kMaxBatchCommands);

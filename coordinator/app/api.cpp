@@ -32,8 +32,8 @@ struct SingleField {
 };
 constexpr SingleField kSingleFields[] = {
     {"idempotency-key", "Idempotency-Key", "send one key; a comma in a key needs the quoted form"},
-    {"content-type", "Content-Type", "send one, application/json"},
-    {"content-encoding", "Content-Encoding", "send the body as it is"}};
+    {"content-type", "Content-Type", "send only application/json"},
+    {"content-encoding", "Content-Encoding", "send the body uncompressed"}};
 
 // What is sent twice arrives as two fields or, through a proxy that may join them (RFC 9110, 5.3),
 // as one with a comma. Either is an error: a key read as "K,K" once and as "K" by the retry would
@@ -75,11 +75,11 @@ Result<json> parse_body(const HttpRequest& request) {
   const auto refuse = [](std::string why) { return Error{ErrorKind::Refused, std::move(why)}; };
   const std::string_view coding = request.header("content-encoding");
   if (!coding.empty() && !runtime::same_word(coding, "identity"))
-    return refuse("Content-Encoding: send the body as it is, without " + std::string(coding));
+    return refuse("Content-Encoding: send the body uncompressed, without " + std::string(coding));
   // The parser takes a NUL for the end of its input and would say nothing of what follows.
   const auto nul = request.body.find('\0');
   if (nul != std::string::npos)
-    return refuse("the body holds a NUL at byte " + std::to_string(nul + 1) +
+    return refuse("the body contains a NUL at byte " + std::to_string(nul + 1) +
                   ": send JSON in UTF-8");
   // Objects with two values for one name are read differently by different parsers.
   std::set<std::string> names;
@@ -96,7 +96,7 @@ Result<json> parse_body(const HttpRequest& request) {
     if (!body.is_object()) return refuse("the body is not a JSON object");
     return body;
   } catch (const json::parse_error& error) {
-    return refuse("the body is not JSON from byte " + std::to_string(error.byte) + " on");
+    return refuse("the body is not valid JSON at byte " + std::to_string(error.byte) + "");
   } catch (const json::exception&) {  // a number that no double holds
     return refuse("the body is not JSON: a number is out of range");
   }
@@ -126,7 +126,8 @@ std::variant<ClientRequestBody, Problem> parse_create(const HttpRequest& request
   if (auto twice = more_than_one(request)) return *twice;
   if (request.header("idempotency-key").empty())
     return Problem{400, "idempotency-key-missing", "Idempotency-Key is missing",
-                   "send a key that you made and stored before the first attempt", std::nullopt};
+                   "send a key that you generated and stored before the first attempt",
+                   std::nullopt};
   const auto key = wire::parse_idempotency_key(request.header("idempotency-key"));
   if (!key) return bad_request(key.error().message);
   const auto parsed = parse_body(request);
@@ -140,17 +141,17 @@ std::variant<ClientRequestBody, Problem> parse_create(const HttpRequest& request
   wire::PaymentRequest& payment = create.payment;
   payment.key = *key;
   if (!body.contains("account") || !body["account"].is_string())
-    return bad_request("account: a string is wanted");
+    return bad_request("account: must be a string");
   payment.account = body["account"].get<std::string>();
   if (payment.account.empty() || payment.account.size() > limits::kMaxAccountNameBytes)
-    return bad_request("account: 1 to 64 bytes are wanted");
+    return bad_request("account: must have 1 to 64 bytes");
   if (!body.contains("address") || !body["address"].is_string())
-    return bad_request("address: a string is wanted");
+    return bad_request("address: must be a string");
   const auto script = bitcoin::script_from_address(body["address"].get<std::string>());
   if (!script) return bad_request(script.error().message);
   payment.script = *script;
   if (!body.contains("amount_sat") || !body["amount_sat"].is_number_integer())
-    return bad_request("amount_sat: a whole number of satoshi is wanted");
+    return bad_request("amount_sat: must be a whole number of satoshis");
   payment.amount_sat = body["amount_sat"].is_number_unsigned() &&
                                body["amount_sat"].get<std::uint64_t>() >
                                    static_cast<std::uint64_t>(bitcoin::kMaxMoneySat)
@@ -163,7 +164,7 @@ std::variant<ClientRequestBody, Problem> parse_create(const HttpRequest& request
   if (!request.header("client-signature").empty()) {
     create.client = parse_client_signature(request.header("client-signature"));
     if (!create.client)
-      return bad_request("Client-Signature: client=NAME, signature=128 hex digits is wanted");
+      return bad_request("Client-Signature: expected client=NAME, signature=128 hex digits");
   }
   create.unix_time_us = unix_time_us;
   create.wait = preferred_wait(request);

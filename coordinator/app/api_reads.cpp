@@ -46,12 +46,12 @@ std::optional<Problem> read_page(const HttpRequest& request, wire::QueryPage& qu
   }
   if (request.has_query("account")) {
     const std::string_view account = request.query_value("account");
-    if (!account_name(account)) return bad_request("account: 1 to 64 bytes are wanted");
+    if (!account_name(account)) return bad_request("account: must have 1 to 64 bytes");
     query.accounts.emplace_back(account);
   }
   if (!request.has_query("cursor")) return std::nullopt;
   const auto from = parse_cursor(query.kind, request.query_value("cursor"));
-  if (!from) return bad_request("cursor: the `next` of the same listing is wanted");
+  if (!from) return bad_request("cursor: must be the `next` value of the same listing");
   query.from = *from;
   return std::nullopt;
 }
@@ -59,7 +59,8 @@ std::optional<Problem> read_page(const HttpRequest& request, wire::QueryPage& qu
 std::optional<Problem> read_filters(const HttpRequest& request, wire::QueryPage& query) {
   if (request.has_query("state")) {
     query.state = state_of(request.query_value("state"));
-    if (!query.state) return bad_request("state: requested, planned, ... is wanted");
+    if (!query.state)
+      return bad_request("state: must be a withdrawal state, such as requested or planned");
   }
   for (const auto& [name, out] :
        {std::pair("requested_after_us", &query.requested_after_us),
@@ -67,7 +68,7 @@ std::optional<Problem> read_filters(const HttpRequest& request, wire::QueryPage&
     if (!request.has_query(name)) continue;
     const auto moment = read_whole_number<std::int64_t>(request.query_value(name));
     if (!moment)
-      return bad_request(std::string(name) + ": whole microseconds of Unix time are wanted");
+      return bad_request(std::string(name) + ": must be Unix time in whole microseconds");
     *out = *moment;
   }
   return std::nullopt;
@@ -84,7 +85,7 @@ Parsed parse_list(PageKind kind, const std::string& account, const HttpRequest& 
 
 Parsed parse_find(const HttpRequest& request) {
   if (request.query.size() != 1)
-    return bad_request("idempotency_key: stands alone, without any other parameter");
+    return bad_request("idempotency_key: cannot be combined with other parameters");
   const auto key = wire::parse_idempotency_key(request.query_value("idempotency_key"));
   if (!key) return bad_request("idempotency_key: " + key.error().message);
   return ClientRequestBody{FindByKey{*key}};

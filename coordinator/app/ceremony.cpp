@@ -58,7 +58,7 @@ class Carrier {
     };
     options.callbacks.on_frame = [this](ConnectionId id, ByteSpan frame) { hear(id, frame); };
     options.callbacks.on_lost = [this](ConnectionId, ProcessName name, const std::string& reason) {
-      if (!done_) say_line(name.text() + " is gone: " + reason);
+      if (!done_) say_line(name.text() + " disconnected: " + reason);
       connections_.erase(SignerId(name.index));
       ceremony_.lost(SignerId(name.index));
     };
@@ -143,7 +143,7 @@ class Carrier {
     std::string missing;
     for (const SignerId member : ceremony_.waits_for())
       missing += (missing.empty() ? "" : ", ") + ProcessName{Role::Signer, member.value()}.text();
-    if (!missing.empty()) say_line("waits for " + missing);
+    if (!missing.empty()) say_line("waiting for " + missing);
     report_.arm(loop_.now() + kReport);
   }
 
@@ -167,15 +167,16 @@ Status read_old(const Settings& settings, const crypto::KeyPlan& plan,
   if (settings.renews.empty() != !plan.renews.has_value())
     return Error{
         ErrorKind::Usage,
-        settings.members.string() + (plan.renews ? ": is of new shares: the configuration must "
-                                                   "name the group in force (renews)"
-                                                 : ": is of a new key, and renews names a group")};
+        settings.members.string() +
+            (plan.renews ? ": describes a renewal: set `renews` in the configuration to the active "
+                           "group file"
+                         : ": describes a new key: remove `renews` from the configuration")};
   if (!plan.renews) return {};
   const auto read = runtime::read_group_file(settings.renews);
   if (!read) return read.error();
   crypto::GroupKeys keys = crypto::keys_of(**read);
   if ((*read)->scheme().facts().name != plan.scheme || keys.threshold_key != plan.renews->key)
-    return Error{ErrorKind::Usage, settings.renews.string() + ": is no " + plan.scheme +
+    return Error{ErrorKind::Usage, settings.renews.string() + ": is not a " + plan.scheme +
                                        " group with the key in " + settings.members.string()};
   const auto members = static_cast<std::uint16_t>(plan.params.host_keys.size());
   if (const Status may = crypto::check_succession(keys.n, members); !may) return may;

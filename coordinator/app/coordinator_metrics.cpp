@@ -144,10 +144,10 @@ std::string CoordinatorMetrics::text(const Gauges& now, bool ready) {
       number(now.unfinished));
   set("roulette_coordinator_open_sessions", "Signing sessions without a result",
       number(now.open_sessions));
-  set("roulette_coordinator_pooled_nonces", "Public nonces at hand, all signers",
+  set("roulette_coordinator_pooled_nonces", "Public nonces available, over all signers",
       number(now.pooled_nonces));
-  set("roulette_coordinator_pending_commands", "Own commands and reads without the ledger's answer",
-      number(now.pending_commands));
+  set("roulette_coordinator_pending_commands",
+      "Commands and reads waiting for the ledger's response", number(now.pending_commands));
   set("roulette_coordinator_ledger_height_blocks", "Block height of the ledger's chain tip",
       number(now.ledger_height));
   set("roulette_coordinator_node_height_blocks", "Block height of the node's chain tip",
@@ -159,8 +159,7 @@ std::string CoordinatorMetrics::text(const Gauges& now, bool ready) {
   count("roulette_coordinator_sessions_total", "Signing sessions opened", now.sessions);
   count("roulette_coordinator_signatures_total", "Transactions signed", now.signatures);
   count("roulette_coordinator_signer_timeouts_total",
-        "Signers' answers that were not there when a session's patience ended",
-        now.signer_timeouts);
+        "Signer responses that were missing when a session timed out", now.signer_timeouts);
   return registry_.text();
 }
 

@@ -175,7 +175,7 @@ void LiveCoordinator::every_second() {
     log().write("tokens_changed", EventFields().add("tokens", tokens_->size()));
     return;
   }
-  process_.say("the tokens in force stay: " + change->why);
+  process_.say("keeping the current tokens: " + change->why);
   log().write("tokens_refused", EventFields().add("why", change->why));
 }
 

@@ -75,7 +75,7 @@ std::optional<std::vector<RpcAnswer>> parse_batch(const runtime::HttpResponse& r
                                                   std::uint64_t first_id, std::size_t calls) {
   const json body = json::parse(response.body, nullptr, false);
   if (!body.is_array()) return std::nullopt;
-  std::vector<RpcAnswer> answers(calls, no_answer("the node left it out of its answer"));
+  std::vector<RpcAnswer> answers(calls, no_answer("the node's batch response omits this call"));
   for (const json& one : body) {
     if (!one.is_object() || !one.contains("id") || !one["id"].is_number_unsigned()) continue;
     const std::uint64_t place = one["id"].get<std::uint64_t>() - first_id;
@@ -261,7 +261,7 @@ struct NodeClient::State : std::enable_shared_from_this<State> {
                        options.unfit("the node at " + at.host + ":" + std::to_string(at.port) +
                                      " has version number " + version.dump() +
                                      "; Bitcoin Core 0.21.1 (" + std::to_string(kOldestNode) +
-                                     ") is the oldest that knows taproot: install a newer one");
+                                     ") is the oldest that supports taproot: install a newer one");
                      });
   }
 

@@ -40,7 +40,7 @@ Problem no_such_path(const std::string& path) {
   const bool there = std::ranges::any_of(
       routes(), [&](const Route& route) { return argument_of(route.path, meant).has_value(); });
   return {404, "not-found", "No such resource",
-          meant != path && there ? path + ": " + meant + " is there" : path, std::nullopt};
+          meant != path && there ? path + ": did you mean " + meant + "?" : path, std::nullopt};
 }
 
 }  // namespace
@@ -90,8 +90,12 @@ std::variant<RouteMatch, Problem> find_route(std::string_view method, const std:
     allow += route.method == "GET" ? "GET, HEAD" : route.method;
   }
   if (!allow.empty())
-    return Problem{405, "method-not-allowed", "Method not allowed",
-                   std::string(method) + "; this path takes " + allow, {}, allow};
+    return Problem{405,
+                   "method-not-allowed",
+                   "Method not allowed",
+                   std::string(method) + "; this path accepts " + allow,
+                   {},
+                   allow};
   return no_such_path(path);
 }
 

@@ -54,11 +54,11 @@ Token read_token(runtime::ConfigObject& object, const std::optional<Rate>& rate)
     object.fail("scope", "is not client, operator or auditor");
   const bool client = token.scope == Scope::Client;
   if (client != object.has("accounts"))
-    object.fail("accounts", client ? "are wanted for a client" : "are for clients alone");
+    object.fail("accounts", client ? "are required for a client" : "are allowed only for clients");
   else if (client)
     token.accounts = object.texts("accounts");
   if (client && (token.accounts.empty() || token.accounts.size() > limits::kMaxAccounts))
-    object.fail("accounts", "are none, or too many");
+    object.fail("accounts", "is empty or has too many entries");
   const auto digest = array_from_hex<32>(object.text("sha256"));
   if (!digest) object.fail("sha256", "is not 32 bytes of hex");
   token.digest = digest.value_or(Hash32{});
@@ -82,12 +82,12 @@ Result<std::vector<Token>> tokens_from_json(std::string_view json, const std::st
   std::set<Hash32> digests;
   for (runtime::ConfigObject& object : root.objects("tokens")) {
     tokens.push_back(read_token(object, rate));
-    if (!names.insert(tokens.back().name).second) object.fail("name", "stands twice");
+    if (!names.insert(tokens.back().name).second) object.fail("name", "is listed twice");
     // Two scopes for one token: which one counts would be an accident of order.
-    if (!digests.insert(tokens.back().digest).second) object.fail("sha256", "stands twice");
+    if (!digests.insert(tokens.back().digest).second) object.fail("sha256", "is listed twice");
   }
   if (tokens.size() > kMaxTokens)
-    root.fail("tokens", "are more than " + std::to_string(kMaxTokens));
+    root.fail("tokens", "has more entries than the limit of " + std::to_string(kMaxTokens));
   if (auto complete = file->finish(); !complete) return complete.error();
   return tokens;
 }
@@ -132,7 +132,7 @@ std::optional<Problem> Tokens::take(const Token& token, Instant now) {
     return std::nullopt;
   }
   const std::int64_t wait_us = (kMicro - bucket.micro) / token.rate->per_s;
-  return Problem{429, "too-many-requests", "This token's rate is used up",
+  return Problem{429, "too-many-requests", "Token rate limit exceeded",
                  "Nothing was proposed by this request; try again with the same key.",
                  static_cast<int>(wait_us / kMicro + 1)};
 }
@@ -140,16 +140,16 @@ std::optional<Problem> Tokens::take(const Token& token, Instant now) {
 std::optional<Problem> confine(const Token& token, ClientRequestBody& body) {
   const auto* create = std::get_if<CreateWithdrawal>(&body);
   if (create != nullptr && token.scope == Scope::Auditor)
-    return forbidden("an auditor's token only reads");
+    return forbidden("an auditor's token is read-only");
   if (token.scope != Scope::Client) return std::nullopt;
   if (create != nullptr && !owns(token.accounts, create->payment.account))
-    return forbidden("account: not one of this token's");
+    return forbidden("account: this token has no access to it");
   if (std::holds_alternative<GetBalances>(body))
-    return forbidden("a client's token reads /v1/accounts");
+    return forbidden("a client's token cannot read this: use /v1/accounts");
   auto* page = std::get_if<GetPage>(&body);
   if (page == nullptr) return std::nullopt;
   for (const std::string& account : page->query.accounts) {
-    if (!owns(token.accounts, account)) return forbidden("account: not one of this token's");
+    if (!owns(token.accounts, account)) return forbidden("account: this token has no access to it");
   }
   if (page->query.accounts.empty()) page->query.accounts = token.accounts;
   return std::nullopt;

@@ -97,7 +97,7 @@ void Ceremony::blame(const dkg::Failure& failure, std::optional<SignerId> by, Ef
   const SignerId named(*failure.participant);
   std::string why = failure.what;
   if (by && *by != named)
-    why += " (so says signer-" + std::to_string(by->value()) + ", which may lie itself)";
+    why += " (reported by signer-" + std::to_string(by->value()) + ", which may itself be faulty)";
   blame(named, why, out);
 }
 
@@ -117,30 +117,30 @@ void Ceremony::reported(Answers answers, Effects& out) {
   Bytes found;
   for (const auto& [member, answer] : answers) {
     const auto* holding = std::get_if<say::Holding>(&answer);
-    if (holding == nullptr) return blame(member, "it does not say what it holds", out);
+    if (holding == nullptr) return blame(member, "it did not report its state", out);
     if (holding->members != members_)
       return blame(member,
-                   "its members file is another than the coordinator's: hash " +
+                   "its members file differs from the coordinator's: hash " +
                        to_hex(holding->members) + ", here " + to_hex(members_) +
-                       ". Compare the files of all",
+                       ". Compare the files of all members",
                    out);
     if (holding->recovery.empty()) continue;
     if (found == holding->recovery) continue;
     if (!found.empty())
       return blame(member,
-                   "it holds another key than a member before it: some coordinator lied. Where no "
-                   "share was written, remove recovery.bin and begin again",
+                   "it holds a different key than another member, so a coordinator misbehaved. On "
+                   "members that have no share yet, remove recovery.bin and start again",
                    out);
     const auto key = crypto::open_kept(nullptr, holding->recovery, plan_.renews);
     const auto* recovered = std::get_if<dkg::Recovered>(&key);
     if (recovered == nullptr || recovered->params != plan_.params)
-      return blame(member, "what it holds is no key of these members", out);
+      return blame(member, "its key does not belong to these members", out);
     found = holding->recovery;
   }
   if (found.empty() && only_)
     return blame(std::nullopt,
-                 "the coordinator's group file names a key that no member holds, and no ceremony "
-                 "replaces a key: remove the file if nobody was ever paid to it",
+                 "the coordinator's group file has a key that no member holds, and a ceremony "
+                 "never replaces a key: remove the file if that key never received funds",
                  out);
   if (found.empty() || ROULETTE_MUTANT("second-key-made")) {
     std::vector<SignerId> able;
@@ -162,10 +162,8 @@ void Ceremony::begin(const std::vector<SignerId>& able, Effects& out) {
   dealers_.clear();
   if (old_ && able.size() < old_->t())
     return blame(std::nullopt,
-                 std::to_string(able.size()) +
-                     " members have a share of the key, and its threshold "
-                     "is " +
-                     std::to_string(old_->t()),
+                 "too few members have a share of the key: " + std::to_string(able.size()) +
+                     ", and the threshold is " + std::to_string(old_->t()),
                  out);
   if (old_) dealers_.assign(able.begin(), able.begin() + old_->t());
   ask(say::Begin{dealers_}, &Ceremony::collected, out);
@@ -177,7 +175,7 @@ void Ceremony::collected(Answers answers, Effects& out) {
   for (auto& [member, answer] : answers) {
     auto* first = std::get_if<say::First>(&answer);
     if (first == nullptr || first->shift.has_value() != old_.has_value())
-      return blame(member, "it does not begin", out);
+      return blame(member, "it did not send its first message", out);
     first_.push_back(std::move(first->message));
     if (first->shift) shifts.push_back(*first->shift);
   }
@@ -199,7 +197,7 @@ void Ceremony::agreed(Answers answers, Effects& out) {
   std::vector<Bytes> words;
   for (auto& [member, answer] : answers) {
     auto* word = std::get_if<say::Word>(&answer);
-    if (word == nullptr) return blame(member, "it does not agree", out);
+    if (word == nullptr) return blame(member, "it did not confirm the session", out);
     words.push_back(std::move(word->message));
   }
   auto closed = sums_->finish(words);
@@ -245,7 +243,7 @@ void Ceremony::confirmed(Answers answers, Effects& out) {
   for (auto& [member, answer] : answers) {
     auto* keeping = std::get_if<say::Keeping>(&answer);
     if (keeping == nullptr || keeping->nonces.size() != trials_->sets_of(member).size())
-      return blame(member, "it does not say that it keeps the key", out);
+      return blame(member, "it did not confirm that it stored the key", out);
     proof_.words.push_back(keeping->word);
     nonces_[member] = std::move(keeping->nonces);
   }
@@ -267,7 +265,7 @@ void Ceremony::try_next_set(Effects& out) {
   auto session = frost::Session::open(quorum, trial.nonces, trials_->message(set));
   if (!session) return blame(std::nullopt, session.error().message, out);
   if (const auto* bad = std::get_if<frost::InvalidPubNonce>(&*session))
-    return blame(quorum.ids()[bad->index], "its nonce is no point", out);
+    return blame(quorum.ids()[bad->index], "its nonce is not a valid curve point", out);
   trial_ = std::get<frost::Session>(std::move(*session));
   next_ = &Ceremony::tried;
   for (const SignerId member : quorum.ids()) ask(member, trial, out);
@@ -278,7 +276,7 @@ void Ceremony::tried(Answers answers, Effects& out) {
   for (const auto& [member, answer] : answers) {
     const auto* share = std::get_if<say::TrialShare>(&answer);
     if (share == nullptr || share->set != proof_.trials.size())
-      return blame(member, "it does not sign the test", out);
+      return blame(member, "it did not sign the test message", out);
     shares.push_back(share->share);
   }
   const auto made = frost::aggregate(*trial_, shares);
@@ -297,7 +295,7 @@ void Ceremony::tried(Answers answers, Effects& out) {
 void Ceremony::established(Answers answers, Effects& out) {
   for (const auto& [member, answer] : answers)
     if (!std::holds_alternative<say::Established>(answer))
-      return blame(member, "it does not establish the key", out);
+      return blame(member, "it did not establish the key", out);
   over_ = true;
   out.emplace_back(Finished{*group_, proof_});
   for (const auto& [member, answer] : answers) send(member, say::Over{}, out);

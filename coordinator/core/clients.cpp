@@ -34,7 +34,7 @@ Problem closed() {
 }
 Problem key_reused() {
   return {422, "idempotency-key-reused", "The key was used with another payload",
-          "A key belongs to one account, script and amount for ever.", std::nullopt};
+          "A key is permanently bound to one account, script and amount.", std::nullopt};
 }
 Problem rejected(const wire::WithdrawalView& view) {
   return {422, "withdrawal-rejected", "The withdrawal was rejected",
@@ -62,7 +62,7 @@ Problem not_the_clients(const wire::ClientDenial& why) {
     case wire::ClientFault::UnknownClient:
     case wire::ClientFault::BadSignature:
       problem.type = "client-signature-invalid";
-      problem.title = "The client's signature does not hold";
+      problem.title = "The client's signature is not valid";
       break;
     case wire::ClientFault::ForeignAccount:
     case wire::ClientFault::AboveLimit:

@@ -156,7 +156,7 @@ Result<std::string> withdrawal_json(const wire::WithdrawalView& view) {
     const auto tx = bitcoin::parse_transaction(view.planned->unsigned_tx);
     if (!tx) return tx.error();
     if (tx.value().inputs.size() != view.planned->prevouts.size()) {
-      return Error{ErrorKind::Corrupt, "a template whose prevouts are not one per input"};
+      return Error{ErrorKind::Corrupt, "a template does not have exactly one prevout per input"};
     }
     for (std::size_t i = 0; i < view.planned->prevouts.size(); ++i) {
       const bitcoin::OutPoint& outpoint = tx.value().inputs[i].outpoint;

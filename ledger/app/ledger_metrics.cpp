@@ -37,14 +37,14 @@ LedgerMetrics::LedgerMetrics(runtime::Metrics& registry)
                                           "From a proposal to its outcome",
                                           runtime::Metrics::latency_buckets())),
       tables_seconds_(registry_.histogram("roulette_ledger_tables_seconds",
-                                          "One transaction of the tables",
+                                          "Duration of one database transaction",
                                           runtime::Metrics::latency_buckets())),
       blocks_connected_(registry_.counter("roulette_ledger_blocks_connected_total",
-                                          "Blocks that the books took since start")),
+                                          "Blocks added to the ledger since start")),
       blocks_disconnected_(registry_.counter("roulette_ledger_blocks_disconnected_total",
-                                             "Blocks that a reorganisation took away again")),
+                                             "Blocks removed by a reorganisation")),
       reorgs_(registry_.counter("roulette_ledger_reorgs_total",
-                                "Reorganisations: blocks taken away in a row count once")) {}
+                                "Reorganisations; consecutive removed blocks count once")) {}
 
 void LedgerMetrics::applied(const WriteTables& entry) {
   for (std::size_t i = 0; i < entry.commands.size(); ++i) {
@@ -93,10 +93,11 @@ std::string LedgerMetrics::text(const Gauges& gauges, const LogCounters& log, bo
   set("roulette_ledger_waiting_requests", "Coordinators' commands without an answer",
       number(gauges.waiting_requests));
   set("roulette_ledger_waiting_reads", "Reads without an answer", number(gauges.waiting_reads));
-  set("roulette_ledger_withdrawals", "Withdrawals in the books", number(gauges.withdrawals));
-  set("roulette_ledger_archived_withdrawals", "Of them, in the archive", number(gauges.archived));
-  count("roulette_ledger_refused_messages_total", "Messages of a wrong kind or over a bound",
-      gauges.dropped);
+  set("roulette_ledger_withdrawals", "Withdrawals in the ledger", number(gauges.withdrawals));
+  set("roulette_ledger_archived_withdrawals", "Withdrawals in the archive",
+      number(gauges.archived));
+  count("roulette_ledger_refused_messages_total", "Messages of the wrong kind or over a limit",
+        gauges.dropped);
   count("roulette_ledger_unrequested_total", "Withdrawals that no listed client asked for",
         gauges.unrequested);
   count("roulette_ledger_signature_waits_total",
@@ -107,11 +108,10 @@ std::string LedgerMetrics::text(const Gauges& gauges, const LogCounters& log, bo
       number(gauges.trimmed_to));
   count("roulette_ledger_snapshots_given_up_total", "Snapshots begun here and not finished",
         gauges.snapshots_given_up);
-  count("roulette_ledger_log_no_space_total", "Proposals answered with a full store",
+  count("roulette_ledger_log_no_space_total", "Proposals refused because the log store is full",
         log.no_space);
-  count("roulette_ledger_log_failovers_total", "Changes of the etcd member asked", log.failovers);
-  count("roulette_ledger_log_subscriptions_total", "Times the log was followed anew",
-        log.subscriptions);
+  count("roulette_ledger_log_failovers_total", "Switches to another etcd member", log.failovers);
+  count("roulette_ledger_log_subscriptions_total", "Restarts of the log watch", log.subscriptions);
   return registry_.text();
 }
 

@@ -263,7 +263,7 @@ void LiveLedger::perform(const RestoreTables& effect) {
                                      .add("over", effect.over));
   unwritten_.clear();  // of this batch, and before the snapshot
   const auto restored = tables_->restore(effect, machine_->state());
-  if (!restored) disk_failed("the tables cannot be written", restored.error());
+  if (!restored) disk_failed("the ledger database cannot be written", restored.error());
   announce(PointEffect::Restore, "snapshot_loaded", PointWhen::After);
 }
 
@@ -302,7 +302,7 @@ void LiveLedger::perform(const ReadinessChanged& effect) {
 }
 
 void LiveLedger::perform(const Stop& effect) {
-  process_.say("stopped for good: " + effect.reason);
+  process_.say("stopped permanently: " + effect.reason);
   log().write("diverged", EventFields()
                               .add("index", machine_->gauges().index)
                               .add_hex("own", machine_->state().digest())
@@ -330,7 +330,7 @@ void LiveLedger::write_tables(bool at_stop) {
   std::optional<Tables::Final> final_state;
   if (at_stop) final_state.emplace(Tables::Final{machine_->gauges().index, machine_->state()});
   if (auto written = tables_->write(unwritten_, final_state); !written)
-    disk_failed("the tables cannot be written", written.error());
+    disk_failed("the ledger database cannot be written", written.error());
   unwritten_.clear();
   metrics_.tables_written(now() - begun);
   announce(PointEffect::Persist, "tables", PointWhen::After);

@@ -28,7 +28,7 @@ wire::Genesis read_genesis(ConfigObject object, const std::string& cluster_id) {
   genesis.cluster_id = cluster_id;
   if (object.has("signature_form")) {
     const auto form = crypto::form_named(object.text("signature_form"));
-    if (!form) object.fail("signature_form", "is neither bip340 nor ecdsa");
+    if (!form) object.fail("signature_form", "must be bip340 or ecdsa");
     genesis.signature_form = form.value_or(genesis.signature_form);
   }
   const auto key = from_hex(object.text("wallet_output_key"));
@@ -37,7 +37,8 @@ wire::Genesis read_genesis(ConfigObject object, const std::string& cluster_id) {
   genesis.wallet_script =
       bitcoin::wallet_script(genesis.signature_form, genesis.wallet_output_key);
   if (genesis.wallet_script.empty())
-    object.fail("wallet_output_key", "is no key of that form: bip340 has 32 bytes, ecdsa 33");
+    object.fail("wallet_output_key",
+                "has the wrong length: bip340 keys have 32 bytes, ecdsa keys 33");
   genesis.accounts = object.texts("accounts");
   if (genesis.accounts.empty()) object.fail("accounts", "is empty");
   genesis.fee_rate_sat_per_vb = object.integer("fee_rate_sat_per_vb", 1, kMostFeeRate);
@@ -57,7 +58,7 @@ void read_peers(ConfigObject& root, Settings& settings) {
     const ProcessName name = runtime::read_name(peer, Role::Ledger);
     const runtime::Address address = runtime::read_address(peer, "address");
     if (name == settings.name || name.index >= settings.replicas) {
-      peer.fail("name", "is no other replica");
+      peer.fail("name", "must name another replica");
     }
     settings.peers[name] = address;
   }
@@ -69,7 +70,7 @@ void read_etcd(ConfigObject& root, const std::filesystem::path& base, Settings& 
     const bool bare = text.find("://") == std::string::npos;
     const auto url = runtime::parse_http_url(bare ? "http://" + text : text);
     if (!url) {
-      root.fail("etcd", "holds what is neither ADDRESS:PORT nor http(s)://HOST:PORT");
+      root.fail("etcd", "has an entry that is neither ADDRESS:PORT nor http(s)://HOST:PORT");
       continue;
     }
     settings.etcd.push_back(*url);
@@ -83,12 +84,12 @@ void read_etcd(ConfigObject& root, const std::filesystem::path& base, Settings& 
                                   std::pair{"etcd_key", &settings.etcd_key}}) {
     if (!root.has(key)) continue;
     *slot = base / root.text(key);
-    if (!tls) root.fail(key, "has no meaning without https in `etcd`");
+    if (!tls) root.fail(key, "requires https in `etcd`");
   }
   if (tls && settings.etcd_ca.empty())
-    root.fail("etcd_ca", "is missing: whom to trust behind https");
+    root.fail("etcd_ca", "is missing: https needs the CA certificate to trust");
   if (settings.etcd_certificate.empty() != settings.etcd_key.empty())
-    root.fail("etcd_cert", "and `etcd_key` go together");
+    root.fail("etcd_cert", "and `etcd_key` must be given together");
 }
 
 void read_log(ConfigObject& root, const std::filesystem::path& base, Settings& settings) {
@@ -96,11 +97,11 @@ void read_log(ConfigObject& root, const std::filesystem::path& base, Settings& s
   settings.sqlite_log = log == "sqlite";
   if (settings.sqlite_log) {
     for (const char* key : {"etcd", "own_etcd", "etcd_ca", "etcd_cert", "etcd_key"})
-      if (root.has(key)) root.fail(key, "has no meaning with `log`: sqlite");
+      if (root.has(key)) root.fail(key, "cannot be used with `log`: sqlite");
     if (settings.replicas != 1) root.fail("replicas", "must be 1 with `log`: sqlite");
     return;
   }
-  if (log != "etcd") root.fail("log", "is neither etcd nor sqlite");
+  if (log != "etcd") root.fail("log", "must be etcd or sqlite");
   read_etcd(root, base, settings);
   settings.own_etcd = root.boolean("own_etcd", false);
 }
@@ -115,7 +116,7 @@ Result<Settings> load_settings(const std::filesystem::path& file) {
   Settings settings;
   runtime::read_daemon_settings(root, base, Role::Ledger, settings);
   settings.replicas = static_cast<std::uint16_t>(root.integer("replicas", 1, kMostReplicas));
-  if (settings.name.index >= settings.replicas) root.fail("name", "is not below `replicas`");
+  if (settings.name.index >= settings.replicas) root.fail("name", "must be less than `replicas`");
   read_peers(root, settings);
   read_log(root, base, settings);
   settings.genesis = read_genesis(root.object("genesis"), settings.cluster_id);
@@ -123,12 +124,12 @@ Result<Settings> load_settings(const std::filesystem::path& file) {
       "snapshot_interval", 0, kMostSnapshotInterval, std::int64_t{limits::kSnapshotInterval}));
   if (settings.snapshot_interval % limits::kCheckpointInterval != 0) {
     root.fail("snapshot_interval",
-              "is no multiple of " + std::to_string(limits::kCheckpointInterval));
+              "must be a multiple of " + std::to_string(limits::kCheckpointInterval));
   }
   if (root.has("archive_after_blocks")) {
     const std::int64_t after = root.integer("archive_after_blocks", 0, kMostArchiveAge);
     if (after != 0 && after <= std::int64_t{settings.genesis.settle_depth})
-      root.fail("archive_after_blocks", "is not above the settle depth");
+      root.fail("archive_after_blocks", "must be greater than the settle depth");
     settings.archive_after_blocks = static_cast<std::uint32_t>(after);
   }
   settings.commit_delay = runtime::read_commit_delay(root);

@@ -125,7 +125,7 @@ class Decoder {
     }
     if (r_.boolean()) read_all();
     if (!why_.empty()) return corrupt(why_);
-    if (!r_.finished()) return corrupt("its bytes are cut short, too long or malformed");
+    if (!r_.finished()) return corrupt("it is truncated, too long or malformed");
     return std::move(books_);
   }
 
@@ -150,7 +150,7 @@ class Decoder {
       coin.height = r_.u32();
     }
     if (!why_.empty()) return corrupt(why_);
-    if (!r_.finished()) return corrupt("a page of the archive is cut short, too long or malformed");
+    if (!r_.finished()) return corrupt("a page of the archive is truncated, too long or malformed");
     return std::move(books_);
   }
 
@@ -219,7 +219,7 @@ class Decoder {
     view.script = r_.bytes();
     view.amount_sat = r_.i64();
     const std::uint8_t reject = r_.u8();
-    if (reject > kLastReject) return refuse("a reason");
+    if (reject > kLastReject) return refuse("invalid reason");
     view.reject = static_cast<wire::RejectReason>(reject);
     view.owner = CoordinatorId(r_.u16());
     view.requested_at_us = r_.i64();
@@ -233,9 +233,9 @@ class Decoder {
     added.request_hash = request_hash(view);
     if (!ROULETTE_MUTANT("key-lost-at-snapshot") &&
         !books_.by_key.emplace(view.key, ordinal).second) {
-      return refuse("a key twice");
+      return refuse("duplicate key");
     }
-    if (!books_.by_id.emplace(view.id, ordinal).second) return refuse("a withdrawal id twice");
+    if (!books_.by_id.emplace(view.id, ordinal).second) return refuse("duplicate withdrawal id");
     if (planned && reject != 0) return refuse("a template for a rejected withdrawal");
     if (planned) read_template(ordinal);
   }
@@ -245,7 +245,7 @@ class Decoder {
     choice.fee_sat = r_.i64();
     choice.change_sat = r_.i64();
     const std::size_t inputs = r_.count(kOutPointBytes + 8);
-    if (inputs == 0 || inputs > limits::kMaxInputsPerTransaction) return refuse("its inputs");
+    if (inputs == 0 || inputs > limits::kMaxInputsPerTransaction) return refuse("invalid inputs");
     std::vector<std::int64_t> amounts;
     std::set<bitcoin::OutPoint> distinct;
     for (std::size_t i = 0; i < inputs; ++i) {
@@ -270,13 +270,13 @@ class Decoder {
     for (bitcoin::TxIn& input : tx->inputs) {
       const Bytes signature = r_.bytes();
       if (signature.empty() || signature.size() > limits::kMaxSignatureBytes)
-        return refuse("a signature");
+        return refuse("invalid signature");
       input.witness = bitcoin::witness(books_.genesis->signature_form,
                                        books_.genesis->wallet_output_key, signature);
       // What would not be read out of the witness again (write_template) is no signature of it.
       if (!bitcoin::signature_in(books_.genesis->signature_form, books_.genesis->wallet_output_key,
                                  input.witness))
-        return refuse("a signature");
+        return refuse("invalid signature");
     }
     withdrawal.view.signed_tx = bitcoin::serialize(*tx);
     withdrawal.signed_hash = crypto::sha256(withdrawal.view.signed_tx);
@@ -292,8 +292,8 @@ class Decoder {
     coin.height = r_.u32();
     coin.spent = with_archive_ && r_.boolean();
     const bool known = !coin.creator || *coin.creator < books_.withdrawals.end();
-    if (!known) return refuse("a coin's creator");
-    if (books_.coins.contains(outpoint)) return refuse("a coin twice");
+    if (!known) return refuse("invalid creator of a coin");
+    if (books_.coins.contains(outpoint)) return refuse("duplicate coin");
     books_.coins.edit(outpoint) = coin;
   }
 
@@ -303,13 +303,14 @@ class Decoder {
     const std::size_t withdrawals = r_.count(4);
     for (std::size_t i = 0; i < withdrawals; ++i) {
       block.withdrawals.push_back(r_.u32());
-      if (block.withdrawals.back() >= books_.withdrawals.end()) return refuse("a block's payment");
+      if (block.withdrawals.back() >= books_.withdrawals.end())
+        return refuse("invalid payment in a block");
     }
     const std::size_t coins = r_.count(kOutPointBytes);
     for (std::size_t i = 0; i < coins; ++i) {
       block.coins.push_back(read_outpoint(r_));
       if (!with_archive_ && !books_.coins.contains(block.coins.back()))
-        return refuse("a block's coin");
+        return refuse("invalid coin in a block");
     }
     books_.chain.add(std::move(block));
   }

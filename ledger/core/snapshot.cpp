@@ -13,7 +13,7 @@ constexpr const char* kFormat = "roulette/ledger-manifest/1";
 
 Result<Bytes> join_chunks(const Manifest& manifest, const std::map<std::uint32_t, Bytes>& chunks) {
   const auto corrupt = [](const std::string& what) { return Error{ErrorKind::Corrupt, what}; };
-  if (manifest.bytes > limits::kMaxSnapshotBytes) return corrupt("it is larger than any may be");
+  if (manifest.bytes > limits::kMaxSnapshotBytes) return corrupt("it exceeds the size limit");
   if (chunks.size() > manifest.chunks.size()) return corrupt("more chunks than its manifest names");
   Bytes whole;
   whole.reserve(manifest.bytes);
@@ -24,7 +24,7 @@ Result<Bytes> join_chunks(const Manifest& manifest, const std::map<std::uint32_t
     if (crypto::sha256(chunk->second) != manifest.chunks[i]) return corrupt(name + " is damaged");
     append(whole, chunk->second);
   }
-  if (whole.size() != manifest.bytes) return corrupt("its length is not its manifest's");
+  if (whole.size() != manifest.bytes) return corrupt("its length does not match its manifest");
   return whole;
 }
 
@@ -34,7 +34,7 @@ Result<OpenedSnapshot> open(const StoredSnapshot& stored, const wire::Genesis& g
   auto manifest = decode_manifest(stored.manifest);
   if (!manifest) return manifest.error();
   if (manifest->cluster_id != genesis.cluster_id) {
-    return corrupt("it is of another cluster, " + manifest->cluster_id);
+    return corrupt("it belongs to another cluster, " + manifest->cluster_id);
   }
   if (manifest->index != stored.index) {
     return corrupt("its manifest names index " + std::to_string(manifest->index));
@@ -43,7 +43,7 @@ Result<OpenedSnapshot> open(const StoredSnapshot& stored, const wire::Genesis& g
   if (!bytes) return bytes.error();
   auto state = State::decode(*bytes, verifier);
   if (!state) return state.error();
-  if (state->digest() != manifest->digest) return corrupt("its digest is not its state's");
+  if (state->digest() != manifest->digest) return corrupt("its digest does not match its state");
   if (state->genesis() != genesis) return corrupt("its genesis is not the configured one");
   return OpenedSnapshot{std::move(manifest).value(), std::move(bytes).value(),
                         std::move(state).value()};

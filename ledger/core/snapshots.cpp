@@ -179,7 +179,7 @@ void Machine::handle(const SnapshotRead& event) {
   const bool answers = event.snapshot && event.snapshot->index <= at_most;
   if (loading) {
     if (answers) return judge_snapshot(*event.snapshot);
-    if (event.snapshot) note_refused("the store answers with a snapshot nobody asked for");
+    if (event.snapshot) note_refused("the store returned a snapshot that was not requested");
     loading->again_at = now + limits::kSnapshotRetry;
     return;
   }
@@ -284,7 +284,7 @@ void Machine::handle(const LogTrimmed& event) {
 }
 
 void Machine::begin_loading() {
-  log_lost = "its beginning is gone";
+  log_lost = "its first entries were trimmed";
   caught_up = false;
   catch_up_to.reset();
   refuse_reads();
@@ -369,7 +369,7 @@ void Machine::adopt(OpenedSnapshot snapshot) {
   checkpoints.loaded(manifest.index, manifest.digest);
   unconfirmed = Loaded{manifest.index, manifest.digest};
   loading.reset();
-  log_lost = "not followed yet behind snapshot " + std::to_string(applied);
+  log_lost = "not yet resumed after snapshot " + std::to_string(applied);
   // Entries were jumped: the proposal under way may stand in one of them. What the books do not
   // show of it is proposed again, which every command's idempotence allows.
   if (in_flight) {
@@ -403,8 +403,8 @@ void Machine::refuse_snapshot(std::uint64_t index, const std::string& why) {
 }
 
 std::string Machine::why_loading() const {
-  if (!loading->again_at) return "behind the log's beginning: loading a snapshot";
-  if (loading->refused.empty()) return "behind the log's beginning: the store does not answer";
+  if (!loading->again_at) return "the log was trimmed: loading a snapshot";
+  if (loading->refused.empty()) return "the log was trimmed: the store does not answer";
   std::string why = "no usable snapshot";
   for (std::size_t i = 0; i < loading->refused.size(); ++i) {
     why += (i == 0 ? ": " : "; ") + loading->refused[i];

@@ -548,7 +548,7 @@ void EtcdLog::State::trim_slice(etcd::TrimRange range, DoneCallback done) {
         const auto result = etcd::parse_append(*answer);
         if (!result) return done(result.error());
         if (!result.value().succeeded) {
-          return done(Error{ErrorKind::Refused, "not both snapshots are complete"});
+          return done(Error{ErrorKind::Refused, "one of the two snapshots is incomplete"});
         }
         if (range.to == range.up_to) {
           self->trimmed_revision = result.value().revision;

@@ -90,7 +90,7 @@ std::optional<std::uint64_t> index_of(const std::string& key, const std::string&
 Result<Entry> parse_entry(const api::KeyValue& kv, const std::string& cluster,
                           std::uint64_t known) {
   const auto index = index_of(kv.key(), cluster);
-  if (!index) return corrupt("a key that is no entry of this log");
+  if (!index) return corrupt("a key that is not an entry of this log");
   Entry entry{*index, kv.mod_revision(), {}};
   if (*index <= known) return entry;
   if (kv.value().empty()) return corrupt("an entry without a value");
@@ -225,9 +225,9 @@ Result<AppendAnswer> parse_append(const api::TxnResponse& answer) {
 Result<std::uint64_t> parse_head(const api::RangeResponse& answer) {
   if (!answer.has_header()) return corrupt("a head's answer without header");
   if (answer.kvs().empty()) return std::uint64_t{0};
-  if (answer.kvs_size() != 1) return corrupt("not one head");
+  if (answer.kvs_size() != 1) return corrupt("expected exactly one log head");
   const auto index = number_of<std::uint64_t>(answer.kvs(0).value());
-  if (!index) return corrupt("a head that is no number");
+  if (!index) return corrupt("the log head is not a number");
   return *index;
 }
 
@@ -263,7 +263,7 @@ Result<std::uint64_t> parse_first_entry(const api::RangeResponse& answer,
   if (!answer.has_header()) return corrupt("a range's answer without header");
   if (answer.kvs().empty()) return std::uint64_t{0};
   const auto index = index_of(answer.kvs(0).key(), cluster);
-  if (!index) return corrupt("a key that is no entry of this log");
+  if (!index) return corrupt("a key that is not an entry of this log");
   return *index;
 }
 
@@ -304,7 +304,7 @@ Result<WatchNews> parse_watch(const api::WatchResponse& answer, const std::strin
   for (const api::Event& event : answer.events()) {
     if (event.type() != api::Event::PUT) {
       const auto index = index_of(event.kv().key(), cluster);
-      if (!index) return corrupt("a removed key that is no entry of this log");
+      if (!index) return corrupt("a removed key that is not an entry of this log");
       news.last_deleted = std::max(news.last_deleted, *index);
       continue;
     }

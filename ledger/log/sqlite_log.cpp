@@ -237,7 +237,7 @@ struct SqliteLog::State : std::enable_shared_from_this<SqliteLog::State> {
     for (const std::uint64_t index : {up_to, newest}) {
       const auto whole = complete(index);
       if (!whole) return whole.error();
-      if (!*whole) return Error{ErrorKind::Refused, "not both snapshots are complete"};
+      if (!*whole) return Error{ErrorKind::Refused, "one of the two snapshots is incomplete"};
     }
     for (const char* sql :
          {"DELETE FROM entries WHERE idx <= ?", "DELETE FROM manifests WHERE idx < ?",

@@ -45,7 +45,7 @@ class Part {
     points_->attach(loop_);
     if (const Status ready = prepare(); !ready) return ready;
     if (const Status open = listen(); !open) return open;
-    say_line("waits for a coordinator; its members file has the hash " +
+    say_line("waiting for a coordinator; the members file has the hash " +
              to_hex(std::get<Hash32>(crypto::plan_hash(plan_))));
     loop_.run();
     return result_;
@@ -96,21 +96,22 @@ class Part {
   Status read_share_in_force(std::optional<crypto::frost::SecretShare>& out) {
     if (settings_.renews.empty()) return {};
     if (!plan_.renews)
-      return usage("renews: " + settings_.members.string() + " is of a new key, not of new shares");
+      return usage("renews: " + settings_.members.string() +
+                   " describes a new key, not a renewal: remove `renews`");
     const auto old = load_settings(settings_.renews);
     if (!old) return old.error();
     const auto group = runtime::read_group_file(old->group);
     if (!group) return group.error();
     const std::string where = settings_.renews.string() + ": ";
     if ((*group)->scheme().facts().name != plan_.scheme)
-      return usage(where + "its group does not sign by " + plan_.scheme + ", as " +
-                   settings_.members.string() + " has it");
+      return usage(where + "its group does not use " + plan_.scheme + ", which " +
+                   settings_.members.string() + " specifies");
     if (crypto::keys_of(**group).threshold_key != plan_.renews->key)
-      return usage(where + "its group has another key than " + settings_.members.string());
+      return usage(where + "its group has a different key than " + settings_.members.string());
     const auto members = static_cast<std::uint16_t>(plan_.params.host_keys.size());
     if (const Status may = crypto::check_succession((*group)->n(), members); !may) return may;
     if (old->share_epoch >= settings_.share_epoch || old->name != settings_.name)
-      return usage(where + "is no earlier configuration of this signer");
+      return usage(where + "is not an earlier configuration of this signer");
     const SignerId id(settings_.name.index);
     auto secret = open_share(*old, {id, (*group)->id(), old->share_epoch}, order_.passphrase);
     if (!secret) return secret.error();
@@ -127,7 +128,8 @@ class Part {
       return Error{ErrorKind::Corrupt, recovery_file().string() + ": " + failure->what};
     const auto& recovered = std::get<dkg::Recovered>(found);
     if (recovered.params != plan_.params)
-      return usage(settings_.members.string() + ": this signer holds a key of other members");
+      return usage(settings_.members.string() +
+                   ": this signer already holds a key of a different set of members");
     const auto group = group_of(plan_, recovered.output);
     if (!group) return group.error();
     const auto written = runtime::read_if_there(settings_.group, runtime::kMaxConfigFileBytes);
@@ -136,7 +138,7 @@ class Part {
     const std::string expected = runtime::group_to_json(**group);
     if (!written->empty() && *written != Bytes(expected.begin(), expected.end()))
       return usage(settings_.group.string() +
-                   ": is another group's: a ceremony never replaces a key");
+                   ": belongs to a different group, and a ceremony never replaces a key");
     return !written->empty() && !sealed->empty() &&
            open_share(settings_, label_of(**group), order_.passphrase).ok();
   }
@@ -155,11 +157,11 @@ class Part {
     // with the lowest number, so that two never wait for each other's.
     options.callbacks.on_connected = [this](ConnectionId id, ProcessName name) {
       if (connection_ && carrier_ <= name)
-        return transport_->close(id, carrier_.text() + " carries this ceremony");
+        return transport_->close(id, carrier_.text() + " coordinates this ceremony");
       if (connection_) {
         const ConnectionId left = *connection_;
         connection_.reset();
-        transport_->close(left, name.text() + " carries this ceremony");
+        transport_->close(left, name.text() + " coordinates this ceremony");
         member_->lost();
       }
       connection_ = id;
@@ -171,7 +173,7 @@ class Part {
     options.callbacks.on_lost = [this](ConnectionId id, ProcessName name,
                                        const std::string& reason) {
       if (id != connection_) return;
-      say_line(name.text() + " is gone: " + reason);
+      say_line(name.text() + " disconnected: " + reason);
       connection_.reset();
       member_->lost();
     };
@@ -229,7 +231,7 @@ class Part {
     perform(effects);
   }
   void carry_out(const CeremonyMember::Leave&) {
-    say_line("has its share of the key, and so has every member");
+    say_line("key generation is complete: every member has its share");
     end({});
   }
 

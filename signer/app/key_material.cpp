@@ -69,7 +69,7 @@ class TokenSigns {
     // Nothing can be asked of a module that hangs, and a signer without its key is none: it ends,
     // as safe as by SIGKILL, and its supervisor's next start says what it finds.
     if (token_->hangs()) {
-      std::fprintf(stderr, "%s; the signer ends\n", made.error().message.c_str());
+      std::fprintf(stderr, "%s; the signer exits\n", made.error().message.c_str());
       ::_exit(hung_code_);
     }
     if (failure_.empty()) std::fprintf(stderr, "%s\n", made.error().message.c_str());
@@ -98,15 +98,17 @@ class TokenSigns {
 Error other_key(const TokenPlace& place, const crypto::PubKey33& is, ByteSpan wants) {
   return Error{ErrorKind::Refused, "token '" + place.label + "': its signing key is " + to_hex(is) +
                                        ", the group's is " + to_hex(wants) +
-                                       ": another signer's token, or another group"};
+                                       ": the token belongs to another signer or group"};
 }
 
 Result<crypto::KeySharePtr> token_share(const Settings& settings, const crypto::SigningGroup& group,
                                         int hung_code, EntropySource& entropy, KeyProbe& probe) {
   if (!settings.token)
-    return Error{ErrorKind::Usage, "the key of hsm lies in a token: token is missing"};
+    return Error{ErrorKind::Usage,
+                 "scheme hsm keeps its key in a token: add `token` to the configuration"};
   if (!settings.share.empty())
-    return Error{ErrorKind::Usage, "the key of hsm lies in a token: there is no share"};
+    return Error{ErrorKind::Usage,
+                 "scheme hsm keeps its key in a token: remove `share` from the configuration"};
   auto token = Token::open(*settings.token);
   if (!token) return token.error();
   const auto key = (*token)->signing_key(entropy);
@@ -152,7 +154,8 @@ Result<crypto::ShareProtection> protection_of(const std::filesystem::path& file)
 Result<Secret<32>> open_share(const Settings& settings, const crypto::ShareLabel& label,
                               const runtime::Passphrase* passphrase) {
   if (settings.share.empty())
-    return Error{ErrorKind::Usage, "share is missing: this scheme has one"};
+    return Error{ErrorKind::Usage,
+                 "share is missing from the configuration, and this scheme needs one"};
   return open_sealed(settings, settings.share, label, passphrase);
 }
 
@@ -199,8 +202,8 @@ Result<Secret<32>> read_key_file(const std::filesystem::path& file, const char* 
   ::close(fd);
   if (!known || n < 0) return preflight(file, name + " cannot be read");
   if ((facts.st_mode & (S_IRWXG | S_IRWXO)) != 0)
-    return preflight(file, name + " is open to others; set its mode to 0600");
-  if (n != 32) return preflight(file, name + " does not hold 32 bytes");
+    return preflight(file, name + " is accessible to other users; set its mode to 0600");
+  if (n != 32) return preflight(file, name + " does not contain exactly 32 bytes");
   return Secret<32>(read.span().first<32>());
 }
 
@@ -212,7 +215,8 @@ Result<crypto::PubKey33> make_token_key(const Settings& settings,
     const auto group = runtime::read_group_file(settings.group);
     if (!group) return group.error();
     if (!crypto::scheme_by_name((*group)->scheme().facts().name)->in_token)
-      return Error{ErrorKind::Usage, settings.group.string() + ": no scheme with a key in a token"};
+      return Error{ErrorKind::Usage,
+                   settings.group.string() + ": this scheme does not keep its key in a token"};
     const auto token = Token::open(*settings.token);
     if (!token) return token.error();
     const auto key = (*token)->signing_key(entropy);

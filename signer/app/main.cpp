@@ -196,8 +196,9 @@ int seal_with_passphrase(std::span<char* const> words) {
   if (!told || !told->new_passphrase_fd)
     return usage_is("seal-with-passphrase --config FILE --new-passphrase-fd N [--passphrase-fd N]");
   if (told->passphrase_fd == told->new_passphrase_fd && ::isatty(*told->passphrase_fd) != 1)
-    return failed(Error{ErrorKind::Usage, "--passphrase-fd and --new-passphrase-fd must be two "
-                                          "descriptors, or a terminal"});
+    return failed(Error{ErrorKind::Usage,
+                        "--passphrase-fd and --new-passphrase-fd must be different file "
+                        "descriptors, or a terminal"});
   return seal_as(crypto::ShareProtection::Passphrase, *told);
 }
 

@@ -51,8 +51,9 @@ Result<HostKey> read_member_key(const Settings& settings, const crypto::KeyPlan&
                                 const runtime::Passphrase* passphrase) {
   const std::uint32_t epoch = plan.renews ? plan.renews->share_epoch : Settings().share_epoch;
   if (settings.share_epoch != epoch)
-    return usage("share_epoch: " + std::to_string(settings.share_epoch) + " here, " +
-                 std::to_string(epoch) + " by " + settings.members.string());
+    return usage("share_epoch is " + std::to_string(settings.share_epoch) +
+                 " in the configuration, but " + std::to_string(epoch) + " in " +
+                 settings.members.string());
   if (std::error_code unused; !std::filesystem::exists(settings.host_key, unused))
     return Error{ErrorKind::Preflight,
                  settings.host_key.string() +
@@ -64,7 +65,7 @@ Result<HostKey> read_member_key(const Settings& settings, const crypto::KeyPlan&
   const std::size_t i = settings.name.index;
   if (i < plan.params.host_keys.size() && plan.params.host_keys[i] == *own) return key;
   return usage(settings.members.string() + ": host_keys[" + std::to_string(i) +
-               "] is not this signer's, " + to_hex(*own));
+               "] is not this signer's host key, " + to_hex(*own));
 }
 
 Status print_members(const Settings& settings, const runtime::Passphrase* passphrase) {

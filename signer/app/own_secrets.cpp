@@ -33,10 +33,10 @@ Result<Bytes> seal_in_token(const Settings& settings, const Secret<32>& secret,
   auto sealed = crypto::seal_with_vault(secret, label, **token, entropy);
   if (!sealed) return sealed.error();
   const auto again = crypto::unseal_with_vault(*sealed, label, **token);
-  if (!again) return again.error().with_context("what the token just sealed");
+  if (!again) return again.error().with_context("verifying the secret sealed by the token");
   const auto before = crypto::public_key(secret), after = crypto::public_key(*again);
   if (!before || !after || *before != *after)
-    return Error{ErrorKind::Internal, "the token gives back another secret than it got"};
+    return Error{ErrorKind::Internal, "the token returned a different secret than it sealed"};
   return sealed;
 }
 
@@ -46,7 +46,7 @@ Result<Bytes> seal_by_passphrase(const runtime::Passphrase& passphrase, const Se
   if (!sealed) return sealed.error();
   // scrypt runs through 32 MiB: one flipped bit there would lock the secret away for ever.
   const auto again = crypto::unseal_with_passphrase(*sealed, label, passphrase.bytes());
-  if (!again) return again.error().with_context("what the passphrase just sealed");
+  if (!again) return again.error().with_context("verifying the secret sealed with the passphrase");
   return sealed;
 }
 
@@ -62,8 +62,8 @@ Result<Seal> seal_of_new_key(const Settings& settings, const runtime::Passphrase
   if (!settings.share_key.empty()) return Seal{ShareProtection::KeyFile};
   if (settings.token) return Seal{ShareProtection::Token};
   return usage(
-      "nothing seals the host key and the share: give --passphrase-fd N, or name share_key or "
-      "token in the configuration");
+      "no way to seal the host key and the share is configured: give --passphrase-fd N, or name "
+      "share_key or token in the configuration");
 }
 
 }  // namespace
@@ -109,8 +109,8 @@ Status check_seal(const Settings& settings, const Seal& seal, bool wants_passphr
   if (!wants_passphrase && !settings.share_key.empty()) return {};
   const bool token = !wants_passphrase && settings.token;
   return usage(settings.host_key.string() +
-               ": the host key is not sealed, and it leads to the share: seal it first with "
-               "`roulette-signer " +
+               ": the host key is not sealed, and the share can be derived from it: seal it first "
+               "with `roulette-signer " +
                (token ? "seal-into-token`" : "seal-with-passphrase`") +
                (wants_passphrase ? "" : ", or name share_key in the configuration"));
 }

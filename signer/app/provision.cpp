@@ -215,8 +215,9 @@ class Provisioning {
       if (auto read = read_source(source); !read) return read;
     if (sources_.size() < *needed)
       return Error{ErrorKind::Usage,
-                   std::to_string(sources_.size()) + " journals of other signers; " +
-                       std::to_string(*needed) + " (half of all) are needed to meet every quorum"};
+                   "too few journals of other signers: " + std::to_string(sources_.size()) +
+                       " given, " + std::to_string(*needed) +
+                       " (half of all) needed to overlap every quorum"};
     return write();
   }
 
@@ -227,14 +228,15 @@ class Provisioning {
     old_signers_ = config_.group->n();
     if (options_.previous_group.empty() && !settings_.members.empty())
       return Error{ErrorKind::Usage,
-                   "--previous-group is missing: the group file of the shares before, which tells "
-                   "how many journals hold all that they signed"};
+                   "--previous-group is missing: give the group file of the previous shares, which "
+                   "determines how many journals are needed"};
     if (options_.previous_group.empty())
       return journals_needed(config_.group->n());
     const auto group = runtime::read_group_file(options_.previous_group);
     if (!group) return group.error();
     if ((*group)->threshold_key() != config_.group->threshold_key())
-      return Error{ErrorKind::Usage, options_.previous_group.string() + ": is of another key"};
+      return Error{ErrorKind::Usage,
+                   options_.previous_group.string() + ": belongs to a different key"};
     old_signers_ = (*group)->n();
     return journals_needed((*group)->n());
   }
@@ -257,7 +259,7 @@ class Provisioning {
         founding->group != config_.group->id())
       return Error{ErrorKind::Refused,
                    settings_.journal_file().string() +
-                       ": holds another journal; give the new one a name of its own"};
+                       ": already contains a different journal; use a new file name"};
     print("already", founding->sources, founding->imported);
     return true;
   }
@@ -271,7 +273,7 @@ class Provisioning {
       } else if (type == "journal_head") {  // also of entries that were trimmed
         keep_head(line);
       } else if (type == "tables" && !object.value("why", "").empty()) {
-        return Error{ErrorKind::Refused, "its tables do not agree: " + object.value("why", "")};
+        return Error{ErrorKind::Refused, "its tables are inconsistent: " + object.value("why", "")};
       } else if (type == "withdrawal" && !object.value("txid", "").empty()) {
         std::vector<BoundInput> inputs;
         line.list("prevouts", [&](Line& prevout) {
@@ -311,7 +313,7 @@ class Provisioning {
           if (!state) {
             Line line(object);
             signer = line.signer("signer");
-            if (!line.good()) return Error{ErrorKind::Corrupt, "it does not say whose it is"};
+            if (!line.good()) return Error{ErrorKind::Corrupt, "it does not name its signer"};
             state.emplace(identity_of(*signer));
           }
           if (auto fits = state->check_next(*record); !fits) return fits;
@@ -320,7 +322,7 @@ class Provisioning {
           return {};
         });
     if (!read) return read;
-    if (!state) return Error{ErrorKind::Corrupt, file.string() + ": holds no record"};
+    if (!state) return Error{ErrorKind::Corrupt, file.string() + ": contains no record"};
     return take_source(file, *signer, *state);
   }
 
@@ -329,18 +331,18 @@ class Provisioning {
     const auto refuse = [&](const std::string& why) {
       return Error{ErrorKind::Refused, file.string() + ": " + why};
     };
-    if (signer == config_.id) return refuse("is this signer's own, the one that was lost");
-    if (signer.value() >= old_signers_) return refuse("is of no signer of the group");
+    if (signer == config_.id) return refuse("is this signer's own lost journal");
+    if (signer.value() >= old_signers_) return refuse("does not belong to a signer of the group");
     const auto kept = kept_.find(signer);
     if (kept != kept_.end()) {
       const auto standing = state.standing(kept->second);
       if (wire::quarantines(standing))
-        return refuse(std::string("does not hold what the ledger keeps of it: ") +
+        return refuse(std::string("does not contain the journal head that the ledger recorded: ") +
                       wire::standing_name(standing));
     }
     if (std::any_of(sources_.begin(), sources_.end(),
                     [&](const JournalSource& source) { return source.signer == signer; }))
-      return refuse("is a second journal of one signer");
+      return refuse("is a second journal of the same signer");
     sources_.push_back({signer, state.share_epoch(), state.length(), state.head()});
     return {};
   }
@@ -396,7 +398,7 @@ Result<ProvisionOptions> parse_provision(std::span<char* const> words) {
       told.without_ledger = true;
       continue;
     }
-    if (++i == words.size()) return usage(word + " wants a value");
+    if (++i == words.size()) return usage(word + " needs a value");
     const std::string_view value = words[i];
     const auto epoch = read_whole_number<std::uint32_t>(value);
     const auto descriptor = read_whole_number<int>(value, 0);
@@ -413,13 +415,15 @@ Result<ProvisionOptions> parse_provision(std::span<char* const> words) {
     else if (word == "--passphrase-fd" && descriptor)
       told.passphrase_fd = *descriptor;
     else
-      return usage(word + " " + std::string(value) + ": not understood (docs/PROVISIONING.md)");
+      return usage(word + " " + std::string(value) +
+                   ": unknown option or invalid value (docs/PROVISIONING.md)");
   }
   if (told.config.empty()) return usage("--config is missing");
   if (told.ledger.empty() != told.without_ledger)
     return usage(
-        "one of --ledger EXPORT and --without-ledger: without a replica's export nobody notices a "
-        "source whose journal went back, and what that one forgot may be signed again");
+        "give exactly one of --ledger EXPORT and --without-ledger. Without a replica's export, a "
+        "rolled-back source journal is not detected, and coins missing from it may be signed "
+        "again");
   return told;
 }
 

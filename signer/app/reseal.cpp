@@ -106,7 +106,8 @@ class Resealer {
       // The old secret is thrown away after this answer, so the new file must be there for good.
       const Status written = file.done ? runtime::settle_file(file.path) : write(file);
       if (!written) return written;
-      say(file.path.string() + (file.done ? ": has the new seal already" : ": has the new seal"));
+      say(file.path.string() +
+          (file.done ? ": is already sealed this way" : ": is now sealed with the new secret"));
     }
     return {};
   }

@@ -55,9 +55,8 @@ class Restoring {
   [[nodiscard]] Status check_settings() const {
     const auto missing = [](const char* what) {
       return Error{ErrorKind::Usage, std::string(what) +
-                                         " is missing from the configuration: only "
-                                         "a share that signers made together comes "
-                                         "back so"};
+                                         " is missing from the configuration: only a share from "
+                                         "distributed key generation can be restored"};
     };
     if (settings_.host_key.empty()) return missing("host_key");
     if (settings_.members.empty()) return missing("members");
@@ -71,8 +70,8 @@ class Restoring {
     if (std::error_code unused; !fs::exists(settings_.host_key, unused))
       return Error{ErrorKind::Preflight,
                    settings_.host_key.string() +
-                       ": the host key is missing: put it back, or have the others give this "
-                       "signer a new share: `roulette renew RUN_DIR --lost " +
+                       ": the host key is missing: restore it from a backup, or have the other "
+                       "signers create a new share: `roulette renew RUN_DIR --lost " +
                        std::to_string(settings_.name.index) + "`"};
     const auto host_key = read_host_key(settings_, passphrase_);
     if (!host_key) return host_key.error();
@@ -81,17 +80,18 @@ class Restoring {
       return fits.error();
     const auto data = runtime::read_whole_file(recovery_, kMostRecoveryBytes);
     if (!data)
-      return Error{ErrorKind::Preflight, "the recovery data: " + data.error().message +
-                                             ": copy another member's, all have the same"};
+      return Error{ErrorKind::Preflight,
+                   "the recovery data: " + data.error().message +
+                       ": copy it from another member (all copies are identical)"};
     if (const Status read = read_journal(); !read) return read.error();
     auto found = find_share({SignerId(settings_.name.index), settings_.cluster_id, *plan},
                             host_key->secret, *data, journal_);
     if (!found) return found.error().with_context(recovery_.string());
     const std::uint32_t epoch = plan->renews ? plan->renews->share_epoch : Settings().share_epoch;
     if (settings_.share_epoch == epoch) return found;
-    return Error{ErrorKind::Usage, "share_epoch: " + std::to_string(settings_.share_epoch) +
-                                       " here, " + std::to_string(epoch) + " by " +
-                                       settings_.members.string()};
+    return Error{ErrorKind::Usage, "share_epoch is " + std::to_string(settings_.share_epoch) +
+                                       " in the configuration, but " + std::to_string(epoch) +
+                                       " in " + settings_.members.string()};
   }
 
   // One that is not there is an empty one: find_share() says what follows.
@@ -118,11 +118,11 @@ class Restoring {
       return settled.error();
     if (std::error_code unused; !fs::exists(settings_.group, unused)) return false;
     const std::string remedy =
-        "take the recovery data of the group in force, or move this file away and run this again";
+        "use the recovery data of the active group, or move this file away and run this again";
     const auto there = runtime::read_group_file(settings_.group);
-    if (!there) return refuse(settings_.group, "does not hold a group: " + remedy);
+    if (!there) return refuse(settings_.group, "is not a valid group file: " + remedy);
     if (runtime::group_to_json(**there) == runtime::group_to_json(group)) return true;
-    return refuse(settings_.group, "is of other shares than the recovery data: " + remedy);
+    return refuse(settings_.group, "belongs to different shares than the recovery data: " + remedy);
   }
 
   Result<bool> holds_share(const FoundShare& found) const {
@@ -132,11 +132,11 @@ class Restoring {
     const auto there = open_share(settings_, label_of(*found.group), passphrase_);
     const std::string remedy = ": move it away, and run this again";
     if (!there)
-      return refuse(settings_.share,
-                    "a share is there, and does not open (" + there.error().message + ")" + remedy);
+      return refuse(settings_.share, "a share already exists and cannot be decrypted (" +
+                                         there.error().message + ")" + remedy);
     const auto now = crypto::public_key(*there), before = crypto::public_key(found.secret);
     if (now && before && *now == *before) return true;
-    return refuse(settings_.share, "another share is there" + remedy);
+    return refuse(settings_.share, "a different share already exists" + remedy);
   }
 
   [[nodiscard]] crypto::ShareLabel label_of(const crypto::SigningGroup& group) const {
@@ -161,7 +161,7 @@ class Restoring {
         .add_hex("journal_head", journal_.back().head);
     std::printf("%s\n", fields.object().c_str());
     if (std::fflush(stdout) == 0) return {};
-    return Error{ErrorKind::Io, "what came back cannot be printed"};
+    return Error{ErrorKind::Io, "the result cannot be printed"};
   }
 
   const Settings& settings_;

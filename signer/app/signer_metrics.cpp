@@ -14,8 +14,8 @@ namespace {
 // A share that cannot be opened ends the process before it serves: whoever started it counts that.
 constexpr char kKeyErrors[] = "roulette_signer_key_errors_total";
 constexpr char kKeyErrorsHelp[] =
-    "Key out of reach (lost: the token went away; refused: a request met that), or a share that "
-    "failed its own check (self-check)";
+    "Key failures (lost: the token became unavailable; refused: a request failed for that reason; "
+    "self-check: a share failed verification)";
 
 }  // namespace
 
@@ -76,7 +76,7 @@ std::string SignerMetrics::text(const Gauges& now, std::size_t asked, bool key, 
       static_cast<double>(now.pooled_nonces));
   set("roulette_signer_pending_shares", "Shares waiting for their record to be durable",
       static_cast<double>(now.pending_shares));
-  set("roulette_signer_bound_outpoints", "Outpoints bound to a transaction for ever",
+  set("roulette_signer_bound_outpoints", "Outpoints permanently bound to a transaction",
       static_cast<double>(now.bound_outpoints));
   set("roulette_signer_kept_responses", "Answers kept for exact retries",
       static_cast<double>(now.kept_responses));
@@ -94,8 +94,8 @@ std::string SignerMetrics::text(const Gauges& now, std::size_t asked, bool key, 
         now.failed_shares);
   count("roulette_signer_retries_total", "Exact retries answered from memory",
         now.retries_answered);
-  count("roulette_signer_nonces_total", "Secret nonces made", now.nonces_made);
-  count("roulette_signer_nonces_evicted_total", "Nonces of full pools that gave way",
+  count("roulette_signer_nonces_total", "Secret nonces generated", now.nonces_made);
+  count("roulette_signer_nonces_evicted_total", "Nonces evicted from full pools",
         now.nonces_evicted);
   for (const auto& [reason, total] : now.refusals)
     count("roulette_signer_refusals_total", "Refused sign requests, by reason", total,

@@ -40,7 +40,7 @@ Result<json> hear(int control) {
   for (char byte = 0; line.size() < kMostOrderBytes;) {
     const ssize_t n = ::read(control, &byte, 1);
     if (n < 0 && errno == EINTR) continue;
-    if (n <= 0) return Error{ErrorKind::Io, "the tool does not say what to sign"};
+    if (n <= 0) return Error{ErrorKind::Io, "the tool sent nothing to sign"};
     if (byte != '\n') {
       line += byte;
       continue;
@@ -49,7 +49,7 @@ Result<json> hear(int control) {
     if (out.is_object()) return out;
     break;
   }
-  return Error{ErrorKind::Corrupt, "what to sign is no JSON object"};
+  return Error{ErrorKind::Corrupt, "the signing request is not a JSON object"};
 }
 
 struct Order {
@@ -69,7 +69,7 @@ Result<Order> read_order(const json& told) {
     }
     out.message = told.at("message").get<std::string>();
   } catch (const json::exception& wrong) {
-    return Error{ErrorKind::Corrupt, std::string("what to sign: ") + wrong.what()};
+    return Error{ErrorKind::Corrupt, std::string("the signing request: ") + wrong.what()};
   }
   return out;
 }
@@ -100,7 +100,7 @@ Status vouch(const Settings& settings, int control, EntropySource& entropy) {
       (*set)->open(std::vector<ByteSpan>(order->nonces.begin(), order->nonces.end()), message);
   if (!opened) return opened.error();
   const auto* session = std::get_if<crypto::SigningSessionPtr>(&*opened);
-  if (session == nullptr) return Error{ErrorKind::Corrupt, "a signer's nonce is none"};
+  if (session == nullptr) return Error{ErrorKind::Corrupt, "a signer's nonce is not valid"};
   const auto made = (*share)->sign(std::move(nonce).value(), **session);
   if (!made) return made.error();
   return say(control, {{"share", to_hex(*made)}});

@@ -104,7 +104,7 @@ struct CeremonyMember::State {
   void on(const say::Begin& order) {
     if ((holds() && !ROULETTE_MUTANT("second-key-made")) || !keeping.empty() || participant) return;
     if (order.dealers.empty() == config.plan.renews.has_value())
-      return refuse({dkg::Failure::Kind::Coordinator, "it takes a renewal for a new key"});
+      return refuse({dkg::Failure::Kind::Coordinator, "it treats a renewal as a new key"});
     Secret<32> random;
     entropy->fill(std::span<std::uint8_t>(random.data(), random.size()));
     auto begun = dkg::Participant::begin(config.host_key, config.plan.params, random);
@@ -114,7 +114,8 @@ struct CeremonyMember::State {
     if (config.plan.renews) {
       first.shift = shift_of(made.participant, order.dealers);
       if (!first.shift)
-        return refuse({dkg::Failure::Kind::Coordinator, "its dealers do not fit this signer"});
+        return refuse(
+            {dkg::Failure::Kind::Coordinator, "its list of dealers is not valid for this signer"});
     }
     participant.emplace(std::move(made.participant));
     send(std::move(first));
@@ -143,7 +144,7 @@ struct CeremonyMember::State {
     if (!participant) return;
     refuse(participant->doubts()
                ? participant->investigate(told.message)
-               : dkg::Failure{dkg::Failure::Kind::Unknown, "nothing to look into"});
+               : dkg::Failure{dkg::Failure::Kind::Unknown, "there is no failure to investigate"});
   }
 
   void on(const say::Certificate& certificate) {
@@ -151,7 +152,7 @@ struct CeremonyMember::State {
     auto finished = participant->finish(certificate.message);
     if (auto* failure = std::get_if<dkg::Failure>(&finished)) return refuse(std::move(*failure));
     if (certificate.shift.has_value() != config.plan.renews.has_value())
-      return refuse({dkg::Failure::Kind::Coordinator, "it takes a renewal for a new key"});
+      return refuse({dkg::Failure::Kind::Coordinator, "it treats a renewal as a new key"});
     Bytes kept =
         crypto::to_keep(std::move(std::get<dkg::Finished>(finished).recovery), certificate.shift);
     if (auto failure = foreign(kept)) return refuse(std::move(*failure));
@@ -162,7 +163,7 @@ struct CeremonyMember::State {
     if (!keeping.empty()) return;
     if (holds()) {
       if (config.recovery != offered.recovery)
-        refuse({dkg::Failure::Kind::RecoveryData, "this signer holds another key"});
+        refuse({dkg::Failure::Kind::RecoveryData, "this signer holds a different key"});
       return;
     }
     if (auto failure = foreign(offered.recovery)) return refuse(std::move(*failure));
@@ -176,7 +177,7 @@ struct CeremonyMember::State {
     if (std::get<dkg::Recovered>(found).params == config.plan.params ||
         ROULETTE_MUTANT("foreign-key-adopted"))
       return std::nullopt;
-    return dkg::Failure{dkg::Failure::Kind::RecoveryData, "the key is another group's"};
+    return dkg::Failure{dkg::Failure::Kind::RecoveryData, "the key belongs to a different group"};
   }
 
   void on(const say::Confirm&) {
@@ -209,7 +210,8 @@ struct CeremonyMember::State {
     const auto session = frost::Session::open(trials->quorum(trial.set), trial.nonces, message);
     const auto* open = session ? std::get_if<frost::Session>(&*session) : nullptr;
     if (open == nullptr)
-      return refuse({dkg::Failure::Kind::Form, "the test's nonces do not fit its signers"});
+      return refuse(
+          {dkg::Failure::Kind::Form, "the nonces of the test signature do not match its signers"});
     const auto signed_share = frost::sign(std::move(mine.mapped()), *share, *open);
     if (!signed_share)
       return refuse({dkg::Failure::Kind::Coordinator, signed_share.error().message});
@@ -225,7 +227,7 @@ struct CeremonyMember::State {
         crypto::session_of(config.recovery, config.plan.renews), config.plan.params, proof.kept);
     if (failure && !ROULETTE_MUTANT("keepers-unchecked")) return refuse(std::move(*failure));
     if (!trials->proven(proof.trials) && !ROULETTE_MUTANT("trials-unchecked"))
-      return refuse({dkg::Failure::Kind::Coordinator, "a test signature does not stand"});
+      return refuse({dkg::Failure::Kind::Coordinator, "a test signature does not verify"});
     establishing = true;
     out->emplace_back(Establish{});
     if (ROULETTE_MUTANT("key-established-early")) send(say::Established{});

@@ -51,13 +51,14 @@ Status DurableState::check_begins_epoch(const Record& record, const Reprovisione
   if (auto own = check_identity(found.now); !own) return own;
   const bool founds = record.sequence == 1;
   if (founds == found.sources.empty())
-    return corrupt(record.sequence, founds ? "it founds a journal and imports from nobody"
-                                           : "a journal that goes on imports nothing");
+    return corrupt(record.sequence,
+                   founds ? "it starts a replacement journal without importing any other journal"
+                          : "a continued journal must not import records");
   if (!founds && (found.imported != 0 || found.previous_epoch != share_epoch_))
     return corrupt(record.sequence, "it does not follow share epoch " +
                                         std::to_string(share_epoch_));
   if (found.now.share_epoch <= found.previous_epoch)
-    return corrupt(record.sequence, "a share epoch that does not grow");
+    return corrupt(record.sequence, "the share epoch does not increase");
   return {};
 }
 
@@ -65,9 +66,9 @@ Status DurableState::check_complete(const Hash32& group) const {
   if (imports_missing_ != 0)
     return corrupt(length_, std::to_string(imports_missing_) + " imported bindings are missing");
   if (group_ && share_epoch_ == identity_.share_epoch && *group_ != group)
-    return Error{ErrorKind::Corrupt,
-                 "the journal's share epoch " + std::to_string(share_epoch_) +
-                     " is of another group: " + to_hex(*group_) + ", not " + to_hex(group)};
+    return Error{ErrorKind::Corrupt, "the journal's share epoch " + std::to_string(share_epoch_) +
+                                         " belongs to another group: " + to_hex(*group_) +
+                                         ", not " + to_hex(group)};
   return {};
 }
 
@@ -80,9 +81,10 @@ Status DurableState::check_next(const Record& record) const {
   const auto* renewed = std::get_if<Reprovisioned>(&record.body);
   const bool imports = std::holds_alternative<ImportedBinding>(record.body);
   if (record.sequence == 1 ? provisioned == nullptr && renewed == nullptr : provisioned != nullptr)
-    return corrupt(record.sequence, "only the first record says whose journal this is");
+    return corrupt(record.sequence, "only the first record may identify the journal's owner");
   if (imports != (imports_missing_ != 0))
-    return corrupt(record.sequence, "imported bindings follow the record that announces them");
+    return corrupt(record.sequence,
+                   "imported bindings must directly follow the record that announces them");
   if (provisioned != nullptr) return check_identity(*provisioned);
   if (renewed != nullptr) return check_begins_epoch(record, *renewed);
   // Two of them may speak of one outpoint: the first binds, and the import never contradicts.

@@ -15,8 +15,8 @@ namespace dkg = crypto::chilldkg;
 
 constexpr std::uint32_t kFirstEpoch = 1;
 constexpr char kOtherKey[] =
-    ": another group's, or of a share epoch that the group has left. Take the recovery data that "
-    "belongs to the members file";
+    ": it belongs to another group or to an earlier share epoch. Use the recovery data that "
+    "matches the members file";
 
 Error refuse(const std::string& what) {
   return Error{ErrorKind::Refused, what};
@@ -47,14 +47,14 @@ bool of_other_kind(ByteSpan recovery, const crypto::KeyPlan& plan) {
 
 Error unopened(const dkg::Failure& failure, ByteSpan recovery, const crypto::KeyPlan& plan) {
   if (failure.kind == dkg::Failure::Kind::HostKey)
-    return refuse("the host key is of no member that the recovery data names" +
+    return refuse("the host key does not belong to any member in the recovery data" +
                   std::string(kOtherKey));
   if (of_other_kind(recovery, plan))
     return refuse(
-        "the recovery data is of another share epoch than the members file: take the two "
-        "that belong to the shares in force");
+        "the recovery data and the members file are from different share epochs: use the two that "
+        "belong to the active shares");
   return Error{ErrorKind::Corrupt, "the recovery data is damaged (" + failure.what +
-                                       "): copy another member's, all have the same"};
+                                       "): copy it from another member (all copies are identical)"};
 }
 
 Status check_journal(const LostShare& lost, std::uint32_t epoch, const crypto::SigningGroup& group,
@@ -62,26 +62,26 @@ Status check_journal(const LostShare& lost, std::uint32_t epoch, const crypto::S
   const auto standing = standing_of(journal);
   if (!standing)
     return refuse(
-        "there is no journal: a signer that forgot what it signed must not sign with its "
-        "old share. `roulette renew RUN_DIR --lost " +
+        "there is no journal, and without it the old share could sign a conflicting transaction. "
+        "`roulette renew RUN_DIR --lost " +
         std::to_string(lost.signer.value()) +
-        "` gives it a new one; one that never served takes part in `ceremony` again");
+        "` creates a new share; a signer that never served can repeat `ceremony` instead");
   const Provisioned& own = standing->identity;
   if (own.signer != lost.signer || own.cluster_id != lost.cluster_id)
-    return refuse("the journal is of " + ProcessName{Role::Signer, own.signer.value()}.text() +
-                  " in " + own.cluster_id + ": put this signer's own back");
+    return refuse("the journal belongs to " + ProcessName{Role::Signer, own.signer.value()}.text() +
+                  " in " + own.cluster_id + ": restore this signer's own journal");
   if (own.threshold_key != group.threshold_key())
-    return refuse("the journal is of the key " + to_hex(own.threshold_key) +
-                  ", the recovery data of " + to_hex(group.threshold_key()) +
-                  ": take that of the journal's key");
+    return refuse("the journal belongs to the key " + to_hex(own.threshold_key) +
+                  ", the recovery data to " + to_hex(group.threshold_key()) +
+                  ": use the recovery data of the journal's key");
   const bool left = own.share_epoch > epoch ||
                     (own.share_epoch == epoch && standing->group && *standing->group != group.id());
   if (!left) return {};
-  return refuse("the recovery data is of share epoch " + std::to_string(epoch) +
-                ", which the group has left: the journal is of epoch " +
-                std::to_string(own.share_epoch) +
-                ". Take that epoch's, with its members file, or `roulette renew RUN_DIR --lost " +
-                std::to_string(lost.signer.value()) + "`");
+  return refuse(
+      "the recovery data is from the earlier share epoch " + std::to_string(epoch) +
+      ", and the journal from epoch " + std::to_string(own.share_epoch) +
+      ". Use that epoch's recovery data and members file, or run `roulette renew RUN_DIR --lost " +
+      std::to_string(lost.signer.value()) + "`");
 }
 
 }  // namespace
@@ -93,15 +93,15 @@ Result<FoundShare> find_share(const LostShare& lost, const Secret<32>& host_key,
     return unopened(*failure, recovery, lost.plan);
   auto& found = std::get<dkg::Recovered>(opened);
   if (found.params != lost.plan.params)
-    return refuse("the recovery data is of other members than the members file" +
+    return refuse("the recovery data lists different members than the members file" +
                   std::string(kOtherKey));
   const auto own = crypto::public_key(host_key);
   if (!own) return own.error();
   const auto& members = found.params.host_keys;
   const auto place = std::find(members.begin(), members.end(), *own) - members.begin();
   if (place != lost.signer.value())
-    return refuse("the host key is that of signer-" + std::to_string(place) +
-                  ": put this signer's own back");
+    return refuse("the host key belongs to signer-" + std::to_string(place) +
+                  ": restore this signer's own host key");
   auto group = group_of(lost.plan, found.output);
   if (!group) return group.error();
   const std::uint32_t epoch = lost.plan.renews ? lost.plan.renews->share_epoch : kFirstEpoch;

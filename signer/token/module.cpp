@@ -63,17 +63,23 @@ bool remember_refused(const TokenPlace& place) {
 std::string reason(CK_RV code) {
   switch (code) {
     case CKR_PIN_INCORRECT: return "the PIN is wrong";
-    case CKR_PIN_LOCKED: return "the PIN is locked after too many wrong ones";
-    case CKR_PIN_LEN_RANGE: return "the PIN has an impossible length";
+    case CKR_PIN_LOCKED:
+      return "the PIN is locked after too many failed attempts";
+    case CKR_PIN_LEN_RANGE:
+      return "the PIN has an invalid length";
     case CKR_USER_PIN_NOT_INITIALIZED: return "the token has no user PIN yet";
     case CKR_TOKEN_NOT_PRESENT:
     case CKR_DEVICE_REMOVED: return "the token was removed";
-    case CKR_DEVICE_ERROR: return "the token reports an error of its own";
-    case CKR_FUNCTION_FAILED: return "the token refuses (CKR_FUNCTION_FAILED)";
+    case CKR_DEVICE_ERROR:
+      return "the token reports a device error";
+    case CKR_FUNCTION_FAILED:
+      return "the operation failed in the token (CKR_FUNCTION_FAILED)";
     case CKR_SESSION_HANDLE_INVALID:
     case CKR_SESSION_CLOSED: return "the session was lost";
-    case CKR_USER_NOT_LOGGED_IN: return "nobody is logged in";
-    default: return "the module answers " + std::to_string(code);
+    case CKR_USER_NOT_LOGGED_IN:
+      return "the user is not logged in";
+    default:
+      return "the module returned error " + std::to_string(code);
   }
 }
 
@@ -103,11 +109,11 @@ Status read_pin(const TokenPlace& place, const std::filesystem::path& file, Pin&
   ::close(fd);
   if (!known || n < 0) return missing("cannot be read");
   if ((facts.st_mode & (S_IRWXG | S_IRWXO)) != 0)
-    return missing("open to others; set its mode to 0600");
+    return missing("accessible to other users; set its mode to 0600");
   pin.length = static_cast<std::size_t>(n);
   if (pin.length > 0 && pin.bytes.data()[pin.length - 1] == '\n') pin.length -= 1;
   if (pin.length == 0 || pin.length > Pin::kMostBytes)
-    return missing("holds no PIN of 1 to 255 bytes");
+    return missing("does not contain a PIN of 1 to 255 bytes");
   return {};
 }
 
@@ -137,7 +143,7 @@ Status Module::load() {
   const auto list =
       reinterpret_cast<CK_C_GetFunctionList>(::dlsym(library, "C_GetFunctionList"));
   if (list == nullptr || list(&f) != CKR_OK || f == nullptr)
-    return missing(place.module.string() + ": is no PKCS#11 module");
+    return missing(place.module.string() + ": is not a PKCS#11 module");
   return initialize();
 }
 
@@ -147,7 +153,7 @@ Status Module::initialize() {
   signs = session = CK_INVALID_HANDLE;
   initialized_at_ = std::chrono::steady_clock::now();
   if (const CK_RV code = f->C_Initialize(nullptr); code != CKR_OK)
-    return away("the module does not start: " + reason(code));
+    return away("the module failed to initialise: " + reason(code));
   initialized = true;
   return {};
 }
@@ -167,7 +173,7 @@ CK_RV Module::list_slots(std::vector<CK_SLOT_ID>& out) const {
 Result<std::optional<CK_SLOT_ID>> Module::find_slot(std::string* others) const {
   std::vector<CK_SLOT_ID> slots;
   if (const CK_RV code = list_slots(slots); code != CKR_OK)
-    return away("the module lists no tokens: " + reason(code));
+    return away("the module cannot list its tokens: " + reason(code));
   std::optional<CK_SLOT_ID> found;
   for (const CK_SLOT_ID slot : slots) {
     CK_TOKEN_INFO info{};
@@ -194,7 +200,7 @@ Status Module::look_and_enter() {
   std::string others;
   const auto at = find_slot(&others);
   if (!at) return at.error();
-  if (!*at) return away("there is none; the module has " + (others.empty() ? "no token" : others));
+  if (!*at) return away("not found; the module has " + (others.empty() ? "no token" : others));
   return enter(**at);
 }
 
@@ -204,26 +210,29 @@ Status Module::enter(CK_SLOT_ID slot) {
   if (const CK_RV code = f->C_OpenSession(slot, CKF_SERIAL_SESSION | CKF_RW_SESSION, nullptr,
                                           nullptr, &session);
       code != CKR_OK)
-    return refused("no session", code);
+    return refused("cannot open a session", code);
   CK_TOKEN_INFO info{};
   if (const CK_RV code = f->C_GetTokenInfo(slot, &info); code != CKR_OK)
-    return refused("it does not say how it is", code);
-  if ((info.flags & CKF_USER_PIN_LOCKED) != 0) return refused("no login", CKR_PIN_LOCKED);
+    return refused("cannot read the token's status", code);
+  if ((info.flags & CKF_USER_PIN_LOCKED) != 0) return refused("login failed", CKR_PIN_LOCKED);
   if ((info.flags & CKF_USER_PIN_FINAL_TRY) != 0)
-    return missing("one more wrong PIN locks it: not tried; log in once by other means");
+    return missing(
+        "login was not attempted, because one more wrong PIN locks the token; log in once with "
+        "another tool");
   if (was_refused(place))
-    return missing("it refused this PIN before, and " + place.pin_file.string() +
-                   " is as it was: not tried again");
+    return missing("the token rejected this PIN before and " + place.pin_file.string() +
+                   " has not changed, so it was not tried again: correct the PIN");
   Pin pin;
   if (const Status read = read_pin(place, place.pin_file, pin); !read) return read;
   const CK_RV code = f->C_Login(session, CKU_USER, pin.bytes.data(), pin.length);
   const bool wrong = code == CKR_PIN_INCORRECT || code == CKR_PIN_LEN_RANGE;
   if (wrong && !remember_refused(place))
-    return missing("the PIN is wrong, and that cannot be written down in " +
-                   place.refused_pin.string() + ": beware of restarts");
+    return missing("the PIN is wrong, and this cannot be recorded in " +
+                   place.refused_pin.string() +
+                   ": restarts will try it again and may lock the token");
   if (code == CKR_OK || code == CKR_USER_ALREADY_LOGGED_IN) return {};
   session = CK_INVALID_HANDLE;
-  return refused("no login", code);
+  return refused("login failed", code);
 }
 
 CK_RV Module::find(std::vector<CK_ATTRIBUTE> wanted, std::vector<CK_OBJECT_HANDLE>& out) {

@@ -112,7 +112,7 @@ Result<bool> can_never_seal(Module& m, CK_OBJECT_HANDLE key) {
   CK_ULONG type = 0, length = 0, seals = 0, opens = 0;
   for (const CK_RV code : {value(CKA_KEY_TYPE, type), value(CKA_VALUE_LEN, length),
                            value(CKA_ENCRYPT, seals), value(CKA_DECRYPT, opens)})
-    if (code != CKR_OK) return m.refused("its vault key does not say what it is", code);
+    if (code != CKR_OK) return m.refused("cannot read the attributes of its vault key", code);
   return type != CKK_AES || length != 32 || seals == CK_FALSE || opens == CK_FALSE;
 }
 
@@ -131,9 +131,9 @@ Status make_vault_key(Module& m) {
   CK_MECHANISM make{CKM_AES_KEY_GEN, nullptr, 0};
   CK_OBJECT_HANDLE made = CK_INVALID_HANDLE;
   CK_RV code = m.f->C_GenerateKey(m.session, &make, key, std::size(key), &made);
-  if (code != CKR_OK) return m.refused("no key was made", code);
+  if (code != CKR_OK) return m.refused("key generation failed", code);
   code = trial(m, made);
-  if (code != CKR_OK) return m.refused("the key it made does not work", code);
+  if (code != CKR_OK) return m.refused("the generated key does not work", code);
   return {};
 }
 
@@ -147,9 +147,10 @@ Status ensure_vault_key(Module& m) {
     const auto useless = can_never_seal(m, key);
     if (!useless) return useless.error();
     if (!*useless)
-      return m.refused("its vault key does not work now, and may be needed: left alone", code);
+      return m.refused(
+          "its vault key does not work, but may still be needed, so it was not replaced", code);
     if (const CK_RV gone = m.f->C_DestroyObject(m.session, key); gone != CKR_OK)
-      return m.refused("what is no vault key cannot be taken away", gone);
+      return m.refused("cannot delete an unusable vault key", gone);
   }
   return make_vault_key(m);
 }
@@ -175,7 +176,7 @@ Status with_vault_key(Module& m, const char* what, Call&& call) {
 
 Status initialize_token(Module& m, const std::filesystem::path& so_pin_file) {
   if (m.place.label.empty() || m.place.label.size() > kLabelBytes)
-    return Error{ErrorKind::Usage, "a token's label has 1 to 32 bytes"};
+    return Error{ErrorKind::Usage, "a token's label must have 1 to 32 bytes"};
   Pin so, user;
   if (const Status read = read_pin(m.place, so_pin_file, so); !read) return read;
   if (const Status read = read_pin(m.place, m.place.pin_file, user); !read) return read;
@@ -190,7 +191,7 @@ Status initialize_token(Module& m, const std::filesystem::path& so_pin_file) {
       if (m.f->C_GetTokenInfo(slot, &info) == CKR_OK && (info.flags & CKF_TOKEN_INITIALIZED) == 0)
         free = slot;
     }
-    if (!free) return m.missing("there is none, and no slot is free for one");
+    if (!free) return m.missing("not found, and there is no free slot to create it in");
     ByteArray<kLabelBytes> label;
     label.fill(' ');
     std::copy(m.place.label.begin(), m.place.label.end(), label.begin());
@@ -198,11 +199,11 @@ Status initialize_token(Module& m, const std::filesystem::path& so_pin_file) {
     if (code != CKR_OK) return m.refused("it cannot be initialised", code);
     at = m.find_slot();
     if (!at) return at.error();
-    if (!*at) return m.missing("it was initialised and is not there");
+    if (!*at) return m.missing("it was initialised but cannot be found");
   }
   CK_TOKEN_INFO info{};
   CK_RV code = m.f->C_GetTokenInfo(**at, &info);
-  if (code != CKR_OK) return m.refused("it does not say how it is", code);
+  if (code != CKR_OK) return m.refused("cannot read the token's status", code);
   if ((info.flags & CKF_USER_PIN_INITIALIZED) != 0) return {};
   code = m.f->C_OpenSession(**at, CKF_SERIAL_SESSION | CKF_RW_SESSION, nullptr, nullptr,
                             &m.session);
@@ -246,7 +247,7 @@ Result<crypto::ShareVault::Sealed> Token::encrypt(const ByteArray<12>& nonce, By
   const Bytes tied(bound.begin(), bound.end());
   return worker_->ask<Sealed>([nonce, tied, copy](Module& m) -> Result<Sealed> {
     Sealed out;
-    const Status done = with_vault_key(m, "it does not seal", [&](CK_OBJECT_HANDLE key) {
+    const Status done = with_vault_key(m, "sealing failed", [&](CK_OBJECT_HANDLE key) {
       return seal_bytes(m, key, nonce, tied, *copy, out);
     });
     if (!done) return done.error();
@@ -264,7 +265,8 @@ Result<Secret<32>> Token::decrypt(ByteSpan nonce, ByteSpan bound, ByteSpan ciphe
         m, "wrong key, or the file was altered",
         [&](CK_OBJECT_HANDLE key) { return unseal_bytes(m, key, iv, tied, blob, plain, size); });
     if (!done) return done.error();
-    if (size != 32) return Error{ErrorKind::Refused, "what the token opened is no share"};
+    if (size != 32)
+      return Error{ErrorKind::Refused, "the data that the token decrypted is not a share"};
     return Secret<32>(plain.span().first<32>());
   });
 }

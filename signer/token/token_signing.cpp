@@ -57,12 +57,13 @@ Result<std::vector<Pair>> whole_pairs(Module& m) {
     CK_RV code = m.read(half, CKA_ID, id);
     if (code == CKR_OK) code = m.read(half, CKA_EC_POINT, point);
     if (code == CKR_OK) code = halves(m, CKO_PRIVATE_KEY, &id, secrets);
-    if (code != CKR_OK) return m.refused("its signing key does not say what it is", code);
+    if (code != CKR_OK) return m.refused("cannot read the attributes of its signing key", code);
     const auto key = point_of(point);
     if (secrets.size() != 1 || !key) continue;
     Bytes local;
     code = m.read(secrets.front(), CKA_LOCAL, local, sizeof(CK_BBOOL));
-    if (code != CKR_OK) return m.refused("its signing key does not say where it came from", code);
+    if (code != CKR_OK)
+      return m.refused("cannot determine whether its signing key was generated in the token", code);
     if (local == Bytes{CK_TRUE}) pairs.push_back({secrets.front(), *key});
   }
   return pairs;
@@ -81,10 +82,11 @@ CK_RV sign_with(Module& m, CK_OBJECT_HANDLE key, const Hash32& digest, CompactEc
 Status stays_in(Module& m, CK_OBJECT_HANDLE key) {
   Bytes extractable;
   const CK_RV code = m.read(key, CKA_EXTRACTABLE, extractable, sizeof(CK_BBOOL));
-  if (code != CKR_OK) return m.refused("its signing key does not say whether it may leave", code);
+  if (code != CKR_OK)
+    return m.refused("cannot determine whether its signing key is extractable", code);
   if (extractable != Bytes{CK_FALSE})
     return Error{ErrorKind::Refused,
-                 "token '" + m.place.label + "': its signing key may leave it"};
+                 "token '" + m.place.label + "': its signing key is extractable"};
   return {};
 }
 
@@ -93,12 +95,12 @@ Status try_pair(Module& m, const Pair& pair, const Hash32& digest) {
   if (const Status stays = stays_in(m, pair.secret); !stays) return stays;
   CompactEcdsa made{};
   if (const CK_RV code = sign_with(m, pair.secret, digest, made); code != CKR_OK)
-    return m.refused("its signing key does not sign", code);
+    return m.refused("a test signature with its signing key failed", code);
   const auto low = crypto::with_low_s(made);
   const auto der = low ? crypto::der_of(*low) : std::nullopt;
   if (!der || !crypto::ecdsa_verify(pair.key, digest, *der))
-    return Error{ErrorKind::Refused, "token '" + m.place.label +
-                                         "': the halves of its signing key do not fit each other"};
+    return Error{ErrorKind::Refused,
+                 "token '" + m.place.label + "': its public and private signing keys do not match"};
   return {};
 }
 
@@ -136,7 +138,7 @@ Status make_pair(Module& m, const ByteArray<kIdBytes>& pair_id) {
   const CK_RV code =
       m.f->C_GenerateKeyPair(m.session, &make, open, std::size(open), secret, std::size(secret),
                              &made_open, &made_secret);
-  return code == CKR_OK ? Status() : Status(m.refused("no key was made", code));
+  return code == CKR_OK ? Status() : Status(m.refused("key generation failed", code));
 }
 
 Result<PubKey33> tell_key(Module& m, const Hash32& digest) {
@@ -155,7 +157,7 @@ Result<CompactEcdsa> sign_or_return(Module& m, const Hash32& digest) {
     if (m.signs == CK_INVALID_HANDLE) {
       const auto pairs = whole_pairs(m);
       if (!pairs) return pairs.error();
-      if (pairs->size() != 1) return m.missing("its signing key is gone");
+      if (pairs->size() != 1) return m.missing("its signing key no longer exists");
       m.signs = pairs->front().secret;
     }
     CompactEcdsa made{};
@@ -166,7 +168,7 @@ Result<CompactEcdsa> sign_or_return(Module& m, const Hash32& digest) {
       break;
     m.session = CK_INVALID_HANDLE;
   }
-  return m.refused("it does not sign", code);
+  return m.refused("signing failed", code);
 }
 
 }  // namespace

@@ -135,9 +135,9 @@ class Cli(unittest.TestCase):
                 tried += 1
                 hexadecimal = roulette(*words, flag, "0x10", "--help")
                 self.assertEqual(hexadecimal.returncode, 64, (words, flag))
-                self.assertIn(f"{flag}: '0x10' is no", hexadecimal.stderr, words)
+                self.assertIn(f"{flag}: '0x10' is not", hexadecimal.stderr, words)
                 eight = roulette(*words, flag, "008", "--help")  # in octal there is no 8
-                bounds = re.search("'008' is no whole number from ([0-9]+) to ([0-9]+)",
+                bounds = re.search("'008' is not a whole number from ([0-9]+) to ([0-9]+)",
                                    eight.stderr)
                 if bounds:
                     self.assertFalse(int(bounds[1]) <= 8 <= int(bounds[2]), eight.stderr)
@@ -336,9 +336,9 @@ class Cli(unittest.TestCase):
             self.assertIn("Bitcoin", node)
         cli = run_tool.program("bitcoin-cli")[-1]
         for flag, wrong, says in (("--bitcoind", "/bin/true", "GNU coreutils"),
-                                  ("--bitcoind", cli, "is no bitcoind"),
+                                  ("--bitcoind", cli, "is not a working bitcoind"),
                                   ("--bitcoind", "no-such-node", "not an executable file"),
-                                  ("--etcd", plain, "is no etcd")):
+                                  ("--etcd", plain, "is not a working etcd")):
             code, findings = doctor(flag, wrong)
             missing, = [f["detail"] for f in findings if not f["ok"] and f["needed"]]
             self.assertEqual(code, 2)

@@ -82,7 +82,7 @@ class Conform(unittest.TestCase):
     def test_refused(self):
         for words, code, why in ((["127.0.0.1:1"], 64, "--files"),
                                  (["nowhere", "--files", "x"], 64, "ADDRESS:PORT"),
-                                 (["--scheme", "single"], 64, "two of three sign"),
+                                 (["--scheme", "single"], 64, "supports 2-of-3 signing"),
                                  (["--rule", "greting"], 64, "the rules are greeting, "),
                                  (["--command", "echo no disk"], 2, "its log: no disk")):
             done, _ = conform(*words)

@@ -67,7 +67,7 @@ class DeployKey(unittest.TestCase):
             for member in members[1:]:
                 member.start()
                 running.callback(lambda m=member: m.kill())
-            run_tool.wait_for(lambda: "waits for signer-0" in carrier.log.read_text(), 30,
+            run_tool.wait_for(lambda: "waiting for signer-0" in carrier.log.read_text(), 30,
                               "it says who is missing")
             for member in (carrier, first):
                 member.kill()
@@ -99,7 +99,7 @@ class DeployKey(unittest.TestCase):
         told.write_text("".join(lines[1:]))
         self.assertIn("signer-0 is missing", self.deploy("--host-keys", told, code=64).stderr)
         told.write_text("".join(lines[1:]) + lines[1].replace("signer-1", "signer-0"))
-        self.assertIn("one host key", self.deploy("--host-keys", told, code=64).stderr)
+        self.assertIn("the same host key", self.deploy("--host-keys", told, code=64).stderr)
         told.write_text("".join(lines))
         members_hash = self.deploy("--host-keys", told).stderr.split("hash ")[1].split(".")[0]
 
@@ -112,7 +112,7 @@ class DeployKey(unittest.TestCase):
         address = self.deploy("--key-proof", proof).stdout.strip()
         self.assertTrue(address.startswith("bcrt1p"), address)
         self.assertEqual(self.deploy("--key-proof", proof).stdout.strip(), address)
-        self.assertIn("has its key already", self.deploy("--host-keys", told, code=64).stderr)
+        self.assertIn("already has its key", self.deploy("--host-keys", told, code=64).stderr)
         self.check_secrets()
 
     def refuses_half_a_proof(self, proof):

@@ -73,11 +73,11 @@ class Deploy(unittest.TestCase):
                 (64, {"etcd": config["etcd"][:1] + bare[1:]}, ["etcd", "mixes http and https"]),
                 (64, {"etcd": ["https://user:word@h:1"]}, ["etcd", "neither ADDRESS:PORT nor"]),
                 (64, {"etcd": []}, ["etcd", "is empty"]),
-                (64, {"etcd_ca": None}, ["etcd_ca", "whom to trust"]),
-                (64, {"etcd_key": None}, ["etcd_cert", "go together"]),
-                (64, {"etcd": bare}, ["etcd_ca", "no meaning without https"]),
-                (2, {"etcd_ca": "none.pem"}, ["none.pem", "no certificate of an authority"]),
-                (2, {"etcd_key": "key.pem"}, ["key.pem: no key of"]),
+                (64, {"etcd_ca": None}, ["etcd_ca", "CA certificate to trust"]),
+                (64, {"etcd_key": None}, ["etcd_cert", "given together"]),
+                (64, {"etcd": bare}, ["etcd_ca", "requires https"]),
+                (2, {"etcd_ca": "none.pem"}, ["none.pem", "cannot read a CA certificate"]),
+                (2, {"etcd_key": "key.pem"}, ["key.pem: cannot read the private key"]),
                 (75, {"etcd": ["https://two..dots:1"]}, ["two..dots", "no IPv4 address"])]:
             changed = {**config, **changes}
             file.write_text(json.dumps({k: v for k, v in changed.items() if v is not None}))
@@ -107,7 +107,7 @@ class Deploy(unittest.TestCase):
         out.mkdir()
         done = roulette("deploy", out, "--hosts", hosts)
         self.assertEqual(done.returncode, 64)
-        self.assertIn("nothing is written over", done.stderr)
+        self.assertIn("is never overwritten", done.stderr)
         done = roulette("deploy", runs / "three", "--hosts", hosts, "--signers", 3, "--threshold",
                         3)
         self.assertEqual(done.returncode, 0, done.stderr)

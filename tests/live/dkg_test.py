@@ -91,7 +91,7 @@ class Dkg(unittest.TestCase):
             run = run_folder(runs)
             paid = roulette("pay", "--run", run, "--json")
             self.assertEqual(paid.returncode, 0, paid.stderr)
-            self.restore(run / "work", 0, 2, "another process works in this folder: stop it first")
+            self.restore(run / "work", 0, 2, "another process is using this folder: stop it first")
             tool.process.terminate()
             self.assertEqual(tool.wait(60), 0, tool.errors())
         return run
@@ -114,17 +114,17 @@ class Dkg(unittest.TestCase):
         kept = {path: path.read_bytes() for path in (share, group)}
         self.restore(work, 1, 0, '"was_there":true')
         share.write_bytes((work / "signer-2/share.sealed").read_bytes())
-        self.restore(work, 1, 2, "a share is there, and does not open")
+        self.restore(work, 1, 2, "a share already exists and cannot be decrypted")
         share.unlink()
         told = json.loads(group.read_text())
         group.write_text(json.dumps({**told, "scheme": told["scheme"][:-1]}))
-        self.restore(work, 1, 2, "does not hold a group")
+        self.restore(work, 1, 2, "is not a valid group file")
         for path in (group, home / "recovery.bin", secrets / "signer-1.share-key"):
             path.unlink()
-        self.restore(work, 1, 2, "copy another member's")
+        self.restore(work, 1, 2, "copy it from another member")
         other = ("--recovery", work / "signer-2/recovery.bin")
         journal.rename(home / "kept.sqlite")
-        self.restore(work, 1, 2, "a signer that forgot what it signed", *other)
+        self.restore(work, 1, 2, "could sign a conflicting transaction", *other)
         self.assertFalse(share.exists())
         (home / "kept.sqlite").rename(journal)
         self.restore(work, 1, 0, '"was_there":false', *other)
@@ -176,14 +176,14 @@ class Dkg(unittest.TestCase):
         self.assertEqual(second, json.loads((work / "group.json").read_text()))
 
         # A coordinator that knows another key, or other members, stands still and says why.
-        self.refuses(work, "names a key that no member holds", forget=True)
+        self.refuses(work, "has a key that no member holds", forget=True)
         settings = work / "coordinator-0/ceremony.json"
         told = json.loads(settings.read_text())
         members = json.loads((settings.parent / told["members"]).read_text())
         other = work / "other-members.json"
         other.write_text(json.dumps({**members, "threshold": 4}))
         settings.write_text(json.dumps({**told, "members": str(other)}))
-        self.refuses(work, "its members file is another than the coordinator's")
+        self.refuses(work, "its members file differs from the coordinator's")
 
     def refuses(self, work, words, forget=False):
         kept = self.recovery(work)
@@ -205,8 +205,8 @@ class Dkg(unittest.TestCase):
     def test_refused(self):
         """What does not go together is named."""
         runs = fresh_runs("dkg-refused")
-        for flags, word in ((["--keys", "dkg", "--scheme", "musig2"], "for scheme frost"),
-                            (["--keys", "dkg", "--vault", "token"], "vault must be file"),
+        for flags, word in ((["--keys", "dkg", "--scheme", "musig2"], "requires scheme frost"),
+                            (["--keys", "dkg", "--vault", "token"], "set vault to file"),
                             (["--keys", "mine"], "dealt or dkg")):
             done = roulette("up", "--runs", runs, *flags)
             self.assertEqual(done.returncode, 64, done.stderr)

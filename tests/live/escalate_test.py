@@ -55,7 +55,7 @@ class Ladder(unittest.TestCase):
         subprocess.run([self.small_bundle, self.folder], check=True, capture_output=True,
                        timeout=60)
         below = ["--from", "SIGKILL", "--below"]
-        self.refused("is of another system", *below, self.folder / "pass.tar")
+        self.refused("is a run of a different system", *below, self.folder / "pass.tar")
         self.refused("has the verdict fail", *below, self.folder / "twice.tar")
         archive = bytearray((self.folder / "system.tar").read_bytes())
         archive[len(archive) // 2] ^= 1

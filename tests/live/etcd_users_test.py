@@ -138,7 +138,7 @@ class EtcdUsers(unittest.TestCase):
             self.assertEqual(etcdctl(etcd, "get", "--prefix", "", "--keys-only").stdout, "")
             etcd.kill(1)
             etcd.kill(2)
-            self.refused(runs, etcd.flags(), "start the majority")
+            self.refused(runs, etcd.flags(), "start a majority")
 
     def compacts(self, etcd, run, pids):
         """Replicas with own_etcd: they say once that they may not compact, and do when they may."""

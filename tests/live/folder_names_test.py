@@ -46,7 +46,7 @@ class FolderNames(unittest.TestCase):
         done = subprocess.run([run_tool.TOOL, "up", "--runs", runs], capture_output=True,
                               timeout=60, stdin=subprocess.DEVNULL)
         self.assertEqual(done.returncode, 64, done.stderr)
-        self.assertIn(b"--runs: " + runs + b": a name that is UTF-8", done.stderr)
+        self.assertIn(b"--runs: " + runs + b": the name must be valid UTF-8", done.stderr)
         self.assertFalse(os.path.exists(runs))
 
 

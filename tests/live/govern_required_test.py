@@ -49,7 +49,7 @@ class Required(unittest.TestCase):
         self.refused("requires the governance folder", "run", EXPERIMENT, "--govern", "own/rules")
         self.refused("requires the governance folder", "serve", "--port", 0,
                      ROULETTE_GOVERN="own/rules")
-        self.refused("as it was before", "lever", "engage", code=0, ROULETTE_GOVERN="own/rules")
+        self.refused("already engaged", "lever", "engage", code=0, ROULETTE_GOVERN="own/rules")
 
     def test_wrong_configuration(self):
         self.open("required-wrong")

@@ -59,13 +59,13 @@ class Input(unittest.TestCase):
         done = self.dry_run(SYSTEM + '# "${unknown}"\n', "--var", "port=2")
         self.assertEqual(done.returncode, 2, done.stderr)
         self.assertIn("http://127.0.0.1:2", done.stdout + done.stderr)
-        self.assertIn('may not be "007"', self.refused('"${seed}"', '"${account}"', 7))
+        self.assertIn('cannot be "007"', self.refused('"${seed}"', '"${account}"', 7))
         for old, new, line in (('"${account}"', '"Bearer ${TOKEN}"', 17),
                                ('"${account}"', "'${acount}'", 17),
                                ('id: "{id}"', 'id: "{id}", n: "x${N:-1}"', 16),
                                ("[sh, -c, ", "[payout, ", 11)):
             with self.subTest(new):
-                self.assertIn("would be sent as it is", self.refused(old, new, line))
+                self.assertIn("would be sent literally", self.refused(old, new, line))
 
     def test_yaml(self):
         for old, new, line, words in (

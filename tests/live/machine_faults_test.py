@@ -138,7 +138,8 @@ class MachineFaults(unittest.TestCase):
             self.c.pays("before")
             for name, code, reason in (
                     ("signer-0", FAILED, r"the journal cannot be written: .*journal\.sqlite.*full"),
-                    ("ledger-0", FAILED, r"the tables cannot be written: .*tables\.sqlite.*full")):
+                    ("ledger-0", FAILED,
+                     r"the ledger database cannot be written: .*tables\.sqlite.*full")):
                 if not os.environ.get(NAMESPACE):
                     reason = reason.replace(".*full", "")
                 with self.full(name):

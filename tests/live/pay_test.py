@@ -138,7 +138,7 @@ class Pay(unittest.TestCase):
         runs = fresh_runs("pay-slow")
         for answer, code, words in ((withdrawal("confirmed"), 0, "confirmed"),
                                     (REJECTED, 1, "nothing was paid"),
-                                    (UNAUTHORIZED, 2, "not known whether it is paid")):
+                                    (UNAUTHORIZED, 2, "outcome of the payment is unknown")):
             with socket.create_server(("127.0.0.1", 0)) as paused, \
                     cluster(runs, answer, later_ports=[paused.getsockname()[1]]) as server:
                 server.behind = paused
@@ -153,7 +153,7 @@ class Pay(unittest.TestCase):
         with cluster(runs, LOST) as server:
             done = roulette("pay", "--runs", runs, "--seconds", 1, "--amount-sat", "0070000")
             self.assertEqual((done.returncode, done.stdout), (2, ""), done.stderr)
-            self.assertIn("not known whether it is paid", done.stderr)
+            self.assertIn("outcome of the payment is unknown", done.stderr)
             command = done.stderr.strip().splitlines()[-1]
             server.answers[:] = [withdrawal("confirmed")]
             again = subprocess.run(command, shell=True, cwd=run_tool.ROOT, text=True, timeout=20,
@@ -193,7 +193,7 @@ class Pay(unittest.TestCase):
         for answers, code, words in (
                 ([REJECTED], 1, "nothing was paid: HTTP 422: insufficient-funds"),
                 ([REUSED], 64, "another amount"), ([UNAUTHORIZED], 64, "401: Unauthorized"),
-                ([LOST, UNAUTHORIZED], 2, "not known whether it is paid")):
+                ([LOST, UNAUTHORIZED], 2, "outcome of the payment is unknown")):
             with cluster(runs, *answers):
                 done = roulette("pay", "--runs", runs, "--seconds", 5)
             self.assertEqual((done.returncode, done.stdout), (code, ""), done.stderr)

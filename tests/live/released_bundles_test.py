@@ -112,7 +112,7 @@ class ReleasedBundles(unittest.TestCase):
             if sample.worse != "pass":
                 done = sample.call(TOOL, "run", sample.run / "experiment.yaml", "--runs",
                                    sample.folder / "new", "--baseline", sample.bundle)
-                self.assertIn(f"no baseline: its own verdict is {sample.worse}", done.said)
+                self.assertIn(f"cannot be a baseline: its verdict is {sample.worse}", done.said)
                 self.names_both_results(sample, done.said)
         self.for_each(check)
 

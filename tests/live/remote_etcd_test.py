@@ -199,26 +199,26 @@ class RemoteEtcd(unittest.TestCase):
         first, second = (f"etcd https://127.0.0.1:{port}: " for port in etcd.ports[:2])
         no_client = ["--etcd", etcd.urls, "--etcd-ca", etcd.authority.ca]
         cases = [
-            (2, etcd.flags(ca=stranger.ca), [first, "not one of the authority in", "other-ca.pem"]),
+            (2, etcd.flags(ca=stranger.ca), [first, "not issued by the CA in", "other-ca.pem"]),
             (2, etcd.flags(client=stranger.issue("x", "DNS:x")),
-             [first, "refuses the client certificate in", "other-ca-x.pem"]),
+             [first, "rejects the client certificate in", "other-ca-x.pem"]),
             (2, etcd.flags(client=etcd.authority.issue("late", "DNS:x", "serverAuth")),
-             [first, "refuses the client certificate in", "for client authentication"]),
-            (2, no_client, [first, "wants a client certificate"]),
+             [first, "rejects the client certificate in", "allow client authentication"]),
+            (2, no_client, [first, "requires a client certificate"]),
             (2, etcd.flags(urls=named),
-             [f"etcd https://localhost:{etcd.ports[0]}: ", "does not name localhost but",
+             [f"etcd https://localhost:{etcd.ports[0]}: ", "not valid for localhost, only",
               "IP:127.0.0.1"]),
             (2, etcd.flags(urls=closed),
              ["etcd https://127.0.0.1:1: ", "Connection refused", "is this member up"]),
             (2, ["--etcd", etcd.urls.replace("https", "http")],
-             [first.replace("https", "http"), "is it https?"]),
-            (2, etcd.flags(ca=etcd.client[1]), ["etcd-ca-client.key: no certificate"]),
-            (2, etcd.flags(client=(etcd.client[0], etcd.server[1])), ["no key of"]),
+             [first.replace("https", "http"), "use https?"]),
+            (2, etcd.flags(ca=etcd.client[1]), ["etcd-ca-client.key: cannot read a CA"]),
+            (2, etcd.flags(client=(etcd.client[0], etcd.server[1])), ["the private key of"]),
             (64, ["--etcd", etcd.urls], ["--etcd-ca"]),
-            (64, [*no_client, "--etcd-cert", etcd.client[0]], ["go together"]),
+            (64, [*no_client, "--etcd-cert", etcd.client[0]], ["given together"]),
             (64, [*no_client, "--etcd-key", "-----BEGIN PRIVATE KEY-----"], ["path of a file"]),
-            (64, etcd.flags(urls="https://user:word@127.0.0.1:1"), ["do not belong there"]),
-            (64, ["--etcd-ca", etcd.authority.ca], ["go with --etcd https"]),
+            (64, etcd.flags(urls="https://user:word@127.0.0.1:1"), ["not contain credentials"]),
+            (64, ["--etcd-ca", etcd.authority.ca], ["require --etcd https"]),
             (64, [*etcd.flags(), "--log", "sqlite"], ["sqlite"]),
         ]
         self.assertNotIn(second, cases[0][2])
@@ -232,7 +232,7 @@ class RemoteEtcd(unittest.TestCase):
         for command in (["run", STRUCK_ETCD, "--dry-run"], ["run", STRUCK_ETCD]):
             done = roulette(*command, *etcd.flags(), "--runs", runs / "refused")
             self.assertEqual(done.returncode, 64, done.stderr)
-            self.assertRegex(done.stderr, r"-etcd-kills\.yaml:\d+: this fault strikes etcd")
+            self.assertRegex(done.stderr, r"-etcd-kills\.yaml:\d+: this fault targets etcd")
         done = roulette("matrix", "--live", "--slice", "--etcd", etcd.urls)
         self.assertEqual(done.returncode, 64, done.stderr)
 

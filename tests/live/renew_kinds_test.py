@@ -51,7 +51,7 @@ class RenewKinds(Renewing, unittest.TestCase):
         group.write_bytes((cluster.run / "work/group.json").read_bytes())
         done = restored()
         self.assertEqual(done.returncode, 2, done.stderr)
-        self.assertIn("is of other shares than the recovery data", done.stderr)
+        self.assertIn("belongs to different shares than the recovery data", done.stderr)
         group.write_bytes(now)
         for was_there in (False, True):
             done = restored()

@@ -315,5 +315,6 @@ TEST_CASE("where the log was trimmed, the heads that the ledger keeps still refu
   runtime::KernelEntropy entropy;
   const auto refused = reprovision(op.plan({0}), entropy);
   REQUIRE_FALSE(refused.ok());
-  CHECK_THAT(refused.error().message, Contains("does not hold what the ledger keeps of it"));
+  CHECK_THAT(refused.error().message,
+             Contains("does not contain the journal head that the ledger recorded"));
 }

@@ -119,7 +119,7 @@ TEST_CASE("each token that is not this signer's own is refused in its own words"
   const auto other = key_told(run_to_end(files, {"make-token-key", "--config", config.string()}));
   CHECK(other != key);
   std::filesystem::rename(files / "kept.json", files / "hsm.json");
-  CHECK_THAT(start_refused(files, config), Contains("another signer's token, or another group"));
+  CHECK_THAT(start_refused(files, config), Contains("belongs to another signer or group"));
 
   auto wrong = place;
   wrong.pin_file = faulty.tokens.write_pin("wrong", "4711471147");
@@ -131,9 +131,9 @@ TEST_CASE("each token that is not this signer's own is refused in its own words"
   CHECK(faulty.noted("login") == logins + 1);
 
   config = files.write_config(0, {{"token", json_of(place)}, {"group", "\"hsm.json\""}});
-  CHECK_THAT(start_refused(files, config), Contains("there is no share"));
+  CHECK_THAT(start_refused(files, config), Contains("remove `share`"));
   config = files.write_config(0, {{"group", "\"hsm.json\""}});
-  CHECK_THAT(start_refused(files, config), Contains("token is missing"));
+  CHECK_THAT(start_refused(files, config), Contains("add `token`"));
   faulty.tokens.forget_all();
   config = config_of(files, json_of(place));
   CHECK_THAT(start_refused(files, config), Contains("the module has no token"));
@@ -210,7 +210,7 @@ TEST_CASE("a signer whose token hangs ends with the reason, at its start and whi
   CHECK((WIFEXITED(status) && WEXITSTATUS(status) == 2));
   std::ifstream said(config.string() + ".stderr");
   const std::string words((std::istreambuf_iterator<char>(said)), {});
-  CHECK_THAT(words, Contains("has not answered for 3000 ms") && Contains("the signer ends"));
+  CHECK_THAT(words, Contains("has not answered for 3000 ms") && Contains("the signer exits"));
   faulty.tell("");
   SignerProcess again(config);  // nothing is lost: the same payment is signed
   REQUIRE(again.wait_ready());

@@ -84,7 +84,7 @@ TEST_CASE("a share in a token is refused when altered, of another epoch, group o
   REQUIRE(runtime::write_file_durably(share, altered).ok());
   CHECK_THAT(with({}), Contains("wrong key, or the file was altered"));
   REQUIRE(runtime::write_file_durably(share, good).ok());
-  CHECK_THAT(with({{"share_epoch", "2"}}), Contains("it is of share epoch 1, not 2"));
+  CHECK_THAT(with({{"share_epoch", "2"}}), Contains("it belongs to share epoch 1, not 2"));
   auto keys = crypto::keys_of(*wallet().group);
   keys.t = 4;  // the same keys, of which more are to sign
   const auto stricter = crypto::scheme_by_name("frost")->group(keys);

@@ -64,7 +64,7 @@ class Evidence(unittest.TestCase):
     def test_commands(self):
         """What has no meaning for such a run is refused by name, with what to do instead."""
         for words, said in ((("trace", self.copy), "`roulette explain`"),
-                            (("sim", "--from-run", self.copy), "which no simulator has"),
+                            (("sim", "--from-run", self.copy), "which cannot be simulated"),
                             (("compare", self.copy / "experiment.yaml"), "`roulette run`")):
             done = self.tool(*words, code=64)
             self.assertIn(said, done.stderr)

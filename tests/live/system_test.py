@@ -203,7 +203,7 @@ class Payout(unittest.TestCase):
                     if r["type"] == "answer" and r["status"] == 200]
 
         def held():  # other tests have taps of their own
-            return any(str(self.tap_port) in line and ", held by a run" in line
+            return any(str(self.tap_port) in line and ", in use by a run" in line
                        for line in self.tool("tap", "list").stdout.splitlines())
         try:
             wait_for(paid, 60, "somebody is paid")
@@ -219,7 +219,7 @@ class Payout(unittest.TestCase):
             self.assertEqual(answer.status, 200)
         self.assertEqual(self.service(), before)
         place = f"127.0.0.1:{self.tap_port}"
-        self.assertIn(f"tap: {place} leads to 127.0.0.1:{self.rpc_port}; stop it when "
+        self.assertIn(f"tap: {place} forwards to 127.0.0.1:{self.rpc_port}; stop it when "
                       f"unused: roulette tap stop {place}\n", self.tool("doctor").stdout)
 
     def test_dry_run(self):

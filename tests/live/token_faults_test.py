@@ -140,7 +140,7 @@ class TokenFaults(unittest.TestCase):
     def token_that_hangs(self, tool):
         """The signer ends with the reason, comes back, and pays what waited."""
         key, _ = self.pay_unnoticed("sign hang")
-        run_tool.wait_for(lambda: "signer-0 restarted" in tool.errors(), 20, "the signer ends")
+        run_tool.wait_for(lambda: "signer-0 restarted" in tool.errors(), 20, "the signer exits")
         self.assertGreater(self.noted("sign hang"), 0)
         said = (pathlib.Path(self.up["run_dir"]) / "work/signer-0/stderr.log").read_text()
         self.assertIn("has not answered for 5000 ms", said)

@@ -94,7 +94,7 @@ class SimCommand(unittest.TestCase):
         result = json.loads(out)
         self.assertEqual(result["verdict"], "fail")
         self.assertEqual([v["id"] for v in result["violations"]], ["process-ended"])
-        self.assertIn("does not fail again by itself", err)
+        self.assertIn("did not fail again when run alone", err)
         self.assertEqual(list(folder.iterdir()), [])
 
     def test_matrix_of_no_point_leaves_nothing(self):
@@ -122,7 +122,7 @@ class SimCommand(unittest.TestCase):
         self.assertEqual(child.returncode, 1, err)
         result = json.loads(out)
         self.assertEqual(result["failed"], 1)
-        self.assertIn("ended", result["failures"][0]["reason"])
+        self.assertIn("exited", result["failures"][0]["reason"])
         self.assertGreater(result["not_run"], 0)
         by_status = {s: sum(c["status"] == s for c in result["list"])
                      for s in ("exercised", "failed", "not-run")}
@@ -135,7 +135,7 @@ class SimCommand(unittest.TestCase):
                 done = subprocess.run([TOOL, *arguments], stdout=full, stderr=subprocess.PIPE,
                                       text=True, timeout=60)
             self.assertEqual(done.returncode, 70, done.stderr)
-            self.assertIn("stdout cannot be written", done.stderr)
+            self.assertIn("cannot write to stdout", done.stderr)
 
     def test_minutes(self):
         before = time.monotonic()
@@ -178,7 +178,7 @@ class SimCommand(unittest.TestCase):
         small.write_text(json.dumps(shrunk))
         mended = roulette("replay", small)
         self.assertEqual(mended.returncode, 0, mended.stdout)
-        self.assertIn("is gone", mended.stdout)
+        self.assertIn("no longer occurs", mended.stdout)
 
     def test_as_experiment(self):
         folder = fresh_runs("sim-experiment")
@@ -187,12 +187,12 @@ class SimCommand(unittest.TestCase):
             done = roulette("replay", "--seed", seed, "--as-experiment")
             self.assertIn(done.returncode, (0, 70), done.stderr)
             if done.returncode == 70:
-                self.assertIn("no fault of it exists in a live run", done.stderr)
+                self.assertIn("none of its faults exists in a live run", done.stderr)
                 continue
             faults = [f for f in roulette("replay", "--seed", seed).stdout.splitlines()
                       if f.startswith("fault ")]
             text = done.stdout
-            rules, left = text.count("- {target: "), text.count("# not carried: fault ")
+            rules, left = text.count("- {target: "), text.count("# not converted: fault ")
             self.assertEqual(rules + left, len(faults), text)
             (folder / "carried.yaml").write_text(text)
             dry = roulette("run", folder / "carried.yaml", "--dry-run")

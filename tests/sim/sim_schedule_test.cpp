@@ -37,15 +37,15 @@ TEST_CASE("what is no schedule is refused with its line") {
     const auto read = parse_schedule(text);
     return read ? std::string("taken") : read.error().message;
   };
-  CHECK(refused("seed 1\n# nothing\n\nseeds 2\n") == "line 4: no option: 'seeds'");
-  CHECK(refused("seed -1") == "line 1: no value: '-1'");
-  CHECK(refused("seed 1 2") == "line 1: no value: '1'");
-  CHECK(refused("hop 5..3") == "line 1: no value: '5..3'");
-  CHECK(refused("fault strikes") == "line 1: no kind of fault: 'strikes'");
-  CHECK(refused("fault strike a=nobody-1") == "line 1: no value: 'a=nobody-1'");
-  CHECK(refused("fault strike c=signer-1") == "line 1: no field of a fault: 'c=signer-1'");
-  CHECK(refused("fault strike blow=kick") == "line 1: no value: 'blow=kick'");
-  CHECK(refused("signers 4\nthreshold 2") == "no cluster has this shape");
+  CHECK(refused("seed 1\n# nothing\n\nseeds 2\n") == "line 4: unknown option: 'seeds'");
+  CHECK(refused("seed -1") == "line 1: invalid value: '-1'");
+  CHECK(refused("seed 1 2") == "line 1: invalid value: '1'");
+  CHECK(refused("hop 5..3") == "line 1: invalid value: '5..3'");
+  CHECK(refused("fault strikes") == "line 1: unknown kind of fault: 'strikes'");
+  CHECK(refused("fault strike a=nobody-1") == "line 1: invalid value: 'a=nobody-1'");
+  CHECK(refused("fault strike c=signer-1") == "line 1: unknown field of a fault: 'c=signer-1'");
+  CHECK(refused("fault strike blow=kick") == "line 1: invalid value: 'blow=kick'");
+  CHECK(refused("signers 4\nthreshold 2") == "invalid cluster size or threshold");
   CHECK(refused("") == "taken");
 }
 

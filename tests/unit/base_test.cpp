@@ -89,5 +89,5 @@ TEST_CASE("a whole number is the decimal that a person reads in it, or an error 
                            "65536", "18446744073709551616"})
     CHECK_FALSE(read_whole_number<std::uint16_t>(text));
   CHECK(read_whole_number<std::uint16_t>("0", 1).error().message ==
-        "'0' is no whole number from 1 to 65535");
+        "'0' is not a whole number from 1 to 65535");
 }

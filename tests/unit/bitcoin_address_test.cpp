@@ -107,13 +107,14 @@ TEST_CASE("BIP 350: invalid segwit addresses are refused with what is wrong") {
   };
   check("tc1p0xlxvlhemja6c4dqv22uapctqupfhlxm9h8z3k2e72q4k9hcz7vq5zuyut", "tb", "wrong network");
   check("bc1p0xlxvlhemja6c4dqv22uapctqupfhlxm9h8z3k2e72q4k9hcz7vqh2y7hd", "bc",
-        "Bech32m is wanted");
+        "expected Bech32m");
   check("tb1z0xlxvlhemja6c4dqv22uapctqupfhlxm9h8z3k2e72q4k9hcz7vqglt7rf", "tb",
-        "Bech32m is wanted");
+        "expected Bech32m");
   check("BC1S0XLXVLHEMJA6C4DQV22UAPCTQUPFHLXM9H8Z3K2E72Q4K9HCZ7VQ54WELL", "bc",
-        "Bech32m is wanted");
-  check("bc1qw508d6qejxtdg4y5r3zarvary0c5xw7kemeawh", "bc", "Bech32 is wanted");
-  check("tb1q0xlxvlhemja6c4dqv22uapctqupfhlxm9h8z3k2e72q4k9hcz7vq24jc47", "tb", "Bech32 is wanted");
+        "expected Bech32m");
+  check("bc1qw508d6qejxtdg4y5r3zarvary0c5xw7kemeawh", "bc", "Bech32m checksum; expected Bech32");
+  check("tb1q0xlxvlhemja6c4dqv22uapctqupfhlxm9h8z3k2e72q4k9hcz7vq24jc47", "tb",
+        "Bech32m checksum; expected Bech32");
   check("bc1p38j9r5y49hruaue7wxjce0updqjuyyx0kh56v8s25huc6995vvpql3jow4", "bc",
         "'o' at position 60 is not a Bech32 character");
   check("BC130XLXVLHEMJA6C4DQV22UAPCTQUPFHLXM9H8Z3K2E72Q4K9HCZ7VQ7ZWS8R", "bc",
@@ -172,9 +173,9 @@ TEST_CASE("two mistyped characters are refused without a guess where") {
 
 TEST_CASE("an address of another network is refused by that network's name") {
   CHECK(refusal("bc1p0xlxvlhemja6c4dqv22uapctqupfhlxm9h8z3k2e72q4k9hcz7vqzk5jj0") ==
-        "address: wrong network: an address of mainnet (bc) where one of regtest (bcrt) is wanted");
+        "address: wrong network: an address of mainnet (bc), expected one of regtest (bcrt)");
   CHECK(refusal("tb1pqqqqp399et2xygdj5xreqhjjvcmzhxw4aywxecjdzew6hylgvsesf3hn0c") ==
-        "address: wrong network: an address of testnet (tb) where one of regtest (bcrt) is wanted");
+        "address: wrong network: an address of testnet (tb), expected one of regtest (bcrt)");
 }
 
 TEST_CASE("legacy base58 addresses are refused as such") {

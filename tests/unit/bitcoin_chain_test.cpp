@@ -135,11 +135,11 @@ Hash32 parent(const Hash32& left, const Hash32& right) {
 TEST_CASE("a block of the coinbase alone has its txid as merkle root") {
   CHECK(refusal(block_of({coinbase()}, txid(coinbase()))) == "");
   CHECK(refusal(block_of({coinbase()}, txid(payment()))) ==
-        "block: the merkle root is not that of its transactions");
+        "block: the merkle root does not match the transactions");
 }
 
 TEST_CASE("a block without a coinbase, with two, or with one that is not first is refused") {
-  const std::string why = "block: a coinbase out of its place";
+  const std::string why = "block: a coinbase transaction in the wrong position";
   CHECK(refusal(block_of({payment()}, txid(payment()))) == why);
   CHECK(refusal(block_of({coinbase(), coinbase()}, Hash32{})) == why);
   CHECK(refusal(block_of({payment(), coinbase()}, Hash32{})) == why);

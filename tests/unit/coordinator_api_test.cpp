@@ -257,7 +257,7 @@ TEST_CASE("what is refused says what would be taken") {
   for (const char* path : {"//v1/withdrawals", "/v1/withdrawals/", "/v1//withdrawals"}) {
     INFO(path);
     CHECK(refusal(get(path)).status == 404);
-    CHECK(refusal(get(path)).detail == std::string(path) + ": /v1/withdrawals is there");
+    CHECK(refusal(get(path)).detail == std::string(path) + ": did you mean /v1/withdrawals?");
   }
   CHECK(refusal(get("/v2/withdrawals")).detail == "/v2/withdrawals");
 }

@@ -19,7 +19,7 @@ TEST_CASE("a member goes unreplaced only where more than half remember without i
       CHECK(check_succession(n, n_next).ok() == (remember > n_next / 2));
     }
   }
-  CHECK_THAT(check_succession(7, 5).error().message, Catch::Matchers::Contains("replaced"));
+  CHECK_THAT(check_succession(7, 5).error().message, Catch::Matchers::Contains("Replace the"));
 }
 
 TEST_CASE("a wrong part of the key that stays is named, and a right one is told once") {

@@ -97,7 +97,7 @@ TEST_CASE("each way a sealed share can be the wrong one has its own message", "[
   CHECK(s.refusal(s.file, other) == "sealed share: it belongs to another group");
   other = s.label;
   other.share_epoch = 8;
-  CHECK(s.refusal(s.file, other) == "sealed share: it is of share epoch 7, not 8");
+  CHECK(s.refusal(s.file, other) == "sealed share: it belongs to share epoch 7, not 8");
 
   const auto wrong_key = unseal_with_key_file(s.file, s.label, s.entropy.secret());
   REQUIRE_FALSE(wrong_key.ok());
@@ -105,7 +105,7 @@ TEST_CASE("each way a sealed share can be the wrong one has its own message", "[
   const auto as_passphrase = unseal_with_passphrase(s.file, s.label, as_bytes("x"));
   REQUIRE_FALSE(as_passphrase.ok());
   CHECK(as_passphrase.error().message ==
-        "sealed share: it is sealed under a key file, not a passphrase");
+        "sealed share: it is sealed with a key file, not a passphrase");
 
   Bytes file = s.file;
   file[7] = 2;
@@ -118,7 +118,7 @@ TEST_CASE("each way a sealed share can be the wrong one has its own message", "[
   CHECK(s.refusal(file, s.label) == "sealed share: this is not a sealed share");
   file = s.file;
   file.push_back(0);
-  CHECK(s.refusal(file, s.label) == "sealed share: there are bytes after its end");
+  CHECK(s.refusal(file, s.label) == "sealed share: it has trailing bytes");
 }
 
 TEST_CASE("a sealed share cut at any length says that it is truncated", "[crypto]") {

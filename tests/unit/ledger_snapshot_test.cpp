@@ -313,7 +313,7 @@ std::vector<Case> cases() {
        [](SnapshotWorld&, Cluster::Kept& kept, std::uint64_t) { kept.chunks[9999] = {1}; }},
       {"flipped manifest", "its manifest is damaged",
        [](SnapshotWorld&, Cluster::Kept& kept, std::uint64_t) { (*kept.manifest)[50] ^= 1; }},
-      {"another cluster", "it is of another cluster, elsewhere",
+      {"another cluster", "it belongs to another cluster, elsewhere",
        [](SnapshotWorld& world, Cluster::Kept& kept, std::uint64_t index) {
          wire::Genesis genesis = test_genesis();
          genesis.cluster_id = "elsewhere";
@@ -334,7 +334,7 @@ std::vector<Case> cases() {
        [](SnapshotWorld& world, Cluster::Kept& kept, std::uint64_t) {
          kept = forged(altered(world, 16), "story", 16);
        }},
-      {"another digest", "its digest is not its state's",
+      {"another digest", "its digest does not match its state",
        [](SnapshotWorld& world, Cluster::Kept& kept, std::uint64_t index) {
          const auto chunks = cut_into_chunks(altered(world, index).encode(), 1000);
          Cluster::Kept lie;

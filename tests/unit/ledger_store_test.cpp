@@ -62,7 +62,7 @@ TEST_CASE("a store that answers every search with its newest snapshot keeps nobo
   CHECK_FALSE(cluster.ready(2));
   CHECK(cluster.why_not(2) ==
         "no usable snapshot: snapshot 64: chunk 1 is damaged; "
-        "the store answers with a snapshot nobody asked for");
+        "the store returned a snapshot that was not requested");
   cluster.answers_read = {};
   cluster.run(milliseconds(700));
   world.require_whole(2);

@@ -160,7 +160,7 @@ TEST_CASE("a file may name its variants, and one without etcd leaves etcd's faul
 
 TEST_CASE("a compare section that makes no sense is refused with its line") {
   const std::string head = "    compare:\n      variants:\n        - {name: a}\n";
-  check_refusal(with(head + "        - {name: a}\n"), "file.yaml:26: ", "named on line 25");
+  check_refusal(with(head + "        - {name: a}\n"), "file.yaml:26: ", "defined on line 25");
   check_refusal(with(head + "        - {name: b, clutser: {}}\n"), "file.yaml:26: ", "clutser");
   check_refusal(with(head + "        - {name: b, cluster: {threshold: 2}}\n"),
                 "file.yaml:26: variant 'b'", "2t > n");
@@ -180,9 +180,10 @@ TEST_CASE("variants that cannot be are all named, with what can be run without t
   };
   const std::string sealed = replaced(kFile, "cluster: {", "cluster: {vault: token, ");
   CHECK(refused(sealed).find("variant 'hsm'") != std::string::npos);
-  CHECK(refused(sealed).find("there is no share to seal\nnothing was run; to skip these "
-                             "variants, add "
-                             "--schemes frost,frost-tr,musig2,single") != std::string::npos);
+  CHECK(refused(sealed).find(
+            "there is no share to seal: remove `vault`\nnothing was run; to skip these "
+            "variants, add "
+            "--schemes frost,frost-tr,musig2,single") != std::string::npos);
   CHECK(plan_of(sealed, {"frost", "musig2"}).variants.size() == 2);
   const std::string two = refused(with(R"(    compare:
       variants:
@@ -212,9 +213,10 @@ TEST_CASE("a log of sqlite is one ledger without etcd, and anything else is refu
   CHECK(parsed("log: sqlite").ok());
   const auto three = parsed("log: sqlite, ledgers: 3");
   REQUIRE_FALSE(three.ok());
-  CHECK(three.error().message == "file.yaml:14: log: sqlite is a file of one ledger: ledgers must "
-                                 "be 1, not 3");
+  CHECK(three.error().message ==
+        "file.yaml:14: log: sqlite supports one ledger replica: ledgers must "
+        "be 1, not 3");
   const auto etcd = parsed("log: sqlite, ledgers: 1, etcd: 3");
   REQUIRE_FALSE(etcd.ok());
-  CHECK(etcd.error().message.find("needs no etcd") != std::string::npos);
+  CHECK(etcd.error().message.find("does not use etcd") != std::string::npos);
 }

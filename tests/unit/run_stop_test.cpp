@@ -58,16 +58,16 @@ TEST_CASE("a stop rule names one figure and which way is worse") {
   CHECK(with("stop: [{http: 'http://127.0.0.1:8080/healthz', for_ms: 2000}]").ok());
   CHECK(with("stop: [{command: [./open-payments], above: 100, for_ms: 2000}]").ok());
   CHECK(with("stop: [{metric: p99_ms, above: 100, for_ms: 2000}]").ok());
-  check_refused("stop: [{above: 1, for_ms: 0}]", "one figure");
-  check_refused("stop: [{metric: p99_ms, command: [a], above: 1, for_ms: 0}]", "one figure");
-  check_refused("stop: [{metric: p99_ms, for_ms: 0}]", "its one bound");
+  check_refused("stop: [{above: 1, for_ms: 0}]", "exactly one of");
+  check_refused("stop: [{metric: p99_ms, command: [a], above: 1, for_ms: 0}]", "exactly one of");
+  check_refused("stop: [{metric: p99_ms, for_ms: 0}]", "no other bound");
   check_refused("stop: [{command: [a], above: 1, below: 1, for_ms: 0}]", "one bound");
   check_refused("stop: [{prometheus: 'http://127.0.0.1:9090', above: 1, for_ms: 0}]", "query");
   CHECK(with("stop: [{http: 'https://localhost/', tls: {ca: ca.pem}, for_ms: 0}]").ok());
   check_refused("stop: [{http: 'localhost:80', for_ms: 0}]", "http://");
   check_refused("stop: [{http: 'http://u:p@localhost/', for_ms: 0}]", "{basic: FILE}");
   check_refused("stop: [{http: 'http://localhost/', no_data: 0, for_ms: 0}]", "`prometheus`");
-  check_refused("stop: [{command: [a], tls: {ca: ca.pem}, for_ms: 0}]", "`tls` belong");
+  check_refused("stop: [{command: [a], tls: {ca: ca.pem}, for_ms: 0}]", "`tls` apply only");
   check_refused("stop: [{http: 'http://127.0.0.1/', above: 1, for_ms: 0}]", "no bound");
 }
 
@@ -167,7 +167,7 @@ TEST_CASE("what must be in order before a run is looked at, and all that is not 
   const std::string wrong = told(
       "[{check: disk, least_mb: 1000000000}, {check: targets}, {check: a backup restores, "
       "command: [sh, -c, 'echo no such table; exit 1']}]");
-  CHECK(wrong.find("are wanted") != std::string::npos);
+  CHECK(wrong.find("are required") != std::string::npos);
   CHECK(wrong.find("part payout") != std::string::npos);
   CHECK(wrong.find("no such table") != std::string::npos);
   check_refused("preflight: [{check: a backup restores}]", "needs a `command`");

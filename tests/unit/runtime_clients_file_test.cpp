@@ -68,7 +68,7 @@ TEST_CASE("a clients file that is odd is refused with the place") {
   CHECK(names(refusal(replaced("public_key\":\"", "public_key\":\"zz")), "public_key"));
   CHECK(names(refusal(replaced("[\"alpha\"]", "[\"alpha\",\"alpha\"]")), "'alpha' twice"));
   CHECK(names(refusal(replaced("[\"alpha\"]", "[\"gamma\"]")), "'gamma' has no rule"));
-  CHECK(names(refusal(replaced("\"bravo\"", "\"alpha\"")), "name: stands twice"));
+  CHECK(names(refusal(replaced("\"bravo\"", "\"alpha\"")), "name: is listed twice"));
   CHECK(names(refusal(replaced(kAddress, "bc1q")), "addresses"));
   CHECK(names(refusal(replaced("5000", "0")), "max_amount_sat"));
   CHECK(names(refusal(replaced("\"max_amount_sat\":7", "\"max_amount_sat\":7,\"x\":1")), "x"));

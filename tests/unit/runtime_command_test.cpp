@@ -45,12 +45,12 @@ TEST_CASE("a daemon takes its configuration and its descriptors", "[runtime]") {
 
 TEST_CASE("what a daemon does not take is refused by its name", "[runtime]") {
   check_refused(kKeeper, {}, "--config is missing");
-  check_refused(kKeeper, {"--config"}, "--config wants a value");
-  check_refused(kKeeper, {"--config", ""}, "--config wants a file's name");
+  check_refused(kKeeper, {"--config"}, "--config needs a value");
+  check_refused(kKeeper, {"--config", ""}, "--config needs a file name");
   check_refused(kKeeper, {"--config", "f", "export"}, "unknown argument export");
   check_refused(kKeeper, {"--config", "f", "--control-fd", "-1"}, "not '-1'");
   check_refused(kKeeper, {"--config", "f", "--control-fd", "5x"}, "not '5x'");
-  check_refused(kKeeper, {"--config", "f", "--passphrase-fd"}, "--passphrase-fd wants a value");
+  check_refused(kKeeper, {"--config", "f", "--passphrase-fd"}, "--passphrase-fd needs a value");
   check_refused(kPlain, {"export", "--config", "f"}, "unknown argument export");
   check_refused(kPlain, {"--config", "f", "--passphrase-fd", "6"}, "--passphrase-fd");
   CHECK(usage_of(kPlain).find("export") == std::string::npos);

@@ -330,9 +330,9 @@ TEST_CASE("what is no gRPC answer is refused by name") {
   };
   const std::vector<Case> cases = {
       {framed("x", '\1'), "0", "compressed"},
-      {framed(std::string(2000, 'x')), "0", "more than 1000 bytes"},
-      {"", "0", "without a message"},
-      {framed("xyz").substr(0, 6), "0", "without a message"},
+      {framed(std::string(2000, 'x')), "0", "larger than 1000 bytes"},
+      {"", "0", "has no message"},
+      {framed("xyz").substr(0, 6), "0", "has no message"},
       {framed("x"), "", "no gRPC status"},
       {framed("x"), "99", "gRPC status 99"},
   };

@@ -343,7 +343,7 @@ TEST_CASE("what follows a refusal is read within bounds of silence, time and byt
         [&] {
           return pair.open_connections() == 0 &&
                  pair.metrics
-                         .counter("roulette_http_requests_total", "Answers by status.",
+                         .counter("roulette_http_requests_total", "Responses by status.",
                                   {{"status", "400"}})
                          .value() == 1;
         },
@@ -494,7 +494,7 @@ TEST_CASE("idle and slow connections over the bound keep no client out: the olde
   REQUIRE(pair.loop.run_until([&] { return pair.open_connections() == 0; }, kPatience));
   CHECK(pair.metrics
             .counter("roulette_http_connections_crowded_out_total",
-                     "Connections without a request in work that gave up their place.")
+                     "Idle connections closed to make room for new ones.")
             .value() >= 1);
 }
 

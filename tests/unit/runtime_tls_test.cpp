@@ -92,7 +92,7 @@ struct Node {
     return *bound;
   }
   double ended(const std::string& reason) {
-    return metrics.counter("roulette_connections_lost_total", "Connections by reason of their end.",
+    return metrics.counter("roulette_connections_lost_total", "Closed connections, by reason.",
                            {{"reason", reason}}).value();
   }
 

@@ -169,7 +169,7 @@ TEST_CASE("a payment that no client asked for gets no share") {
 TEST_CASE("an account's limit and its addresses bind its own client too") {
   const Asked good = asked("k1");
   SignerHost strict(config_with(clients(std::set<Bytes>{payment(7).tx.outputs[0].script})));
-  refused(strict, good.payment, good.client, "does not pay to this address");
+  refused(strict, good.payment, good.client, "may not pay to this address");
   SignerHost open(config_with(clients(std::set<Bytes>{good.payment.tx.outputs[0].script})));
   CHECK(try_it(open, good.payment, good.client).signed_it);
 
@@ -207,8 +207,8 @@ TEST_CASE("a list of clients that cannot be meant is refused") {
   const wire::Client shop{"shop", key_of(1).public_key(), {"alpha"}};
   const std::map<std::string, wire::AccountRule> rules{{"alpha", {1'000, {}}}};
   CHECK(refusal({shop}, rules) == "taken");
-  CHECK(refusal({}, rules).find("clients are wanted") != std::string::npos);
-  CHECK(refusal({shop, shop}, rules) == "client 'shop' twice");
+  CHECK(refusal({}, rules).find("expected 1 to ") != std::string::npos);
+  CHECK(refusal({shop, shop}, rules) == "client 'shop' is listed twice");
   CHECK(refusal({shop}, {}).find("'alpha' has no rule") != std::string::npos);
   CHECK(refusal({{"a b", {}, {}}}, rules).find("client 'a b'") != std::string::npos);
   CHECK(refusal({shop}, {{"alpha", {0, {}}}}).find("limit is out of range") != std::string::npos);

@@ -236,5 +236,5 @@ TEST_CASE("a journal with half its imports, or of another dealing, is refused at
     record = chain.next_record(record.body);
     chain.apply(record);
   }
-  CHECK_THAT(restore(config(2), records), Contains("of another group"));
+  CHECK_THAT(restore(config(2), records), Contains("belongs to another group"));
 }

@@ -80,7 +80,7 @@ TEST_CASE("a removed or refusing token says so, and signs again when it is back"
   CHECK_THAT(refusal(token->sign(kDigest)), Contains("the token was removed"));
   CHECK_THAT(refusal(token->sign(kDigest)), Contains("the token was removed"));
   faulty.tell("sign refuse");
-  CHECK_THAT(refusal(token->sign(kDigest)), Contains("the token refuses"));
+  CHECK_THAT(refusal(token->sign(kDigest)), Contains("failed in the token"));
   faulty.tell("");
   CHECK(refusal(token->sign(kDigest)) == "signed");
   CHECK_FALSE(token->hangs());

@@ -94,7 +94,7 @@ TEST_CASE("each way a token can be the wrong one has its own words", "[token]") 
   CHECK_THAT(refusal(wrong), Contains("the PIN is wrong"));
   wrong = v.place;
   wrong.label = "signer-9";
-  CHECK_THAT(refusal(wrong), Contains("there is none; the module has signer-0"));
+  CHECK_THAT(refusal(wrong), Contains("not found; the module has signer-0"));
   wrong = v.place;
   wrong.module = "/nowhere/module.so";
   CHECK_THAT(refusal(wrong), Contains("cannot be loaded"));

@@ -63,7 +63,7 @@ CellResult CellRun::execute() {
     result.reason = reason;
     if (status == CellStatus::Exercised && !c_.faults().proven(fault_id_)) {
       result.status = CellStatus::Unproven;
-      result.reason = "the fault has no proof of its kind (faults.ndjson, fault " +
+      result.reason = "there is no proof that the fault took effect (faults.ndjson, fault " +
                       std::to_string(fault_id_) + ")";
     }
     for (const ProcessName& name : victims_) result.struck.push_back(name.text());
@@ -137,7 +137,7 @@ CellRun::Trouble CellRun::reach_point() {
       grows ? kTrimLimit : kHitLimit);
   if (reached) return {};
   disarm_all();
-  return "the point was not passed within " + std::to_string(kHitLimit.us / 1'000'000) +
+  return "the point was not reached within " + std::to_string(kHitLimit.us / 1'000'000) +
          " s, provoked by " + std::string(provocation_name(cell_.provocation)) + ", over " +
          std::to_string(payments_.made()) + " withdrawals";
 }
@@ -161,8 +161,8 @@ CellRun::Trouble CellRun::measure_passes() {
     trigger_ = name;
   }
   if (most < 2)
-    return "the point was passed " + std::to_string(most) + " times over " +
-           std::to_string(kBatch) + " withdrawals: it has no middle and no last pass";
+    return "the point was reached " + counted(most, "time") + " in " + std::to_string(kBatch) +
+           " withdrawals, so it has no middle or last occurrence";
   remaining_ = cell_.occurrence == CellOccurrence::Last ? most : (most + 1) / 2;
   return {};
 }
@@ -198,7 +198,8 @@ CellRun::Trouble CellRun::provoke() {
       return restart_one(Role::Signer);
     case Provocation::FirstStart: {
       if (!matrix_scheme(c_.plan()).spare)
-        return "where all signers sign, a cluster without one that never ran pays nothing";
+        return "this scheme needs all signers, so the cluster cannot pay while one has never been "
+               "started";
       if (c_.unstarted().empty()) return "every signer of this cluster has been started before";
       const ProcessName name = *c_.unstarted().rbegin();
       arm(name, 1);
@@ -206,7 +207,7 @@ CellRun::Trouble CellRun::provoke() {
       return started ? Trouble{} : Trouble{started.error().message};
     }
     case Provocation::Reprovision:
-      return "passed only by a start under a new share epoch, which no cluster of a matrix has";
+      return "reached only at a start in a new share epoch, which the matrix does not test";
     case Provocation::SnapshotRestart:
       if (const Trouble why = grow_log()) return why;
       return restart_one(cell_.point.role);
@@ -247,7 +248,7 @@ CellRun::Trouble CellRun::restart_one(Role role) {
 
 CellRun::Trouble CellRun::ask_as_stranger() {
   Stranger* stranger = c_.stranger();
-  if (stranger == nullptr) return "the tool could not open its own end of the protocol";
+  if (stranger == nullptr) return "the tool could not open its own protocol connection";
   const Role role = cell_.point.role;
   const std::size_t wanted = c_.alive(role).size();
   if (!c_.wait([&] { return stranger->connected(role) >= wanted; }, kBackLimit))
@@ -320,7 +321,7 @@ CellRun::Trouble CellRun::choose_victims() {
     case CellVictims::EtcdLeader:
     case CellVictims::EtcdFollower: {
       const auto leader = c_.session().cluster->etcd_leader();
-      if (!leader) return "no etcd member said that it leads";
+      if (!leader) return "no etcd member reported being the leader";
       std::erase(others, *leader);
       if (cell_.victims == CellVictims::EtcdLeader)
         victims_.push_back(*leader);
@@ -333,8 +334,8 @@ CellRun::Trouble CellRun::choose_victims() {
       break;
   }
   if (victims_.size() == wanted) return {};
-  return std::to_string(victims_.size()) + " victims of " + std::to_string(wanted) +
-         " were to be had";
+  return std::to_string(victims_.size()) + " of the " + std::to_string(wanted) +
+         " required victims were available";
 }
 
 bool CellRun::held() const {
@@ -373,7 +374,7 @@ CellRun::Trouble CellRun::outcome() {
     return std::all_of(victims_.begin(), victims_.end(),
                        [&](const ProcessName& name) { return gone(name); });
   };
-  if (held() && !c_.wait(all_gone, kGoneLimit)) return "not every victim ended or stopped";
+  if (held() && !c_.wait(all_gone, kGoneLimit)) return "not every victim exited or paused";
   if (cell_.expected == CellExpectation::Refusal) return refusal();
   if (!held()) c_.pause(milliseconds(20));  // the new ones are sent after the blow has struck
   for (std::size_t i = 0; i < c_.plan().coordinators; ++i) fresh_.push_back(payments_.request(i));
@@ -428,8 +429,8 @@ CellRun::Trouble CellRun::refusal() {
   if (!wrong.empty())
     return "a new key was not refused with 503 quorum-lost: " + joined(wrong, ", ");
   if (after < before + fresh_.size()) return "a withdrawal was signed without a quorum";
-  if (!bring_back()) return "not every victim came back";
-  return progress(c_.session().loop.now(), "after the victims were back");
+  if (!bring_back()) return "not every victim recovered";
+  return progress(c_.session().loop.now(), "after the victims recovered");
 }
 
 // ---- no trace ----

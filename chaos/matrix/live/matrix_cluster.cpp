@@ -92,7 +92,8 @@ Status MatrixCluster::measure_undisturbed() {
       [&] { return payments.made() == kUndisturbedPayments && payments.all_signed(); },
       seconds(20));
   if (!done || !settle(seconds(20)))
-    return Error{ErrorKind::Preflight, "the undisturbed cluster did not sign and settle in time"};
+    return Error{ErrorKind::Preflight,
+                 "the cluster did not sign and settle in time before any fault"};
   bound_ = std::max(kLeastBound, payments.slowest() * kBoundFactor);
   s_->folder.phase("disturbed");
   return {};
@@ -186,7 +187,7 @@ void MatrixCluster::quiet_end() {
   payments.feed(2, kUndisturbedPayments);
   if (!wait([&] { return payments.made() == kUndisturbedPayments && payments.all_signed(); },
             bound_ * 2))
-    run_->problem("the last withdrawals of the life were not signed in time");
+    run_->problem("this cluster's last withdrawals were not signed in time");
   [[maybe_unused]] const bool fell =
       wait([&] { return !everyone_serves(); }, bound_ + milliseconds(200));
 }
@@ -199,7 +200,7 @@ void MatrixCluster::drain() {
       run_->problem(started.error().message);
   if (!wait([&] { return faults().settled() && load().drained() && everyone_serves(); },
             kDrainLimit))
-    run_->problem("not every process or client came back");
+    run_->problem("not every process or client recovered");
   quiet_end();
   // No block comes by itself here.
   if (!settle(kDrainLimit) && !interrupted())

@@ -21,15 +21,15 @@ constexpr std::uint64_t kDiskNeededMiB = 1024;  // three etcd members alone take
 }  // namespace
 
 Result<std::string> runs_folder(const std::string& runs_dir) {
-  if (runs_dir.empty()) return Error{ErrorKind::Usage, "--runs: the name of a folder is wanted"};
+  if (runs_dir.empty()) return Error{ErrorKind::Usage, "--runs: expected a folder name"};
   std::error_code error;
   const fs::path folder = fs::absolute(runs_dir, error);
   if (error) return Error{ErrorKind::Preflight, runs_dir + ": " + error.message()};
   const std::string name = folder.string();
   if (first_not_utf8(name) != name.size())  // configurations and records are JSON
-    return Error{ErrorKind::Usage, "--runs: " + name + ": a name that is UTF-8 is wanted"};
+    return Error{ErrorKind::Usage, "--runs: " + name + ": the name must be valid UTF-8"};
   if (const Status made = runtime::create_folder_durably(folder); !made)
-    return Error{ErrorKind::Preflight, "the run folder cannot be made: " + made.error().message};
+    return Error{ErrorKind::Preflight, "cannot create the run folder: " + made.error().message};
   const fs::space_info space = fs::space(folder, error);
   if (error) return Error{ErrorKind::Preflight, folder.string() + ": " + error.message()};
   const std::uint64_t free_mib = space.available >> 20;
@@ -37,7 +37,7 @@ Result<std::string> runs_folder(const std::string& runs_dir) {
     return Error{ErrorKind::Preflight, folder.string() + ": " + std::to_string(free_mib) +
                                            " MiB free, a run needs " +
                                            std::to_string(kDiskNeededMiB) +
-                                           ": free some, or name another folder with --runs"};
+                                           ": free some space, or name another folder with --runs"};
   }
   return folder.string();
 }
@@ -52,9 +52,9 @@ Result<std::unique_ptr<RunFolder>> RunFolder::create(const std::string& runs_dir
   std::string words = label.substr(0, kMostLabelBytes);  // a file's name holds 255 bytes
   words.resize(first_not_utf8(words));
   const fs::path path = fs::path(*runs) / (runtime::utc_stamp() + "-" + words + "-" + to_hex(tag));
-  if (fs::exists(path)) return Error{ErrorKind::Preflight, path.string() + " exists already"};
+  if (fs::exists(path)) return Error{ErrorKind::Preflight, path.string() + " already exists"};
   if (const Status made = runtime::create_folder_durably(path / "work"); !made)
-    return Error{ErrorKind::Preflight, "the run folder cannot be made: " + made.error().message};
+    return Error{ErrorKind::Preflight, "cannot create the run folder: " + made.error().message};
   std::unique_ptr<RunFolder> folder(new RunFolder());
   auto lock = runtime::FolderLock::take(path / "work");
   if (!lock) return lock.error();

@@ -81,9 +81,9 @@ Result<std::vector<std::string>> named_program(const std::string& program,
     if (loaded && loaded->back() == plain[0] && is_called(first_words(*loaded), program))
       return *loaded;
   }
-  return Error{ErrorKind::Preflight, given + "is no " + program +
-                                         " that runs here: asked for its version it " +
-                                         (words.empty() ? "says nothing" : "says '" + words + "'")};
+  return Error{ErrorKind::Preflight,
+               given + "is not a working " + program + ": when asked for its version it " +
+                   (words.empty() ? "prints nothing" : "prints '" + words + "'")};
 }
 
 Result<std::vector<std::string>> outside_program(const std::string& program,
@@ -103,7 +103,8 @@ Result<std::vector<std::string>> outside_program(const std::string& program,
 Result<std::string> own_program(const std::string& program) {
   const fs::path path = own_folder() / program;
   if (runnable(path)) return path.string();
-  return missing(program, "it belongs beside the `roulette` executable; build all targets");
+  return missing(program,
+                 "it must be in the same folder as the `roulette` executable; build all targets");
 }
 
 }  // namespace
@@ -131,7 +132,7 @@ Result<Binaries> find_binaries(const BinaryOptions& options, bool want_node) {
   }
   if (std::error_code unused; !options.pkcs11.empty()) {
     if (!fs::exists(options.pkcs11, unused))
-      return missing("the PKCS#11 module", "'" + options.pkcs11 + "' (--pkcs11) is not there");
+      return missing("the PKCS#11 module", "'" + options.pkcs11 + "' (--pkcs11) does not exist");
     out.pkcs11 = fs::absolute(options.pkcs11).string();
   }
   for (const char* module : {"/usr/lib/softhsm/libsofthsm2.so", "/usr/lib64/libsofthsm2.so",
@@ -153,8 +154,8 @@ Status can_run(const ClusterPlan& plan, const Binaries& binaries) {
   const crypto::SchemeKind* kind = crypto::scheme_by_name(plan.scheme);
   const bool token = plan.vault == "token" || (kind != nullptr && kind->in_token);
   if (plan.faulty_tokens && binaries.faulty_token.empty())
-    return missing("roulette-faulty-token.so", "it belongs beside the `roulette` executable; build "
-                                               "all targets");
+    return missing("roulette-faulty-token.so",
+                   "it must be in the same folder as the `roulette` executable; build all targets");
   if (!token || !binaries.pkcs11.empty()) return {};
   return Error{ErrorKind::Preflight, "it needs a PKCS#11 token, and libsofthsm2.so was not found: "
                                      "install softhsm2, or name a module with --pkcs11"};

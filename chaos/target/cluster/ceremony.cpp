@@ -18,7 +18,7 @@ struct Running {
 };
 
 Error failed(const std::string& name, const std::string& why) {
-  return Error{ErrorKind::Preflight, "making the key: " + name + ": " + why};
+  return Error{ErrorKind::Preflight, "key generation: " + name + ": " + why};
 }
 
 Status await_all(std::vector<Running> running) {
@@ -26,7 +26,7 @@ Status await_all(std::vector<Running> running) {
     std::vector<pollfd> fds;
     for (const Running& one : running) fds.push_back({one.command->pidfd(), POLLIN, 0});
     if (::poll(fds.data(), fds.size(), kLimitMs) <= 0)
-      return failed(running[0].name, "does not end: " + running[0].command->last_output_line());
+      return failed(running[0].name, "did not finish: " + running[0].command->last_output_line());
     const auto ready = std::ranges::find_if(fds, [](const pollfd& fd) { return fd.revents != 0; });
     const auto ended = running.begin() + (ready - fds.begin());
     if (!ended->command->exited_with_zero())
@@ -41,7 +41,7 @@ Status await_all(std::vector<Running> running) {
 Status run_ceremony(const std::vector<CeremonyProcess>& processes, const crypto::KeyPlan& plan) {
   const auto hash = crypto::plan_hash(plan);
   if (const auto* failure = std::get_if<crypto::chilldkg::Failure>(&hash))
-    return Error{ErrorKind::Preflight, "making the key: " + failure->what};
+    return Error{ErrorKind::Preflight, "key generation: " + failure->what};
   Spawner spawner;  // outlives what it started
   std::vector<Running> running;
   for (const CeremonyProcess& process : processes) {

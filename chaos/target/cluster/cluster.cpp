@@ -20,6 +20,7 @@
 #include "chaos/target/cluster/reconciliation.h"
 #include "chaos/target/cluster/remote_etcd.h"
 #include "chaos/target/cluster/soft_token.h"
+#include "common/base/strings.h"
 #include "common/etcd/client.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/process.h"
@@ -155,7 +156,7 @@ struct Cluster::State {
   }
 
   static Error interrupted() {
-    return Error{ErrorKind::Preflight, "interrupted before it was ready"};
+    return Error{ErrorKind::Preflight, "interrupted before the cluster was ready"};
   }
 
   // Waits for the roles to serve; a process that ends meanwhile ends the wait, as does cancelling.
@@ -183,7 +184,7 @@ struct Cluster::State {
       while (std::getline(file, line)) {
         if (!line.empty()) last = line;
       }
-      if (!last.empty()) return "; its last words: " + last;
+      if (!last.empty()) return "; last log line: " + last;
     }
     return "";
   }
@@ -298,7 +299,7 @@ struct Cluster::State {
       if (tips.size() <= 1) return {};
       [[maybe_unused]] const bool never = loop.run_until([] { return false; }, milliseconds(50));
     } while (loop.now() < deadline);
-    return Error{ErrorKind::Network, "the nodes do not agree on a tip in time"};
+    return Error{ErrorKind::Network, "the Bitcoin nodes did not agree on a chain tip in time"};
   }
 
   // ---- stopping ----
@@ -326,13 +327,15 @@ struct Cluster::State {
       supervisor.write_control(name, "command end_of_run");
     }
     if (wanted.empty())
-      return Error{ErrorKind::Network, "no ledger replica was there to close the books"};
+      return Error{ErrorKind::Network,
+                   "no ledger replica was available to record the end of the run"};
     const auto applied = [&] {
       return std::includes(end_of_run_applied.begin(), end_of_run_applied.end(), wanted.begin(),
                            wanted.end());
     };
     if (loop.run_until(applied, kEndOfRunLimit)) return {};
-    return Error{ErrorKind::Network, "not every live replica closed its books in time"};
+    return Error{ErrorKind::Network,
+                 "not every running ledger replica recorded the end of the run in time"};
   }
 
   Status settle_chain() {
@@ -370,7 +373,7 @@ struct Cluster::State {
   // Where the chain ends, told apart from the chain itself: a file that is cut short shows.
   Status note_end() {
     const auto info = node().wait("getblockchaininfo", json::array(), seconds(10));
-    if (!info) return info.error().with_context("asking where the chain ends");
+    if (!info) return info.error().with_context("reading the chain tip");
     runtime::EventFields fields;
     fields.add("height", info->value("blocks", std::int64_t{-1}))
         .add("hash", info->value("bestblockhash", ""))
@@ -417,13 +420,13 @@ Status Cluster::start(Duration limit,
   if (const Status status = s.start_role(Role::Etcd); !status) return status;
   if (const Status status = s.start_role(Role::Bitcoind); !status) return status;
   if (const Status status = s.await({Role::Etcd, Role::Bitcoind}, limit); !status) return status;
-  on_progress("starting " + std::to_string(s.plan.signers) + " signers, " +
-              std::to_string(s.plan.ledgers) + " ledger replicas, " +
-              std::to_string(s.plan.coordinators) + " coordinators");
+  on_progress("starting " + counted(s.plan.signers, "signer") + ", " +
+              counted(s.plan.ledgers, "ledger replica") + ", " +
+              counted(s.plan.coordinators, "coordinator"));
   for (const Role role : {Role::Ledger, Role::Signer, Role::Coordinator}) {
     if (const Status status = s.start_role(role); !status) return status;
   }
-  on_progress("funding the wallet with " + std::to_string(s.coins) + " coins");
+  on_progress("funding the wallet with " + counted(s.coins, "coin"));
   runtime::KernelEntropy entropy;
   Result<Funding> funding =
       fund_wallet(s.node(), s.files.wallet_script, s.coins, kSettleDepth, entropy);
@@ -556,7 +559,10 @@ Status put_tables_back(const fs::path& tables) {
   const auto then = number_in(kept, kLastEntry);
   if (!then) return then.error();
   if (*now <= *then)
-    return Error{ErrorKind::Refused, tables.string() + ": nothing was written since it was kept"};
+    return Error{
+        ErrorKind::Refused,
+        tables.string() +
+            ": cannot be rolled back, because nothing was written since the copy was taken"};
   if (const Status removed = remove_database(tables); !removed) return removed;
   std::error_code failed;
   fs::copy_file(kept, tables, failed);
@@ -568,7 +574,9 @@ Status take_newer_half(const fs::path& journal) {
   const auto records = number_in(journal, "SELECT count(*) FROM records");
   if (!records) return records.error();
   if (*records < 2)
-    return Error{ErrorKind::Refused, journal.string() + ": there is no newer half of one record"};
+    return Error{ErrorKind::Refused,
+                 journal.string() +
+                     ": cannot be rolled back, because the journal has fewer than two records"};
   auto database = runtime::Database::open(journal);
   if (!database) return database.error();
   return database->execute(
@@ -614,8 +622,10 @@ Status Cluster::take_records(ProcessName name, RecoverHow how, std::uint64_t fau
     return how == RecoverHow::Wiped ? remove_database(tables) : put_tables_back(tables);
   }
   if (is_guest(state_->binaries, state_->plan, name))
-    return Error{ErrorKind::Usage, name.text() + " is not ours: where it keeps its journal, to be "
-                                                 "wiped or put back, only its maker knows"};
+    return Error{ErrorKind::Usage,
+                 name.text() +
+                     " is an external program (--signer): the tool does not know where its journal "
+                     "is, so it cannot wipe it or roll it back"};
   const std::string copy = name.text() + ".before-" + std::to_string(fault_id) + ".ndjson";
   if (const Status kept = export_process(files_, name, files_.state / copy); !kept) return kept;
   if (how == RecoverHow::Renewed) return empty_disk(files_, name);
@@ -626,7 +636,7 @@ Status Cluster::take_records(ProcessName name, RecoverHow how, std::uint64_t fau
 // Each line is what the module's control file says (chaos/fault/token/faulty_token.cpp).
 Status Cluster::set_token(ProcessName signer, const std::string& line) {
   if (!files_.faulty_tokens)
-    return Error{ErrorKind::Internal, "this cluster's tokens cannot fail"};
+    return Error{ErrorKind::Internal, "faults cannot be injected into this cluster's tokens"};
   return runtime::write_file_durably(token_control(files_, signer), as_bytes(line + "\n"));
 }
 
@@ -732,7 +742,7 @@ std::string Cluster::environment_json() const {
 Status Cluster::finish(const std::function<Status()>& after_end_of_run,
                        const std::function<void(const std::string&)>& on_progress) {
   State& s = *state_;
-  on_progress("closing the books on every replica");
+  on_progress("recording the end of the run on every ledger replica");
   const Status closed = s.end_of_run();
   const Status resolved = after_end_of_run();
   stop_mining();
@@ -769,7 +779,7 @@ void Cluster::stop_all() {
   const Status removed = remove_keys(s.binaries.remote_etcd, s.files.cluster_id);
   s.keep_remote_keys = removed.ok();  // once
   if (!removed)
-    std::fprintf(stderr, "the keys %s/ stay in etcd: %s\n", s.files.cluster_id.c_str(),
+    std::fprintf(stderr, "the keys %s/ were left in etcd: %s\n", s.files.cluster_id.c_str(),
                  removed.error().message.c_str());
 }
 

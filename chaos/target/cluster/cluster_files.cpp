@@ -228,8 +228,8 @@ class Maker {
   Status deal_shares() {
     const crypto::SchemeKind* kind = crypto::scheme_by_name(plan_.scheme);
     if (kind == nullptr)
-      return Error{ErrorKind::Usage, "scheme " + plan_.scheme + ": one of " +
-                                         crypto::scheme_names()};
+      return Error{ErrorKind::Usage,
+                   "scheme " + plan_.scheme + " is unknown: use one of " + crypto::scheme_names()};
     in_token_ = kind->in_token;
     // The signers make their keys themselves: make_token_keys(), make_key_together().
     if (in_token_) return {};
@@ -495,7 +495,7 @@ class Maker {
     const json read = json::parse(bytes->begin(), bytes->end(), nullptr, false);
     const auto key =
         read.is_object() ? array_from_hex<33>(read.value(member, "")) : std::nullopt;
-    if (!key) return Error{ErrorKind::Internal, told.string() + ": names no public key"};
+    if (!key) return Error{ErrorKind::Internal, told.string() + ": contains no public key"};
     return *key;
   }
 

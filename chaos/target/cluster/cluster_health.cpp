@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "common/base/strings.h"
 #include "common/base/whole_number.h"
 
 namespace roulette::chaos {
@@ -30,7 +31,7 @@ auto placing(const CoordinatorView& view) {
 // Of a coordinator that cannot pay.
 std::string obstacle(const CoordinatorView& view) {
   if (view.usable_signers.size() < view.threshold)
-    return "reaches " + std::to_string(view.usable_signers.size()) + " signers and needs " +
+    return "reaches " + counted(view.usable_signers.size(), "signer") + " and needs " +
            std::to_string(view.threshold);
   if (view.why_not_ready == "no-ledger") return "reaches no working ledger replica";
   if (!view.node_up) return "reaches no Bitcoin node";

@@ -27,9 +27,10 @@ Result<Binaries> ClusterSubject::preflight(const Experiment& experiment,
   Result<Binaries> found = Session::preflight(experiment.cluster, options);
   if (!found) return found;
   if (recovers_by(experiment, RecoverHow::Renewed) && !found->guest_signer.empty())
-    return Error{ErrorKind::Usage, experiment.path +
-                                       ": no signer comes back `renewed` where one is somebody "
-                                       "else's program (--signer), which makes no new share"};
+    return Error{ErrorKind::Usage,
+                 experiment.path +
+                     ": a signer cannot recover as `renewed` together with --signer, because an "
+                     "external signer cannot renew its share"};
   if (const Status token = can_run(experiment.cluster, *found); !token) return token.error();
   if (experiment.cluster.lose_power.empty()) return found;
   if (const Status kernel = Supervisor::check_power_loss(); !kernel) return kernel.error();
@@ -111,7 +112,7 @@ std::optional<Vouched> ClusterSubject::vouch_together(const std::string& message
                     ProcessName{Role::Signer, i}.text());
   auto vouched = chaos::vouch_together(signer_program_, homes, message);
   if (vouched) return std::move(vouched).value();
-  std::fprintf(stderr, "the signers do not sign the records, so no bundle can be made: %s\n",
+  std::fprintf(stderr, "the signers did not sign the records, so no bundle can be made: %s\n",
                vouched.error().message.c_str());
   return std::nullopt;
 }

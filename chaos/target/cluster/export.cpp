@@ -114,7 +114,8 @@ Status merge_events(const ClusterFiles& files) {
     for (const json& line : *lines) {
       if (line.contains("format")) continue;
       if (line.value("process", "") != owner)
-        return Error{ErrorKind::Corrupt, source.string() + " has a line that is not by " + owner};
+        return Error{ErrorKind::Corrupt,
+                     source.string() + " has a line that was not written by " + owner};
       events.push_back({line.value("t_us", std::int64_t{0}), line.value("process", ""),
                         line.value("seq", std::int64_t{0}), line.dump()});
     }

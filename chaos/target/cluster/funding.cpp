@@ -38,7 +38,7 @@ Result<Miner> make_miner(EntropySource& entropy) {
   const auto output = crypto::output_secret(key);
   const auto pubkey = crypto::public_key(key);
   if (!output.ok() || !pubkey.ok())
-    return Error{ErrorKind::Internal, "drawing the miner's key failed"};
+    return Error{ErrorKind::Internal, "generating the miner's key failed"};
   const auto taproot = crypto::output_key(crypto::xonly(*pubkey));
   if (!taproot) return taproot.error();
   Miner miner;
@@ -73,7 +73,7 @@ Status mine_all(Node& node, const std::string& address, std::size_t transactions
     if (!waiting) return waiting.error();
     if (waiting->empty()) return {};
   }
-  return Error{ErrorKind::Internal, "the node mines blocks without the fan-out's transactions"};
+  return Error{ErrorKind::Internal, "the node mines blocks without the funding transactions"};
 }
 
 struct Coinbase {

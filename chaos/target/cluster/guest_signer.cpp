@@ -23,8 +23,7 @@ Status check_guest(const ClusterPlan& plan) {
     return {};
   return Error{
       ErrorKind::Usage,
-      "--signer: somebody else's program gets its share in a file: the cluster's keys must "
-      "be dealt, and in no token"};
+      "--signer: an external signer reads its share from a file: use dealt keys and no token"};
 }
 
 fs::path guest_share_file(const fs::path& secrets, const ProcessName& name) {

@@ -53,7 +53,8 @@ Status KeyBackup::lose_share() const {
   for (const fs::path& path : gone) {
     std::error_code failed;
     if (fs::remove(path, failed)) continue;
-    return Error{ErrorKind::Io, path.string() + ": " + (failed ? failed.message() : "not there")};
+    return Error{ErrorKind::Io,
+                 path.string() + ": " + (failed ? failed.message() : "does not exist")};
   }
   return runtime::sync_folder(home);
 }

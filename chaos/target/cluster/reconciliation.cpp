@@ -15,10 +15,10 @@ constexpr Duration kBooksDeadline = seconds(2);
 constexpr double kSatPerCoin = 1e8;  // 21e14 satoshi are exact in a double
 constexpr char kLooks[] = "roulette_supervisor_reconciliations_total";
 constexpr char kLooksHelp[] =
-    "Comparisons of the ledger's wallet with the node's outputs; not-comparable: of two blocks, or "
-    "one did not answer";
+    "Comparisons of the ledger's wallet with the node's outputs; not-comparable: they were at "
+    "different blocks, or one did not respond";
 constexpr char kDifference[] = "roulette_supervisor_reconciliation_difference_satoshis";
-constexpr char kDifferenceHelp[] = "Books minus chain at the last comparison";
+constexpr char kDifferenceHelp[] = "Ledger balance minus on-chain balance at the last comparison";
 
 const char* name_of(Comparison result) {
   switch (result) {

@@ -58,9 +58,9 @@ class Member {
     if (!status && etcd_api::Client::denied(status.error())) return {};
     if (!status) return failed(url_, explain(status.error()));
     if (status->leader() == 0)
-      return failed(url_, "it knows no leader: start the majority of its members");
+      return failed(url_, "it has no leader: start a majority of the members");
     if (status->is_learner())
-      return failed(url_, "it is a learner: promote it, or name the other members alone");
+      return failed(url_, "it is a learner: promote it, or list only the other members");
     for (const std::string& said : status->errors())
       return failed(url_, said + etcd_api::remedy_of(0, said));
     return {};
@@ -82,8 +82,8 @@ class Member {
     const bool stalls = error.kind == ErrorKind::Network ||
                         error.message.find("timed out") != std::string::npos;
     if (!stalls) return failed(url_, error.message);
-    return failed(url_, "it commits nothing (" + error.message +
-                            "): start the majority of its members");
+    return failed(
+        url_, "it cannot commit a write (" + error.message + "): start a majority of the members");
   }
 
   Result<std::string> version() {
@@ -99,7 +99,7 @@ class Member {
     const auto answer = std::make_shared<std::optional<Result<Answer>>>();
     begin([answer](Result<Answer> given) { *answer = std::move(given); });
     if (!loop_.run_until([&] { return answer->has_value(); }, kAnswer + kAnswer + seconds(1)))
-      return Error{ErrorKind::Network, "it does not answer"};
+      return Error{ErrorKind::Network, "it does not respond"};
     return std::move(**answer);
   }
 
@@ -112,8 +112,7 @@ class Member {
 
   [[nodiscard]] std::string explain(const Error& error) const {
     const bool spoken = error.message.starts_with("read: ") || error.message.starts_with("write: ");
-    if (!url_.tls && spoken)
-      return error.message + ": is it https?";
+    if (!url_.tls && spoken) return error.message + ": does this member use https?";
     if (error.message.find("connect: ") == std::string::npos) return error.message;
     return error.message + ": is this member up, and may this machine connect to it?";
   }
@@ -126,10 +125,10 @@ class Member {
 Status read_file_flag(const char* flag, const std::string& value, std::string& out) {
   if (value.empty()) return {};
   if (value.find("-----BEGIN") != std::string::npos)
-    return usage(std::string(flag) + " is the path of a file, not what is in it");
+    return usage(std::string(flag) + " takes the path of a file, not its content");
   std::error_code unused;
   if (!std::filesystem::is_regular_file(value, unused))
-    return usage(std::string(flag) + ": '" + value + "' is no file");
+    return usage(std::string(flag) + ": '" + value + "' is not a file");
   out = std::filesystem::absolute(value, unused).string();
   return {};
 }
@@ -145,7 +144,7 @@ Result<EtcdAccess> read_etcd_access(const BinaryOptions& options) {
   if (!names_members(options)) {
     if (options.etcd_ca.empty() && options.etcd_cert.empty() && options.etcd_key.empty())
       return out;
-    return usage("--etcd-ca, --etcd-cert and --etcd-key go with --etcd https://HOST:PORT,...");
+    return usage("--etcd-ca, --etcd-cert and --etcd-key require --etcd https://HOST:PORT,...");
   }
   std::string rest = options.etcd;
   while (!rest.empty()) {
@@ -164,12 +163,13 @@ Result<EtcdAccess> read_etcd_access(const BinaryOptions& options) {
        {std::tuple{"--etcd-ca", options.etcd_ca, &out.ca},
         std::tuple{"--etcd-cert", options.etcd_cert, &out.cert},
         std::tuple{"--etcd-key", options.etcd_key, &out.key}}) {
-    if (!tls && !value.empty())
-      return usage(std::string(flag) + " has no meaning with http://");
+    if (!tls && !value.empty()) return usage(std::string(flag) + " cannot be used with http://");
     if (const Status read = read_file_flag(flag, value, *slot); !read) return read.error();
   }
-  if (tls && out.ca.empty()) return usage("https:// needs --etcd-ca: whom to trust");
-  if (out.cert.empty() != out.key.empty()) return usage("--etcd-cert and --etcd-key go together");
+  if (tls && out.ca.empty())
+    return usage("https:// needs --etcd-ca with the CA certificate to trust");
+  if (out.cert.empty() != out.key.empty())
+    return usage("--etcd-cert and --etcd-key must be given together");
   return out;
 }
 
@@ -186,7 +186,7 @@ Result<std::vector<std::string>> examine_members(const EtcdAccess& etcd) {
     if (!id) return id.error();
     if (!first.empty() && *id != cluster)
       return Error{ErrorKind::Preflight,
-                   "etcd " + url.text() + ": it belongs to another etcd cluster than " + first};
+                   "etcd " + url.text() + ": it belongs to a different etcd cluster than " + first};
     cluster = *id;
     first = first.empty() ? url.text() : first;
     const auto version = (*member)->version();

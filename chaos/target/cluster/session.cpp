@@ -55,13 +55,13 @@ Result<Binaries> Session::preflight(const ClusterPlan& plan, const BinaryOptions
   if (const Status kernel = Supervisor::check_kernel(); !kernel) return kernel.error();
   const bool remote = plan.log == kRemoteEtcd;
   if (remote && !names_members(options))
-    return Error{ErrorKind::Usage,
-                 "log: remote-etcd is an etcd that you run: name its members "
-                 "with --etcd https://HOST:PORT,..."};
+    return Error{
+        ErrorKind::Usage,
+        "log: remote-etcd uses your own etcd: name its members with --etcd https://HOST:PORT,..."};
   if (!remote && names_members(options))
     return Error{ErrorKind::Usage,
-                 "--etcd with URLs is for `up` and `run`: this command starts "
-                 "and ends etcd members of its own"};
+                 "--etcd with URLs works only with `up` and `run`: this command starts and stops "
+                 "its own etcd members"};
   if (!options.guest_signer.empty())
     if (const Status place = check_guest(plan); !place) return place.error();
   auto found = find_binaries(options, plan.chain == "bitcoind");

@@ -193,7 +193,8 @@ struct Supervisor::State {
     log.write("exited", fields);
     metrics.exited(name, facts.asked);
     if (!facts.asked && !(hooks.may_end && hooks.may_end(name, facts))) {
-      unasked.push_back(name.text() + " (pid " + std::to_string(child.pid) + ") ended by itself: " +
+      unasked.push_back(name.text() + " (pid " + std::to_string(child.pid) +
+                        ") exited unexpectedly: " +
                         (facts.code ? "exit " + std::to_string(*facts.code)
                                     : "signal " + std::to_string(*facts.signal)));
     }
@@ -367,7 +368,7 @@ Result<PowerLoss> lose_power_once(const std::filesystem::path& folder) {
     if (info.si_pid == 0) usleep(1000);
   }
   close(shell->pidfd);
-  if (info.si_pid == 0) return Error{ErrorKind::Io, "a watched process did not end"};
+  if (info.si_pid == 0) return Error{ErrorKind::Io, "a traced process did not exit"};
   return disk.lose();
 }
 
@@ -387,12 +388,12 @@ Status Supervisor::check_power_loss() {
   else if (!lost->doubt.empty())
     why = lost->doubt;
   else if (lost->writes != 1 || left != 0)
-    why = "an unsynced write was not taken back";
+    why = "an unsynced write was not discarded";
   if (why.empty()) return {};
   return Error{ErrorKind::Preflight,
                "signal: power-loss does not work here: " + why +
-                   ". It needs Linux 5.11 with seccomp listeners, and leave to read the tool's own "
-                   "children (kernel.yama.ptrace_scope 0 or 1)"};
+                   ". It needs Linux 5.11 with seccomp listeners, and permission to trace the "
+                   "tool's child processes (kernel.yama.ptrace_scope 0 or 1)"};
 }
 
 void Supervisor::define(ProcessSpec spec) {

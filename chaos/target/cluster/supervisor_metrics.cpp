@@ -7,13 +7,13 @@ namespace roulette::chaos {
 namespace {
 
 constexpr char kRestarts[] = "roulette_supervisor_restarts_total";
-constexpr char kRestartsHelp[] = "Times this process was started again";
+constexpr char kRestartsHelp[] = "Restarts of this process";
 constexpr char kReady[] = "roulette_supervisor_ready_seconds";
 constexpr char kReadyHelp[] = "From a process's spawn until it was recorded as up";
 constexpr char kSteady[] = "roulette_supervisor_steady_state_seconds";
 constexpr char kSteadyHelp[] = "From the first process down until all are up again";
 constexpr char kExits[] = "roulette_supervisor_exits_total";
-constexpr char kExitsHelp[] = "Ends of this process; asked: by a signal of the tool";
+constexpr char kExitsHelp[] = "Exits of this process; asked: caused by a signal from the tool";
 
 double in_seconds(Duration span) {
   return static_cast<double>(span.us) / 1e6;
@@ -85,7 +85,7 @@ void SupervisorMetrics::exited(ProcessName name, bool asked) {
 void SupervisorMetrics::resident(ProcessName name, std::uint64_t peak_kib) {
   registry_
       .gauge("roulette_supervisor_peak_resident_bytes",
-             "Highest resident set seen, over all lives", labels_of(name))
+             "Highest resident set size seen, across restarts", labels_of(name))
       .set(static_cast<double>(peak_kib) * 1024);
 }
 

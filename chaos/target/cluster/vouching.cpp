@@ -44,7 +44,7 @@ class Voice {
   Status say(const json& words) const {
     const std::string line = words.dump() + "\n";
     const ssize_t sent = ::send(command_->control(), line.data(), line.size(), MSG_NOSIGNAL);
-    return sent == static_cast<ssize_t>(line.size()) ? Status() : failed("does not listen");
+    return sent == static_cast<ssize_t>(line.size()) ? Status() : failed("is not listening");
   }
 
   // The bytes under `name`, which its next line has alone.
@@ -62,7 +62,7 @@ class Voice {
     const json told = json::parse(heard_.substr(0, end), nullptr, false);
     heard_.erase(0, end + 1);
     auto bytes = told.is_object() ? from_hex(told.value(name, "")) : std::nullopt;
-    if (!bytes || bytes->empty()) return failed(std::string("tells no ") + name);
+    if (!bytes || bytes->empty()) return failed(std::string("did not send its ") + name);
     return std::move(*bytes);
   }
 
@@ -92,7 +92,7 @@ struct Choir {
     auto own = config ? runtime::read_group_file(config->value("group", ""))
                       : Result<crypto::SigningGroupPtr>(config.error());
     if (own && group && group->id() != (*own)->id())
-      own = Error{ErrorKind::Preflight, home.string() + ": its share is of another epoch"};
+      own = Error{ErrorKind::Preflight, home.string() + ": its share belongs to a different epoch"};
     auto voice = std::make_unique<Voice>(i, home);
     const Status started = own ? voice->start(spawner, program) : Status(own.error());
     auto nonce = started ? voice->hear("nonce") : Result<Bytes>(started.error());
@@ -130,7 +130,7 @@ Result<Vouched> vouch_together(const std::string& program, const std::vector<fs:
   const auto opened = (*set)->open(views(choir.nonces), hash);
   if (!opened) return opened.error();
   const auto* session = std::get_if<crypto::SigningSessionPtr>(&*opened);
-  if (session == nullptr) return not_signed("a signer's nonce is none");
+  if (session == nullptr) return not_signed("a signer's nonce is not valid");
   json order{{"signers", json::array()}, {"nonces", json::array()}, {"message", message}};
   for (const SignerId id : choir.ids) order["signers"].push_back(id.value());
   for (const Bytes& nonce : choir.nonces) order["nonces"].push_back(to_hex(nonce));
@@ -145,7 +145,7 @@ Result<Vouched> vouch_together(const std::string& program, const std::vector<fs:
   const auto added = (*session)->aggregate(views(shares));
   if (!added) return added.error();
   const auto* signature = std::get_if<Bytes>(&*added);
-  if (signature == nullptr) return not_signed("a signer's share is none");
+  if (signature == nullptr) return not_signed("a signer's share is not valid");
   const ByteSpan key = choir.group->wallet_key();
   return Vouched{Bytes(key.begin(), key.end()), *signature};
 }
