@@ -12,6 +12,7 @@
 #include "chaos/strategy/one_run.h"
 #include "chaos/text/terminal_text.h"
 #include "chaos/workload/payments/system_payments.h"
+#include "chaos/workload/signing/system_signing.h"
 #include "common/runtime/environment.h"
 
 namespace roulette::system {
@@ -21,6 +22,15 @@ Status describe_payment_system(const chaos::SystemPlan&, const chaos::Say&) {
 }
 
 Result<chaos::UnderTest> make_payment_system(runtime::EventLoop&, const chaos::Experiment&,
+                                             const std::string&) {
+  return describe_payment_system({}, {}).error();
+}
+
+Status describe_signing_system(const chaos::SystemPlan&, const chaos::Say&) {
+  return describe_payment_system({}, {});
+}
+
+Result<chaos::UnderTest> make_signing_system(runtime::EventLoop&, const chaos::Experiment&,
                                              const std::string&) {
   return describe_payment_system({}, {}).error();
 }

@@ -50,6 +50,7 @@ void ExperimentList::refresh() {
   if (shipped_) {
     look_into(*shipped_, "shipped/", true, found);
     look_into(*shipped_ / "payout", "shipped/payout/", true, found);
+    look_into(*shipped_ / "signing", "shipped/signing/", true, found);
   }
   files_ = std::move(found);
 }

@@ -50,16 +50,16 @@ class Evidence(unittest.TestCase):
         (first,) = [one["txid"] for one in records(self.run_dir / "state/taps.ndjson")
                     if one.get("fate") == "held" and one.get("txid") in in_chain]
         (second,) = set(in_chain) - {first}
-        steps = ("client +asks for .* sat to bcrt1", f"transaction {first[:12]}.* is held back",
+        steps = ("client +requests .* sat to bcrt1", f"transaction {first[:12]}.* is held",
                  "payout +is killed .SIGKILL. at node-rpc.sendrawtransaction.answer.before",
-                 "client +asks again, under the same id",
-                 f"transaction {second[:12]}.* goes on", "client +is told yes",
+                 "client +retries with the same order id",
+                 f"transaction {second[:12]}.* forwarded", "client +receives HTTP 200 .accepted.",
                  *(f"chain +pays .* in {txid}" for txid in in_chain),
                  "To fix it: .* before you broadcast it")
         for text in (self.tool("judge", self.copy, code=1).stderr,
                      self.tool("explain", self.copy).stdout):
             self.assertRegex(text, "(?s)" + ".*".join((order, *steps)))
-            self.assertRegex(text, "payout +serves again")  # before its client asks, or behind
+            self.assertRegex(text, "payout +is ready again")  # before or after the retry
 
     def test_commands(self):
         """What has no meaning for such a run is refused by name, with what to do instead."""
@@ -106,7 +106,7 @@ class Evidence(unittest.TestCase):
         page = (self.copy / "report.html").read_text()
         static = page[:page.index('<script type="application/json"')]
         order, txids = self.wrong()
-        self.assertIn(f">{order}: paid more than once: ", static)
+        self.assertRegex(static, f'>Paid more than once: [^<]*<code title="{order}">')
         for txid in txids:
             self.assertRegex(static, f'sat in <code title="{txid}:[0-9]+">{txid[:12]}…:[0-9]+<')
         self.assertIn("To fix it:", static)
