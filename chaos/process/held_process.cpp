@@ -97,7 +97,7 @@ Result<std::string> head_of_pid_file(const std::string& path) {
 
 Result<HeldProcess> HeldProcess::hold_unread(pid_t pid) {
   const std::string name = "process " + std::to_string(pid);
-  if (pid <= 1) return refused(name + " is never struck");
+  if (pid <= 1) return refused(name + " is never signalled");
   const int pidfd = static_cast<int>(::syscall(SYS_pidfd_open, pid, 0));
   if (pidfd < 0 && (errno == EMFILE || errno == ENFILE))
     return refused(name + ": too many open files; raise the limit (ulimit -n)");
@@ -126,7 +126,7 @@ Result<HeldProcess> HeldProcess::hold(pid_t pid) {
   if (held->gone() || error == std::errc::no_such_file_or_directory)
     return missing(name + " has ended");
   if (!error) return held;
-  return missing(name + ": what it runs cannot be read (" + error.message() +
+  return missing(name + ": its executable cannot be read (" + error.message() +
                  "): run this as its user, or as root");
 }
 
@@ -159,8 +159,7 @@ Result<pid_t> parse_pid(std::string_view text) {
       std::all_of(text.begin(), text.end(), [](char c) { return c >= '0' && c <= '9'; });
   const auto pid = read_whole_number<pid_t>(text, 2);
   if (digits && pid) return *pid;
-  return missing(text.empty() ? "it is empty"
-                              : "it holds something else than one process's number");
+  return missing(text.empty() ? "it is empty" : "it does not hold a pid");
 }
 
 std::vector<ProcessFacts> list_processes() {

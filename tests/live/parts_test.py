@@ -178,7 +178,7 @@ class Input(Stage):
         self.dry(dict(self.by_pid, ready={"tcp": f"localhost:{self.port}"}), 0)
         self.dry(dict(self.by_pid, ready={"tcp": f"localhost:{self.free}"}), 2, "not ready")
         self.refused({"command": [SLEEP, "1"], "ready": {"tcp": f"localhost:{self.port}"}},
-                     "somebody serves at localhost")
+                     "already listens at localhost")
         for wrong in ("localhost", "localhost:0", "localhost:99999", "::1:80", "http://a:80"):
             self.dry(dict(self.by_pid, ready={"tcp": wrong}), 64, "write HOST:PORT")
         self.dry({"command": [SLEEP, 1000]}, 64, "put it in quotes")
@@ -196,7 +196,7 @@ class Input(Stage):
                 ("/up", {"contains": "UP"}, 0, ""), ("/down", {"contains": "UP"}, 2, "lacks"),
                 ("/busy", {}, 2, "HTTP status 503"), ("/moved", {}, 2, "HTTP status 302"),
                 ("/busy", {"status": 503}, 0, ""), ("/up", {"status": [204, 401]}, 2, "200"),
-                ("/up", {"tcp": f"localhost:{self.free}"}, 2, "nothing takes connections"),
+                ("/up", {"tcp": f"localhost:{self.free}"}, 2, "nothing accepts connections"),
                 ("/up", {"body": {"status": "UP"}}, 64, "JSON pointer"), ("/{id}", {}, 64, "URL")):
             self.dry(dict(self.by_pid, ready={"http": url + path, **more}), status, said)
         with socket.create_server(("127.0.0.1", self.other)):  # open, and nobody answers

@@ -282,15 +282,15 @@ TEST_CASE("an engine's word is not enough for a blow") {
   }
   SECTION("init") {
     books.engine.says_pid = 1;
-    CHECK(books.refusal() == "part books: process 1 is never struck");
+    CHECK(books.refusal() == "part books: process 1 is never signalled");
   }
   SECTION("this program") {
     books.engine.says_pid = ::getpid();
     CHECK(books.refusal().find("is this program") != std::string::npos);
   }
-  SECTION("a process that stands in no container") {
+  SECTION("a process that is not in a container") {
     books.engine.says_id = false;
-    CHECK(books.refusal().find("stands in no container") != std::string::npos);
+    CHECK(books.refusal().find("is not in a container") != std::string::npos);
   }
   SECTION("another container") {
     Part other(books.loop, books.plan("wallet"), "/dev/null");

@@ -92,9 +92,9 @@ TEST_CASE("a pid is one decimal number and nothing else") {
 }
 
 TEST_CASE("never held: init, this process, whoever started it, and the dead") {
-  CHECK(refusal(HeldProcess::hold(0)) == "process 0 is never struck");
-  CHECK(refusal(HeldProcess::hold(1)) == "process 1 is never struck");
-  CHECK(refusal(HeldProcess::hold(-1)) == "process -1 is never struck");
+  CHECK(refusal(HeldProcess::hold(0)) == "process 0 is never signalled");
+  CHECK(refusal(HeldProcess::hold(1)) == "process 1 is never signalled");
+  CHECK(refusal(HeldProcess::hold(-1)) == "process -1 is never signalled");
   const std::string self = refusal(HeldProcess::hold(::getpid()));
   CHECK(self.find("is this program, or started it") != std::string::npos);
   if (::getppid() > 1)

@@ -211,7 +211,7 @@ TEST_CASE("what a run that was killed left is told with what to do, until it is 
     part.command = {"sleep", "1000"};
     noted();
     CHECK(left_parts() == std::vector<std::string>{"part payout was started by a run and still "
-                                                   "runs; end it: kill " +
+                                                   "runs; stop it: kill " +
                                                    number});
   }
   SECTION("a part that it struck") {
@@ -223,7 +223,7 @@ TEST_CASE("what a run that was killed left is told with what to do, until it is 
     ::kill(pid, SIGKILL);
     ::waitpid(pid, nullptr, 0);
     const std::vector<std::string> down{
-        "part payout was struck by a run and is not back; start it: payout --now"};
+        "part payout was killed by a run and is still down; start it: payout --now"};
     CHECK(left_parts() == down);
     CHECK(left_parts() == down);
     pid = sleeper();
@@ -235,7 +235,7 @@ TEST_CASE("what a run that was killed left is told with what to do, until it is 
     REQUIRE(::waitpid(pid, &status, WUNTRACED) == pid);
     REQUIRE(WIFSTOPPED(status));
     noted();
-    CHECK(left_parts() == std::vector<std::string>{"part payout stands still; let it go on: kill "
+    CHECK(left_parts() == std::vector<std::string>{"part payout is still paused; resume it: kill "
                                                    "-CONT " +
                                                    number});
     ::kill(pid, SIGCONT);

@@ -169,7 +169,7 @@ class ContainerKeeper final : public Restarter {
   }
 
   Result<Kept> hold(Kept kept, std::int64_t pid, const std::string& id) const {
-    if (pid < 0 || pid > INT32_MAX) return missing("container " + name_ + " has no process number");
+    if (pid < 0 || pid > INT32_MAX) return missing("container " + name_ + " has no pid");
     Result<HeldProcess> held = HeldProcess::hold(static_cast<pid_t>(pid));
     if (!held && held.error().kind == ErrorKind::Refused) return held.error();
     if (!held && HeldProcess::hold_unread(static_cast<pid_t>(pid))) return held.error();
@@ -177,8 +177,8 @@ class ContainerKeeper final : public Restarter {
     const bool in_group = held->facts().cgroup.find(id) != std::string::npos;
     if (id.empty() || (!in_group && !mounts_of(*held, id)))
       return Error{ErrorKind::Refused, "process " + std::to_string(pid) +
-                                           " stands in no container: the engine at " + engine_ +
-                                           " does not speak of this machine"};
+                                           " is not in a container: the engine at " + engine_ +
+                                           " does not run on this machine"};
     kept.process = std::move(held).value();
     return kept;
   }

@@ -25,7 +25,7 @@ Error failure_at(const fs::path& path, int number) {
 }
 
 // Sockets and devices hold no data, and are left out.
-Result<Listing> list(const fs::path& dir, const DataCopy::Meanwhile& meanwhile) {
+Result<Listing> list_entries(const fs::path& dir, const DataCopy::Meanwhile& meanwhile) {
   Listing out;
   std::error_code error;
   if (!fs::exists(dir, error) && !error) return out;
@@ -59,7 +59,7 @@ Result<Bytes> content_of(const fs::path& path, const struct stat& facts) {
   return Bytes(target.begin(), target.end());
 }
 
-bool create(const fs::path& path, mode_t mode, const Bytes& content) {
+bool create_entry(const fs::path& path, mode_t mode, const Bytes& content) {
   if (S_ISDIR(mode)) return mkdir(path.c_str(), S_IRWXU) == 0;
   if (S_ISFIFO(mode)) return mkfifo(path.c_str(), S_IRUSR) == 0;
   if (S_ISLNK(mode))
@@ -81,7 +81,7 @@ bool set_attributes(const fs::path& path, const struct stat& facts) {
          utimensat(AT_FDCWD, path.c_str(), times.data(), AT_SYMLINK_NOFOLLOW) == 0;
 }
 
-Status empty(const fs::path& dir, const DataCopy::Meanwhile& meanwhile) {
+Status remove_contents(const fs::path& dir, const DataCopy::Meanwhile& meanwhile) {
   std::vector<fs::path> paths;
   std::error_code error;
   for (fs::recursive_directory_iterator i(dir, error), end; !error && i != end; i.increment(error))
@@ -97,7 +97,7 @@ Status empty(const fs::path& dir, const DataCopy::Meanwhile& meanwhile) {
 }  // namespace
 
 Result<DataCopy> DataCopy::of(const fs::path& dir, const Meanwhile& meanwhile) {
-  const Result<Listing> listing = list(dir, meanwhile);
+  const Result<Listing> listing = list_entries(dir, meanwhile);
   if (!listing) return listing.error();
   DataCopy out;
   for (const auto& [name, facts] : *listing) out.entries_[name].facts = facts;
@@ -121,7 +121,7 @@ DataExtent DataCopy::extent() const {
 }
 
 Result<DataExtent> DataCopy::changes_in(const fs::path& dir, const Meanwhile& meanwhile) const {
-  const Result<Listing> listing = list(dir, meanwhile);
+  const Result<Listing> listing = list_entries(dir, meanwhile);
   if (!listing) return listing.error();
   DataExtent out;
   for (const auto& [name, entry] : entries_) out.files += listing->contains(name) ? 0 : 1;
@@ -143,10 +143,10 @@ Result<DataExtent> DataCopy::changes_in(const fs::path& dir, const Meanwhile& me
 Status DataCopy::put_into(const fs::path& dir, const Meanwhile& meanwhile) const {
   std::error_code error;
   if (fs::create_directory(dir, error); error) return failure_at(dir, error.value());
-  if (Status emptied = empty(dir, meanwhile); !emptied) return emptied;
+  if (Status emptied = remove_contents(dir, meanwhile); !emptied) return emptied;
   for (const auto& [name, entry] : entries_) {
     meanwhile();
-    if (!create(dir / name, entry.facts.st_mode, entry.content))
+    if (!create_entry(dir / name, entry.facts.st_mode, entry.content))
       return failure_at(dir / name, errno);
   }
   // Folders last, because creating a file changes its folder's time and needs its permission.

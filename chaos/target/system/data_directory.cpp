@@ -36,7 +36,7 @@ bool is_within(const fs::path& path, const fs::path& folder) {
 }
 
 // Also by identity, because a bind mount gives a folder a second path.
-bool contains(const fs::path& folder, const fs::path& other) {
+bool encloses(const fs::path& folder, const fs::path& other) {
   fs::path path = resolved_path(other);
   if (is_within(path, folder)) return true;
   std::error_code missing;
@@ -74,12 +74,12 @@ std::string place_defect(const fs::path& dir, const chaos::SystemPlan& system,
       std::ranges::count(kSharedFolders, dir.string()) > 0)
     return "it is a system folder";
   for (const auto& [path, what] : protected_paths(part, run_dir)) {
-    if (!path.empty() && contains(dir, path)) return "it is or contains " + what;
+    if (!path.empty() && encloses(dir, path)) return "it is or contains " + what;
   }
-  if (!run_dir.empty() && contains(resolved_path(run_dir), dir)) return "it is in the run folder";
+  if (!run_dir.empty() && encloses(resolved_path(run_dir), dir)) return "it is in the run folder";
   for (const chaos::PartPlan& other : system.parts) {
     if (other.name != part.name && !other.data.dir.empty() &&
-        (contains(dir, other.data.dir) || contains(resolved_path(other.data.dir), dir)))
+        (encloses(dir, other.data.dir) || encloses(resolved_path(other.data.dir), dir)))
       return "it overlaps the data directory of " + other.name;
   }
   return "";
@@ -144,8 +144,8 @@ std::string user_defect(const fs::path& dir, const std::function<void()>& meanwh
   return "";
 }
 
-std::string defect_of(const chaos::SystemPlan& system, const chaos::PartPlan& part,
-                      const std::string& run_dir, const std::function<void()>& meanwhile) {
+std::string directory_defect(const chaos::SystemPlan& system, const chaos::PartPlan& part,
+                             const std::string& run_dir, const std::function<void()>& meanwhile) {
   if (!part.data.disposable || part.command.empty()) return "it is not marked as disposable";
   const fs::path dir = resolved_path(part.data.dir);
   if (std::string why = place_defect(dir, system, part, run_dir); !why.empty()) return why;
@@ -172,7 +172,7 @@ fs::path resolved_path(const fs::path& path) {
 
 Status check_data_directory(const chaos::SystemPlan& system, const chaos::PartPlan& part,
                             const std::string& run_dir, const std::function<void()>& meanwhile) {
-  const std::string why = defect_of(system, part, run_dir, meanwhile);
+  const std::string why = directory_defect(system, part, run_dir, meanwhile);
   if (why.empty()) return {};
   return Error{
       ErrorKind::Refused,

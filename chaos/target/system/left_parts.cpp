@@ -54,18 +54,18 @@ std::string told(const json& note) {
   const std::string pid = std::to_string(note.at("pid").get<pid_t>());
   const std::string part = "part " + note.at("part").get<std::string>();
   const std::optional<HeldProcess> alive = living(note);
-  if (alive && alive->stopped()) return part + " stands still; let it go on: kill -CONT " + pid;
+  if (alive && alive->stopped()) return part + " is still paused; resume it: kill -CONT " + pid;
   if (note.at("started").get<bool>()) {
     std::string pids = alive ? " " + pid : "";
     for (const HeldProcess& root : roots_of(Lineage{note.value("lineage", std::uint64_t{0})})) {
       const std::string other = std::to_string(root.facts().pid);
       if (other != pid && !is_engine_helper(root.facts().pid)) pids += " " + other;
     }
-    return pids.empty() ? "" : part + " was started by a run and still runs; end it: kill" + pids;
+    return pids.empty() ? "" : part + " was started by a run and still runs; stop it: kill" + pids;
   }
   if (alive || is_back(note)) return "";
   return part +
-         " was struck by a run and is not back; start it: " + note.at("start").get<std::string>();
+         " was killed by a run and is still down; start it: " + note.at("start").get<std::string>();
 }
 
 }  // namespace

@@ -163,7 +163,9 @@ void PartVictims::on_guarded(pid_t pid) {
     if (member.paused != pid) continue;
     const Status sent =
         member.part.pause([this, one = name](const Status& paused) { on_paused(one, paused); });
-    if (!sent) on_paused(name, sent);
+    if (sent) continue;
+    if (member.part.belongs_to_run()) member.paused = 0;  // or its held call would be stopped
+    on_paused(name, sent);
   }
 }
 

@@ -105,7 +105,7 @@ Status probe_tcp(const std::string& address, Duration timeout) {
     error = connect_to(*at, timeout);
     if (error == 0) return {};
   }
-  return not_ready("nothing takes connections at " + address + " (" + std::strerror(error) + ")");
+  return not_ready("nothing accepts connections at " + address + " (" + std::strerror(error) + ")");
 }
 
 Status probe_part(const chaos::PartPlan& part) {

@@ -118,8 +118,8 @@ class UnitKeeper final : public Restarter {
              facts["StartLimitIntervalUSec"] + " (StartLimitBurst=, StartLimitIntervalSec=)";
     if (policy == "no") return down + "it has Restart=no; write Restart=always";
     if (result == "success")
-      return down + "an end by SIGTERM counts as wanted, and Restart=" + policy +
-             " starts it after others only; write Restart=always";
+      return down + "SIGTERM counts as a clean stop, and Restart=" + policy +
+             " restarts it only after a failure; write Restart=always";
     return down + "its result is " + result + ", with Restart=" + policy +
            "; see journalctl --unit " + unit_;
   }
