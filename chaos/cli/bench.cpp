@@ -25,9 +25,9 @@ Result<int> bench_command(const BenchCommandOptions& options) {
       {"format", "roulette-bench"}, {"version", 1}, {"machine", json::parse(machine_json(*runs))}};
   for (const auto& [part, measure] :
        {std::pair("steps", &bench_steps), std::pair("signing", &bench_signing),
-        std::pair("service", &bench_service)}) {
-    if (!options.parts.empty() && std::ranges::count(options.parts, std::string(part)) == 0)
-      continue;
+        std::pair("service", &bench_service), std::pair("load", &bench_load)}) {
+    const bool named = std::ranges::count(options.parts, std::string(part)) > 0;
+    if (options.parts.empty() ? measure == &bench_load : !named) continue;
     const Result<json> measured = measure(options, options.json ? stderr : stdout);
     if (!measured) return measured.error();
     out[part] = *measured;
@@ -45,9 +45,10 @@ const Registration kBenchCommand(Task::Test, "bench", [](Command& c) {
   c.reads_planted_bug = true;
   auto& o = c.runs(bench_command);
   c.text("PART", o.parts,
-         "steps (in one process), signing (real signers) or service (whole clusters)")
-      .one_of({"steps", "signing", "service"})
-      .by_default("all");
+         "steps (in one process), signing (real signers), service (whole clusters) or load (the "
+         "accuracy and speed of the load generator)")
+      .one_of({"steps", "signing", "service", "load"})
+      .by_default("all but load");
   c.number("--repetitions N", o.repetitions, "Take each step's median of this many runs", 1, 1000);
   c.number("--signatures N", o.signatures, "Make this many signatures per setup", 8, 1000000);
   c.number("--seconds SECONDS", o.seconds, "Measure each cluster this long, after 3 s of warm-up",

@@ -297,6 +297,14 @@ Result<json> bench_signing(const BenchOptions& options, std::FILE* to) {
   return signing_json(*rows);
 }
 
+Result<double> peak_signing_rate(const BenchOptions& options) {
+  ServiceSetup setup;
+  setup.clients = std::ranges::max(options.clients);
+  const Result<ServiceRow> row = measure(setup, options);
+  if (!row) return row.error().with_context(words(setup));
+  return row->per_second() * row->inputs;
+}
+
 // One ordinary run per row. The folder of a row that could not be measured stays; the others are
 // removed, as no figure needs them again.
 Result<json> bench_service(const BenchOptions& options, std::FILE* to) {

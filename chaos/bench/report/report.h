@@ -27,5 +27,9 @@ struct BenchOptions {
 [[nodiscard]] Result<nlohmann::json> bench_steps(const BenchOptions& options, std::FILE* to);
 [[nodiscard]] Result<nlohmann::json> bench_signing(const BenchOptions& options, std::FILE* to);
 [[nodiscard]] Result<nlohmann::json> bench_service(const BenchOptions& options, std::FILE* to);
+[[nodiscard]] Result<nlohmann::json> bench_load(const BenchOptions& options, std::FILE* to);
+
+// Signatures a second of the default cluster, with the largest of `clients`.
+[[nodiscard]] Result<double> peak_signing_rate(const BenchOptions& options);
 
 }  // namespace roulette::chaos
