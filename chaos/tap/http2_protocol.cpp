@@ -15,6 +15,7 @@
 #include "chaos/tap/frame_reader.h"
 #include "chaos/tap/rpc_message.h"
 #include "chaos/tap/tap_protocol.h"
+#include "chaos/text/words.h"
 #include "common/base/assert.h"
 
 namespace roulette::system {
@@ -86,7 +87,9 @@ MessageNames grpc_names(const std::string& path) {
   }
   const std::string service = path.substr(1, slash - 1), method = path.substr(slash + 1);
   const std::string short_service = service.substr(service.rfind('.') + 1);
-  names.add(is_plain_word(service) && is_plain_word(method) ? service + "/" + method : "grpc");
+  // A path of gRPC comes from the service's definition, and holds no id.
+  const bool plain = chaos::is_word_of(service + method, "._") && path.size() <= kMaxRpcMethodBytes;
+  names.add(plain ? service + "/" + method : "grpc");
   for (const std::string& prefix : {service, short_service}) {
     names.alias(prefix + "/" + method);
     names.alias(prefix + "." + method);

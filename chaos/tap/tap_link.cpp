@@ -17,7 +17,7 @@ namespace roulette::system {
 namespace {
 
 constexpr std::size_t kReadBytes = 64 * 1024;
-constexpr std::size_t kMaxUnrecognised = 4096;  // then no protocol reads the connection
+constexpr std::size_t kMaxUnrecognised = 4096;        // then no protocol reads the connection
 constexpr std::int64_t kHalfOpenUs = 60 * 1'000'000;  // one side is done, the other says nothing
 constexpr std::int64_t kHalfOpenAskingUs = 900 * 1'000'000;  // and has a request to answer
 
@@ -125,7 +125,8 @@ void TapLink::read(Pipe& pipe, int from) {
   if (got <= 0) return on_end(pipe);
   const std::string_view data(buffer.data(), static_cast<std::size_t>(got));
   end_burst(&pipe == &up_ ? down_ : up_);
-  const bool keeps_bytes = protocol_ || !untried_.empty() || (pipe.burst && pipe.burst->withheld);
+  const bool keeps_bytes =
+      protocol_ || !untried_.empty() || (pipe.burst && !pipe.burst->bytes.empty());
   if (keeps_bytes && !gate_.has_room()) {
     give_up("more data at once than a tap keeps in memory");
     end_burst(pipe);

@@ -92,8 +92,8 @@ class TapLink {
     std::uint64_t bursts = 0;
     std::string first, unparsed;  // until the protocol is known: what came, and what went on
     std::optional<std::int64_t> waits_until_us;  // for the other side's reply
-    std::string withheld;  // the message under way, or the one that is held
-    std::string behind;    // what came after the one that is held
+    std::string withheld;                        // the message under way, or the one that is held
+    std::string behind;                          // what came after the one that is held
     std::string out;
     bool withholds = false, held = false;
     bool held_as_burst = false;
@@ -131,7 +131,7 @@ class TapLink {
   TapGate& gate_;
   Pipe up_, down_;
   std::unique_ptr<TapProtocol> protocol_;
-  std::span<const TapProtocolKind> untried_;  // empty once the protocol has been decided
+  std::span<const TapProtocolKind> untried_;        // empty once the protocol has been decided
   std::string why_unread_ = "an unknown protocol";  // while there is no protocol
   std::optional<std::int64_t> half_closed_since_us_;
   bool connecting_ = true, lost_ = false;

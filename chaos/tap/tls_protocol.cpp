@@ -54,8 +54,7 @@ class TlsProtocol final : public TapProtocol {
     // The client's flight is one write, whatever the sizes of its records.
     if (client_flight_ > 0 && sides_[0].record.head.empty()) client_finished_ = true;
   }
-  // It cannot know, and a long wait is the smaller harm.
-  [[nodiscard]] bool awaits_answer() const override { return sides_[0].run == Content::Data; }
+  [[nodiscard]] bool awaits_answer() const override { return asked_; }
   [[nodiscard]] std::size_t memory() const override {
     return sides_[0].record.body.size() + sides_[1].record.body.size();
   }
@@ -73,6 +72,7 @@ class TlsProtocol final : public TapProtocol {
     const bool client = direction == Direction::ToServer;
     if (!client && !std::exchange(server_spoke_, true)) tls13_ = selects_tls13(record.body);
     const Content content = content_of(client, record, out);
+    if (content == Content::Data) asked_ = client;
     Side& own = side(direction);
     out.urgent = content == Content::Other || content == std::exchange(own.run, content);
     if (out.urgent) return;
@@ -88,7 +88,8 @@ class TlsProtocol final : public TapProtocol {
     if (record.field(0) != kApplicationData) return Content::Other;
     if (!server_spoke_) return Content::Handshake;  // early data
     if (!tls13_) return Content::Data;
-    if (record.body_bytes == kEncryptedAlertBytes) return Content::Other;
+    // Two bytes of data, such as "OK", have the size of an alert.
+    if (record.body_bytes == kEncryptedAlertBytes && (client || !asked_)) return Content::Other;
     if (!client) return sides_[0].data_runs > 0 ? Content::Data : Content::Handshake;
     if (client_finished_) return Content::Data;
     client_finished_ =
@@ -100,6 +101,7 @@ class TlsProtocol final : public TapProtocol {
   std::array<Side, 2> sides_;  // by Direction
   int client_flight_ = 0;      // its encrypted handshake records
   bool server_spoke_ = false, tls13_ = false, client_finished_ = false;
+  bool asked_ = false;  // the latest data came from the client
 };
 
 Recognised recognise_tls(std::string_view client, std::string_view server) {

@@ -68,7 +68,7 @@ std::vector<Target> tap_targets() {
     const system::TapProtocolKind* kind = &protocol_of(conversation);
     targets.push_back(
         {"tap-" + conversation.name,
-         [&conversation] { return std::vector{bytes_of(encoded_turns(conversation))}; },
+         [&conversation] { return std::vector<Bytes>{bytes_of(encoded_turns(conversation))}; },
          [kind](ByteSpan input) {
            ROULETTE_ASSERT(messages_in(*kind, text_of(input), input.size()) ==
                            messages_in(*kind, text_of(input), 1));

@@ -1,4 +1,4 @@
-"""Two replicas of a payout service behind HAProxy, and taps that carry no HTTP.
+"""Two replicas of a payout service behind HAProxy, and a tap that carries Redis.
 
 Invariant: the replicas share their database, so a careless one pays twice only if the replica that
 sent the payment is killed. No run of careless replicas passes.
@@ -140,7 +140,7 @@ class Replicas(unittest.TestCase):
         self.assertEqual(self.relations(), [("payout-2", "payout-1", "other-instance-intended")])
 
     def test_redis(self):
-        """A fault at its tap cannot fire and says why; the others do."""
+        """A fault at a command that nobody sends says what was sent; the others are injected."""
         # Debian's redis-tools has the server's program under another name, and starts no service.
         self.add("redis", "bash", "-c", 'exec -a redis-server redis-check-rdb "$@"', "-",
                  "--bind", "127.0.0.1", "--port", self.port["redis"], "--save", "")
@@ -148,12 +148,15 @@ class Replicas(unittest.TestCase):
         self.parts["counter"] = {"command": [
             "sh", "-c", f"while sleep 0.5; do redis-cli -p {self.port['redis-tap']} PING; "
                         "done >pings"]}
-        faults = [kill({"part": "payout-1"}, "redis-tap.ping.request.before"),
+        faults = [kill({"part": "payout-1"}, "redis-tap.set.request.before"),
+                  {"target": {"tap": "redis-tap"}, "do": "delay", "delay_ms": 50,
+                   "trigger": {"point": "redis-tap.PING.answer.before"}},
                   kill({"part": "redis"})]
         self.assertEqual(self.run_it("careful", faults), "inconclusive", self.done.stderr)
-        waiting, database = self.faults
+        waiting, delay, database = sorted(self.faults, key=lambda fault: fault["rule"])
+        self.assertEqual((waiting["fired"], delay["proven"]), (False, True))
         self.assertEqual((database["proven"], database["sender_relation"]), (True, "other-program"))
-        self.assertIn("traffic that it cannot read (the Redis protocol)", waiting["why_not"])
+        self.assertIn("redis-tap.ping.request.before", " ".join(self.verdict["reasons"]))
         self.assertNotIn("saw no traffic", self.done.stderr)
         self.assertTrue(re.search("^PONG$", (self.folder / "pings").read_text(), re.MULTILINE))
 

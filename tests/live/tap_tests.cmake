@@ -9,7 +9,7 @@ tool_test(NAME "careful replicas pass, also beside a tap without traffic" TIMEOU
   WAITS COMMAND replicas_test.py Replicas.test_careful)
 tool_test(NAME "a kill of another instance counts where the file intends it" TIMEOUT 200
   WAITS COMMAND replicas_test.py Replicas.test_intended)
-tool_test(NAME "a tap that carries Redis blocks no other fault, and says what it carries"
+tool_test(NAME "a Redis command is a point, and a point that never occurs lists those that did"
   TIMEOUT 200 WAITS COMMAND replicas_test.py Replicas.test_redis)
 tool_test(NAME "a tap on localhost serves IPv4 and IPv6" TIMEOUT 30
   COMMAND tap_test.py Taps.test_localhost)
@@ -17,3 +17,9 @@ tool_test(NAME "a tap takes hundreds of connections, and reports its limit" TIME
   COMMAND tap_test.py Taps.test_many_connections Taps.test_limit)
 tool_test(NAME "a dry run finds a tap that cannot start, and one of an older version" TIMEOUT 30
   COMMAND tap_test.py Taps.test_dry_run Taps.test_older_tap)
+tool_test(NAME "taps hold the messages of real PostgreSQL, Redis, WebSocket, gRPC and TLS peers"
+  TIMEOUT 60 COMMAND tap_protocols_test.py Protocols.test_peers)
+tool_test(NAME "a careless service that is killed before the answer to COMMIT pays twice"
+  TIMEOUT 200 WAITS COMMAND tap_protocols_test.py Protocols.test_careless)
+tool_test(NAME "a careful service that is killed before the answer to COMMIT passes" TIMEOUT 200
+  WAITS COMMAND tap_protocols_test.py Protocols.test_careful)

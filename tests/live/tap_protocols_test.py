@@ -1,0 +1,131 @@
+"""Taps between real clients and servers, and a payout service that is killed at its COMMIT.
+
+Invariant: every server here is this test's own, on loopback.
+"""
+import json
+import os
+import pathlib
+import shutil
+import signal
+import socket
+import subprocess
+import tempfile
+import unittest
+
+from ports import free_ports
+from run_tool import PATIENCE, ROOT, TOOL, fresh_runs, main, records, run_folder, wait_for
+
+COOKIE = "node/regtest/.cookie"
+
+
+def listens(port):
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
+class Protocols(unittest.TestCase):
+    def setUp(self):
+        self.folder = fresh_runs("tap-" + self.id().rsplit(".", 1)[-1])
+        self.scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.environment = dict(os.environ, XDG_RUNTIME_DIR=str(self.scratch),
+                                XDG_CONFIG_HOME=str(self.scratch))
+
+    def call(self, *words, **more):
+        return subprocess.run([*map(str, words)], env=self.environment, text=True,
+                              capture_output=True, timeout=60 * PATIENCE, stdin=subprocess.DEVNULL,
+                              **{"cwd": self.folder, **more})
+
+    def succeeds(self, *words, **more):
+        done = self.call(*words, **more)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return done.stdout
+
+    def start(self, log, *words, **more):
+        with open(self.folder / log, "w") as output:
+            process = subprocess.Popen([*map(str, words)], env=self.environment, stdout=output,
+                                       stderr=output, **{"cwd": self.folder, **more})
+        self.addCleanup(process.wait)
+        self.addCleanup(process.send_signal, signal.SIGINT)
+
+    def start_postgres(self, port):
+        programs = ROOT / "build/postgresql/usr/lib/postgresql/15/bin"
+        data = self.enterContext(tempfile.TemporaryDirectory())
+        owner = {"cwd": data}
+        if os.geteuid() == 0:  # PostgreSQL refuses to run as root
+            shutil.chown(data, "nobody")
+            owner.update(user="nobody", group="nogroup", extra_groups=[])
+        self.succeeds(programs / "initdb", "-D", data, "-A", "trust", "-U", "test", "--no-sync",
+                      "--locale=C", **owner)
+        self.start("postgres.log", programs / "postgres", "-D", data, "-k", "", "-h", "127.0.0.1",
+                   "-p", port, "-c", "jit=off", "-c", "fsync=off", **owner)
+        wait_for(lambda: "ready to accept" in (self.folder / "postgres.log").read_text(), 30,
+                 "PostgreSQL starts")
+
+    def test_peers(self):
+        names = ["postgres", "redis", "websocket", "grpc", "http2", "tls"]
+        ports = iter(free_ports(2 * len(names)))
+        taps = {name: {"port": next(ports), "to": next(ports)} for name in names}
+        self.start_postgres(taps["postgres"]["to"])
+        # Debian's redis-tools has the server's program under another name.
+        self.start("redis.log", "redis-server", "--bind", "127.0.0.1", "--port",
+                   taps["redis"]["to"], "--save", "", executable="redis-check-rdb")
+        wait_for(lambda: listens(taps["redis"]["to"]), 20, "Redis starts")
+        for name, tap in taps.items():
+            listen = f"127.0.0.1:{tap['port']}"
+            self.start(name + "-tap.log", TOOL, "tap", "serve", listen, f"127.0.0.1:{tap['to']}")
+            wait_for(lambda: (self.folder / f"{name}-tap.log").read_text(), 20, "the tap starts")
+            tap["control"] = str(next(self.scratch.rglob(listen)))
+        self.succeeds("openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-keyout", "key",
+                      "-out", "cert", "-subj", "/CN=localhost")
+        self.succeeds("node", ROOT / "tests/npm/tap_peers.mjs", json.dumps(taps), "cert", "key")
+
+    def run_payouts(self, order):
+        node, service, database, tap = free_ports(4)
+        self.start_postgres(database)
+        self.addCleanup(self.call, TOOL, "tap", "stop", f"127.0.0.1:{tap}")
+        node_url = f"http://127.0.0.1:{node}"
+        commands = {"node": (node, [TOOL, "node", "node", "--port", node]),
+                    "payout": (service, ["node", ROOT / "tests/npm/postgres_payouts.mjs", order,
+                                         service, tap, node_url, COOKIE])}
+        system = {
+            "chain": {"rpc": node_url, "cookie": COOKIE, "mine_every_ms": 300},
+            "parts": {name: {"command": [*map(str, words)], "ready": {"tcp": f"127.0.0.1:{port}"}}
+                      for name, (port, words) in commands.items()},
+            "taps": {"db": {"listen": f"127.0.0.1:{tap}", "to": f"127.0.0.1:{database}",
+                            "points": {"queued": {"of": "COMMIT", "max_bytes": 100}}}},
+            "payment": {"request": {"url": f"http://127.0.0.1:{service}/payouts",
+                                    "body": {"id": "{id}", "to": "{address}",
+                                             "btc": "{amount_btc}"}},
+                        "accepted": [200], "paid_within_s": 10}}
+        point = {"careless": "db.COMMIT.answer.before", "careful": "db.queued.answer.before"}[order]
+        (self.folder / "e.yaml").write_text(json.dumps({
+            "title": "Payouts in PostgreSQL", "description": "Killed before the answer to COMMIT.",
+            "extensions": [{
+                "name": "quorum-roulette", "version": 1, "system": system,
+                "workload": {"clients": 1, "rate_per_s": 0, "duration_s": 8, "undisturbed_s": 1,
+                             "think_ms": 300},
+                "faults": [{"target": "sender", "trigger": {"point": point},
+                            "signal": "SIGKILL"}]}]}))
+        done = self.call(TOOL, "run", "e.yaml", "--runs", "runs", "--json")
+        self.assertTrue(done.stdout, done.stderr)
+        self.run_dir = run_folder(self.folder / "runs")
+        faults = records(self.run_dir / "faults.ndjson")
+        self.assertEqual([(f["victim"], f["proven"]) for f in faults], [("payout", True)],
+                         done.stderr)
+        return json.loads(done.stdout)
+
+    def test_careless(self):
+        verdict = self.run_payouts("careless")
+        self.assertEqual(verdict["verdict"], "fail", verdict["reasons"])
+        self.assertIn("paid-twice", verdict["reasons"][0])
+
+    def test_careful(self):
+        verdict = self.run_payouts("careful")
+        self.assertEqual(verdict["verdict"], "pass", verdict["reasons"])
+        held = [line["method"] for line in records(self.run_dir / "state/taps.ndjson")
+                if line.get("fate") == "held"]
+        self.assertEqual(held, ["commit,queued"])
+
+
+if __name__ == "__main__":
+    main()
