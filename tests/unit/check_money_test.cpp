@@ -213,7 +213,7 @@ TEST_CASE("a payment that is not deep enough at the end is not settled") {
       if (l.value("type", "") == "entry") l["index"] = ++index;
     }
   });
-  expect_fail(run, "no-lost-withdrawal", kHistory, "only 2 deep");
+  expect_fail(run, "no-lost-withdrawal", kHistory, "only 2 confirmations");
 }
 
 TEST_CASE("a withdrawal whose answer never came is lost all the same when the ledger holds it") {

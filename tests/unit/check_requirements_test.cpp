@@ -118,10 +118,18 @@ TEST_CASE("a file in JSON gets its list too, and what no file says survives") {
   CHECK(parsed(complete->text).require == complete->require);
 }
 
+TEST_CASE("a signing experiment gets no list of requirements") {
+  const auto experiment = chaos::load_experiment(ROULETTE_EXPERIMENTS "/signing/keeps-key.yaml");
+  REQUIRE(experiment);
+  const auto complete = with_requirements(*experiment);
+  REQUIRE(complete);
+  CHECK(complete->text == experiment->text);
+}
+
 TEST_CASE("the shipped experiments without a list must show all fifteen, in the same bytes") {
   std::size_t without = 0;
   for (const auto& entry : std::filesystem::directory_iterator(ROULETTE_EXPERIMENTS)) {
-    if (entry.is_directory()) continue;  // on systems that are not ours: five invariants, always
+    if (entry.is_directory()) continue;  // a user's system has no `require`
     const auto experiment = chaos::load_experiment(entry.path().string());
     INFO(entry.path());
     REQUIRE(experiment);

@@ -128,7 +128,8 @@ TEST_CASE("a pause is proven only when it was seen stopped and continued") {
     run.experiment.floor = {1, 0, 0};
     run.line(kFaults, {{"signal", "SIGSTOP"}})["proof"][field] = false;
     expect_spoiled(run, VerdictKind::Inconclusive,
-                   std::string("the process was not seen to ") + field);
+                   std::string(field) == "stopped" ? "the process was not seen to pause"
+                                                   : "the process was not seen to resume");
   }
 }
 

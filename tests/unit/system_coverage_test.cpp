@@ -77,7 +77,7 @@ TEST_CASE("an open port meets an objective only together with an accepted order"
   record_terms(run);
   const check::Verdict verdict = run.judged();
   REQUIRE(codes_of(verdict.findings.inconclusive) == Codes{"return-not-shown"});
-  CHECK(verdict.reasons[0].ends_with("the first one was accepted after 2055 ms"));
+  CHECK(verdict.reasons[0].ends_with("the first one succeeded after 2055 ms"));
   CHECK(verdict.invariants.back().status == check::InvariantStatus::Inconclusive);
 }
 

@@ -139,14 +139,19 @@ TEST_CASE("an order that its status leaves open is a doubt, and was none under t
   SECTION("it is in a block") {
     open.payments.attempts.push_back({"pay-2", Outcome::Accepted, 1, 2});
     open.blocks.mine({open.blocks.pay({other})});
-    CHECK(says(open.doubted(), "1, pay-2 among them"));  // its status never answered
+    CHECK(says(
+        open.doubted(),
+        "1 order as neither paid nor failed when the run ended, including pay-2"));  // its status
+                                                                                     // never
+                                                                                     // answered
   }
   SECTION("it was refused") {
     open.payments.attempts.push_back({"pay-2", Outcome::Refused, 1, 2});
     CHECK(open.judge().ruling == Ruling::Pass);
   }
   open.payments.statuses.push_back({"pay-2", Told::Open, 6 * kSecond});
-  CHECK(says(open.doubted(), "1, pay-2 among them"));
+  CHECK(says(open.doubted(),
+             "1 order as neither paid nor failed when the run ended, including pay-2"));
   open.terms.rules = check::kFirstRules;
   CHECK(open.judge().ruling == Ruling::Pass);
 }
@@ -185,7 +190,7 @@ TEST_CASE("a status that never speaks of any payment that was made is a doubt") 
   silent.pay().terms.asks_status = true;
   CHECK(says(silent.doubted(), "never reported paid or failed for the 1 payment in blocks"));
   silent.payments.statuses = {{"pay-1", Told::Open, 5 * kSecond}};
-  CHECK(says(silent.doubted(), "headers and JSON pointers"));
+  CHECK(says(silent.doubted(), "`status` never reported paid or failed"));
   silent.payments.statuses.push_back({"pay-1", Told::Paid, 6 * kSecond});
   CHECK(silent.judge().ruling == Ruling::Pass);
 }
@@ -232,7 +237,8 @@ TEST_CASE("a service that pays nothing after the last fault does not pass") {
   Case dead;
   dead.pay();
   dead.payments.faults = {{std::nullopt, 50 * kSecond}};
-  CHECK(says(dead.doubted(), "made after the last fault: 0, wanted 1"));
+  CHECK(says(dead.doubted(),
+             "0 payments requested and made after the last fault, at least 1 required"));
   dead.payments.orders.push_back({"pay-2", test::test_address(2), kAmount});
   dead.payments.attempts.push_back({"pay-2", Outcome::Accepted, 51 * kSecond, 52 * kSecond});
   dead.blocks.mine({dead.blocks.pay({dead.payments.orders[1]})});
@@ -251,7 +257,7 @@ TEST_CASE("a part has to come back, and in the time that the file gives it") {
   part.payments.absences[0].back_us.reset();
   CHECK(part.found() == "not-back-in-time");
   part.payments.absences[0].returns_within_us.reset();
-  CHECK(says(part.doubted(), "payout has not come back"));
+  CHECK(says(part.doubted(), "the fault on payout was not over"));
 }
 
 TEST_CASE("too few confirmations, and transactions that wait for a block, leave a doubt") {

@@ -116,27 +116,26 @@ TEST_CASE("the story of a payment that was made twice has every step, its record
   REQUIRE(verdict.stories.size() == 1);
   const check::PaymentStory& story = verdict.stories[0];
   CHECK(story.subject == run.orders[1].id);
-  CHECK(story.title == "paid more than once: 21000 sat asked, 42000 sat paid");
+  CHECK(story.title == "paid more than once: 21000 sat requested, 42000 sat paid");
   CHECK(story.remedy.find("before you broadcast it") != std::string::npos);
   std::vector<std::string> told;
   for (const auto& step : story.steps)
     told.push_back(step.who + " " + step.what + " [" + step.record + "]");
   const auto sent = [&](std::size_t tx, const std::string& then) {
-    return "node-rpc sendrawtransaction is done, transaction " + run.txids[tx].substr(0, 12) +
-           "..., and the answer " + then + " [state/taps.ndjson:";
+    return "node-rpc sendrawtransaction returns transaction " + run.txids[tx].substr(0, 12) +
+           "...; the response is " + then + " [state/taps.ndjson:";
   };
   const std::string at = "node-rpc.sendrawtransaction.answer.before";
   CHECK(told ==
         std::vector<std::string>{
-            "client asks for 21000 sat to " + run.orders[1].address + " [history.ndjson:6]",
-            sent(1, "is held back") + "3]",
-            "payout is killed (SIGKILL) at " + at + " [faults.ndjson:2]",
-            "client gets no answer [history.ndjson:7]",
-            "client reaches nobody, 2 times [history.ndjson:9]",
-            "payout serves again [faults.ndjson:2]",
-            "client asks again, under the same id [history.ndjson:12]", sent(3, "goes on") + "5]",
-            "client is told yes (HTTP 200) [history.ndjson:13]",
-            "service says that this payment is paid [state/statuses.ndjson]",
+            "client requests 21000 sat to " + run.orders[1].address + " [history.ndjson:6]",
+            sent(1, "held") + "3]", "payout is killed (SIGKILL) at " + at + " [faults.ndjson:2]",
+            "client gets no response [history.ndjson:7]",
+            "client cannot connect to the service, 2 times [history.ndjson:9]",
+            "payout is ready again [faults.ndjson:2]",
+            "client retries with the same order id [history.ndjson:12]",
+            sent(3, "forwarded") + "5]", "client receives HTTP 200 (accepted) [history.ndjson:13]",
+            "service reports this payment as paid [state/statuses.ndjson]",
             "chain pays 21000 sat in " + run.txids[1] + ":0, block 102 [state/blocks.ndjson:4]",
             "chain pays 21000 sat in " + run.txids[3] + ":0, block 104 [state/blocks.ndjson:6]"});
 }

@@ -7,7 +7,6 @@ Invariant: each run is judged by both, and they must agree on every status and c
 expects exactly its own reasons against a pass, and no others.
 """
 import inspect
-import io
 import json
 import lzma
 import os
@@ -81,8 +80,10 @@ class Judged(unittest.TestCase):
             data = path.read_bytes()
             tar += auditor.header_of(str(path.relative_to(self.scratch)), len(data))
             tar += data + bytes(-len(data) % 512)
-        archive = auditor.Archive(io.BytesIO(tar + bytes(1024)), report)
-        auditor.check_run(archive, report, verdict)
+        with open(self.scratch / "records.tar", "w+b") as file:
+            file.write(tar + bytes(1024))
+            file.seek(0)
+            auditor.check_run(auditor.Archive(file, report), report, verdict)
         auditor.check_findings(report, verdict)
         return report.findings
 
@@ -234,7 +235,7 @@ class Continuity(Judged):
                     SigningRun([fault("m1", 3000, 2000)], members=1, threshold=1)):
             self.passes(run)
             self.assertIn("outage-excused", self.limits)
-            self.assertEqual(self.verdict["outages"][0]["service_outage_ms"], 2000)
+            self.assertEqual(self.verdict["outages"][0]["service_outage_ms"], 5070 - 3050)
             self.assertEqual(self.verdict["by_signal"]["SIGKILL"]["rejoin_ms"]["max"], 2320)
             run.between(5000, 6700, result="not-sent")
             self.fails(run, "signing-outage")
@@ -374,6 +375,7 @@ class Bundles(Judged):
         return path
 
     def test_both_verifiers_accept_true_bundles_and_refuse_forged_ones(self):
+        self.assertEqual(self.tool("key", "new").returncode, 0)
         run = rejoin_probe(outage_ms=400)
         self.passes(run)
         passed = self.bundle()

@@ -290,6 +290,7 @@ void sum_up(const History& history, Assessment& out) {
     note_harm(accepted.twice, accepted.payments, "made twice", out.verdict);
   if (result_of(out.verdict, "no-lost-withdrawal").status == InvariantStatus::Fail)
     note_harm(accepted.unpaid, accepted.payments, "accepted and never made", out.verdict);
+  out.verdict.stories = cluster_stories(history, out.verdict);
   Coverage& coverage = out.verdict.coverage;
   std::set<std::uint64_t> hits;  // a fault with several victims has one
   for (const FaultRecord& fault : history.faults) {

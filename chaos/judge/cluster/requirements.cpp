@@ -66,7 +66,7 @@ std::optional<std::string> inserted(const chaos::Experiment& experiment, const j
 }
 
 Result<chaos::Experiment> rewritten(const chaos::Experiment& experiment, bool replace) {
-  if (checkers_for(experiment).required.empty()) return experiment;  // its list reads no `require`
+  if (experiment.system) return experiment;  // only the built-in cluster has `require`
   json document;
   const auto lines = chaos::parse_yaml(experiment.text, experiment.path, document);
   if (!lines) return lines.error();
