@@ -1,0 +1,336 @@
+// The signing workload and its load, against a signer in the test's own loop.
+#include <catch2/catch.hpp>
+
+#include <algorithm>
+#include <fstream>
+#include <functional>
+#include <map>
+#include <set>
+
+#include "chaos/workload/load.h"
+#include "chaos/workload/open_loop.h"
+#include "chaos/workload/signing/signer_client.h"
+#include "chaos/workload/signing/signing_workload.h"
+#include "common/crypto/hash.h"
+#include "common/crypto/schnorr.h"
+#include "tests/unit/runtime_fixture.h"
+
+using namespace roulette;
+using namespace roulette::chaos;
+using Catch::Contains;
+using nlohmann::json;
+using system::Reply;
+
+namespace {
+
+constexpr Duration kTimeout = seconds(60);
+constexpr char kTestKey[] = "f9308a019258c31049344f85f89d5229b531c845836f99b08601f113bce036f9";
+
+// With the private key of BIP 340's test vector 0.
+std::string signature_of(const Hash32& digest) {
+  Secret<32> key;
+  key.data()[31] = 3;
+  return to_hex(crypto::schnorr_sign(key, digest, {}).value());
+}
+
+Reply reply_with(json result, Told told = Told::Accepted) {
+  return {told, told == Told::Accepted ? 200 : 409, "", std::move(result), true, ""};
+}
+
+Reply signed_reply(const Hash32& digest) {
+  return reply_with({{"signature", signature_of(digest)}});
+}
+
+// Signs only rising slots, if requests have one.
+class Signer final : public system::ServiceClient {
+ public:
+  enum class State : std::uint8_t { Up, Down, Holding };
+  explicit Signer(runtime::EventLoop& loop) : loop_(loop) {}
+
+  State state = State::Up;
+  std::function<Reply(const Hash32&)> sign = signed_reply;
+  std::int64_t highest_slot = 0;
+  std::map<std::int64_t, std::set<Hash32>> signed_slots;
+  std::vector<std::function<void()>> held;
+
+  void submit(std::size_t /*endpoint*/, const system::Call& call, Replied done) override {
+    const std::function<void()> respond = [this, call, done] { done(reply_to(call)); };
+    if (state == State::Holding) return held.push_back(respond);
+    if (state == State::Up) return loop_.post(respond);
+    loop_.post([done] { done(Error{ErrorKind::Network, "not sent: connection refused"}); });
+  }
+  void ask_status(std::size_t /*endpoint*/, const system::Call& /*call*/,
+                  Replied /*done*/) override {
+    FAIL("a signature has no status");
+  }
+  std::string quote(const std::string& text) override { return text; }
+
+  void release_newest_first() {
+    state = State::Up;
+    for (; !held.empty(); held.pop_back()) loop_.post(held.back());
+  }
+
+ private:
+  Reply reply_to(const system::Call& call) {
+    const Hash32 digest =
+        array_from_hex<32>(std::get<std::string>(call.values.at("digest_hex"))).value_or(Hash32{});
+    if (call.values.contains("slot")) {
+      const std::int64_t slot = std::get<std::int64_t>(call.values.at("slot"));
+      if (slot <= highest_slot) return reply_with({}, Told::Refused);
+      highest_slot = slot;
+      signed_slots[slot].insert(digest);
+    }
+    return sign(digest);
+  }
+
+  runtime::EventLoop& loop_;
+};
+
+struct Options {
+  double rate_per_s = 0;
+  std::uint32_t clients = 0;
+  bool slots = false, conflicting_slots = false;
+};
+
+signing::SigningSetup setup_with(const Options& options) {
+  SigningPlan plan;
+  plan.client.request.urls = {"http://127.0.0.1/sign"};
+  plan.objectives.outage_ms = 100;
+  plan.conflicting_slots = options.conflicting_slots;
+  return {plan, signature::PublicKey::parse(signature::Scheme::Bip340, kTestKey).value(), "run",
+          options.slots ? std::optional<std::int64_t>(1) : std::nullopt};
+}
+
+class SigningRun final : public signing::SigningWorkload {
+ public:
+  SigningRun(runtime::EventLoop& loop, const Options& options)
+      : SigningWorkload(loop, setup_with(options)), loop_(loop) {
+    auto made = std::make_unique<Signer>(loop);
+    service = made.get();
+    client_ = std::make_unique<signing::SignerClient>(std::move(made), setup().plan, setup().key);
+    WorkloadPlan plan;
+    plan.clients = options.clients;
+    plan.rate_per_s = options.rate_per_s;
+    plan.duplicate_share = 0;
+    plan.think_ms = 1;
+    load = Load::create(loop, plan, *this, (folder_ / "history.ndjson").string()).value();
+  }
+
+  Signer* service;
+  std::unique_ptr<Load> load;
+
+  // Empty if it succeeds.
+  std::string first_error() {
+    const Status first = first_operation(
+        *load, [](const std::string&) {}, [] { return false; });
+    return first ? "" : first.error().message;
+  }
+  void begin_load() {
+    REQUIRE(first_error().empty());
+    begin();
+    load->begin(loop_.now());
+  }
+  void until(const std::function<bool()>& done) { REQUIRE(loop_.run_until(done, kTimeout)); }
+  void until_more_signed(std::uint64_t more) {
+    const std::uint64_t wanted = load->counts().acknowledged + more;
+    until([&] { return load->counts().acknowledged >= wanted; });
+  }
+  void fault(Signer::State state) {
+    note_fault();
+    service->state = state;
+  }
+  void recovered() { note_change(); }
+  void finish() {
+    load->stop();
+    until([this] { return load->drained(); });
+    for (bool complete = false; !complete;) {
+      std::optional<bool> answer;
+      ask_complete([&answer](const Result<bool>& all) { answer = *all; });
+      until([&answer] { return answer.has_value(); });
+      complete = answer.value_or(false);
+      static_cast<void>(loop_.run_until([&complete] { return complete; }, milliseconds(20)));
+    }
+    load->close();
+  }
+  // The lines of this type, and with this field if one is named.
+  [[nodiscard]] std::vector<json> history(const char* type, const json& having = {}) const {
+    std::ifstream file(folder_ / "history.ndjson");
+    std::vector<json> out;
+    for (std::string line; std::getline(file, line);) {
+      const json record = json::parse(line);
+      json with = record;
+      if (having.is_object()) with.update(having);
+      if (record.value("type", "") == type && with == record) out.push_back(record);
+    }
+    return out;
+  }
+
+ private:
+  Status start(const Say& /*say*/) override { return {}; }
+  chaos::Client& signer() const override { return *client_; }
+  bool is_disturbed() const override { return service->state != Signer::State::Up; }
+
+  runtime::EventLoop& loop_;
+  runtime::test::TemporaryFolder folder_;
+  std::unique_ptr<signing::SignerClient> client_;
+};
+
+}  // namespace
+
+TEST_CASE("a first signature that does not verify ends the run, with its likely cause") {
+  runtime::EventLoop loop;
+  SigningRun run(loop, {});
+  SECTION("another digest") {
+    run.service->sign = [](const Hash32&) { return signed_reply({}); };
+    CHECK_THAT(run.first_error(), Contains("does not verify") && Contains("another key"));
+  }
+  SECTION("the signer hashes its input") {
+    run.service->sign = [](const Hash32& digest) { return signed_reply(crypto::sha256(digest)); };
+    CHECK_THAT(run.first_error(), Contains("{message_hex}"));
+  }
+  SECTION("garbage") {
+    run.service->sign = [](const Hash32&) { return reply_with({{"signature", "pending"}}); };
+    CHECK_THAT(run.first_error(), Contains("supported encoding") && Contains("pending"));
+  }
+  CHECK(run.history("invoke").size() == 1);
+}
+
+TEST_CASE("a response counts as signed by its signature, not by its status") {
+  runtime::EventLoop loop;
+  SigningRun run(loop, {});
+  const auto answer_to = [&run](const std::function<Reply(const Hash32&)>& sign) {
+    run.service->sign = sign;
+    std::optional<Answer> answer;
+    run.load->send_once(0, signing::Digests("x", {}).extra("first"),
+                        [&answer](const Result<Answer>& one) { answer = *one; });
+    run.until([&answer] { return answer.has_value(); });
+    return answer.value_or(Answer{});
+  };
+  for (const json& body : {json{{"error", "busy"}}, json{{"signature", ""}}, json("busy")})
+    CHECK(answer_to([&body](const Hash32&) { return reply_with(body); }).told == Told::Unknown);
+  const Answer leaked = answer_to([](const Hash32& digest) {
+    const std::string hex = signature_of(digest);
+    return reply_with({{"signature", {{"R", hex.substr(0, 64)}, {"s", hex.substr(64)}}}},
+                      Told::Refused);
+  });
+  CHECK(leaked.told == Told::Accepted);
+  CHECK(leaked.result.contains("signature"));
+  const Answer echoed = answer_to([](const Hash32&) {
+    return reply_with({{"signature", signature_of({})}}, Told::Refused);
+  });
+  CHECK(echoed.told == Told::Refused);
+  CHECK(echoed.result.empty());
+  const Answer odd = answer_to([](const Hash32&) { return reply_with({{"signature", 7}}); });
+  CHECK(odd.told == Told::Accepted);
+  CHECK(odd.result.contains("undecodable"));
+}
+
+TEST_CASE("after an outage each digest is retried, and its latency counts from its due time") {
+  runtime::EventLoop loop;
+  SigningRun run(loop, {.rate_per_s = 200});
+  run.begin_load();
+  run.fault(Signer::State::Down);
+  run.until([&] { return run.load->counts().open >= 20; });
+  CHECK(run.load->counts().p99_ms >= 90);  // although none was answered
+  run.service->state = Signer::State::Up;
+  run.finish();
+  CHECK(run.load->counts().acknowledged == run.load->counts().requested);
+  const std::vector<json> retries = run.history("invoke", {{"intent", "retry"}});
+  REQUIRE(retries.size() >= 20);
+  const json first = run.history("invoke", {{"key", retries.back()["key"]}}).front();
+  CHECK(first["digest"] == retries.back()["digest"]);
+  CHECK(first["intended_us"] == retries.back()["intended_us"]);
+}
+
+TEST_CASE("a signer that hangs gets fresh digests despite a closed loop, and the run ends") {
+  runtime::EventLoop loop;
+  SigningRun run(loop, {.clients = 1});
+  run.begin_load();
+  run.until_more_signed(3);
+  run.fault(Signer::State::Holding);
+  run.until([&] { return run.service->held.size() >= 3; });
+  run.finish();
+  CHECK(run.history("key", {{"purpose", "heartbeat"}}).size() >= 2);
+  CHECK(run.history("no_answer").size() == run.service->held.size());
+}
+
+TEST_CASE("turns wait while too many requests are in flight, and the history says so") {
+  runtime::EventLoop loop;
+  SigningRun run(loop, {.rate_per_s = 20'000});
+  run.begin_load();
+  run.service->state = Signer::State::Holding;
+  run.until([&] { return run.load->counts().open >= kMostInFlight - 8; });
+  static_cast<void>(loop.run_until([] { return false; }, kLateTurn * 2));
+  CHECK(run.load->counts().requested <= kMostInFlight);
+  constexpr std::size_t kAnswered = 200;  // more than there can be heartbeats in flight
+  for (std::size_t i = 0; i < kAnswered; ++i) loop.post(run.service->held[i]);
+  run.until_more_signed(kAnswered);
+  run.load->stop();
+  CHECK_FALSE(run.history("behind", {{"cause", "in-flight"}}).empty());
+  const json skipped = run.history("skipped").front();
+  CHECK(skipped["turns"] >= 1000);
+  CHECK(skipped["first_intended_us"] > run.history("invoke").front()["t_us"]);
+}
+
+TEST_CASE("an open loop accounts for every turn, and tells its own delay from a full queue") {
+  const auto at = [](std::int64_t ms) { return Instant{} + milliseconds(ms); };
+  OpenLoop turns(at(0), 100);
+  CHECK(turns.take(at(50)) == at(0));
+  CHECK_FALSE(turns.report(at(50), true));
+  CHECK(turns.take(at(200)) == at(10));
+  CHECK(turns.take(at(200)) == at(20));
+  CHECK_FALSE(turns.report(at(200)));
+  turns.block();
+  const LateTurns own = turns.report(at(200)).value_or(LateTurns{});
+  CHECK(own.turns == 2);
+  CHECK(own.longest == milliseconds(190));
+  CHECK_FALSE(own.blocked);
+  CHECK(turns.take(at(300)) == at(30));
+  CHECK(turns.report(at(1300)).value_or(LateTurns{}).blocked);
+  const SkippedTurns skipped = turns.skip(at(100));
+  CHECK(skipped.turns == 6);
+  CHECK(skipped.first == at(40));
+  CHECK(skipped.last == at(90));
+  CHECK(turns.next_due() == at(100));
+}
+
+TEST_CASE("a slot that a later one overtook is replaced, and never reused without the opt-in") {
+  runtime::EventLoop loop;
+  SigningRun run(loop, {.rate_per_s = 200, .slots = true});
+  run.begin_load();
+  run.fault(Signer::State::Holding);
+  run.until([&] { return run.service->held.size() >= 10; });
+  run.service->release_newest_first();
+  run.finish();
+  CHECK(run.load->counts().rejected == 0);
+  CHECK(run.load->counts().open == 0);
+  std::set<json> slots;
+  std::size_t replaced = 0;
+  for (const json& key : run.history("key")) {
+    CHECK(slots.insert(key["slot"]).second);
+    if (!key.contains("replaces")) continue;
+    ++replaced;
+    CHECK(run.history("invoke", {{"key", key["key"]}}).front()["intended_us"] ==
+          run.history("invoke", {{"key", key["replaces"]}}).front()["intended_us"]);
+  }
+  CHECK(replaced >= 5);
+}
+
+TEST_CASE("a signer that loses its highest slot in a crash signs it twice before any new slot") {
+  const bool forgets = GENERATE(false, true);
+  runtime::EventLoop loop;
+  SigningRun run(loop, {.rate_per_s = 200, .slots = true, .conflicting_slots = true});
+  run.begin_load();
+  run.until_more_signed(6);
+  run.fault(Signer::State::Down);
+  run.until([&] { return run.load->counts().open >= 5; });
+  const std::int64_t last = run.service->highest_slot;
+  if (forgets) run.service->highest_slot = last - 1;
+  run.service->state = Signer::State::Up;  // before the tool knows it
+  run.until_more_signed(3);
+  run.recovered();
+  run.finish();
+  CHECK(run.service->signed_slots[last].size() == (forgets ? 2 : 1));
+  CHECK_FALSE(run.history("key", {{"purpose", "conflict"}, {"slot", last - 2}}).empty());
+  CHECK(run.load->counts().rejected == 0);
+}
