@@ -177,7 +177,7 @@ Status try_first_operation(const Experiment& experiment, const RunOptions& optio
     return {};
   }
   RunSettings settings;
-  settings.runs_dir = (fs::path(runtime::temporary_folder()) / "roulette-dry-run-XXXXXX").string();
+  settings.runs_dir = (runtime::temporary_folder() / "roulette-dry-run-XXXXXX").string();
   if (::mkdtemp(settings.runs_dir.data()) == nullptr)
     return Error{ErrorKind::Preflight, "cannot create " + settings.runs_dir + ": " +
                                            std::strerror(errno) + "; set TMPDIR to another folder"};

@@ -31,7 +31,7 @@ class SystemSigning final : public signing::SigningWorkload, public FaultObserve
   // ---- Workload
   // The client is made only now, because a part may write the secret that it needs.
   Status start(const chaos::Say& /*say*/) override {
-    auto service = open_client(loop_, setup().plan.client, {run_dir_ + "/work/driver.log"});
+    auto service = open_client(loop_, setup().plan.client, {run_dir_ + kDriverLog});
     if (!service) return service.error();
     signer_ = std::make_unique<signing::SignerClient>(std::move(service).value(), setup().plan,
                                                       setup().key);
