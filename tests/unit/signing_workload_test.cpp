@@ -332,5 +332,8 @@ TEST_CASE("a signer that loses its highest slot in a crash signs it twice before
   run.finish();
   CHECK(run.service->signed_slots[last].size() == (forgets ? 2 : 1));
   CHECK_FALSE(run.history("key", {{"purpose", "conflict"}, {"slot", last - 2}}).empty());
+  const std::vector<json> conflicts = run.history("key", {{"purpose", "conflict"}, {"slot", last}});
+  REQUIRE(conflicts.size() >= 2);
+  CHECK(conflicts.front()["digest"] == conflicts.back()["digest"]);
   CHECK(run.load->counts().rejected == 0);
 }

@@ -1,4 +1,4 @@
-// Asks a signer for slots that it was asked for before, with other digests.
+// Asks a signer for slots that it was asked for before, with another digest.
 //
 // Invariant: exists only if the file sets `conflicting_slots`, and only after the first signature
 // has verified. What it remembers and what it has in flight are bounded.
