@@ -155,7 +155,7 @@ const char* completed_word(const Verdict& verdict) {
 std::string unanswered_line(const Quantiles& undisturbed, const Quantiles& disturbed) {
   const std::uint64_t count = undisturbed.unanswered + disturbed.unanswered;
   if (count == 0) return "";
-  return "includes " + counted(count, "unanswered request") + ", each counted until the run ended";
+  return "includes " + counted(count, "unanswered request") + ", counted until the run ended";
 }
 
 std::vector<std::string> other_result_lines(const Verdict& verdict) {

@@ -55,6 +55,7 @@ nav ol { columns: 3 220px; padding-left: 1.2rem; font-size: .9rem; }
   .story td:nth-child(-n+2) { white-space: normal; }
   .story thead { display: none; } .story tr { display: block; padding: .4rem 0; border-bottom: 1px solid var(--rule); }
   .story td { display: inline; border: 0; padding: 0 .3rem 0 0; } .story td:nth-child(3) { display: block; }
+  .story td:nth-child(2) { font-weight: 600; }
 }
 @media print {
   @page { size: A4; margin: 14mm; }
@@ -113,9 +114,9 @@ function summary(data) {
       `${capital(completed)}: ${whole(load.settled)}.`;
 }
 
-// The rule in words, before its name.
-function ruled(data, one, text) {
-  return `${data.labels.invariants[one.id] ?? ""} (${one.id}) ${text}`.trim();
+// Without the invariant's own sentence, which would read as if it had been shown.
+function notShown(one) {
+  return `\`${one.id}\` was ${one.status.replace("-", " ")}${one.note ? `: ${one.note}` : ""}`;
 }
 
 // The processes that were never ready again after their last fault.
@@ -127,10 +128,12 @@ function stayedAway(data) {
       .map((fault) => `${fault.victim} (${fault.signal}, recovery: ${fault.recover})`);
 }
 
-// Escapes a text and shortens its hashes and addresses. The full value is the tooltip.
+// Escapes a text, sets `code` as code, and shortens hashes and addresses to a tooltip.
 function withCode(text) {
-  return String(text).split(/(\bbcrt1[0-9a-z]{20,}|\b[0-9a-f]{32,}(?::\d+)?\b)/).map((part, i) => i % 2 === 0 ?
-      escape(part) : `<code title="${part}">${part.replace(/^(\w{12})\w+/, "$1…")}</code>`).join("");
+  const coded = (part) => part.startsWith("`") ? code(part.slice(1, -1)) :
+      `<code title="${part}">${part.replace(/^(\w{12})\w+/, "$1…")}</code>`;
+  return String(text ?? "").split(/(`[^`]+`|\bbcrt1[0-9a-z]{20,}|\b[0-9a-f]{32,}(?::\d+)?\b)/)
+      .map((part, i) => i % 2 === 0 ? escape(part) : coded(part)).join("");
 }
 
 // The timeline of each operation that went wrong, and what to change. Only the first is unfolded.
@@ -138,7 +141,7 @@ function stories(data) {
   const [first, ...others] = data.stories.map((story, i) => {
     const rows = story.steps.map((step) => [step.ms === null ? "" : `${inSeconds(step.ms)} s`, escape(step.who),
                                             withCode(step.what), code(step.record)]);
-    const remedy = story.remedy === "" ? "" : `<p class="remedy"><b>To fix it:</b> ${escape(story.remedy)}</p>`;
+    const remedy = story.remedy === "" ? "" : `<p class="remedy"><b>To fix it:</b> ${withCode(story.remedy)}</p>`;
     return `<section class="story" aria-labelledby="story-${i}"><h3 id="story-${i}">${
         withCode(capital(story.title))} (${withCode(story.subject)})</h3>${
         table(`Timeline ${i + 1}, in seconds since the load began`, ["#time", "actor", "event", "record"], rows)}${
@@ -185,12 +188,12 @@ function verdictPage(data, tools) {
       '<div class="columns"><section><h3>What held</h3>' +
       `${list(held.map((one) => data.labels.invariants[one.id] ?? one.id))}</section><section>` +
       `<h3>What did not hold</h3>${failed.length === 0 ? "<p>No invariant was violated.</p>" :
-          `<ul>${failed.map((one) => `<li>Violated: ${escape(data.labels.invariants[one.id] ?? "")} <a href="#invariant-${
-              escape(one.id)}">${escape(one.id)}</a>, ${data.stories.length > 0 ?
+          `<ul>${failed.map((one) => `<li><a href="#invariant-${
+              escape(one.id)}">${escape(one.id)}</a> was violated; ${data.stories.length > 0 ?
               `see <a href="#stories">what went wrong</a>` :
               `first finding: ${withCode(one.violations[0])}`}</li>`).join("")}</ul>`}` +
       (open.length === 0 ? "" : "<h3>What was not shown</h3>" +
-          list(open.map((one) => ruled(data, one, `${one.status}: ${one.note}`)))) +
+          list(open.map(notShown))) +
       `</section><section><h3>What is not claimed</h3>${list(data.labels.not_claimed)}</section></div>`;
 }
 
