@@ -101,7 +101,8 @@ RestartSec=100ms
         self.assertEqual((done.returncode, verdict["verdict"]), (1, "fail"), done.stderr)
         self.assertEqual(len(verdict["reasons"]), 1, verdict["reasons"])
         self.assertRegex(verdict["reasons"][0], "^parts-return: not-back-in-time: payout had not "
-                         "recovered after .*, and Restart=on-failure starts it after others only; "
+                         "recovered after .*, and Restart=on-failure restarts it only after a "
+                         "failure; "
                          "write Restart=always$")
         self.assertEqual(under_systemd.facts(UNIT.name)["ActiveState"], "active")
 
