@@ -44,6 +44,8 @@ tool_test(NAME "man page and completion hold every command and flag" TIMEOUT 60
   COMMAND manual_test.py Manual.test_manual)
 tool_test(NAME "the reference page of the commands is current" TIMEOUT 30
   COMMAND manual_test.py Manual.test_reference_page)
+tool_test(NAME "the reference page of the findings is current" TIMEOUT 30
+  COMMAND manual_test.py Manual.test_findings_page)
 tool_test(NAME "every command has an example that it accepts" TIMEOUT 120
   COMMAND manual_test.py Manual.test_examples)
 tool_test(NAME "help names the value and the default of every flag" TIMEOUT 120

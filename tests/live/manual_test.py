@@ -79,6 +79,11 @@ class Manual(unittest.TestCase):
                          run_tool.roulette("man", "--markdown").stdout,
                          "run: roulette man --markdown > docs/COMMANDS.md")
 
+    def test_findings_page(self):
+        self.assertEqual((run_tool.ROOT / "docs/FINDINGS.md").read_text(),
+                         run_tool.roulette("explain", "--findings").stdout,
+                         "run: roulette explain --findings > docs/FINDINGS.md")
+
     def test_examples(self):
         """`--help` ends a command after its values were read, so nothing starts."""
         commands = all_commands()
