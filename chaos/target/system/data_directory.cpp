@@ -134,9 +134,8 @@ bool is_own_fork(pid_t pid) {
          proc_link(proc_folder(pid) / "exe") == proc_link("/proc/self/exe");
 }
 
-std::string user_defect(const fs::path& dir, const std::function<void()>& meanwhile) {
+std::string user_defect(const fs::path& dir) {
   for (const pid_t pid : proc_pids()) {
-    meanwhile();
     const fs::path process = proc_folder(pid);
     if (pid == getpid() || !uses(process, dir) || is_own_fork(pid) || !uses(process, dir)) continue;
     return "process " + std::to_string(pid) + " (" + proc_link(process / "exe") + ") uses it";
@@ -156,8 +155,15 @@ std::string directory_defect(const chaos::SystemPlan& system, const chaos::PartP
   const fs::file_type type = fs::symlink_status(dir, error).type();
   if (type == fs::file_type::not_found) return "";
   if (type != fs::file_type::directory) return error ? error.message() : "it is not a directory";
-  if (std::string why = content_defect(dir, meanwhile); !why.empty()) return why;
-  return user_defect(dir, meanwhile);
+  return content_defect(dir, meanwhile);
+}
+
+Status refusal(const chaos::PartPlan& part, const std::string& why) {
+  if (why.empty()) return {};
+  return Error{
+      ErrorKind::Refused,
+      "part " + part.name + ": a disk fault may not change '" + part.data.dir + "', because " +
+          why + ": set `data.dir` to a folder that only this part uses, with `disposable: true`"};
 }
 
 }  // namespace
@@ -170,14 +176,19 @@ fs::path resolved_path(const fs::path& path) {
   return out.has_filename() ? out : out.parent_path();
 }
 
+Status check_data_place(const chaos::SystemPlan& system, const chaos::PartPlan& part,
+                        const std::string& run_dir, const std::function<void()>& meanwhile) {
+  return refusal(part, directory_defect(system, part, run_dir, meanwhile));
+}
+
+Status check_data_unused(const chaos::PartPlan& part) {
+  return refusal(part, user_defect(resolved_path(part.data.dir)));
+}
+
 Status check_data_directory(const chaos::SystemPlan& system, const chaos::PartPlan& part,
-                            const std::string& run_dir, const std::function<void()>& meanwhile) {
-  const std::string why = directory_defect(system, part, run_dir, meanwhile);
-  if (why.empty()) return {};
-  return Error{
-      ErrorKind::Refused,
-      "part " + part.name + ": a disk fault may not change '" + part.data.dir + "', because " +
-          why + ": set `data.dir` to a folder that only this part uses, with `disposable: true`"};
+                            const std::string& run_dir) {
+  Status placed = check_data_place(system, part, run_dir, [] {});
+  return placed ? check_data_unused(part) : placed;
 }
 
 }  // namespace roulette::system

@@ -20,10 +20,14 @@ inline constexpr std::uint64_t kMaxDataFiles = 50'000;  // folders and links cou
 // Absolute, without symbolic links or a final slash. The path need not exist.
 [[nodiscard]] std::filesystem::path resolved_path(const std::filesystem::path& path);
 
-// For a part that does not run: before its first start, and before each change. A directory that
-// does not exist yet is accepted. `run_dir` may be empty. `meanwhile` is called often.
-[[nodiscard]] Status check_data_directory(
-    const chaos::SystemPlan& system, const chaos::PartPlan& part, const std::string& run_dir,
-    const std::function<void()>& meanwhile = [] {});
+// Both checks below, for a part that does not run. `run_dir` may be empty.
+[[nodiscard]] Status check_data_directory(const chaos::SystemPlan& system,
+                                          const chaos::PartPlan& part, const std::string& run_dir);
+// Where it is and what it holds. One that does not exist yet is accepted. Calls `meanwhile` often.
+[[nodiscard]] Status check_data_place(const chaos::SystemPlan& system, const chaos::PartPlan& part,
+                                      const std::string& run_dir,
+                                      const std::function<void()>& meanwhile);
+// That no other process uses it. Slow on a busy machine, so it may be called on any thread.
+[[nodiscard]] Status check_data_unused(const chaos::PartPlan& part);
 
 }  // namespace roulette::system

@@ -1,6 +1,7 @@
 // See part_disk.h.
 #include "chaos/target/system/part_disk.h"
 
+#include <chrono>
 #include <memory>
 #include <utility>
 
@@ -11,12 +12,18 @@
 #include "chaos/target/system/part_victims.h"
 
 namespace roulette::system {
+namespace {
+
+constexpr Duration kCheckInterval = milliseconds(5);
+
+}  // namespace
 
 PartDisk::PartDisk(SystemState& system, Part& part, DataCopy::Meanwhile meanwhile)
     : system_(system),
       part_(part),
       meanwhile_(std::move(meanwhile)),
-      dir_(resolved_path(part.plan().data.dir)) {}
+      dir_(resolved_path(part.plan().data.dir)),
+      timer_(system.loop, [this] { await_check(); }) {}
 
 Status PartDisk::check() const {
   const chaos::PartPlan& plan = part_.plan();
@@ -24,7 +31,25 @@ Status PartDisk::check() const {
     return Error{ErrorKind::Refused, "part " + plan.name + ": '" + plan.data.dir +
                                          "' no longer leads to " + dir_.string() +
                                          ", so it was not changed"};
-  return check_data_directory(system_.plan, plan, system_.run_dir, meanwhile_);
+  if (Status placed = check_data_place(system_.plan, plan, system_.run_dir, meanwhile_); !placed)
+    return placed;
+  if (!unused_.valid()) return check_data_unused(plan);
+  while (unused_.wait_for(std::chrono::microseconds(kCheckInterval.us)) !=
+         std::future_status::ready)
+    meanwhile_();
+  return unused_.get();
+}
+
+void PartDisk::ended(std::function<void()> checked) {
+  unused_ = std::async(std::launch::async, check_data_unused, part_.plan());
+  checked_ = std::move(checked);
+  if (checked_) await_check();
+}
+
+void PartDisk::await_check() {
+  if (unused_.wait_for(std::chrono::seconds(0)) != std::future_status::ready)
+    return timer_.arm(system_.loop.now() + kCheckInterval);
+  std::exchange(checked_, nullptr)();
 }
 
 // With every thread stopped, the files are what a SIGKILL at this moment would leave.

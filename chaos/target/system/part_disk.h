@@ -7,6 +7,8 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <functional>
+#include <future>
 #include <optional>
 
 #include "chaos/fault/power/power_loss.h"
@@ -27,6 +29,9 @@ class PartDisk {
   [[nodiscard]] Status check() const;
   // Pauses the part and copies its data, for rollbacks. Runs the loop.
   [[nodiscard]] Status keep_copy();
+  // The part has ended. Looks for other users of its directory on another thread, because the loop
+  // also sends the load. `checked`, if given, is called from the loop when that is done.
+  void ended(std::function<void()> checked);
   // The part has been killed.
   [[nodiscard]] chaos::PowerLoss lose_power();
   // The part has ended. `how` is Wiped or RolledBack.
@@ -35,10 +40,15 @@ class PartDisk {
   void restarts() { before_power_loss_.reset(); }
 
  private:
+  void await_check();
+
   SystemState& system_;
   Part& part_;
   DataCopy::Meanwhile meanwhile_;
   std::filesystem::path dir_;
+  std::shared_future<Status> unused_;  // since the part last ended
+  std::function<void()> checked_;
+  runtime::Timer timer_;
   DataCopy copy_;
   // What the part had done is measured before a power loss undoes some of it.
   struct Changes {

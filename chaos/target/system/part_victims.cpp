@@ -197,13 +197,20 @@ void PartVictims::on_gone(const std::string& name, const Status& gone) {
   Member& member = members_.at(name);
   member.dying = false;
   system_.check(gone);
-  chaos::End end{system_.loop.now(), {}, {}, {}};
-  const bool without_power = std::exchange(member.without_power, false);
   taps_.release_waiting();
   changed_();
+  member.without_power = member.without_power && gone.ok();
   if (!gone) return;
-  if (without_power) end.lost = member.disk->lose_power();
-  system_.ends->ended(victim_named(name), end);
+  // A power loss is complete only when the files are changed, so that is the time of the end.
+  const auto report = [this, name, &member] {
+    chaos::End end;
+    if (std::exchange(member.without_power, false)) end.lost = member.disk->lose_power();
+    end.at = system_.loop.now();
+    system_.ends->ended(victim_named(name), end);
+  };
+  if (member.without_power) return member.disk->ended(report);
+  if (member.disk) member.disk->ended(nullptr);
+  report();
 }
 
 Status PartVictims::bring_back(const Victim& victim) {
@@ -245,9 +252,9 @@ void PartVictims::restore(const std::string& name) {
   runtime::EventLoop& loop = system_.loop;
   Member& member = members_.at(name);
   if (member.paused != 0) static_cast<void>(resume(victim_named(name)));
+  const auto has_ended = [&] { return !member.dying && !member.without_power; };
   const bool tried = member.started && !member.awaited;
-  if (!member.struck || tried || !loop.run_until([&] { return !member.dying; }, kPartEndLimit))
-    return;
+  if (!member.struck || tried || !loop.run_until(has_ended, kPartEndLimit)) return;
   if (!member.awaited) system_.check(wait_for(name, true));
   // on_back() reports the outcome.
   static_cast<void>(loop.run_until([&] { return !member.awaited; },
