@@ -94,15 +94,15 @@ void set_signals(ChildPlan& plan) {
 
 void set_descriptors(ChildPlan& plan) {
   const SpawnRequest& request = plan.request;
-  std::array<int, kControlFd + 1> sources{-1, request.stdout_fd.value_or(-1),
-                                          request.stderr_fd.value_or(-1),
-                                          request.control_fd.value_or(-1)};
+  std::array<int, kControlFd + 1> sources{
+      request.stdin_fd.value_or(-1), request.stdout_fd.value_or(-1), request.stderr_fd.value_or(-1),
+      request.control_fd.value_or(-1)};
   if (!request.output_path.empty()) {
     sources[1] = sources[2] =
         open(request.output_path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
     plan.require(sources[1] >= 0, "open of the output file: ");
   }
-  if (!request.reads_our_stdin) {
+  if (!request.reads_our_stdin && !request.stdin_fd) {
     sources[0] = open("/dev/null", O_RDONLY | O_CLOEXEC);
     plan.require(sources[0] >= 0, "open of /dev/null: ");
   }

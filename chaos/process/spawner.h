@@ -49,7 +49,8 @@ struct SpawnRequest {
   unsigned timer_slack_us = 0;         // how late its sleeps may end; 0: as ours
   // In place of `output_path`; they stay the caller's to close. With neither, it writes to ours.
   std::optional<int> stdout_fd = {}, stderr_fd = {};
-  bool reads_our_stdin = false;  // otherwise /dev/null
+  bool reads_our_stdin = false;      // otherwise /dev/null
+  std::optional<int> stdin_fd = {};  // in place of both; stays the caller's to close
   Isolation isolation = Isolation::Supervised;
   Lookup lookup = Lookup::None;
   // Sent when the *thread* that called spawn() ends (PR_SET_PDEATHSIG); 0: it outlives us.
