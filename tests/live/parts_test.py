@@ -304,7 +304,7 @@ class Setup(Stage):
             return re.search("try: .*?bitcoin-cli'? (.*)\n", text)
         said = wait_for(hint, 60, "it serves")
         (self.folder / "bin/bitcoin-cli").symlink_to(ROOT / ".deps/bin/bitcoin-cli")
-        done = subprocess.run(f"bin/bitcoin-cli -rpcwait {said[1]}", shell=True, cwd=self.folder,
+        done = subprocess.run(f"bin/bitcoin-cli {said[1]}", shell=True, cwd=self.folder,
                               text=True, capture_output=True, timeout=60 * PATIENCE)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertGreater(float(done.stdout), 0)
