@@ -12,7 +12,6 @@
 
 #include "chaos/experiment/signing_plan.h"
 #include "chaos/target/system/left_parts.h"
-#include "chaos/text/secret_text.h"
 #include "common/base/json_text.h"
 
 namespace roulette::system {
@@ -61,7 +60,6 @@ std::string SystemSubject::environment_json() const {
            {"version", 1},
            {"parts", json::object()},
            {"taps", json::object()}};
-  if (!plan.signing) out["chain"] = chaos::without_secrets(plan.chain.rpc);
   for (const auto& [name, value] : system_.observer->environment()) out[name] = value;
   utsname kernel{};
   ::uname(&kernel);  // latencies are comparable only on the same kind of machine
