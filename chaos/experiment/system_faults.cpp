@@ -18,28 +18,42 @@ using Names = std::vector<std::string>;
 // A probe outlasts the allowed outage, so a quorum that signs nothing during it has failed.
 constexpr std::uint32_t kProbeMarginMs = 1500;
 
-// The members that are left out when `threshold` members from position `first` on are kept.
-Names all_but(const QuorumPlan& quorum, std::size_t first) {
-  Names out;
-  for (std::size_t i = quorum.threshold; i < quorum.parts.size(); ++i)
-    out.push_back(quorum.parts[(first + i) % quorum.parts.size()]);
-  return out;
+// The member behind every URL of the request, if there is one. A probe needs it to stay up.
+std::optional<std::string> entry_member(const SystemPlan& system) {
+  const ClientPlan& client = system.signing->client;
+  if (client.driver || client.request.urls.empty()) return std::nullopt;
+  for (const PartPlan& part : system.parts) {
+    const auto is_its = [&](const std::string& url) {
+      return !part.ready.empty() && same_address(address_of_url(url), part.ready);
+    };
+    if (std::ranges::count(system.signing->quorum.parts, part.name) > 0 &&
+        std::ranges::all_of(client.request.urls, is_its))
+      return part.name;
+  }
+  return std::nullopt;
 }
 
-// The last members are chosen, because the first is often the one that receives the requests.
-Names probe_victims(const json& object, const QuorumPlan& quorum) {
-  if (object.at("probe") == kThresholdProbe) {
-    const std::size_t kept = std::min<std::size_t>(quorum.threshold - 1, quorum.parts.size());
-    return {quorum.parts.begin() + static_cast<std::ptrdiff_t>(kept), quorum.parts.end()};
-  }
+// The members that are taken down so that `kept` remain: the entry member, then those from position
+// `first` on.
+Names all_but(const SystemPlan& system, std::size_t kept, std::size_t first) {
+  Names order = system.signing->quorum.parts;
+  std::ranges::rotate(order, order.begin() + static_cast<std::ptrdiff_t>(first % order.size()));
+  const std::optional<std::string> entry = entry_member(system);
+  std::ranges::stable_partition(order, [&](const std::string& one) { return one == entry; });
+  return {order.begin() + static_cast<std::ptrdiff_t>(std::min(kept, order.size())), order.end()};
+}
+
+Names probe_victims(const json& object, const SystemPlan& system) {
+  const QuorumPlan& quorum = system.signing->quorum;
+  if (object.at("probe") == kThresholdProbe) return all_but(system, quorum.threshold - 1, 0);
   if (!object.contains("member")) return quorum.parts;
   const auto member = std::ranges::find(quorum.parts, object.at("member").get<std::string>());
-  return all_but(quorum, static_cast<std::size_t>(member - quorum.parts.begin()));
+  return all_but(system, quorum.threshold, static_cast<std::size_t>(member - quorum.parts.begin()));
 }
 
 void read_probe(const json& object, const SystemPlan& system, FaultRule& rule) {
   read_key(object, "probe", rule.probe);
-  if (rule.target.parts.empty()) rule.target.parts = probe_victims(object, system.signing->quorum);
+  if (rule.target.parts.empty()) rule.target.parts = probe_victims(object, system);
   // A supervisor may restart a killed member unseen. It leaves a paused one alone.
   const bool supervised = std::ranges::any_of(system.parts, [&](const PartPlan& part) {
     return part.command.empty() && std::ranges::count(rule.target.parts, part.name) > 0;
@@ -139,8 +153,13 @@ std::vector<Names> victim_sets(const FaultRule& rule, const SystemPlan& system) 
     return {rule.target.parts};
   const QuorumPlan& quorum = system.signing->quorum;
   std::vector<Names> out;
-  for (std::size_t first = 0; first < quorum.parts.size(); first += quorum.threshold)
-    out.push_back(all_but(quorum, first));
+  for (std::size_t first = 0; first < quorum.parts.size(); ++first) {
+    const auto spares_it = [&](const Names& victims) {
+      return std::ranges::count(victims, quorum.parts[first]) == 0;
+    };
+    if (std::ranges::none_of(out, spares_it))
+      out.push_back(all_but(system, quorum.threshold, first));
+  }
   return out;
 }
 

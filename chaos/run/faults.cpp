@@ -27,6 +27,7 @@ struct Instance : StruckFault {
   Phase phase = Phase::Waiting;
   std::uint32_t deferrals = 0, unknown_senders = 0;
   std::unique_ptr<runtime::Timer> timer;
+  std::optional<std::uint64_t> successes_before;  // of a probe: when all was up again
 
   [[nodiscard]] bool is_over() const {
     return phase == Phase::Over &&
@@ -60,6 +61,7 @@ struct FaultEngine::State {
   std::vector<std::function<void()>> when_told = {};
   std::vector<FaultInstance> unscheduled = {};
   bool ended = false;
+  std::uint64_t successes = 0;
   const MemberLimit member_limit = chaos::member_limit(experiment);
   const Senders* senders = dynamic_cast<const Senders*>(&points);  // none: points are no messages
 
@@ -137,7 +139,11 @@ struct FaultEngine::State {
       instance.why_not = "a probe needs every part up, and " + one.name + " was down";
       return true;
     }
-    return false;
+    // A probe restarts members, which could end and so hide an outage that an earlier fault caused.
+    if (&instance == &instances.front()) return false;
+    if (!instance.successes_before) instance.successes_before = successes;
+    instance.why_not = "no operation succeeded after the fault before it";
+    return instance.successes_before == successes;
   }
 
   // Finds a target that only the run can know, and checks the blast radius. If the fault cannot be
@@ -432,6 +438,16 @@ void FaultEngine::end() {
     instance.timer.reset();
     instance.phase = Phase::Over;
   }
+}
+
+void FaultEngine::count_successes(std::uint64_t total) {
+  state_->successes = total;
+}
+
+bool FaultEngine::probes() const {
+  return std::ranges::any_of(state_->instances, [](const Instance& one) {
+    return !one.probe.empty() && !one.strikes.empty() && !one.is_over();
+  });
 }
 
 bool FaultEngine::settled() const {

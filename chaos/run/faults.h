@@ -52,6 +52,9 @@ class FaultEngine final : public VictimWatcher, public PointWatcher {
 
   // Disarms and cancels what has not fired. Recoveries under way go on.
   void end();
+  // How many operations have succeeded so far. A probe waits for one more after an earlier fault.
+  void count_successes(std::uint64_t total);
+  [[nodiscard]] bool probes() const;  // a probe is in progress
   // No victim is on its way back.
   [[nodiscard]] bool settled() const;
   [[nodiscard]] std::size_t fired() const;

@@ -352,6 +352,10 @@ TEST_CASE("no more members are down at once than the quorum can spare") {
 
 TEST_CASE("a probe waits for the fault before it, and the fault after it waits for the probe") {
   Quorum run({"relay", "bc", "relay"}, 1);
+  const auto waits = [&] { return run.record(2)["why_not"].dump().starts_with("\"no operation"); };
+  REQUIRE(run.loop.run_until(waits, kPatience));
+  CHECK(run.system.done.size() == 2);
+  run.engine.count_successes(1);
   REQUIRE(run.settled());
   CHECK(run.system.done == std::vector<std::string>{"SIGKILL relay", "start relay", "SIGKILL b",
                                                     "SIGKILL c", "start b", "start c",

@@ -80,6 +80,13 @@ TEST_CASE("a probe leaves exactly the threshold, or one member less") {
   CHECK_FALSE(parsed(group(1, 1, probe(kThresholdProbe))).ok());
 }
 
+TEST_CASE("a probe spares the member that receives all requests") {
+  json file = group(3, 2, probe(kRejoinProbe) + "," + probe(kThresholdProbe));
+  file["system"]["parts"]["m2"]["ready"] = {{"tcp", "localhost:7000"}};
+  file["faults"][1]["trigger"]["at_ms"] = 20000;
+  CHECK(victims_of(valid(file)) == Names{"m3", "m1", "m1+m3"});
+}
+
 TEST_CASE("a probe pauses members that something else could restart") {
   json file = group(3, 2, probe(kThresholdProbe));
   CHECK(valid(file).faults.at(0).fault->name == "SIGKILL");
