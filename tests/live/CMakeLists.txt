@@ -14,6 +14,7 @@ include(package_tests.cmake)
 include(parts_tests.cmake)
 include(serve_tests.cmake)
 include(hidden_bugs_tests.cmake)
+include(signer_examples.cmake)
 
 # For `tools/test --quick`: a run of the cluster, a bug found in a user's service, old bundles.
 set_property(TEST "live: a short run under kills ends pass"

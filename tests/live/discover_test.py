@@ -3,12 +3,15 @@
 Invariant: it looks at a /proc that is made here, never at this machine's.
 """
 import os
+import re
 import subprocess
 import unittest
 
+from ports import free_ports
 from run_tool import PATIENCE, TOOL, fresh_runs, main
 
 SECRET = "Sesame99"
+GENERATOR = "79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798"  # a public key
 
 
 class Discover(unittest.TestCase):
@@ -97,6 +100,70 @@ class Discover(unittest.TestCase):
     def node(self, arguments, files, port):
         return self.discover(["/usr/bin/bitcoind", *arguments.split()], port,
                              files if isinstance(files, dict) else {"d/bitcoin.conf": files})
+
+
+class Signers(unittest.TestCase):
+    """`discover --signing` and `init --signing`."""
+
+    def setUp(self):
+        self.folder = fresh_runs("draft-" + self.id().rsplit(".", 1)[-1])
+        (self.folder / "systemctl").write_text("#!/bin/sh\nexit 1\n")
+        (self.folder / "systemctl").chmod(0o755)
+
+    def call(self, *words, status=0):
+        done = subprocess.run([TOOL, *words], cwd=self.folder, text=True, capture_output=True,
+                              env=dict(os.environ, PATH=f"{self.folder}:{os.environ['PATH']}"),
+                              timeout=30 * PATIENCE)
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def discover(self, *processes):
+        """The file for processes that are each a port and a command line."""
+        (self.folder / "proc/net").mkdir(parents=True)
+        sockets = "names\n"
+        for pid, (port, command) in enumerate(processes, 40):
+            sockets += f"0: 0100007F:{port:04X} 00000000:0000 0A 0 0 0 0 0 {pid}\n"
+            own = self.folder / f"proc/{pid}"
+            (own / "fd").mkdir(parents=True)
+            (own / "fd/3").symlink_to(f"socket:[{pid}]")
+            (own / "cwd").symlink_to(self.folder)
+            (own / "exe").symlink_to(command.split()[0])
+            (own / "cmdline").write_text(command.replace(" ", "\0") + "\0")
+        (self.folder / "proc/net/tcp").write_text(sockets)
+        self.call("discover", "ours.yaml", "--signing", "--proc", "proc", "--engine", "none")
+        return (self.folder / "ours.yaml").read_text()
+
+    def dry_run_with_key(self):
+        """The file is refused as it is, and valid once it declares a test key."""
+        self.assertIn("test_key", self.call("run", "ours.yaml", "--dry-run", status=64))
+        file = self.folder / "ours.yaml"
+        ports = iter(free_ports(8))
+        text = re.sub(r"127.0.0.1:\d+", lambda _: f"127.0.0.1:{next(ports)}",
+                      re.sub(r"(?m)^ *#(?! test_key).*\n", "", file.read_text()))
+        file.write_text(re.sub("# test_key: .*", f'test_key: "{GENERATOR}"', text))
+        return self.call("run", "ours.yaml", "--dry-run", status=2)
+
+    def test_init(self):
+        self.call("init", "--signing", "--system", "ours.yaml", status=64)
+        self.call("init", "--signing", "ours.yaml")
+        output = self.dry_run_with_key()
+        for expected in ("member-rejoins", "threshold-enforced", "part signer-3: "):
+            self.assertIn(expected, output)
+
+    def test_group(self):
+        text = self.discover(*((8000 + i, "/usr/bin/python3 web.py") for i in range(4)),
+                             *((7001 + i, f"/usr/bin/python3 cosigner.py --pin {SECRET}")
+                               for i in range(3)))
+        self.assertIn("parts: [signer-1, signer-2, signer-3]\n          threshold: 2 ", text)
+        self.assertEqual(re.findall(r'- "http://127.0.0.1:(\d+)/sign"', text),
+                         ["7001", "7002", "7003"])
+        self.assertNotIn(SECRET, text)
+        self.assertIn("threshold-enforced", self.dry_run_with_key())
+
+    def test_single_signer(self):
+        text = self.discover((7001, "/usr/bin/keyd"))
+        self.assertIn("parts: [signer-1]\n          threshold: 1 ", text)
+        self.assertIn("part signer-1: /run/signer-1.pid", self.dry_run_with_key())
 
 
 if __name__ == "__main__":

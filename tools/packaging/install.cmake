@@ -25,7 +25,8 @@ endif()
 
 install(PROGRAMS tools/fetch-deps tools/deps_manifest.py tools/verify_bundle.py
   DESTINATION ${shipped})
-install(DIRECTORY chaos/experiments docs/schemas DESTINATION ${shipped})
+install(DIRECTORY chaos/experiments docs/schemas DESTINATION ${shipped}
+  PATTERN __pycache__ EXCLUDE PATTERN node_modules EXCLUDE PATTERN runs EXCLUDE)
 install(FILES chaos/evidence/web/charts.js chaos/evidence/web/live.js
   chaos/evidence/web/package.json chaos/evidence/web/page.js chaos/evidence/web/render.mjs
   DESTINATION ${shipped}/report)

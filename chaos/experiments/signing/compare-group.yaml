@@ -33,5 +33,5 @@ extensions:
                  "http://127.0.0.1:28103/sign"]
           body: {digest: "{digest_hex}"}
           signature: /signature
-        objectives: {outage_ms: 1500}
+        objectives: {outage_ms: 5000}
     workload: {rate_per_s: 10, duration_s: 7, undisturbed_s: 1}

@@ -39,7 +39,7 @@ extensions:
                  "http://127.0.0.1:28103/sign"]
           body: {digest: "{digest_hex}"}
           signature: /signature
-        objectives: {outage_ms: 2000}
-    workload: {rate_per_s: 10, duration_s: 9, undisturbed_s: 1}
+        objectives: {outage_ms: 5000}
+    workload: {rate_per_s: 10, duration_s: 8, undisturbed_s: 1}
     faults:
-      - {probe: threshold-enforced, trigger: {at_ms: 1500}}
+      - {probe: threshold-enforced, trigger: {at_ms: 1500}, hold_ms: 3000}

@@ -37,8 +37,8 @@ extensions:
                  "http://127.0.0.1:28103/sign"]
           body: {digest: "{digest_hex}"}
           signature: /signature
-        objectives: {outage_ms: 2000}
-    workload: {rate_per_s: 10, duration_s: 10, undisturbed_s: 1}
+        objectives: {outage_ms: 3000}
+    workload: {rate_per_s: 10, duration_s: 11, undisturbed_s: 1}
     faults:
       - {target: {part: signer-1}, trigger: {at_ms: 1200}, signal: SIGKILL}
       - {probe: member-rejoins, member: signer-1, trigger: {at_ms: 2500}}

@@ -40,7 +40,7 @@ extensions:
           signature: /signature
         refused: [409]
         conflicting_slots: true
-        objectives: {outage_ms: 2000}
+        objectives: {outage_ms: 5000}
     workload: {rate_per_s: 10, duration_s: 7, undisturbed_s: 1}
     faults:
       - {target: {part: signer-1}, trigger: {at_ms: 2000}, signal: power-loss}

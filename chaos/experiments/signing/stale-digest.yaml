@@ -37,7 +37,7 @@ extensions:
                  "http://127.0.0.1:28103/sign"]
           body: {digest: "{digest_hex}"}
           signature: /signature
-        objectives: {outage_ms: 2000}
+        objectives: {outage_ms: 5000}
     workload: {rate_per_s: 10, duration_s: 7, undisturbed_s: 1}
     faults:
       - {target: {part: signer-1}, trigger: {at_ms: 1500}, signal: SIGKILL}

@@ -48,11 +48,15 @@ class Journal:
         os.fsync(directory)
         os.close(directory)
 
+    def check(self, digest: str, slot: int | None) -> None:
+        if slot is not None and self.slots.get(slot, digest) != digest:
+            raise Failure(409, f"slot {slot} belongs to another digest")
+
     def record(self, digest: str, slot: int | None, new_nonces: int) -> int:
         """Returns how many nonces this member has used so far."""
         with self.lock:
-            if slot is not None and self.slots.setdefault(slot, digest) != digest:
-                raise Failure(409, f"slot {slot} belongs to another digest")
+            self.check(digest, slot)
+            self.slots[slot] = digest
             self.nonces += new_nonces
             line = json.dumps({"digest": digest, "slot": slot, "nonces": self.nonces})
             self.file.write(line.encode() + b"\n")
@@ -94,16 +98,17 @@ class Member:
     def health(self, _: Json) -> Json:
         return {"ready": True, "key": self.public_key, "requests": self.requests}
 
-    def record(self, request: Json, new_nonces: int) -> int:
+    def admit(self, request: Json) -> tuple[str, int | None]:
         if len(bytes.fromhex(request["digest"])) != 32:
             raise Failure(400, "the digest must have 32 bytes")
         if not self.joined:
             raise Failure(503, "waiting for the group to start")
         self.requests += 1
-        return self.journal.record(request["digest"], request.get("slot"), new_nonces)
+        self.journal.check(request["digest"], request.get("slot"))
+        return request["digest"], request.get("slot")
 
     def give_share(self, request: Json) -> Json:
-        self.record(request, new_nonces=0)
+        self.journal.record(*self.admit(request), new_nonces=0)
         return {"share": self.share}
 
     def reconstruct_key(self, request: Json) -> int:
@@ -123,11 +128,12 @@ class Member:
         return self.kept_key
 
     def sign(self, request: Json) -> Json:
-        counter = self.record(request, new_nonces=1)
+        digest, slot = self.admit(request)
         key = self.reconstruct_key(request)
+        counter = self.journal.record(digest, slot, new_nonces=1)
         fresh = b"" if self.flaw == "nonces-on-disk" else os.urandom(32)
         nonce = self.scalar(f"{self.share} {counter}".encode() + fresh)
-        digest, self.stale = self.stale or request["digest"], None
+        digest, self.stale = self.stale or digest, None
         return {"signature": self.scheme.sign(key, nonce, bytes.fromhex(digest)).hex()}
 
 

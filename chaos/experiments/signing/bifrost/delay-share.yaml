@@ -1,6 +1,6 @@
 # @frostr/bifrost 2.0.2. Run it in a copy of this folder, after `npm install`.
 # docs/REAL_SIGNERS.md has the result.
-title: One signature share of a bifrost group arrives a second late
+title: One signature share of a bifrost group is delayed
 description: >-
   No process is killed. Signing must continue after the slow round. The client uses one member only.
 tags: [signing, bifrost]
@@ -40,9 +40,9 @@ extensions:
           body: {digest: "{digest_hex}"}
           signature: /signature
         objectives: {outage_ms: 5000}
-    workload: {rate_per_s: 2, duration_s: 12, undisturbed_s: 2}
+    workload: {rate_per_s: 1, duration_s: 12, undisturbed_s: 2}
     faults:
       - target: {tap: nostr}
         trigger: {point: nostr.share.request.before}
         do: delay
-        delay_ms: 1000
+        delay_ms: 1500

@@ -39,6 +39,6 @@ extensions:
           body: {digest: "{digest_hex}"}
           signature: /signature
         objectives: {outage_ms: 5000}
-    workload: {clients: 1, think_ms: 200, rate_per_s: 0, duration_s: 12, undisturbed_s: 2}
+    workload: {rate_per_s: 1, duration_s: 12, undisturbed_s: 2}
     faults:
       - {target: {part: relay}, trigger: {at_ms: 2500}, signal: SIGKILL}

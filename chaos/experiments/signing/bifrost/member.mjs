@@ -20,7 +20,7 @@ const [index, call, relayPort, ...ports] = process.argv.slice(2);
 const { group, shares } = generate_dealer_package(2, 3, ["11".repeat(32), "22".repeat(32)]);
 const node = new BifrostNode(group, shares[index - 1], [`ws://127.0.0.1:${relayPort}`]);
 for (const event of ["closed", "/sign/sender/rej", "/sign/sender/err", "/sign/handler/rej"])
-  node.on(event, (what) => console.error(event, what?.[0] ?? ""));
+  node.on(event, (reason) => console.error(event, event === "closed" ? "" : reason));
 
 // The README assumes that the relay and the peers are already running.
 async function untilListening(port) {

@@ -40,7 +40,7 @@ extensions:
           body: {digest: "{digest_hex}"}
           signature: /signature
         objectives: {outage_ms: 5000}
-    workload: {clients: 1, think_ms: 200, rate_per_s: 0, duration_s: 20, undisturbed_s: 2}
+    workload: {rate_per_s: 1, duration_s: 20, undisturbed_s: 2}
     faults:
       - {target: {part: member-1}, trigger: {at_ms: 2500}, signal: SIGKILL}
       - {probe: member-rejoins, member: member-1, trigger: {at_ms: 4000}}
