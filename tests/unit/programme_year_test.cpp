@@ -187,7 +187,7 @@ TEST_CASE(
   lost.replace("findings:",
                "  - {bundle: lost.tar, service: payouts, tested_by: B, reason: r}\n"
                "findings:");
-  expect(lost, Gravity::Missing, "lost.tar left out: no such file");
+  expect(lost, Gravity::Missing, "lost.tar left out: there is no such file");
 }
 
 TEST_CASE("a service without a test that came to a verdict is not shown, nor is its recovery") {
