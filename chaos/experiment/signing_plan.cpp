@@ -48,6 +48,18 @@ std::optional<PlanDefect> signing_request_defect(const SigningPlan& plan) {
                     "the request has no slot: use {slot} in it, or remove this key"};
 }
 
+// The first request has a slot before anything shows that it reached the test signer. A signer that
+// stores its highest slot would refuse all of its real work after a very high one.
+std::optional<PlanDefect> first_slot_defect(const SystemPlan& system) {
+  const SigningPlan& plan = *system.signing;
+  const auto is_external = [](const PartPlan& part) { return part.command.empty(); };
+  if (!plan.uses_slots() || plan.first_slot || std::ranges::none_of(system.parts, is_external))
+    return std::nullopt;
+  return PlanDefect{"/signing",
+                    "`first_slot` is missing. It is required for a signer that the run does not "
+                    "start: set it just above the highest slot that the test signer has signed"};
+}
+
 }  // namespace
 
 bool SigningPlan::uses_slots() const {
@@ -90,6 +102,7 @@ std::optional<PlanDefect> signing_defect(const SystemPlan& system) {
   if (const auto key = test_key_of(*system.signing); !key)
     return PlanDefect{"/signing/test_key", key.error().message};
   if (auto defect = signing_request_defect(*system.signing)) return defect;
+  if (auto defect = first_slot_defect(system)) return defect;
   const QuorumPlan& quorum = system.signing->quorum;
   std::set<std::string> seen;
   for (const std::string& member : quorum.parts) {

@@ -97,7 +97,7 @@ struct Load::State {
   runtime::Descriptor history;
   std::string history_path, broken;
   std::map<std::size_t, Tracked> operations;  // by number; of Immediate ones only the open
-  std::size_t keys = 0;
+  std::size_t next_number = 0, keys = 0;
   std::deque<std::function<void()>> ready;   // retries and turns of clients that are due
   std::map<std::uint64_t, Tracked*> paused;  // Immediate ones before a retry, longest wait first
   std::uint64_t pauses = 0;
@@ -137,8 +137,8 @@ struct Load::State {
   // ---- making operations ----
 
   Tracked& track(int client, Instant intended) {
-    Tracked& w = operations[keys];
-    w.number = keys++;
+    Tracked& w = operations[next_number];
+    w.number = next_number++;
     ByteArray<16> key{};
     for (auto& byte : key) byte = static_cast<std::uint8_t>(prng.below(256));
     w.key = to_hex(key);
@@ -148,6 +148,7 @@ struct Load::State {
   }
 
   void record_key(const Tracked& w, const Tracked* instead_of) {
+    ++keys;
     json line{{"type", "key"}, {"t_us", loop.now().us}, {"key", w.key}, {"client", w.client}};
     if (instead_of != nullptr) line["replaces"] = instead_of->key;
     record(with_fields(std::move(line), w.payload));
@@ -545,24 +546,29 @@ void Load::close() {
             {"ops", s.next_op}});
 }
 
-void Load::send_once(std::size_t endpoint, RecordFields payload, Client::Answered done) {
+std::string Load::send_once(std::size_t endpoint, Operation operation, Client::Answered done) {
   State& s = *state_;
-  if (s.closed || !s.broken.empty()) return;
+  if (s.closed || !s.broken.empty()) return {};
   Tracked& w = s.track(kOpenLoop, s.loop.now());
-  w.payload = std::move(payload);
+  w.payload = std::move(operation.payload);
   w.attempts = 1;
   w.final_answer = true;
-  s.record_key(w, nullptr);
-  s.submit(w, endpoint, "new", w.payload,
+  const bool is_new = operation.key.empty();
+  if (is_new)
+    s.record_key(w, nullptr);
+  else
+    w.key = operation.key;
+  s.submit(w, endpoint, is_new ? "new" : "retry", w.payload,
            [&s, done = std::move(done)](const Result<Answer>& answer) {
              if (answer.ok() && answer->told == Told::Accepted) s.release_retries();
              done(answer);
            });
+  return w.key;
 }
 
 std::size_t Load::request(std::size_t endpoint) {
   State& s = *state_;
-  const std::size_t number = s.keys;
+  const std::size_t number = s.next_number;
   s.start_operation(kOpenLoop, s.loop.now(), endpoint);
   return number;
 }

@@ -75,7 +75,7 @@ class Load final : public ExtraOperations {
   // called once.
   void resolve(std::function<void()> done);
 
-  void send_once(std::size_t endpoint, RecordFields payload, Client::Answered done) override;
+  std::string send_once(std::size_t endpoint, Operation operation, Client::Answered done) override;
   // One operation now, by hand, at this endpoint first; repeated like any other. Its number, by
   // which poll() and seen() find a Lasting operation.
   std::size_t request(std::size_t endpoint);

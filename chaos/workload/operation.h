@@ -74,11 +74,13 @@ class Client {
 };
 
 // For operations that a workload sends itself, outside the load's schedule and counts. They are in
-// the history like any other, and are never retried.
+// the history like any other, and the load never retries them.
 class ExtraOperations {
  public:
-  // Once the history is closed, nothing is sent and `done` is not called.
-  virtual void send_once(std::size_t endpoint, RecordFields payload, Client::Answered done) = 0;
+  // An operation without a key is new. Returns the key, with which it can be sent again. Once the
+  // history is closed, nothing is sent and `done` is not called.
+  virtual std::string send_once(std::size_t endpoint, Operation operation,
+                                Client::Answered done) = 0;
 
  protected:
   ~ExtraOperations() = default;

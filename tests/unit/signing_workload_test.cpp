@@ -90,11 +90,12 @@ struct Options {
   double rate_per_s = 0;
   std::uint32_t clients = 0;
   bool slots = false, conflicting_slots = false;
+  std::size_t urls = 1;
 };
 
 signing::SigningSetup setup_with(const Options& options) {
   SigningPlan plan;
-  plan.client.request.urls = {"http://127.0.0.1/sign"};
+  plan.client.request.urls.assign(options.urls, "http://127.0.0.1/sign");
   plan.objectives.outage_ms = 100;
   plan.conflicting_slots = options.conflicting_slots;
   return {plan, signature::PublicKey::parse(signature::Scheme::Bip340, kTestKey).value(), "run",
@@ -195,19 +196,32 @@ TEST_CASE("a first signature that does not verify ends the run, with its likely 
   CHECK(run.history("invoke").size() == 1);
 }
 
+TEST_CASE("a second URL that signs under another key ends the run before any load") {
+  runtime::EventLoop loop;
+  SigningRun run(loop, {.urls = 3});
+  int requests = 0;
+  run.service->sign = [&requests](const Hash32& digest) {
+    return signed_reply(++requests == 2 ? Hash32{} : digest);
+  };
+  CHECK_THAT(run.first_error(), Contains("URL 2") && Contains("does not verify"));
+  CHECK(requests == 2);
+}
+
 TEST_CASE("a response counts as signed by its signature, not by its status") {
   runtime::EventLoop loop;
   SigningRun run(loop, {});
   const auto answer_to = [&run](const std::function<Reply(const Hash32&)>& sign) {
     run.service->sign = sign;
     std::optional<Answer> answer;
-    run.load->send_once(0, signing::Digests("x", {}).extra("first"),
+    run.load->send_once(0, {"", signing::Digests("x", {}).extra("first")},
                         [&answer](const Result<Answer>& one) { answer = *one; });
     run.until([&answer] { return answer.has_value(); });
     return answer.value_or(Answer{});
   };
-  for (const json& body : {json{{"error", "busy"}}, json{{"signature", ""}}, json("busy")})
-    CHECK(answer_to([&body](const Hash32&) { return reply_with(body); }).told == Told::Unknown);
+  for (const json& body : {json{{"state", "ok"}}, json{{"signature", ""}}, json("ok")}) {
+    const Answer empty = answer_to([&body](const Hash32&) { return reply_with(body); });
+    CHECK(empty.result.contains("undecodable"));
+  }
   const Answer leaked = answer_to([](const Hash32& digest) {
     const std::string hex = signature_of(digest);
     return reply_with({{"signature", {{"R", hex.substr(0, 64)}, {"s", hex.substr(64)}}}},
@@ -332,8 +346,8 @@ TEST_CASE("a signer that loses its highest slot in a crash signs it twice before
   run.finish();
   CHECK(run.service->signed_slots[last].size() == (forgets ? 2 : 1));
   CHECK_FALSE(run.history("key", {{"purpose", "conflict"}, {"slot", last - 2}}).empty());
-  const std::vector<json> conflicts = run.history("key", {{"purpose", "conflict"}, {"slot", last}});
-  REQUIRE(conflicts.size() >= 2);
-  CHECK(conflicts.front()["digest"] == conflicts.back()["digest"]);
+  const json conflict{{"purpose", "conflict"}, {"slot", last}};
+  CHECK(run.history("key", conflict).size() == 1);
+  CHECK(run.history("invoke", conflict).size() >= 2);
   CHECK(run.load->counts().rejected == 0);
 }

@@ -12,7 +12,6 @@ namespace {
 using chaos::RecordFields;
 
 constexpr char kConflict[] = "conflict";
-constexpr std::size_t kMostConflictsKept = 8192;
 
 }  // namespace
 
@@ -51,11 +50,8 @@ RecordFields Digests::extra(const char* purpose) {
 }
 
 RecordFields Digests::for_used_slot(std::int64_t slot) {
-  if (const auto known = conflicts_.find(slot); known != conflicts_.end()) return known->second;
   RecordFields out = with_new_digest(slot);
   out["purpose"] = kConflict;
-  conflicts_.emplace(slot, out);
-  if (conflicts_.size() > kMostConflictsKept) conflicts_.erase(conflicts_.begin());
   return out;
 }
 

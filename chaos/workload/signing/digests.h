@@ -1,10 +1,9 @@
 // The requests of the signing workload: a new test digest each, and a slot where slots are used.
 //
-// Invariant: only for_used_slot() repeats a slot or a digest.
+// Invariant: no digest is made twice, and only for_used_slot() repeats a slot.
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 
@@ -29,8 +28,6 @@ class Digests final : public chaos::Generator {
 
   // A request outside the measured load: "first" or "heartbeat".
   [[nodiscard]] chaos::RecordFields extra(const char* purpose);
-  // Always the same other digest for one slot. A member that has not signed the slot commits to the
-  // first digest that it sees, and would refuse a third one, which hides another member's loss.
   [[nodiscard]] chaos::RecordFields for_used_slot(std::int64_t slot);
   // How many requests it has made, other than those for used slots.
   [[nodiscard]] std::uint64_t fresh_count() const { return fresh_count_; }
@@ -51,7 +48,6 @@ class Digests final : public chaos::Generator {
   std::string run_id_;
   std::uint64_t counter_ = 0, fresh_count_ = 0;
   std::optional<std::int64_t> next_slot_, highest_signed_;
-  std::map<std::int64_t, chaos::RecordFields> conflicts_;  // of the highest slots
 };
 
 }  // namespace roulette::signing

@@ -14,7 +14,8 @@ using chaos::Answer;
 using chaos::Told;
 
 constexpr Duration kPause = milliseconds(250);
-constexpr std::size_t kRejectionsPerEndpoint = 4;  // in a row; a signer may be electing a leader
+constexpr Duration kOtherEndpointLimit = seconds(3);  // beyond twice the first signature's time
+constexpr std::size_t kRejectionsPerEndpoint = 4;     // in a row; a signer may be electing a leader
 
 // Waiting longer will not change this response.
 bool is_rejection(const Result<Answer>& answer) {
@@ -31,11 +32,11 @@ std::string described(const Result<Answer>& answer) {
   return answer->problem.empty() ? out : out + ": " + answer->problem;
 }
 
-Error unsigned_error(const std::string& last, const SigningRequest& request) {
+Error unsigned_error(const std::string& last, bool has_slot) {
   return {ErrorKind::Preflight,
           "the signer returned no signature (last result: " + last +
               "). Check `request` or `driver` under system/signing" +
-              (request.slot ? ", and that `first_slot` is above every slot used so far" : "")};
+              (has_slot ? ", and that `first_slot` is above every slot used so far" : "")};
 }
 
 const char* likely_cause(const signature::PublicKey& key, const Hash32& digest,
@@ -66,30 +67,58 @@ Status verify(const signature::PublicKey& key, const Hash32& digest, const Answe
                    likely_cause(key, digest, *signature)};
 }
 
+struct Attempt {
+  SigningRequest request;
+  Result<Answer> answer;
+  Duration took;
+  [[nodiscard]] bool accepted() const { return answer.ok() && answer->told == Told::Accepted; }
+};
+
+Attempt ask(const FirstSignature& first, std::size_t endpoint, Duration limit,
+            const std::function<bool()>& cancelled) {
+  const chaos::RecordFields payload = first.digests.extra("first");
+  // The response may come after this function has returned.
+  const auto response = std::make_shared<std::optional<Result<Answer>>>();
+  const Instant sent = first.loop.now();
+  first.extra.send_once(endpoint, {"", payload},
+                        [response](const Result<Answer>& answer) { *response = answer; });
+  const auto is_over = [&] { return response->has_value() || cancelled(); };
+  static_cast<void>(first.loop.run_until(is_over, limit));
+  return {request_of(payload), response->value_or(Error{ErrorKind::Network, "timed out"}),
+          first.loop.now() - sent};
+}
+
+// An endpoint may be a standby that does not sign. None may sign under another key.
+Status check_others(const FirstSignature& first, std::size_t verified, Duration limit,
+                    const std::function<bool()>& cancelled) {
+  for (std::size_t endpoint = 0; endpoint < first.endpoints && !cancelled(); ++endpoint) {
+    if (endpoint == verified) continue;
+    const Attempt one = ask(first, endpoint, limit, cancelled);
+    if (!one.accepted()) continue;
+    if (const Status valid = verify(first.key, one.request.digest, *one.answer); !valid)
+      return valid.error().with_context("URL " + std::to_string(endpoint + 1) + " of `urls`");
+  }
+  return cancelled() ? Error{ErrorKind::Preflight, "interrupted"} : Status{};
+}
+
 }  // namespace
 
 Result<Duration> FirstSignature::obtain(const std::function<bool()>& cancelled) const {
   const Instant until = loop.now() + limit;
   std::size_t rejections = 0;
-  for (std::size_t attempt = 0;; ++attempt) {
-    const chaos::RecordFields payload = digests.extra("first");
-    const SigningRequest request = request_of(payload);
-    // The response may come after this function has returned.
-    const auto response = std::make_shared<std::optional<Result<Answer>>>();
-    const Instant sent = loop.now();
-    extra.send_once(attempt % endpoints, payload,
-                    [response](const Result<Answer>& answer) { *response = answer; });
-    static_cast<void>(loop.run_until([&] { return response->has_value() || cancelled(); }, limit));
-    const Result<Answer> answer = response->value_or(Error{ErrorKind::Network, "timed out"});
-    if (answer.ok() && answer->told == Told::Accepted) {
-      const Status valid = verify(key, request.digest, *answer);
+  for (std::size_t endpoint = 0;; endpoint = (endpoint + 1) % endpoints) {
+    const Attempt one = ask(*this, endpoint, limit, cancelled);
+    if (one.accepted()) {
+      Status valid = verify(key, one.request.digest, *one.answer);
+      if (valid)
+        valid = check_others(*this, endpoint, one.took * 2 + kOtherEndpointLimit, cancelled);
       if (!valid) return valid.error();
-      return loop.now() - sent;
+      return one.took;
     }
-    rejections = is_rejection(answer) ? rejections + 1 : 0;
+    rejections = is_rejection(one.answer) ? rejections + 1 : 0;
     if (rejections >= kRejectionsPerEndpoint * endpoints || loop.now() >= until ||
         loop.run_until(cancelled, kPause))
-      return unsigned_error(described(answer), request);
+      return unsigned_error(described(one.answer), one.request.slot.has_value());
   }
 }
 

@@ -1,7 +1,7 @@
 // The first request of a signing run, which shows that the signer holds the declared test key.
 //
-// Invariant: succeeds only after a signature has verified under that key. Sends one request at a
-// time, and none after a signature that does not verify.
+// Invariant: succeeds only after a signature has verified under that key. Each endpoint is asked,
+// one request at a time, and none is sent after a signature that does not verify.
 #pragma once
 
 #include <cstddef>

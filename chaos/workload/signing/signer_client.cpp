@@ -118,9 +118,7 @@ Answer SignerClient::answer_of(const system::Reply& reply, const Hash32& digest)
   for (const json::json_pointer& pointer : pointers_)
     values.push_back(value_at(reply.result, pointer));
   if (std::ranges::count(values, nullptr) > 0) {
-    if (!succeeded) return answer;
-    answer.told = Told::Unknown;  // such as an error inside a response with status 200
-    answer.problem = "the response has no signature at " + pointers_text_;
+    if (succeeded) answer.result["undecodable"] = "no value at " + pointers_text_;
     return answer;
   }
   const std::optional<signature::Signature> found = decode(key_, digest, values, reply.is_json);

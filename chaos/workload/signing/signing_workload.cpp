@@ -122,7 +122,8 @@ bool SigningWorkload::needs_heartbeat() const {
   // A slow signer gets fewer of them, so that they do not cause an outage themselves.
   if (now < last_fresh_ + std::max(kHeartbeat, fastest_ * 2)) return false;
   if (heartbeats_in_flight_ >= kMostHeartbeatsInFlight) return false;
-  const Duration stall = milliseconds(setup_.plan.objectives.outage_ms / 2);
+  const Duration stall = std::min(milliseconds(setup_.plan.objectives.outage_ms / 2),
+                                  std::max(seconds(1), fastest_ * 4));
   return changed_at_ || is_disturbed() || (unsigned_since_ && now > *unsigned_since_ + stall);
 }
 
@@ -132,7 +133,7 @@ void SigningWorkload::send_heartbeat(std::size_t tried) {
   ++heartbeats_in_flight_;
   before_requests([this, tried] {
     const std::size_t count = endpoints().size();
-    extra_->send_once(next_endpoint_++ % count, digests_.extra("heartbeat"),
+    extra_->send_once(next_endpoint_++ % count, {"", digests_.extra("heartbeat")},
                       [this, tried, count](const Result<Answer>& answer) {
                         --heartbeats_in_flight_;
                         const bool failed = !answer.ok() || answer->told != chaos::Told::Accepted;

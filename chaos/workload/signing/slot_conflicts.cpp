@@ -14,6 +14,7 @@ using chaos::Told;
 constexpr std::size_t kSlotsPerFault = 4;  // of those signed last, and as many of those in flight
 constexpr std::size_t kMostRemembered = 32;
 constexpr std::size_t kMostQueued = 4096;
+constexpr std::size_t kMostConflictsKept = 2 * kMostQueued;
 constexpr std::size_t kMostQueuedInFlight = 4;
 constexpr int kMostAttempts = 3;
 // For the response to a conflict that was sent ahead. Short enough not to make a turn late.
@@ -52,14 +53,23 @@ void SlotConflicts::before_requests(std::function<void()> go) {
   deadline_.arm(loop_.now() + kLongestHold);
 }
 
+// Always the same conflict for one slot. A member that has not signed the slot commits to the first
+// digest that it sees. It would refuse a third one, and so hide that another member lost the slot.
+void SlotConflicts::send(std::size_t endpoint, std::int64_t slot, chaos::Client::Answered done) {
+  const auto [entry, is_new] = conflicts_.try_emplace(slot);
+  chaos::Operation& conflict = entry->second;
+  if (is_new) conflict.payload = digests_.for_used_slot(slot);
+  conflict.key = extra_.send_once(endpoint, conflict, std::move(done));
+  if (conflicts_.size() > kMostConflictsKept) conflicts_.erase(conflicts_.begin());
+}
+
 void SlotConflicts::send_ahead(std::size_t endpoint, std::int64_t slot) {
   endpoints_[endpoint].asking = true;
   ++awaited_;
-  extra_.send_once(endpoint, digests_.for_used_slot(slot),
-                   [this, endpoint, round = round_](const Result<Answer>& /*answer*/) {
-                     endpoints_[endpoint].asking = false;
-                     if (round == round_ && --awaited_ == 0) release();
-                   });
+  send(endpoint, slot, [this, endpoint, round = round_](const Result<Answer>& /*answer*/) {
+    endpoints_[endpoint].asking = false;
+    if (round == round_ && --awaited_ == 0) release();
+  });
 }
 
 void SlotConflicts::release() {
@@ -99,13 +109,12 @@ void SlotConflicts::send_queued() {
     const Queued one = queue_.front();
     queue_.pop_front();
     ++queued_in_flight_;
-    extra_.send_once(one.endpoint, digests_.for_used_slot(one.slot),
-                     [this, one](const Result<Answer>& answer) {
-                       --queued_in_flight_;
-                       if (answer.ok() && answer->told != Told::Unknown) return send_queued();
-                       if (one.attempts + 1 < kMostAttempts)
-                         queue_.push_back({one.slot, one.endpoint, one.attempts + 1});
-                     });
+    send(one.endpoint, one.slot, [this, one](const Result<Answer>& answer) {
+      --queued_in_flight_;
+      if (answer.ok() && answer->told != Told::Unknown) return send_queued();
+      if (one.attempts + 1 < kMostAttempts)
+        queue_.push_back({one.slot, one.endpoint, one.attempts + 1});
+    });
   }
 }
 

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <vector>
@@ -53,6 +54,7 @@ class SlotConflicts {
     int attempts;
   };
   void enqueue(std::int64_t slot, std::size_t endpoint);
+  void send(std::size_t endpoint, std::int64_t slot, chaos::Client::Answered done);
   void send_ahead(std::size_t endpoint, std::int64_t slot);
   void release();
 
@@ -65,6 +67,7 @@ class SlotConflicts {
   std::multiset<std::int64_t> in_flight_;
   std::deque<std::int64_t> last_signed_;
   std::set<std::int64_t> before_faults_;
+  std::map<std::int64_t, chaos::Operation> conflicts_;  // by slot
   std::deque<Queued> queue_;
   std::size_t queued_in_flight_ = 0;
   std::vector<std::function<void()>> waiting_;
