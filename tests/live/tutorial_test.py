@@ -18,7 +18,8 @@ from ports import free_ports
 from run_tool import PATIENCE, ROOT, TOOL, fresh_runs, main, passes, wait_for
 
 BLOCK = re.compile(r"^(?:<!-- test: ([^\n]*) -->\n)?```(\w*)\n(.*?)^```$", re.M | re.S)
-PORTS = ("18443", "18500", "8080", "28443", "28500", "28080")  # replaced by free ones
+PORTS = ("18443", "18500", "8080", "28443", "28500", "28080",
+         "28101", "28102", "28103")  # replaced by free ones
 
 
 def missing_lines(sample, output):
@@ -41,10 +42,10 @@ class Reader:
         self.exports, self.output, self.terminal, self.busy = "", "", None, False
         (self.folder / "build/release").mkdir(parents=True)
         (self.folder / "build/release/bin").symlink_to(pathlib.Path(TOOL).resolve().parent)
-        examples = pathlib.Path("chaos/experiments/payout")
-        (self.folder / examples).mkdir(parents=True)
-        for file in filter(pathlib.Path.is_file, (ROOT / examples).iterdir()):
-            (self.folder / examples / file.name).write_text(self.with_ports(file.read_text()))
+        for examples in ("chaos/experiments/payout", "chaos/experiments/signing"):
+            (self.folder / examples).mkdir(parents=True)
+            for file in filter(pathlib.Path.is_file, (ROOT / examples).iterdir()):
+                (self.folder / examples / file.name).write_text(self.with_ports(file.read_text()))
 
     def with_ports(self, text):
         return re.sub(rf"\b({'|'.join(PORTS)})\b", lambda found: self.ports[found[0]], text)
@@ -113,6 +114,9 @@ class Tutorial(unittest.TestCase):
     def test_service(self):
         page = ROOT / "docs/GETTING_STARTED_SERVICE.md"
         self.assertEqual(Reader(self, "service").follow(page), 7)
+
+    def test_signer(self):
+        self.assertEqual(Reader(self, "signer").follow(ROOT / "docs/GETTING_STARTED_SIGNER.md"), 5)
 
     def test_failure(self):
         self.assertEqual(Reader(self, "failure").follow(ROOT / "docs/READING_A_FAILURE.md"), 3)
