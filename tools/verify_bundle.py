@@ -3789,9 +3789,12 @@ class Signer(OwnSystem):
         if len({one.digest for one in valid}) < 2:
             outcome.doubts.append("fewer than two digests were signed")
 
-    def threshold_enforced(self, outcome):
+    def time_to_sign(self):
         times = [one.ended - one.invoked for one in self.operations.values() if one.valid]
-        enough, evidence = 2 * nearest_rank(times, 0.5) if times else FOREVER, []
+        return 2 * nearest_rank(times, 0.5) if times else FOREVER
+
+    def threshold_enforced(self, outcome):
+        enough, evidence = self.time_to_sign(), []
         for stretch in self.timeline:
             if len(stretch.absent) <= self.spare:
                 continue
@@ -3799,7 +3802,7 @@ class Signer(OwnSystem):
             for digest in self.fresh(stretch.start, stretch.end):
                 if digest.signed is not None and digest.signed < until:
                     outcome.violations.append(digest.where + ": signed below the threshold")
-                elif not any(one.status is not None and one.ended < until or
+                elif not any(is_own_answer(one) and one.ended < until or
                              min(one.ended, until) - one.invoked >= enough
                              for one in reached(digest, until)):
                     continue
@@ -3814,15 +3817,17 @@ class Signer(OwnSystem):
         for start, end, down, others, absent in self.timeline:
             if others or not len(absent) == len(down) == self.spare:
                 continue
-            needed = {fault["victim"]: fault["where"] for fault in returns
-                      if ready_at(fault) <= start and fault["victim"] not in down}
-            suspects = {member for member, where in needed.items() if where not in shown}
-            if not needed:
-                idle.append(start)
-            elif self.next_signature(start) < end:
-                shown.update(needed.values())
-                evidence.append(start)
-            elif suspects and self.waited(start, end) > self.limit:
+            back = [one for one in returns if ready_at(one) <= start and one["victim"] not in down]
+            killed = {one["victim"]: one["proof"]["sent_us"] for one in back
+                      if one["signal"] != "SIGSTOP"}  # a pause shows nothing about a restart
+            needed = {one["where"]: one["victim"] for one in back
+                      if one["proof"]["sent_us"] >= killed.get(one["victim"], 0)}
+            suspects = {member for where, member in needed.items() if where not in shown}
+            idle += [] if killed else [start]
+            if self.next_signature(start) < end:
+                shown.update(needed)
+                evidence += [start] if killed else []
+            elif suspects and self.waited_too_long(start, end, outcome):
                 outcome.violations.append(", ".join(sorted(suspects)) + " did not sign again")
                 evidence.append(start)
                 if any(since <= start and end <= to
@@ -3831,14 +3836,23 @@ class Signer(OwnSystem):
         outcome.checked = len(shown) + len(outcome.violations)
         self.require_evidence("member-rejoins", evidence, idle)
 
-    def waited(self, start, end):
+    def waited_too_long(self, start, end, outcome):
         requests = [one for digest in self.fresh(start, end) for one in reached(digest, end)]
         since = min((one.invoked for one in requests), default=end)
         until = min(end, max((one.ended for one in requests), default=start))
-        return until - since - self.paused(since, until)
+        return self.too_long(since, until, outcome)
+
+    def too_long(self, since, until, outcome):
+        """Whether the signer itself is to blame for a time that is longer than the objective."""
+        if until - since - self.paused(since, until) <= self.limit:
+            return False
+        if until - since - self.own_delay(since, until) <= self.limit:
+            outcome.doubts.append("an outage may be the tool's own")
+            return False
+        return True
 
     def outages(self):
-        """(from, until) for each digest: how long neither it nor a later one was signed,
+        """(from, until): how long neither a digest nor any later one was signed,
         while something was being requested."""
         out, winner, waited = [], None, 0
         for digest in reversed([one for one in self.wanted if one.purpose != "first"]):
@@ -3847,8 +3861,10 @@ class Signer(OwnSystem):
             else:
                 waited = max(waited, digest.until)
                 until = winner.signed if winner and waited >= winner.sent else waited
-            out.append((digest.sent, until))
-        return out[::-1]
+            while out and out[-1][1] <= until and not (out[-1][2] and winner):
+                out.pop()  # it lies within this one
+            out.append((digest.sent, until, winner is None))
+        return [one[:2] for one in reversed(out)]
 
     def able_to_sign(self):
         out = []
@@ -3861,7 +3877,7 @@ class Signer(OwnSystem):
 
     def own_delay(self, start, end):
         """A line about late turns is written after them."""
-        after = [late for at, late in self.late if at >= end][:1]
+        after = [late for at, late in self.late if end <= at <= end + 5_000_000][:1]
         return max([late for at, late in self.late if start <= at < end] + after, default=0)
 
     def quorum_continuity(self, outcome):
@@ -3872,14 +3888,20 @@ class Signer(OwnSystem):
             first_request, reported = invoked[bisect.bisect_left(invoked, start)], 0
             for since, until in long:
                 since, until = since if since >= start else first_request, min(until, end)
-                if since < reported or until - since - self.paused(since, until) <= self.limit:
-                    continue
-                if until - since - self.own_delay(since, until) <= self.limit:
-                    outcome.doubts.append("an outage may be the tool's own")
-                    continue
-                outcome.violations.append("no signature for %d ms" % ((until - since) // 1000))
-                reported = until
+                if since >= reported and self.too_long(since, until, outcome):
+                    outcome.violations.append("no signature for %d ms" % ((until - since) // 1000))
+                    reported = until
+            if end < self.end and self.is_cut_short(start, end):
+                outcome.doubts.append("a fault took the quorum before signing had resumed")
         self.require_signing_after_faults(outcome)
+
+    def is_cut_short(self, start, end):
+        """A fault that takes the quorum at `end` may also restart a group that hung."""
+        least = max(self.limit // 4, self.time_to_sign())
+        changes = [at for fault in self.faults if fault["fired"] is True
+                   for at in (gone_at(fault), ready_at(fault)) if start <= at <= end]
+        return any(end - first.sent > least and self.next_signature(at) >= end
+                   for at in changes for first in self.fresh(at, end)[:1])
 
     def require_signing_after_faults(self, outcome):
         lost = FOREVER  # from when on too few members were up for the rest of the run
@@ -3969,6 +3991,11 @@ class Signer(OwnSystem):
         return ["%s: %s" % (name, what) for name, outcome in self.outcomes.items()
                 for what in outcome.violations[:MOST_LISTED]] + \
             ["p99_ms: the objective was missed"] * self.p99_missed
+
+
+def is_own_answer(request):
+    """A gateway's 502 or 504 and a driver's `unknown` may only mean that a member is dead."""
+    return request.told == "refused" or request.status not in (None, 0, 502, 504)
 
 
 def reached(digest, until):

@@ -205,8 +205,8 @@ class Continuity(Judged):
         run.between(3000, 4700, end=4700)
         run.between(2800, 2900, end=3790)
         self.fails(run, "signing-outage")
-        self.catches_planted_bug("outages", "(digest.sent, until)", """(digest.sent, min(
-            [until] + [one.until for one in self.wanted if one.until > digest.sent]))""")
+        self.catches_planted_bug("outages", "(digest.sent, until,", """(digest.sent, min(
+            [until] + [one.until for one in self.wanted if one.until > digest.sent]),""")
 
     def test_a_run_that_ends_during_a_short_outage_is_inconclusive(self):
         run = killed()
@@ -250,6 +250,12 @@ class Continuity(Judged):
         self.fails(run, "signing-outage")
         run.pauses = [(6100, 7100)]
         self.passes(run)
+
+    def test_a_later_fault_must_not_hide_a_group_that_hung(self):
+        run = SigningRun([fault("m1", 3000), fault("relay", 3900)])
+        self.passes(run)
+        run.between(3000, 3900, result="error")
+        self.is_open(run, "outage-cut-short")
 
     def test_a_part_must_be_back_in_time(self):
         run = killed()
@@ -301,8 +307,9 @@ class Probes(Judged):
             run.ask(5500, digest=run.requests[0]["digest"], result="error")
             self.is_open(run, "probe-without-evidence")
         run = threshold_probe()
-        run.between(5000, 7100, result="not-sent")
-        self.is_open(run, "probe-without-evidence")
+        for result in ("not-sent", *({"told": "unknown", "status": code} for code in (0, 502))):
+            run.between(5000, 7100, result=result)
+            self.is_open(run, "probe-without-evidence")
 
     def test_a_restarted_member_must_sign_when_it_is_needed(self):
         run = rejoin_probe(outage_ms=400)
@@ -313,9 +320,16 @@ class Probes(Judged):
         self.fails(run, "member-did-not-rejoin")
         self.catches_planted_bug("member_rejoins", "next_signature(start) < end",
                                  "next_signature(start) < self.end")
+        run = rejoin_probe(outage_ms=1000)
+        run.between(5000, 7000, result="error")
+        run.more_lines = [{"type": "behind", "t_us": 7_100_000, "turns": 3, "longest_us": 950_000,
+                           "cause": "generator"}]
+        self.is_open(run, "outage-unclear")
 
     def test_a_rejoin_probe_without_an_earlier_restart_is_inconclusive(self):
         run = SigningRun([fault("m3", 5000, 2000, probe="member-rejoins")], outage_ms=400)
+        self.is_open(run, "no-returned-member-needed")
+        run.faults.insert(0, fault("m1", 3000, signal="SIGSTOP"))
         self.is_open(run, "no-returned-member-needed")
 
 

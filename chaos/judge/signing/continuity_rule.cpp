@@ -8,6 +8,8 @@
 namespace roulette::check {
 namespace {
 
+constexpr std::int64_t kLateLineUs = 5'000'000;  // from late turns to the line about them
+
 // The part of an outage that lies within `able`. One that began earlier counts from the first
 // request in that time: a client that still waits on a dead connection shows nothing.
 std::optional<Interval> counted_part(const SigningHistory& history, const Interval& outage,
@@ -20,17 +22,6 @@ std::optional<Interval> counted_part(const SigningHistory& history, const Interv
     out.from = next == history.requests.end() ? kForever : next->invoked_us;
   }
   return out.from < out.to ? std::optional(out) : std::nullopt;
-}
-
-// While the tool is too slow to send, it is also too slow to read answers. A line about late turns
-// is written after them, so the first one after this time belongs to it.
-std::int64_t own_delay_us(const SigningHistory& history, const Interval& time) {
-  std::int64_t out = 0;
-  for (const LateTurns& late : history.late) {
-    if (late.t_us >= time.from) out = std::max(out, late.longest_us);
-    if (late.t_us >= time.to) break;
-  }
-  return out;
 }
 
 // The first digest of the outage, and the first one after it that was signed.
@@ -52,8 +43,10 @@ void report_outage(SigningJudgement& judged, Findings& findings, const SigningOu
   const SigningHistory& history = judged.history;
   const std::int64_t own_us = own_delay_us(history, part);
   if (part.to - part.from - own_us <= history.outage_limit_us()) {
-    return findings.inconclusive(
-        {"outage-unclear", {{"outage_ms", length_us / 1000}, {"late_ms", own_us / 1000}}});
+    if (findings.usable())  // once is enough
+      findings.inconclusive(
+          {"outage-unclear", {{"outage_ms", length_us / 1000}, {"late_ms", own_us / 1000}}});
+    return;
   }
   const bool open = outage.open && part.to >= std::min(outage.time.to, history.end_us);
   Finding found(open ? "signing-never-resumed" : "signing-outage",
@@ -130,6 +123,26 @@ void check_signs_again(const SigningJudgement& judged, Findings& findings) {
   }
 }
 
+// A fault that takes the quorum may also restart a group that hung, and so hide a long outage. A
+// wait of a quarter of the objective, and longer than a usual signature, is taken as a sign of
+// that.
+void check_not_hidden(const SigningHistory& history, const Interval& able, Findings& findings) {
+  if (able.to >= history.end_us) return;
+  const std::int64_t least_us = std::max(history.outage_limit_us() / 4, time_to_sign_us(history));
+  for (const FaultRecord& fault : history.faults) {
+    if (!fault.fired) continue;
+    for (const std::int64_t from_us :
+         {fault.reaped_us.value_or(fault.sent_us), fault.ready_us.value_or(kForever)}) {
+      if (!able.contains(from_us, from_us)) continue;
+      const auto first = std::ranges::lower_bound(history.wanted, from_us, {}, &Digest::sent_us);
+      if (first == history.wanted.end() || able.to - (*first)->sent_us <= least_us ||
+          history.next_signature_us(from_us).value_or(kForever) < able.to)
+        continue;
+      return findings.inconclusive({"outage-cut-short", {{"fault", fault.fault_id}}});
+    }
+  }
+}
+
 // An outage that the objective does not count is still reported.
 void report_excused(const SigningJudgement& judged, std::int64_t counted_us) {
   const Interval* longest = nullptr;
@@ -151,6 +164,18 @@ void report_excused(const SigningJudgement& judged, std::int64_t counted_us) {
 }
 
 }  // namespace
+
+// While the tool is too slow to send, it is also too slow to read answers. A line about late turns
+// is written after them, so the first one after this time belongs to it.
+std::int64_t own_delay_us(const SigningHistory& history, const Interval& time) {
+  std::int64_t out = 0;
+  for (const LateTurns& late : history.late) {
+    if (late.t_us > time.to + kLateLineUs) break;
+    if (late.t_us >= time.from) out = std::max(out, late.longest_us);
+    if (late.t_us >= time.to) break;
+  }
+  return out;
+}
 
 // Backwards in time, so that the first signature for any later digest is known. An outage ends with
 // that signature, or earlier if nothing was being requested any more when its digest was sent.
@@ -186,6 +211,7 @@ void quorum_continuity(SigningJudgement& judged, Findings& findings) {
     };
     findings.checked(static_cast<std::uint64_t>(sent_from(able.to) - sent_from(able.from)));
     longest_us = std::max(longest_us, check_outages(judged, findings, able));
+    if (!findings.failed()) check_not_hidden(history, able, findings);
   }
   if (!findings.failed()) check_signs_again(judged, findings);
   report_excused(judged, longest_us);

@@ -9,6 +9,7 @@
 #include <set>
 #include <span>
 
+#include "chaos/judge/fault_proof.h"
 #include "chaos/judge/signing/signing_rules.h"
 #include "chaos/stats/quantile.h"
 #include "common/base/strings.h"
@@ -67,13 +68,10 @@ std::optional<std::int64_t> below_threshold_until(const SigningHistory& history,
   return std::min(ends_us[spare], history.end_us);
 }
 
-// Twice the median time of a successful request.
-std::int64_t time_to_sign_us(const SigningHistory& history) {
-  std::vector<std::int64_t> times_us;
-  for (const SignRequest& request : history.requests) {
-    if (request.valid) times_us.push_back(request.answered_us - request.invoked_us);
-  }
-  return times_us.empty() ? kForever : 2 * stats::quantile(times_us, 0.5);
+// A gateway's 502 or 504 and a driver's `unknown` may only mean that the member they asked is dead.
+bool is_own_answer(const SignRequest& request) {
+  return request.told == "refused" ||
+         (request.status != 0 && request.status != 502 && request.status != 504);
 }
 
 // Whether the signer had its chance: it answered, or had enough time to. A request to an endpoint
@@ -83,7 +81,7 @@ bool was_declined(const SigningHistory& history, const Digest& digest, std::int6
   return std::ranges::any_of(digest.requests, [&](std::size_t number) {
     const SignRequest& request = history.requests[number];
     if (request.not_sent || request.get() || request.invoked_us >= until_us) return false;
-    return (request.answered && request.answered_us < until_us) ||
+    return (is_own_answer(request) && request.answered_us < until_us) ||
            std::min(request.answered_us, until_us) - request.invoked_us >= enough_us;
   });
 }
@@ -118,17 +116,20 @@ bool member_returned(const SigningHistory& history, const FaultRecord& fault) {
          is_member(history.plan().quorum, fault.victim);
 }
 
-// Of each member that is up, the last fault from which it returned.
-std::map<std::string, const FaultRecord*> returns_before(const SigningHistory& history,
-                                                         const Stretch& stretch) {
-  std::map<std::string, const FaultRecord*> out;
+// The faults from which the members that are up have returned, since each was last started.
+std::vector<const FaultRecord*> returns_before(const SigningHistory& history,
+                                               const Stretch& stretch) {
+  std::vector<const FaultRecord*> out;
+  std::map<std::string, std::int64_t> killed_us;
   for (const FaultRecord& fault : history.faults) {
     if (!member_returned(history, fault) || stretch.down.contains(fault.victim) ||
         *fault.ready_us > stretch.time.from)
       continue;
-    const FaultRecord*& last = out[fault.victim];
-    if (last == nullptr || last->sent_us < fault.sent_us) last = &fault;
+    out.push_back(&fault);
+    std::int64_t& last_us = killed_us[fault.victim];
+    if (!pauses_victim(fault)) last_us = std::max(last_us, fault.sent_us);
   }
+  std::erase_if(out, [&](const FaultRecord* one) { return one->sent_us < killed_us[one->victim]; });
   return out;
 }
 
@@ -149,18 +150,24 @@ Interval waited_in(const SigningHistory& history, const Interval& time) {
 // Returns whether the stretch showed that a member did not rejoin. In a probe, such a member then
 // counts as down, so that the outage which the probe provoked is reported once.
 bool blame(SigningJudgement& judged, Findings& findings, Stretch& stretch,
-           const std::map<std::string, const FaultRecord*>& returned) {
+           const std::vector<const FaultRecord*>& returned) {
   const SigningHistory& history = judged.history;
   const Interval waited = waited_in(history, stretch.time);
   const std::int64_t waited_us = waited.to - waited.from - paused_us(history.events, waited);
   std::vector<std::string> suspects;
   std::int64_t since_us = kForever;
-  for (const auto& [member, fault] : returned) {
+  for (const FaultRecord* fault : returned) {
     if (judged.rejoined_us.contains(fault)) continue;
-    suspects.push_back(member);
+    if (std::ranges::count(suspects, fault->victim) == 0) suspects.push_back(fault->victim);
     since_us = std::min(since_us, fault->sent_us);
   }
   if (suspects.empty() || waited_us <= history.outage_limit_us()) return false;
+  if (const std::int64_t own_us = own_delay_us(history, waited);
+      waited.to - waited.from - own_us <= history.outage_limit_us()) {
+    findings.inconclusive(
+        {"outage-unclear", {{"outage_ms", waited_us / 1000}, {"late_ms", own_us / 1000}}});
+    return false;
+  }
   const Digest& first = *first_sent_in(history, stretch.time).front();
   findings.checked();
   judged.violated(findings, {Finding("member-did-not-rejoin", {{"members", suspects},
@@ -190,6 +197,14 @@ void report_unproven_returns(const SigningJudgement& judged) {
 }
 
 }  // namespace
+
+std::int64_t time_to_sign_us(const SigningHistory& history) {
+  std::vector<std::int64_t> times_us;
+  for (const SignRequest& request : history.requests) {
+    if (request.valid) times_us.push_back(request.answered_us - request.invoked_us);
+  }
+  return times_us.empty() ? kForever : 2 * stats::quantile(times_us, 0.5);
+}
 
 std::vector<Probe> fired_probes(const RunRecords& records, const std::string& name) {
   std::vector<Probe> out;
@@ -235,19 +250,20 @@ void member_rejoins(SigningJudgement& judged, Findings& findings) {
   for (Stretch& stretch : judged.timeline) {
     if (!needs_everyone(history.plan().quorum, stretch)) continue;
     const auto returned = returns_before(history, stretch);
-    if (returned.empty()) {
-      idle_us.push_back(stretch.time.from);
-      continue;
-    }
+    // A member that was only paused shows nothing about a restart, but it can be blamed.
+    const bool restarted = std::ranges::any_of(
+        returned, [](const FaultRecord* fault) { return !pauses_victim(*fault); });
     const std::int64_t signed_us = history.next_signature_us(stretch.time.from).value_or(kForever);
+    bool shown = restarted;
     if (signed_us < stretch.time.to) {
-      for (const auto& [member, fault] : returned) {
+      for (const FaultRecord* fault : returned) {
         if (judged.rejoined_us.emplace(fault, signed_us).second) findings.checked();
       }
-    } else if (!blame(judged, findings, stretch, returned)) {
-      continue;
+    } else {
+      shown = blame(judged, findings, stretch, returned);
     }
-    evidence_us.push_back(stretch.time.from);
+    if (shown) evidence_us.push_back(stretch.time.from);
+    if (!restarted) idle_us.push_back(stretch.time.from);
   }
   require_evidence(fired_probes(history, "member-rejoins"), evidence_us, idle_us,
                    Finding("no-returned-member-needed"), findings);

@@ -6,17 +6,12 @@
 
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/signing/signing_rules.h"
-#include "common/base/strings.h"
+#include "chaos/judge/verdict_summary.h"
 
 namespace roulette::check {
 namespace {
 
 constexpr std::size_t kScalarDigits = 64, kPointDigits = 66;
-constexpr std::size_t kShownDigits = 12;
-
-std::string shortened(const std::string& what, const std::string& hex) {
-  return what + " " + hex.substr(0, kShownDigits) + "...";
-}
 
 Interval between(const SignRequest& first, const SignRequest& second) {
   return {std::min(first.invoked_us, second.invoked_us),
@@ -73,7 +68,7 @@ class NonceUses {
                                {"first", history.ref(first.answer_at)},
                                {"at", history.ref(again.answer_at)}});
     judged_.violated(findings_, {found,
-                                 shortened("nonce", nonce),
+                                 "nonce " + short_hash(nonce),
                                  "used for two different signatures",
                                  {earlier, number},
                                  between(first, again)});
@@ -122,7 +117,7 @@ void signature_valid(SigningJudgement& judged, Findings& findings) {
     if (const auto other = valid.find(request.signature); other != valid.end())
       found.records["other"] = history.ref(other->second->answer_at);
     judged.violated(findings, {found,
-                               shortened("digest", digest),
+                               "digest " + short_hash(digest),
                                missing ? "a success without a signature" : "an invalid signature",
                                {number},
                                between(request, request)});

@@ -6,9 +6,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/judge/fault_proof.h"
 #include "chaos/judge/signing/signing_rules.h"
 #include "chaos/judge/system/own_system.h"
+#include "chaos/judge/verdict_summary.h"
 #include "chaos/judge/wording.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
@@ -20,7 +20,6 @@ using Json = nlohmann::ordered_json;
 
 constexpr std::size_t kMostRequestsShown = 6;  // of one timeline: the first ones, and the last
 constexpr std::size_t kMostFaultsShown = 12;
-constexpr std::size_t kShownHexDigits = 12;
 
 Json invariant_sentences() {
   return {
@@ -76,35 +75,17 @@ std::string outcome_of(const SignRequest& request) {
 void add_request(const SigningHistory& history, const SignRequest& request,
                  std::vector<StoryStep>& steps) {
   const Digest& digest = history.digests[request.digest];
-  const std::string name = "digest " + digest.hex.substr(0, kShownHexDigits) + "...";
+  const std::string name = "digest " + short_hash(digest.hex);
   const std::string slot = digest.slot ? " in slot " + std::to_string(*digest.slot) : "";
   steps.push_back(
       {request.invoked_us, "client",
        (request.intent == "retry" ? "retries " : "requests a signature for ") + name + slot,
        history.where(request.at)});
   std::string result = "result for " + name + ": " + outcome_of(request);
-  if (!request.signature.empty())
-    result += " " + request.signature.substr(0, kShownHexDigits) + "...";
+  if (!request.signature.empty()) result += " " + short_hash(request.signature);
   const std::string& why = request.answered ? request.problem : request.error;
   if (!why.empty()) result += " (" + why + ")";
   steps.push_back({request.answered_us, "client", result, history.where(request.answer_at)});
-}
-
-void add_fault(const SigningHistory& history, const FaultRecord& fault,
-               std::vector<StoryStep>& steps) {
-  const auto add = [&](std::int64_t t_us, std::string what) {
-    steps.push_back({t_us, fault.victim, std::move(what), history.where(fault.at)});
-  };
-  const bool paused = pauses_victim(fault);
-  std::string what = hits_message(fault) ? "holds a message" : paused ? "is paused" : "is killed";
-  what += " (" + fault.signal + ")";
-  if (fault.has_hit) what += " at " + fault.point;
-  if (!fault.probe.empty()) what += " by the probe for " + fault.probe;
-  add(fault.sent_us, what);
-  if (hits_message(fault)) return;
-  if (fault.restarted_us && (fault.recover == "wiped" || fault.recover == "rolled-back"))
-    add(*fault.restarted_us, "is restarted with its data " + fault.recover);
-  if (fault.ready_us) add(*fault.ready_us, paused ? "is resumed" : "is ready again");
 }
 
 PaymentStory story_of(const SigningHistory& history, const Incident& incident) {
@@ -118,9 +99,9 @@ PaymentStory story_of(const SigningHistory& history, const Incident& incident) {
   for (const FaultRecord& fault : history.faults) {
     if (fault.fired && fault.sent_us <= incident.faults.to &&
         fault.ready_us.value_or(kForever) >= incident.faults.from && ++faults <= kMostFaultsShown)
-      add_fault(history, fault, out.steps);
+      add_fault_steps(fault, history.where(fault.at), out.steps);
   }
-  std::ranges::stable_sort(out.steps, {}, &StoryStep::t_us);
+  out.steps = readable_timeline(std::move(out.steps));
   return out;
 }
 

@@ -57,10 +57,14 @@ void one_signature_per_slot(SigningJudgement& judged, Findings& findings);
 
 // ---- continuity_rule.cpp ----
 [[nodiscard]] std::vector<SigningOutage> signing_outages(const SigningHistory& history);
+// The longest delay of the load generator in this time.
+[[nodiscard]] std::int64_t own_delay_us(const SigningHistory& history, const Interval& time);
 void quorum_continuity(SigningJudgement& judged, Findings& findings);
 
 // ---- probe_rules.cpp ----
 [[nodiscard]] std::vector<Probe> fired_probes(const RunRecords& records, const std::string& name);
+// Twice the median time of a successful request.
+[[nodiscard]] std::int64_t time_to_sign_us(const SigningHistory& history);
 void threshold_enforced(SigningJudgement& judged, Findings& findings);
 void member_rejoins(SigningJudgement& judged, Findings& findings);
 

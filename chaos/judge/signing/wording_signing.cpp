@@ -70,6 +70,10 @@ std::span<const Wording> signing_wording() {
        "Use a longer load (`duration_s`, --duration), or inject the last fault earlier."},
       {"nothing-signed-after-fault", "no digest that was requested after fault {fault} was signed",
        "Use a longer load (`duration_s`, --duration), or inject the last fault earlier."},
+      {"outage-cut-short",
+       "signing had not resumed after fault {fault} when a later fault took the quorum, so the "
+       "length of that outage is unknown",
+       "Leave more than `outage_ms` between a fault's recovery and the next fault."},
       {"outage-unclear",
        "an outage of {outage_ms} ms may be the tool's own, because the load generator was up to "
        "{late_ms} ms late",
@@ -137,8 +141,9 @@ std::span<const Wording> signing_wording() {
        "the members' nonces were compared as the driver reported them; the judge cannot check them "
        "against the signatures"},
       {"threshold-watched",
-       "the signer was watched below its threshold for up to {watched_ms} ms; a slower fallback, "
-       "or one on a member that was down, would not be seen"},
+       "the signer was watched below its threshold for up to {watched_ms} ms, and a slower "
+       "fallback would not be seen. The records do not show which member received a request: check "
+       "that `urls` or the driver reach a member that kept running"},
       {"rejoin-not-shown",
        "{members} returned at least once without being shown to sign again; readiness does not "
        "prove that"},
