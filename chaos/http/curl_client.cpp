@@ -29,6 +29,7 @@ using runtime::HttpResponse;
 constexpr std::string_view kNotSent = "not sent: ";
 constexpr std::size_t kMaxHeaderBytes = 256 * 1024;  // of a response, with its 1xx responses
 constexpr std::size_t kEventsAtOnce = 256;
+constexpr unsigned kReusesPlainHttp2 = 0x080500;  // libcurl 8.5.0
 
 struct Transfer {
   CurlRequest request;
@@ -147,6 +148,13 @@ long http_version(const CurlRequest& request) {
                                                           : CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE;
 }
 
+// libcurl 7.88 fails when it reuses a connection that began as HTTP/2 without TLS.
+bool needs_own_connection(const CurlRequest& request) {
+  return request.own_connection ||
+         (http_version(request) == CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE &&
+          curl_version_info(CURLVERSION_NOW)->version_num < kReusesPlainHttp2);
+}
+
 void set_request(Options& options, Transfer& transfer) {
   const CurlRequest& request = transfer.request;
   options.set(CURLOPT_URL, request.url.c_str());
@@ -160,8 +168,8 @@ void set_request(Options& options, Transfer& transfer) {
     options.set(CURLOPT_POSTFIELDS, request.body.data());
     options.set(CURLOPT_CUSTOMREQUEST, request.method.c_str());
   }
-  options.set(CURLOPT_FRESH_CONNECT, long{request.own_connection});
-  options.set(CURLOPT_FORBID_REUSE, long{request.own_connection});
+  options.set(CURLOPT_FRESH_CONNECT, long{needs_own_connection(request)});
+  options.set(CURLOPT_FORBID_REUSE, long{needs_own_connection(request)});
   options.set(CURLOPT_ERRORBUFFER, transfer.curl_error.data());
   options.set(CURLOPT_PREREQFUNCTION, allow_one_request);
   options.set(CURLOPT_PREREQDATA, &transfer);
