@@ -69,13 +69,13 @@ Status DriverProcess::start(const std::vector<std::string>& command, const std::
     if (!log_) return system_error(log);
   }
   chaos::SpawnRequest request;
-  request.argv = {"/bin/sh", "-c", R"(exec "$@" <&3 3<&-)", "driver"};
-  request.argv.insert(request.argv.end(), command.begin(), command.end());
+  request.argv = command;
   request.environment = chaos::own_environment();
   request.lookup = chaos::Lookup::Shell;
+  request.stdin_fd = input_.read.get();  // stays open here too, so no write raises SIGPIPE
   request.stdout_fd = output_.write.get();
   request.stderr_fd = errors_.write.get();
-  request.control_fd = input_.read.get();  // stays open here too, so no write raises SIGPIPE
+  request.control_fd = lifeline_.read.get();
   const Result<chaos::Spawned> child = spawner_.spawn(request);
   if (!child) return child.error();
   pid_ = child->pid;
