@@ -10,6 +10,7 @@
 
 #include "chaos/client/driver_process.h"
 #include "chaos/client/limits.h"
+#include "chaos/client/response_meaning.h"
 #include "chaos/client/transports.h"
 #include "chaos/text/quoted_output.h"
 #include "chaos/text/secret_text.h"
@@ -97,7 +98,7 @@ class DriverClient final : public ServiceClient {
   const chaos::DriverPlan driver_;
   const std::string operation_;
   const bool can_repeat_, keeps_handles_;
-  bool ready_ = false;
+  bool ready_ = false, unchecked_result_ = false;
   std::string failure_;
   std::uint64_t last_id_ = 0, lines_ = 0;
   std::uint64_t last_id_when_heard_ = 0;    // at the driver's latest line
@@ -127,6 +128,9 @@ Status DriverClient::start(const std::string& log) {
 
 std::string DriverClient::problem() const {
   if (broken()) return failure_;
+  if (unchecked_result_)
+    return "the driver returned a signature after timeout_ms, so it was not checked: raise the "
+           "driver's timeout_ms";
   if (overdue_.empty() || *overdue_.rbegin() <= last_id_when_heard_) return "";
   return "the driver stopped answering: it must answer every request within timeout_ms, with "
          "\"unknown\" if the service does not respond";
@@ -183,7 +187,10 @@ void DriverClient::on_answer(json& answer) {
   if (id == 0 || id > last_id_) return violation("does not have the `id` of a request");
   const auto found = open_.find(id);
   if (found == open_.end()) {
-    if (overdue_.erase(id) == 0) violation("answers request " + std::to_string(id) + " again");
+    if (overdue_.erase(id) == 0)
+      return violation("answers request " + std::to_string(id) + " again");
+    // A late signature could be the one that violates an invariant. Payments show on the chain.
+    unchecked_result_ = unchecked_result_ || is_present(answer, "/result/signature");
     return;
   }
   if (const std::string defect = answer_defect(answer, found->second.is_status); !defect.empty())

@@ -15,6 +15,7 @@ include(parts_tests.cmake)
 include(serve_tests.cmake)
 include(hidden_bugs_tests.cmake)
 include(signer_examples.cmake)
+include(any_client_tests.cmake)
 
 # For `tools/test --quick`: a run of the cluster, a bug found in a user's service, old bundles.
 set_property(TEST "live: a short run under kills ends pass"

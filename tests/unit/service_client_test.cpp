@@ -309,6 +309,15 @@ TEST_CASE("a driver that hangs is a problem until it answers again") {
   CHECK_THAT(caller.outcomes.back(), !StartsWith("accepted"));
 }
 
+TEST_CASE("a signature that a driver returns too late to be checked is a problem") {
+  Caller caller(driver_plan(std::string(kGreeting) + R"(read a; read b
+      echo '{"id":1,"outcome":"ok","result":{"signature":"ab"}}'; read c)",
+                            1));
+  CHECK(caller.pay("a") == "no answer from the driver within 1 ms");
+  caller.begin("b");
+  caller.wait_until([&] { return caller.client->problem().ends_with("driver's timeout_ms"); });
+}
+
 TEST_CASE("a driver that stops reading takes bounded memory and time") {
   Caller caller(driver_plan(std::string(kGreeting) + "sleep 600", 1));
   for (std::size_t i = 0; i <= system::kMaxOpenCalls; ++i)
