@@ -217,6 +217,17 @@ TEST_CASE("a part's power loss is in doubt where its writes were not seen") {
     rig.work();
     CHECK_THAT(rig.cut_power().doubt, Contains("mapped for writing"));
   }
+  SECTION("a file was moved out, and is not changed there") {
+    rig.add("a", {.power_loss = true}, "put('out', 'abc'); os.rename('out', '../out')");
+    rig.work();
+    CHECK_THAT(rig.cut_power().doubt, Contains("a name outside"));
+    CHECK(rig.read("out") == "abc");
+  }
+  SECTION("a folder was moved in") {
+    rig.add("a", {.power_loss = true}, "os.mkdir('../new'); os.rename('../new', 'new')");
+    rig.work();
+    CHECK_THAT(rig.cut_power().doubt, Contains("were not followed"));
+  }
   SECTION("the data is elsewhere") {
     rig.add("a", {.power_loss = true}, "put('../elsewhere', 'abc', True)");
     rig.work();

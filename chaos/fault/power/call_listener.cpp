@@ -62,6 +62,11 @@ void Call::hold_others() {
   set_holding(true);
 }
 
+void Call::await_holds() const {
+  std::unique_lock lock(listener_.holds_mutex_);
+  listener_.holds_changed_.wait(lock, [this] { return listener_.holds_ == 0; });
+}
+
 void Call::carried_out(std::int64_t result) {
   result_ = result;
 }

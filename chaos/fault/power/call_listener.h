@@ -38,6 +38,8 @@ class Call {
   void may_block();
   // No further call is received until this one is answered.
   void hold_others();
+  // After may_block(): returns once no other call holds this one.
+  void await_holds() const;
   // The handler has carried it out, so it must not be made again if this process dies now.
   void carried_out(std::int64_t result);
 

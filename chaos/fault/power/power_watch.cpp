@@ -115,17 +115,18 @@ struct PowerWatch::State {
 
   // ---- which files ----
 
-  // SQLite makes a database's shared memory anew when nobody has it open, whatever it holds.
-  static bool is_sqlite_shm(const std::string& path) {
-    constexpr std::string_view kSuffix = "-shm";
-    if (!path.ends_with(kSuffix)) return false;
-    return access(path.substr(0, path.size() - kSuffix.size()).c_str(), F_OK) == 0;
+  static bool accompanies_database(const std::string& path, std::string_view suffix) {
+    return path.ends_with(suffix) &&
+           access(path.substr(0, path.size() - suffix.size()).c_str(), F_OK) == 0;
   }
+
+  // SQLite makes a database's shared memory anew when nobody has it open, whatever it holds.
+  static bool is_sqlite_shm(const std::string& path) { return accompanies_database(path, "-shm"); }
 
   // SQLite commits by deleting its rollback journal, and syncs the folder afterwards only with
   // `synchronous=EXTRA`. Its default settings count as durable here.
   bool stays_deleted(const std::string& path) const {
-    return scope.journaled && path.ends_with("-journal");
+    return scope.journaled && accompanies_database(path, "-journal");
   }
 
   bool in_folder(const std::string& path) const { return path.starts_with(scope.folder + "/"); }
@@ -239,8 +240,30 @@ struct PowerWatch::State {
   void follow_rename(pid_t thread, const seccomp_data& call) {
     auto renaming = power::read_renaming(thread, call);
     if (!renaming) return could_not_follow("a rename");
-    if (in_folder(renaming->from.path()) && in_folder(renaming->to.path()))
+    const std::string from = renaming->from.path(), to = renaming->to.path();
+    std::error_code missing;
+    if (in_folder(from) && in_folder(to))
       names.tie(std::move(renaming->from.folder), std::move(renaming->to.folder));
+    else if (in_folder(to + "/") && std::filesystem::is_directory(from, missing))
+      doubt("the folder " + from + " was moved to " + to + ", and its syncs were not followed");
+  }
+
+  // A file that was moved or linked out of the folder is not ours to change.
+  void spare_files_named_outside() {
+    std::map<FileId, nlink_t> inside;
+    std::error_code error;
+    for (std::filesystem::recursive_directory_iterator i(scope.folder, error), last;
+         !error && i != last; i.increment(error)) {
+      struct stat facts {};
+      if (lstat(i->path().c_str(), &facts) == 0) ++inside[{facts.st_dev, facts.st_ino}];
+    }
+    std::erase_if(files, [&](const auto& one) {
+      struct stat facts {};
+      const Descriptor& fd = one.second.descriptor();
+      if (fstat(fd.get(), &facts) == 0 && facts.st_nlink <= inside[one.first]) return false;
+      doubt(path_of(fd) + " has unsynced data and a name outside " + scope.folder);
+      return true;
+    });
   }
 
   // Returns the file of a write that is durable when it returns (O_SYNC); nothing is kept of it.
@@ -393,7 +416,9 @@ struct PowerWatch::State {
   // ---- syncs ----
 
   // Its result, as the process shall see it: 0 or -errno. Nothing: let it try itself.
-  std::optional<int> sync(pid_t thread, const seccomp_data& data) {
+  std::optional<int> sync(const Call& waiting) {
+    const pid_t thread = waiting.thread();
+    const seccomp_data& data = waiting.data();
     const int call = data.nr;
     Descriptor fd;
     FileId id{};
@@ -425,6 +450,10 @@ struct PowerWatch::State {
     }
     int result = scope.before_sync ? scope.before_sync() : 0;
     if (result == 0) result = make_sync(call, fd.get());
+    // A program that responds without waiting for its sync may lose the data, though we finished
+    // it.
+    waiting.await_holds();
+    if (scope.journaled && !waiting.is_waiting()) return result;
     const std::lock_guard lock(mutex);
     seen.syncs_seen += is_counted(fd) ? 1 : 0;
     if (result != 0) return result;
@@ -453,7 +482,7 @@ struct PowerWatch::State {
   CallAnswer answer(Call& call) {
     if (power::is_sync(call.data().nr)) {
       call.may_block();
-      return sync(call.thread(), call.data());
+      return sync(call);
     }
     const std::optional<Target> synchronous = follow(call.thread(), call.data());
     if (!synchronous) return std::nullopt;
@@ -481,6 +510,7 @@ struct PowerWatch::State {
     end();
     const std::lock_guard lock(mutex);
     doubt_others();
+    if (scope.journaled) spare_files_named_outside();
     PowerLoss out = std::exchange(seen, {});
     for (auto& [id, file] : files) {
       const auto lost = file.take_back();

@@ -27,6 +27,7 @@ class UnsyncedFile {
 
   // A descriptor of its own, readable and writable.
   explicit UnsyncedFile(int fd) : fd_(fd) {}
+  [[nodiscard]] const runtime::Descriptor& descriptor() const { return fd_; }
 
   // To be called before the change. `length` may say too much, never too little.
   [[nodiscard]] Status before_write(DiskTurn now, std::uint64_t offset, std::uint64_t length);

@@ -28,6 +28,8 @@ constexpr std::array<std::string_view, 9> kSystemTrees = {
 constexpr std::array<std::string_view, 13> kSharedFolders = {
     "/dev/shm",   "/run/user", "/usr/include", "/usr/local", "/usr/sbin",  "/usr/share", "/usr/src",
     "/var/cache", "/var/lib",  "/var/log",     "/var/mail",  "/var/spool", "/var/tmp"};
+constexpr std::array<std::string_view, 8> kScriptEndings = {".py", ".js", ".mjs", ".cjs",
+                                                            ".ts", ".sh", ".rb",  ".jar"};
 constexpr unsigned kMaxUsers = 10'000;  // a directory service may list many more
 
 bool is_within(const fs::path& path, const fs::path& folder) {
@@ -47,16 +49,24 @@ bool encloses(const fs::path& folder, const fs::path& other) {
 }
 
 // Each with what it is, for the message.
-std::vector<std::pair<std::string, std::string>> protected_paths(const chaos::PartPlan& part,
+std::vector<std::pair<std::string, std::string>> protected_paths(const chaos::SystemPlan& system,
+                                                                 const chaos::PartPlan& part,
                                                                  const std::string& run_dir) {
-  const Result<std::string> program = find_program(part.command.front());
   std::vector<std::pair<std::string, std::string>> out{
       {runtime::environment_value("HOME").value_or(""), "your home folder"},
       {".", "the working folder"},
       {part.data.experiment_file, "the experiment file"},
       {run_dir, "the run folder"},
-      {"/proc/self/exe", "this tool"},
-      {program ? *program : "", "the part's program"}};
+      {"/proc/self/exe", "this tool"}};
+  for (const chaos::PartPlan& any : system.parts) {
+    if (any.command.empty()) continue;
+    if (const Result<std::string> program = find_program(any.command.front()))
+      out.emplace_back(*program, "the program of " + any.name);
+    for (const std::string& word : any.command) {
+      if (std::ranges::count(kScriptEndings, fs::path(word).extension().string()) > 0)
+        out.emplace_back(word, "a script of " + any.name);
+    }
+  }
   setpwent();
   for (unsigned i = 0; i < kMaxUsers; ++i) {
     const passwd* user = getpwent();
@@ -73,7 +83,7 @@ std::string place_defect(const fs::path& dir, const chaos::SystemPlan& system,
   if (!dir.parent_path().has_relative_path() || std::ranges::any_of(kSystemTrees, is_below) ||
       std::ranges::count(kSharedFolders, dir.string()) > 0)
     return "it is a system folder";
-  for (const auto& [path, what] : protected_paths(part, run_dir)) {
+  for (const auto& [path, what] : protected_paths(system, part, run_dir)) {
     if (!path.empty() && encloses(dir, path)) return "it is or contains " + what;
   }
   if (!run_dir.empty() && encloses(resolved_path(run_dir), dir)) return "it is in the run folder";
