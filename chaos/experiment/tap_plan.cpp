@@ -108,6 +108,8 @@ std::optional<PlanDefect> tap_defect(const TapPlan& tap) {
 }
 
 std::string tap_point_defect(const TapPlan& tap, const TapPoint& point) {
+  // Files from before `points` could name any method, and they and their bundles must still open.
+  if (tap.points.empty()) return {};
   const std::string name = plain_spelling(point.method);
   if (std::ranges::count(tap.points, name, &OwnPoint::name) > 0) return {};
   if (name == "autocommit" && !point.answer)

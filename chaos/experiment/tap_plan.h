@@ -42,7 +42,8 @@ struct TapPoint {
 [[nodiscard]] TapPlan read_tap(const std::string& name, const nlohmann::json& object);
 // The pointer starts at `system`.
 [[nodiscard]] std::optional<PlanDefect> tap_defect(const TapPlan& tap);
-// Why this tap can never see the point, and what to write instead; empty if it can.
+// Why this tap can never see the point, and what to write instead; empty if it can. Only a tap
+// with `points` is checked.
 [[nodiscard]] std::string tap_point_defect(const TapPlan& tap, const TapPoint& point);
 
 }  // namespace roulette::chaos

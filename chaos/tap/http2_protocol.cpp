@@ -24,16 +24,18 @@ namespace {
 constexpr std::string_view kPreface = NGHTTP2_CLIENT_MAGIC;
 constexpr std::size_t kFrameHead = 9, kGrpcHead = 5, kPriorityBytes = 5, kPromisedIdBytes = 4;
 constexpr std::uint64_t kStreamIdBits = 0x7fffffff;
-constexpr std::size_t kMaxStreams = 4096, kStreamBytes = 1024;
+constexpr std::size_t kMaxStreams = 4096, kStreamBytes = 1024, kMaxHeaderValue = 64;
 constexpr std::size_t kMaxHeaderTable = 1024 * 1024;  // whatever the peers agree on, up to this
 constexpr const char* kMalformedFrame = "a malformed HTTP/2 frame";
 
 struct Headers {
   std::string method, path, status, content_type, content_length, coding, grpc_status;
 
+  // One byte of a block can stand for a field of 64 KiB, so only the start of a value is kept.
   void note(std::string_view name, std::string_view value) {
+    if (name == ":path") path = path_of(value.substr(0, kMaxRouteBytes + 1));
+    value = value.substr(0, kMaxHeaderValue);
     if (name == ":method") method = value;
-    if (name == ":path") path = value;
     if (name == ":status") status = value;
     if (name == "content-type") content_type = value;
     if (name == "content-length") content_length = value;

@@ -1,6 +1,8 @@
 // HTTP/1.x in a tap. A request is a point for its route and for each JSON-RPC method that it calls,
 // and a response for each that it reports as carried out (rpc_message.h).
+#include <algorithm>
 #include <deque>
+#include <iterator>
 #include <utility>
 
 #include "chaos/tap/http_framer.h"
@@ -17,6 +19,11 @@ class HttpProtocol final : public TapProtocol {
     HttpFramer& framer = request ? requests_ : responses_;
     Framed out{.begins = framer.between()};
     if (out.begins && !request) framer.answers_head(!asked_.empty() && asked_.front().head);
+    if (out.begins && !request && !asked_.empty()) {
+      const RpcRequest& asked = asked_.front().request;
+      out.possible_names = asked.methods();
+      std::ranges::copy(asked.route.points, std::back_inserter(out.possible_names));
+    }
     // Line by line until the body begins, so that a head can go on alone.
     const bool in_head = !framer.in_body();
     const std::size_t line_end = in_head ? data.find('\n') : std::string_view::npos;

@@ -92,6 +92,7 @@ void list_name(std::string& list, std::string_view name) {
 }
 
 bool name_matches(std::string_view written, std::string_view name) {
+  if (written.find(',') != std::string_view::npos) return false;  // it separates recorded names
   return same_name(written, name) || route_matches(written, name);
 }
 

@@ -23,6 +23,7 @@ constexpr std::size_t kStartupHead = 8, kTypedHead = 5, kLengthBytes = 4;
 constexpr std::uint64_t kMaxStartupBytes = 10'000;  // the server's own limit
 constexpr std::uint64_t kCancelRequest = 80877102, kSslRequest = 80877103, kGssRequest = 80877104;
 constexpr std::size_t kMaxPrepared = 4096, kMaxPendingSql = 100'000, kStatementBytes = 256;
+constexpr std::size_t kMaxTableBytes = 2 * kMaxKeptBody;
 constexpr const char* kMalformedPostgres = "a malformed PostgreSQL message";
 
 bool is_startup(std::string_view head) {
@@ -62,6 +63,12 @@ class StatementTable {
     if (entries_.size() >= kMaxPrepared) {
       out.unread = "more than " + std::to_string(kMaxPrepared) + " prepared statements or portals";
       return;
+    }
+    // Each short Bind copies its statement's text, so one read could fill any memory.
+    if (bytes_ + entry.text.size() > kMaxTableBytes) {
+      out.unread = "more than " + std::to_string(kMaxTableBytes >> 20) +
+                   " MiB of prepared statements or portals";
+      std::string().swap(entry.text);
     }
     bytes_ += name.size() + entry.text.size() + kStatementBytes;
     entries_.emplace(name, std::move(entry));

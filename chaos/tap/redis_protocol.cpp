@@ -26,10 +26,11 @@ constexpr std::size_t kMaxFirstInline = 4096;
 constexpr std::string_view kTwoWordCommands =
     " acl client cluster command config fcall fcall_ro function memory module object pubsub script "
     "xgroup xinfo ";
-// A null reply to one of these means that nothing was done.
+// A null reply to one of these means that nothing was done. SET with GET is the exception, but SET
+// with NX is how a lock is taken.
 constexpr std::string_view kNullIsFailure =
     " exec blmove blmpop blpop brpop brpoplpush bzmpop bzpopmax bzpopmin lmove lmpop lpop rpop "
-    "rpoplpush spop xread xreadgroup zmpop ";
+    "rpoplpush set spop xadd xread xreadgroup zmpop ";
 // An inline command is plain text, so only a known one identifies the protocol.
 constexpr std::string_view kFirstInlineCommands =
     " auth blpop brpop client config dbsize decr del echo eval evalsha exists expire get hello "

@@ -136,6 +136,13 @@ struct Tap::State final : TapGate {
       return !chaos::names_burst(defined != nullptr ? defined->of : point.method);
     });
   }
+  bool waits_for_one_of(bool answer, std::span<const std::string> names) override {
+    return any_waiting(answer, [&](const Point& point) {
+      const chaos::OwnPoint* defined = own_point(point);
+      if (defined == nullptr) return any_name_matches(point.method, names);
+      return defined->of.empty() || any_name_matches(defined->of, names);
+    });
+  }
   bool waits_for_whole_burst(bool answer, bool unread) override {
     return any_waiting(answer, [&](const Point& point) {
       const chaos::OwnPoint* defined = own_point(point);

@@ -221,7 +221,9 @@ void TapLink::take(Pipe& pipe, std::string_view data) {
     ROULETTE_ASSERT(framed.taken > 0 || !framed.gave_up.empty() || framed.successor);
     if (framed.begins) {
       let_go(pipe);  // bytes between messages
-      pipe.withholds = gate_.waits_for(&pipe == &down_);
+      pipe.withholds = framed.possible_names.empty()
+                           ? gate_.waits_for(&pipe == &down_)
+                           : gate_.waits_for_one_of(&pipe == &down_, framed.possible_names);
     }
     withhold(pipe, data.substr(0, framed.taken));
     data.remove_prefix(framed.taken);

@@ -34,6 +34,11 @@ class TapGate {
   virtual ~TapGate() = default;
   // Whether some point of requests, or of answers, is armed: only then is a message held together.
   [[nodiscard]] virtual bool waits_for(bool answer) = 0;
+  // The same for a message that can only have some of these names. An endless response that no
+  // point concerns, such as a stream of events, must keep flowing.
+  [[nodiscard]] virtual bool waits_for_one_of(bool answer, std::span<const std::string> /*names*/) {
+    return waits_for(answer);
+  }
   // Whether an armed point tests a burst's size or content: only then is it held together.
   // `unread`: no protocol reads the connection.
   [[nodiscard]] virtual bool waits_for_whole_burst(bool /*answer*/, bool /*unread*/) {

@@ -13,6 +13,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "chaos/judge/system/records.h"
 #include "chaos/tap/message_names.h"
@@ -28,6 +29,7 @@ class TapProtocol;
 struct Framed {
   std::size_t taken = 0;  // none behind the end of a message; at least 1, unless the reading ends
   bool begins = false;    // a message begins with these bytes
+  std::vector<std::string> possible_names = {};  // of the message that begins; empty: any
   // What was taken so far must go on now, because its sender waits for a response to it.
   bool urgent = false;
   // The server may reply to these bytes with something that looks like an answer. The client's next

@@ -49,11 +49,7 @@ class TlsProtocol final : public TapProtocol {
     return out;
   }
 
-  void burst_begins(Direction direction) override {
-    side(direction).run = Content::Other;
-    // The client's flight is one write, whatever the sizes of its records.
-    if (client_flight_ > 0 && sides_[0].record.head.empty()) client_finished_ = true;
-  }
+  void burst_begins(Direction direction) override { side(direction).run = Content::Other; }
   [[nodiscard]] bool awaits_answer() const override { return asked_; }
   [[nodiscard]] std::size_t memory() const override {
     return sides_[0].record.body.size() + sides_[1].record.body.size();
@@ -88,9 +84,13 @@ class TlsProtocol final : public TapProtocol {
     if (record.field(0) != kApplicationData) return Content::Other;
     if (!server_spoke_) return Content::Handshake;  // early data
     if (!tls13_) return Content::Data;
-    // Two bytes of data, such as "OK", have the size of an alert.
-    if (record.body_bytes == kEncryptedAlertBytes && (client || !asked_)) return Content::Other;
-    if (!client) return sides_[0].data_runs > 0 ? Content::Data : Content::Handshake;
+    // Two bytes of data, such as "OK", look the same. A close must not count as an answer.
+    if (record.body_bytes == kEncryptedAlertBytes) return Content::Other;
+    if (!client) {
+      // A pause does not end the client's flight: it may be signing its CertificateVerify.
+      client_finished_ = client_finished_ || client_flight_ > 0;
+      return sides_[0].data_runs > 0 ? Content::Data : Content::Handshake;
+    }
     if (client_finished_) return Content::Data;
     client_finished_ =
         ++client_flight_ == kMaxClientFlight || has_size_of_finished(record.body_bytes);

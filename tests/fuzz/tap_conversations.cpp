@@ -204,6 +204,8 @@ Conversation redis() {
            {kClient, "MULTI\r\nEXEC\r\nBLPOP k 1\r\nGET k\r\nNOPE\r\n",
             "multi; exec; blpop; get; nope"},
            {kServer, "+OK\r\n*-1\r\n*-1\r\n$-1\r\n-ERR unknown\r\n", "multi; get"},
+           {kClient, "SET lock me NX\r\n", "set"},
+           {kServer, "$-1\r\n"},  // another client has the lock
            {kClient, resp({"EVAL", "return 1", "0"}) + resp({"SCRIPT", "LOAD", "return 1"}),
             "eval.e0e1f9fa; script.load"},
            {kServer, "|1\r\n+a\r\n+b\r\n%1\r\n+k\r\n*1\r\n_\r\n", "eval.e0e1f9fa"},

@@ -150,7 +150,7 @@ async function http2Calls(tap, holder) {
 async function tlsCalls(tap, holder) {
   let served = 0;
   const server = tls.createServer({cert, key, requestCert: true, rejectUnauthorized: false},
-                                  (peer) => peer.on("data", () => peer.end(String(++served))));
+                                  (peer) => peer.on("data", () => peer.end(`no. ${++served}`)));
   await once(server.listen(tap.to, host), "listening");
   for (const options of [{maxVersion: "TLSv1.2"}, {}, {cert, key}]) {
     const ask = () => {

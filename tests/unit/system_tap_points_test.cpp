@@ -40,6 +40,9 @@ struct Tapped final : TapGate {
     for (auto& pair : ends) ::close(pair[0]);
   }
   bool waits_for(bool /*answer*/) override { return true; }
+  bool waits_for_one_of(bool /*answer*/, std::span<const std::string> names) override {
+    return awaited == "everything" || !own.empty() || any_name_matches(awaited, names);
+  }
   bool waits_for_whole_burst(bool /*answer*/, bool /*unread*/) override { return whole_bursts; }
   std::span<const chaos::OwnPoint> own_points() override { return own; }
   bool has_room() override { return true; }
@@ -163,7 +166,8 @@ TEST_CASE("a fault can name a message in each of the documented ways") {
     CHECK(hits_of("http", point) == "ra");
   for (const char* point : {"GET /v1/payouts/*/approve", "/v1/payouts/*", "/v1/payouts/7/approve"})
     CHECK(hits_of("http", point).empty());
-  CHECK(hits_of("http", "get") == "r");  // a 404 is not an answer point
+  CHECK(hits_of("http", "/v1/payouts/{a,b}/approve").empty());  // a record could not list it
+  CHECK(hits_of("http", "get") == "r");                         // a 404 is not an answer point
   for (const char* point : {"grpc", "sign", "Signer/Sign", "Signer.Sign", "/vault.v1.Signer/Sign"})
     CHECK(hits_of("grpc", point) == "rra");
   CHECK(hits_of("websocket", "ws.EVENT") == "r");
@@ -189,6 +193,13 @@ TEST_CASE("a file's own point tests the name, the size and the decoded payload")
   CHECK(own("grpc", {.name = "p", .of = "Sign", .contains = {"sesame"}}) == "rra");
   CHECK(own("postgres", {.name = "p", .of = "commit", .contains = {"END", "sesame"}}) == "r");
   CHECK(own("redis", {.name = "exec", .of = "exec", .min_bytes = 7}) == "a");
+}
+
+TEST_CASE("an endless response flows while a fault waits for another answer") {
+  Tapped tap("POST /sign");
+  tap.send(false, "GET /events HTTP/1.1\r\n\r\n");
+  tap.send(true, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nevent\r\n");
+  CHECK((tap.arrived == tap.sent));
 }
 
 TEST_CASE("a burst ends at a pause or a change of direction, whichever side sends first") {
@@ -229,6 +240,54 @@ TEST_CASE("a session ticket of TLS 1.3 is not taken for the answer to the first 
   tap.release_all();
   tap.send(true, turns[5].bytes);
   CHECK(tap.hits == "ra");
+}
+
+TEST_CASE("neither a slow client's handshake nor a close of TLS 1.3 is taken for data") {
+  const std::vector<Turn>& turns = conversation("tls").turns;
+  const std::string& close = turns.back().bytes;
+  const std::string certificate_or_verify = std::string("\x17\3\3\0\x60", 5) + std::string(96, 'e');
+  Tapped tap("tls.data");
+  const auto turn = [&](bool answer, const std::string& bytes) {
+    tap.send(answer, bytes);
+    tap.release_all();
+  };
+  turn(false, turns[0].bytes);
+  turn(true, turns[1].bytes);
+  turn(false, certificate_or_verify);
+  turn(false, certificate_or_verify + turns[2].bytes);
+  turn(true, turns[3].bytes);
+  CHECK(tap.hits.empty());
+  turn(false, turns[4].bytes);
+  turn(true, close);
+  CHECK(tap.hits == "r");
+}
+
+TEST_CASE("short messages that refer to long ones do not multiply a tap's memory") {
+  const auto protocol_after = [](std::string_view bytes) {
+    const auto knows = [&](const TapProtocolKind& kind) {
+      return kind.recognise(bytes, "") == Recognised::Yes;
+    };
+    auto protocol = std::ranges::find_if(tap_protocols(), knows)->open();
+    while (!bytes.empty()) {
+      const Framed framed = protocol->read(Direction::ToServer, bytes);
+      REQUIRE(framed.gave_up.empty());
+      bytes.remove_prefix(framed.taken);
+    }
+    return protocol;
+  };
+  using namespace std::string_literals;
+  std::string postgres = "\0\0\0\x08\0\3\0\0P\0\x10\0\x04\0--"s + std::string((1 << 20) - 3, 'x');
+  for (char portal = 1; portal < 100; ++portal) postgres += "B\0\0\0\7"s + portal + "\0\0"s;
+  CHECK(protocol_after(postgres)->memory() < 3 * kMaxKeptBody);
+
+  // A table of 65,536 bytes, and in it a path of 49,279 bytes that each further stream repeats.
+  std::string http2 = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\xc0\x89\1\4\0\0\0\1"s +
+                      "\x3f\xe1\xff\3\x83\x44\x7f\x80\x80\3" + std::string(49'279, '/');
+  for (char stream = 3; stream < 101; stream += 2)
+    http2 += "\0\0\2\1\4\0\0\0"s + stream + "\x83\xbe";
+  const std::size_t memory = protocol_after(http2)->memory();
+  CHECK(memory > 50 * kMaxRouteBytes);
+  CHECK(memory < 50 * 3 * kMaxRouteBytes);
 }
 
 TEST_CASE("a SQL statement is named by its verb and table, never by a literal or a comment") {
@@ -286,9 +345,11 @@ TEST_CASE("a tap records a bounded number of messages, and every new name and tr
   CHECK(budget.admits(message, 0));
 }
 
-TEST_CASE("a point that can never match is refused") {
+TEST_CASE("a point that can never match is refused, except in a file of an earlier release") {
   const auto refused = [](const std::string& name, bool answer = false) {
-    return !chaos::tap_point_defect({"t", "a", "b"}, {"t", name, answer}).empty();
+    // A file of an earlier release has no `points`, and could name any method.
+    CHECK(chaos::tap_point_defect({"t", "a", "b"}, {"t", name, answer}).empty());
+    return !chaos::tap_point_defect({"t", "a", "b", {{"own", "ws"}}}, {"t", name, answer}).empty();
   };
   for (const char* name :
        {"tcp.0", "tcp.x", "tls", "tls.record", "a,b", "autocommit", "http://a/b"})
