@@ -263,7 +263,7 @@ std::string outcome_words(const Comparison& comparison, const VariantFigures& va
   const auto count = [&](const char* name) {
     return text(over_repeats(variant, name).value_or(0), 0);
   };
-  std::string out = count("failed") == "0" ? "nothing" : count("failed");
+  std::string out = count("failed") == "0" ? "none" : count("failed");
   out += " of " + std::to_string(requested(variant)) + " " + comparison.operations + " failed";
   if (count("late") != "0")
     out += ", " + count("late") + " were signed later than " + std::to_string(comparison.late_ms) +
@@ -290,18 +290,18 @@ std::string against(const VariantFigures& variant, const VariantFigures& referen
     return "its outage cannot be compared with that of " + reference.name;
   const double ratio = own->mean / other->mean;
   const std::string times = text(ratio, 1) + " times that of " + reference.name;
+  const std::string no_worse = ratio > 1 ? "" : ": " + reference.name + " was no better";
   if (own->half_width && other->half_width) {
     const bool apart = own->low() > other->high() || own->high() < other->low();
     if (!apart)
       return times +
              ", which is not statistically significant with this many repeats: " + reference.name +
-             " is not shown to have helped";
+             " is not shown to be better";
   } else {
     const std::string once = " (one run each, no interval)";
-    return ratio > 1 ? times + once
-                     : times + once + ": " + reference.name + " did not help here";
+    return times + once + no_worse;
   }
-  return ratio > 1 ? times : times + ": " + reference.name + " did not help here";
+  return times + no_worse;
 }
 
 std::string padded(const std::string& cell, std::size_t width, bool left) {
@@ -528,7 +528,7 @@ std::string comparison_table(const Comparison& comparison) {
                    ", a program on this machine that is reached over loopback; a hardware device "
                    "would have a different latency");
   }
-  Rows rows{{"scheme", "verdict", "settled", "failed", "late", "outage ms", "median ms", "p99 ms"}};
+  Rows rows{{"name", "verdict", "completed", "failed", "late", "outage ms", "median ms", "p99 ms"}};
   for (const VariantFigures& variant : comparison.variants) rows.push_back(row_of(variant));
   out += "\n" + aligned(rows) + "(ms: without faults/under faults)\n";
   for (const UnrunVariant& one : comparison.not_run)

@@ -195,7 +195,9 @@ void print_schedule(const Experiment& experiment) {
   for (const FaultInstance& instance : schedule.instances) print_line(describe(instance));
   for (const FaultInstance& instance : schedule.instances) {
     const std::string& probe = experiment.faults.at(instance.rule).probe;
-    if (!probe.empty()) print_line("probe " + probe + ": " + fault_sentence(instance));
+    if (probe.empty()) continue;
+    print_line("probe " + probe + ": " + fault_sentence(instance) + ", for " +
+               std::to_string(instance.recover.after_ms) + " ms");
   }
   print_line("schedule_hash " + to_hex(schedule.hash));
 }

@@ -213,16 +213,16 @@ TEST_CASE("a sentence says how much longer, and calls one run one run") {
   const std::string words = sentence_of(once, once.variants[1]);
   CHECK(says(words, "4 of 100 withdrawals failed"));
   CHECK(says(words, "7.0 times that of frost (one run each, no interval)"));
-  CHECK_FALSE(says(words, "did not help"));
+  CHECK_FALSE(says(words, "no better"));
   const std::string own = sentence_of(once, once.variants[0]);
-  CHECK(says(own, "nothing of 100 withdrawals failed"));
+  CHECK(says(own, "none of 100 withdrawals failed"));
   CHECK(says(own, "20.0 ms without faults, 30.0 ms under faults (ratio 1.50)"));
   CHECK_FALSE(says(own, "times"));
 }
 
 TEST_CASE("a sentence can say that the threshold scheme did not help") {
   const Comparison once = comparison({figures(700)}, {figures(100)});
-  CHECK(says(sentence_of(once, once.variants[1]), "frost did not help here"));
+  CHECK(says(sentence_of(once, once.variants[1]), "frost was no better"));
   const Comparison apart = comparison({figures(100), figures(102), figures(104)},
                                       {figures(700), figures(705), figures(710)});
   CHECK(says(sentence_of(apart, apart.variants[1]), "6.9 times that of frost;"));
@@ -230,7 +230,7 @@ TEST_CASE("a sentence can say that the threshold scheme did not help") {
   CHECK(says(sentence_of(meeting, meeting.variants[1]), "not statistically significant"));
   const Comparison worse = comparison({figures(700), figures(702), figures(704)},
                                       {figures(100), figures(101), figures(102)});
-  CHECK(says(sentence_of(worse, worse.variants[1]), "frost did not help here"));
+  CHECK(says(sentence_of(worse, worse.variants[1]), "frost was no better"));
 }
 
 TEST_CASE("repeats become one number as the column says, and a missing value stays missing") {
