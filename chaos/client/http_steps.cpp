@@ -12,7 +12,7 @@
 #include "chaos/client/limits.h"
 #include "chaos/client/response_meaning.h"
 #include "chaos/client/transports.h"
-#include "chaos/http/payment_request.h"
+#include "chaos/http/filled_request.h"
 #include "chaos/text/secret_text.h"
 #include "chaos/workload/response_error.h"
 

@@ -10,7 +10,7 @@
 #include "chaos/client/transports.h"
 #include "chaos/experiment/part_plan.h"
 #include "chaos/experiment/web_address.h"
-#include "chaos/http/payment_request.h"
+#include "chaos/http/filled_request.h"
 #include "chaos/process/program_answer.h"
 #include "chaos/target/system/readiness.h"
 

@@ -50,7 +50,6 @@ struct RequestTemplate {
   bool http2 = false;
   std::uint32_t timeout_ms = kDefaultRequestTimeoutMs;
   [[nodiscard]] bool uses(const std::string& placeholder) const;
-  [[nodiscard]] bool names_payment() const { return uses("id"); }
 };
 
 // "{env:NAME}" or "{file:PATH}" as the source that it names; nothing for any other text.

@@ -11,7 +11,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/http/payment_request.h"
+#include "chaos/http/filled_request.h"
 #include "chaos/process/program_answer.h"
 #include "chaos/text/secret_text.h"
 #include "chaos/workload/response_error.h"

@@ -7,9 +7,9 @@
 
 #include "chaos/experiment/request_checks.h"
 #include "chaos/experiment/web_address.h"
-#include "chaos/http/payment_request.h"
-#include "chaos/workload/payments/http_payer.h"
+#include "chaos/http/filled_request.h"
 #include "chaos/workload/payments/node_rpc.h"
+#include "chaos/workload/payments/service_payer.h"
 #include "chaos/workload/payments/which_node.h"
 #include "tests/unit/runtime_fixture.h"
 #include "tests/unit/scripted_server.h"

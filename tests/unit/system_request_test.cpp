@@ -8,7 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/experiment/system_plan.h"
-#include "chaos/http/payment_request.h"
+#include "chaos/http/filled_request.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;

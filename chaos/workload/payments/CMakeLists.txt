@@ -4,7 +4,7 @@ target_link_libraries(roulette_chaos_payments PUBLIC roulette_chaos_workload rou
   PRIVATE roulette_crypto roulette_bitcoin roulette_wire nlohmann_json::nlohmann_json)
 add_library(roulette_chaos_system_payments STATIC block_hold.cpp node_rpc.cpp
   open_orders.cpp payment_answer.cpp recorder.cpp regtest_chain.cpp
-  http_payer.cpp system_payments.cpp which_node.cpp)
+  service_payer.cpp system_payments.cpp which_node.cpp)
 target_link_libraries(roulette_chaos_system_payments PUBLIC roulette_chaos_payments
   roulette_chaos_system roulette_chaos_client roulette_chaos_http roulette_chaos_judge
   roulette_chaos_text

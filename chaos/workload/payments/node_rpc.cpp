@@ -6,7 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/http/payment_request.h"
+#include "chaos/http/filled_request.h"
 #include "chaos/workload/response_error.h"
 
 namespace roulette::system {

@@ -14,10 +14,10 @@
 #include "chaos/text/quoted_output.h"
 #include "chaos/text/secret_text.h"
 #include "chaos/workload/payments/block_hold.h"
-#include "chaos/workload/payments/http_payer.h"
 #include "chaos/workload/payments/open_orders.h"
 #include "chaos/workload/payments/recorder.h"
 #include "chaos/workload/payments/regtest_chain.h"
+#include "chaos/workload/payments/service_payer.h"
 #include "chaos/workload/payments/which_node.h"
 #include "common/bitcoin/address.h"
 

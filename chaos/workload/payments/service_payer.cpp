@@ -1,5 +1,5 @@
-// See http_payer.h.
-#include "chaos/workload/payments/http_payer.h"
+// See service_payer.h.
+#include "chaos/workload/payments/service_payer.h"
 
 #include <algorithm>
 #include <utility>

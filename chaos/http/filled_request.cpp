@@ -1,5 +1,5 @@
-// Requests from a template: see payment_request.h.
-#include "chaos/http/payment_request.h"
+// Requests from a template: see filled_request.h.
+#include "chaos/http/filled_request.h"
 
 #include <algorithm>
 #include <cctype>
