@@ -157,7 +157,7 @@ std::span<const Wording> signing_wording() {
        "no digest was requested and signed after {part} returned from fault {fault}"},
       {"transactions-unread",
        "the nonces of {count#broadcast} at a tap were not compared: too large or malformed"},
-      {"digests-unsigned", "{count} of {of} digests were never signed"},
+      {"digests-unsigned", "never signed: {count} of {of#digest}"},
       {"turns-skipped",
        "the load generator skipped {turns#request} as too late; each counts as unanswered"},
       {"load-too-sparse",
