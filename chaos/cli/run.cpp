@@ -23,7 +23,9 @@ const Registration kRunCommand(Task::Run, "run", [](Command& c) {
   c.text("--var NAME=VALUE", o.variables, "Override a variable of the file's configuration")
       .one_value_each();
   c.number("--repeat N", o.repeat, "Run each experiment this many times", 1, 100);
-  c.toggle("--dry-run", o.dry_run, "Print the fault schedule and check the setup; start nothing");
+  c.toggle("--dry-run", o.dry_run,
+           "Print the fault schedule and check the setup, without injecting a fault. A signer is "
+           "also asked for one signature");
   c.toggle("--json", o.json, "Print verdict.json");
   c.toggle("--keep", o.keep, "Keep work/, the processes' folders and logs, after the run");
   c.text("--baseline PATH", o.baselines,

@@ -275,7 +275,10 @@ void PartVictims::check_all_serve() {
     while (member.up && !member.part.serves() && loop.now() < until)
       static_cast<void>(loop.run_until([] { return false; }, kLastProbeInterval));
     if (!member.up || !member.part.serves())
-      system_.trouble("part " + name + " is down: start it again");
+      system_.trouble("part " + name + " is down: " +
+                      (member.part.plan().command.empty()
+                           ? "start it again"
+                           : "run again with --keep, and read work/" + name + ".log"));
   }
 }
 
