@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "chaos/experiment/read_key.h"
 #include "chaos/experiment/signing_plan.h"
@@ -12,6 +13,39 @@ namespace {
 
 using nlohmann::json;
 using Found = std::optional<PlanDefect>;
+
+// The member whose `ready` address this URL has, directly or through a tap. An address that several
+// parts share is a proxy's.
+const PartPlan* member_at(const SystemPlan& plan, const std::string& url) {
+  const auto behind_tap = [&](const std::string& address) {
+    const auto tap = std::ranges::find_if(
+        plan.taps, [&](const TapPlan& one) { return same_address(one.listen, address); });
+    return tap == plan.taps.end() ? address : tap->to;
+  };
+  const std::string address = behind_tap(address_of_url(url));
+  const auto is_there = [&](const PartPlan& part) {
+    return !part.ready.empty() && same_address(behind_tap(part.ready), address);
+  };
+  if (std::ranges::count_if(plan.parts, is_there) != 1) return nullptr;
+  const PartPlan& part = *std::ranges::find_if(plan.parts, is_there);
+  return std::ranges::count(plan.signing->quorum.parts, part.name) > 0 ? &part : nullptr;
+}
+
+// By endpoint, the members that the steps of a request go to, as far as the file shows.
+json endpoint_members(const SystemPlan& plan) {
+  const ClientPlan& client = plan.signing->client;
+  const std::vector<std::string> endpoints = endpoint_names(client);
+  std::map<std::string, std::set<std::string>> out;
+  for (std::size_t number = 0; number < client.steps(); ++number) {
+    const RequestStep& step = client.step(number);
+    if (step.urls.empty() || !step.unix_socket.empty()) continue;
+    for (std::size_t i = 0; i < endpoints.size(); ++i) {
+      if (const PartPlan* member = member_at(plan, step.url_at(i)))
+        out[endpoints[i]].insert(member->name);
+    }
+  }
+  return out;
+}
 
 ChainPlan read_chain(const json& object) {
   ChainPlan out;
@@ -95,6 +129,10 @@ std::string terms_json(const SystemPlan& plan) {
   json out = plan.signing ? json{{"signing", json::parse(signing_terms_json(*plan.signing))}}
                           : payment_terms(plan);
   out["returns_within_us"] = json::object();
+  if (plan.signing) {
+    if (json members = endpoint_members(plan); !members.empty())
+      out["endpoint_members"] = std::move(members);
+  }
   if (plan.other_instance) out["other_instance"] = true;
   for (const PartPlan& part : plan.parts) {
     if (part.returns_within_ms)
