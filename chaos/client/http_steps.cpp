@@ -76,15 +76,19 @@ std::string handle_name(const chaos::ClientPlan& plan) {
   const auto add = [&](const std::string& url) { paths += url.substr(0, url.find('?')); };
   for (const chaos::RequestStep& step : plan.then) add(step.url);
   if (plan.status) add(plan.status->request.url);
+  std::string out;
+  std::size_t first = std::string::npos;
   bool under_way = false;  // what a login returns is a credential
   for (std::size_t i = 0; i < plan.steps(); ++i) {
     under_way = under_way || plan.describes_operation(i);
     for (const auto& [name, pointer] : plan.step(i).save) {
-      if (under_way && chaos::has_placeholder(paths, name) && !chaos::names_a_secret(name))
-        return name;
+      const std::size_t at = std::min(paths.find("{" + name + "}"), paths.find("{" + name + "|"));
+      if (!under_way || at >= first || chaos::names_a_secret(name)) continue;
+      first = at;
+      out = name;
     }
   }
-  return "";
+  return out;
 }
 
 Result<HttpResponse> with_valid_status(Result<HttpResponse> response) {
@@ -248,7 +252,8 @@ void HttpSteps::on_error(Attempt& attempt, const Error& error) {
 
 void HttpSteps::on_response(Attempt& attempt, HttpResponse& response, const Secrets& sent) {
   json body = parse_shallow(response.body);
-  chaos::Told told = response_meaning(plan_, attempt.step, response, body);
+  chaos::Told told =
+      response_meaning(plan_, attempt.step, response, body, attempt.poll.has_value());
   const chaos::JsonTests& until = plan_.step(attempt.step).until;
   std::string problem;
   if (told == chaos::Told::Accepted && !until.empty() && !all_hold(until, body)) {
@@ -264,7 +269,11 @@ void HttpSteps::on_response(Attempt& attempt, HttpResponse& response, const Secr
     problem = step_label(attempt) + completed.error().message;
     return finish(attempt, reply_of(response, std::move(body), chaos::Told::Unknown, problem));
   }
-  problem = step_label(attempt) + problem + error_text(response, secrets(sent, attempt.values));
+  RequestValues values = attempt.values;  // and those that this step would have saved
+  for (const auto& [name, pointer] : plan_.step(attempt.step).save) {
+    if (const Result<std::string> value = saved_value(body, pointer)) values.emplace(name, *value);
+  }
+  problem = step_label(attempt) + problem + error_text(response, secrets(sent, values));
   finish(attempt, reply_of(response, std::move(body), told, problem));
 }
 

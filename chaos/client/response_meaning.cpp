@@ -106,9 +106,9 @@ bool contradicts_status(const chaos::ClientPlan& plan, const chaos::RequestTempl
   return reports_error(body) || (!known_failure && has_member(body, is_failed_state));
 }
 
-// Whether a step before this one has given the service something of the operation.
-bool is_under_way(const chaos::ClientPlan& plan, std::size_t step) {
-  for (std::size_t i = 0; i < step; ++i) {
+// Whether one of the first `steps` steps has given the service something of the operation.
+bool is_under_way(const chaos::ClientPlan& plan, std::size_t steps) {
+  for (std::size_t i = 0; i < steps; ++i) {
     if (plan.describes_operation(i)) return true;
   }
   return false;
@@ -142,7 +142,7 @@ bool reports_error(const json& body) {
 }
 
 Told response_meaning(const chaos::ClientPlan& plan, std::size_t step,
-                      const runtime::HttpResponse& response, const json& body) {
+                      const runtime::HttpResponse& response, const json& body, bool polled) {
   const auto listed = [&](List list, bool tests_body) {
     return std::ranges::any_of(plan.answer_rules, [&](const chaos::AnswerRule& rule) {
       return rule.list == list && rule.tests_body() == tests_body &&
@@ -155,9 +155,9 @@ Told response_meaning(const chaos::ClientPlan& plan, std::size_t step,
   if (refused) return Told::Refused;
   if (listed(List::Unknown, false)) return Told::Unknown;
   if (listed(List::Refused, false)) {
-    // A 404 or 409 for a later step does not show that the earlier ones had no effect.
-    return plan.operation.harmless_to_repeat || !is_under_way(plan, step) ? Told::Refused
-                                                                          : Told::Unknown;
+    // A 404 or 409 for a later step or poll does not show that the earlier ones had no effect.
+    const bool under_way = is_under_way(plan, polled ? step + 1 : step);
+    return plan.operation.harmless_to_repeat || !under_way ? Told::Refused : Told::Unknown;
   }
   const chaos::RequestStep& request = plan.step(step);
   const bool success = response.status / 100 == 2;

@@ -112,9 +112,33 @@ void read_status(const json& object, ClientPlan& out) {
   status.failed = read_tests(object, "failed");
 }
 
-std::optional<PlanDefect> keys_defect(const json& object) {
+// Keys that the schema allows, and that would have no effect on this kind of operation.
+std::optional<PlanDefect> ignored_key_defect(const json& object, const OperationKind& operation) {
+  const bool by_driver = object.contains("driver");
+  const std::string at = by_driver ? "/driver" : "/request";
+  const json& first = object.at(at.substr(1));
+  if (!operation.harmless_to_repeat && first.contains("signature"))
+    return PlanDefect{at + "/signature", "only `signing` reads a signature: remove this key"};
+  if (operation.harmless_to_repeat && first.value("status", false))
+    return PlanDefect{at + "/status", "only a payment has a status: remove this key"};
+  const json then = first.value("then", json::array());
+  for (std::size_t i = 0; i <= then.size(); ++i) {
+    const json& step = i == 0 ? first : then[i - 1];
+    const std::string place = i == 0 ? at : at + "/then/" + std::to_string(i - 1);
+    if (operation.harmless_to_repeat && !step.value("idempotent", true))
+      return PlanDefect{place + "/idempotent",
+                        "a signing request that fails is always sent again: remove this key"};
+    if (step.contains("every_ms") && !step.contains("until"))
+      return PlanDefect{place + "/every_ms",
+                        "only a step with `until` is polled: add `until`, or remove `every_ms`"};
+  }
+  return std::nullopt;
+}
+
+std::optional<PlanDefect> keys_defect(const json& object, const OperationKind& operation) {
   if (object.contains("request") == object.contains("driver"))
     return PlanDefect{"", "write either `request` (HTTP) or `driver` (a program of yours)"};
+  if (auto defect = ignored_key_defect(object, operation)) return defect;
   if (object.contains("request")) return std::nullopt;
   for (const std::string key : {"accepted", "refused", "unknown"}) {
     if (object.contains(key))
@@ -151,12 +175,14 @@ bool ClientPlan::can_repeat(std::size_t index) const {
   if (one.uses("id")) return true;
   if (describes_operation(index)) return false;
   // What remains is safe if it reads, precedes the operation (a login), or addresses an object
-  // that was created for this operation.
+  // that was created for this operation. A query is an argument, like a body: with
+  // `/payouts?quote={quote}`, each request may create a payout.
+  const std::string path = one.url.substr(0, one.url.find('?'));
   bool under_way = false, addresses_object = false;
   for (std::size_t i = 0; i < index; ++i) {
     under_way = under_way || describes_operation(i);
     for (const auto& [name, pointer] : step(i).save)
-      addresses_object = addresses_object || (under_way && has_placeholder(one.url, name));
+      addresses_object = addresses_object || (under_way && has_placeholder(path, name));
   }
   return one.method == "GET" || !under_way || addresses_object;
 }
@@ -173,7 +199,7 @@ bool ClientPlan::can_duplicate() const {
 ClientPlan read_client_plan(const json& object, OperationKind operation) {
   ClientPlan out;
   out.operation = std::move(operation);
-  out.keys_defect = keys_defect(object);
+  out.keys_defect = keys_defect(object, out.operation);
   if (object.contains("request")) read_steps(object.at("request"), out);
   if (object.contains("driver")) read_driver(object.at("driver"), out);
   if (object.contains("status")) read_status(object.at("status"), out);

@@ -32,7 +32,10 @@ Found other_sending_defect(const std::string& url, const json& object, const std
   return sending_defect(request, at);
 }
 
-Found workload_sending_defect(const SystemPlan& plan) {
+Found system_sending_defect(const SystemPlan& plan) {
+  if (plan.leader && plan.leader->command.empty()) {
+    if (Found defect = sending_defect(plan.leader->request, "/system/leader")) return defect;
+  }
   if (plan.signing) return client_sending_defect(plan.signing->client, "/system/signing");
   if (Found defect = client_sending_defect(plan.payment, "/system/payment")) return defect;
   return other_sending_defect(plan.chain.rpc, json::object(), "/system/chain/rpc");
@@ -96,7 +99,7 @@ Status check_requests(const Experiment& experiment) {
   json document;
   const Result<LineMap> lines = parse_yaml(experiment.text, experiment.path, document);
   if (!lines) return lines.error();
-  Found defect = experiment.system ? workload_sending_defect(*experiment.system) : Found{};
+  Found defect = experiment.system ? system_sending_defect(*experiment.system) : Found{};
   const json stop = document.at(json::json_pointer(kOurExtension)).value("stop", json::array());
   for (std::size_t i = 0; i < stop.size() && !defect; ++i) {
     const std::string url = stop[i].value("http", stop[i].value("prometheus", ""));

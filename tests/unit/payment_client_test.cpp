@@ -145,6 +145,7 @@ TEST_CASE("a request that would not be sent as meant cannot start, but its old r
     CHECK(checked.error().message.starts_with("e.yaml:11: "));
   }
   for (const char* more : {"      status: {url: 'http://a/{id}', paid: {/id: '{id}'}}",
+                           R"(    leader: {url: 'http://a/', headers: {A: "b\nC: d"}})",
                            "  stop: [{http: 'http://a/{id}', for_ms: 0}]"})
     CHECK_FALSE(chaos::check_requests(experiment_with(kPlainRequest, more).value()).ok());
   const auto node = experiment_with(kPlainRequest, "", "rpc: 'http://n/wallet/{name}', cookie: c");

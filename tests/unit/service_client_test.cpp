@@ -138,7 +138,7 @@ TEST_CASE("a retry continues at the step that got no answer, at any URL, and sta
 TEST_CASE("a step that the service could not recognise is sent once") {
   for (const char* step :
        {R"({"url": "/pay", "body": {"quote": "{job}"}})", R"({"url": "/{job}/pay/{amount_sat}"})",
-        R"({"method": "GET", "url": "/pay/{address}"})",
+        R"({"method": "GET", "url": "/pay/{address}"})", R"({"url": "/pay?quote={job}"})",
         R"({"url": "/jobs/{job}/approve", "idempotent": false})"}) {
     CAPTURE(step);
     const ScriptedServer server(responses({{200, R"({"id":7})"}, {0, ""}}));
@@ -170,6 +170,26 @@ TEST_CASE("an order that was created is neither unsent nor refused by a status a
   Caller cut_off(payment_with(create_then(absent.dump()), creates.url()));
   CHECK_THAT(cut_off.pay(), StartsWith("step 2: "));
   CHECK_THAT(cut_off.pay(), StartsWith("not sent: "));
+}
+
+TEST_CASE("an order that an earlier poll has placed is not refused by a status alone") {
+  const ScriptedServer server(
+      responses({{200, "{}"}, {202, "{}"}, {409, "busy"}, {200, "{}"}, {409, "no"}}));
+  Caller caller(payment_with(R"("request": {"url": "SERVER/login", "then": [{"method": "PUT",
+      "url": "/{id}/{address}", "until": {"/state": "done"}, "every_ms": 1}]}, "refused": [409])",
+                             server.url()));
+  CHECK(caller.pay() == "unknown step 2: busy");
+  CHECK(caller.pay("other") == "refused step 2: no");
+}
+
+TEST_CASE("of the values to save, only the first one in a path is recorded") {
+  const std::string body = R"({"id":"p7","code":"Sesame99"})";
+  const ScriptedServer server(responses({{500, body}, {200, body}}));
+  Caller caller(payment_with(R"("request": {"url": "SERVER/{id}/{address}",
+      "save": {"code": "/code", "job": "/id"}, "then": [{"url": "/{job}/confirm/{code}"}]})",
+                             server.url()));
+  CHECK_THAT(caller.pay(), Contains("p7") && !Contains("Sesame99"));
+  CHECK(caller.pay() == "accepted p7");
 }
 
 TEST_CASE("a saved value cannot change the request that it goes into") {
@@ -242,6 +262,8 @@ TEST_CASE("a request or driver that cannot work is refused at its place") {
            {R"("request": {"url": "SERVER/{address}", "save": {"id": "/id"}})", "/request/save"},
            {R"("request": {"url": "SERVER/{address}/{job}", "save": {"job": "/id"}})",
             "/request/url"},
+           {R"("request": {"url": "SERVER/{address}", "signature": "/s"})", "/request/signature"},
+           {create_then(R"({"url": "/{job}", "every_ms": 9})"), "/request/then/0/every_ms"},
            {create_then(R"({"url": "http://{job}/"})"), "/request/then/0/url"},
            {create_then(R"({"urls": ["SERVER", "SERVER"]})"), "/request/then/0/urls"},
            {create_then(R"({"method": "POST", "url": "/pay", "until": {"/a": 1}})"),
@@ -251,6 +273,17 @@ TEST_CASE("a request or driver that cannot work is refused at its place") {
     CAPTURE(keys);
     CHECK(chaos::payment_defect(payment_with(keys)).value_or(chaos::PlanDefect{}).pointer ==
           "/payment" + place);
+  }
+}
+
+TEST_CASE("keys that only a payment honours are refused for signing") {
+  for (const auto& [keys, place] : std::vector<std::pair<std::string, std::string>>{
+           {R"({"driver": {"command": ["d"], "status": true}})", "/driver/status"},
+           {R"({"driver": {"command": ["d"], "idempotent": false}})", "/driver/idempotent"},
+           {R"({"request": {"url": "http://a", "then": [{"url": "/", "idempotent": false}]}})",
+            "/request/then/0/idempotent"}}) {
+    const auto plan = chaos::read_client_plan(json::parse(keys), {"sign", {}, true});
+    CHECK(chaos::client_defect(plan, "").value_or(chaos::PlanDefect{}).pointer == place);
   }
 }
 
