@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/judge/system/own_system.h"
+#include "chaos/text/shell_word.h"
 #include "common/base/strings.h"
 
 namespace roulette::check {
@@ -14,9 +15,9 @@ using Json = nlohmann::ordered_json;
 enum Step : std::uint8_t { Message, Success, Held };
 
 std::string how_to_start(const chaos::PartPlan& part) {
-  if (!part.unit.empty()) return "systemctl restart " + part.unit;
-  if (!part.container.empty()) return "docker restart " + part.container;
-  return joined(part.start.empty() ? part.command : part.start, " ");
+  if (!part.unit.empty()) return "systemctl restart " + chaos::shell_word(part.unit);
+  if (!part.container.empty()) return "docker restart " + chaos::shell_word(part.container);
+  return joined(part.start.empty() ? part.command : part.start, " ", chaos::shell_word);
 }
 
 }  // namespace
