@@ -3190,6 +3190,7 @@ class System(OwnSystem):
         self.status_speaks, self.ever_failed = False, set()
         self.holds, self.open = [], []  # (from, until, blocks that came meanwhile); orders
         self.signatures = set()  # of all transactions, as input_signatures() gives them
+        self.own_nonces = set()  # of those that pay an order; any other may be a stranger's
         self.load_all(("history", self.load_history), ("blocks", self.load_blocks),
                       ("statuses", self.load_statuses))
 
@@ -3222,10 +3223,18 @@ class System(OwnSystem):
             self.weigh_nonces()
         return self
 
+    @functools.cached_property
+    def ordered(self):
+        """The scripts of the orders, once the history is loaded."""
+        return {key.script for key in self.keys.values()}
+
     def take_signatures(self, tx):
+        pays_order = any(script in self.ordered for _, script in tx.outputs)
         for (_, outpoint, script, _), witness in zip(tx.inputs, tx.witness):
             if outpoint[:32] != bytes(32):  # a coinbase's script is free text
-                self.signatures.update(input_signatures(script, witness))
+                found = input_signatures(script, witness)
+                self.signatures.update(found)
+                self.own_nonces.update(one[0] for one in found if pays_order)
 
     def weigh_nonces(self):
         """A nonce, a key and a hash fix s, so one r with two values of s is a reused nonce."""
@@ -3240,7 +3249,7 @@ class System(OwnSystem):
     def nonce_status(self):
         if any(rule == "transaction-nonce-reused" for rule, _ in self.found):
             return "fail"
-        observable = len(self.signatures) >= 2 and not any(one[2] for one in self.signatures)
+        observable = len(self.own_nonces) >= 2 and not any(one[2] for one in self.signatures)
         return "pass" if observable else "not-exercised"
 
     def load_blocks(self):
@@ -3613,6 +3622,7 @@ class Signer(OwnSystem):
         self.signing = self.terms["signing"]
         self.members, self.threshold = self.signing["members"], self.signing["threshold"]
         self.spare = len(self.members) - self.threshold
+        self.endpoint_members, self.endpoint_unknown = self.terms.get("endpoint_members", {}), False
         self.limit = self.signing["outage_ms"] * 1000
         self.late, self.skipped, self.wanted, self.sent, self.timeline = [], [], [], [], []
         self.outcomes, self.p99_missed = {name: Outcome() for name in SIGNING_INVARIANTS}, False
@@ -3744,6 +3754,15 @@ class Signer(OwnSystem):
                                absent))
         return out
 
+    def reached(self, digest, until):
+        """Its requests that left the client before this time, except to a member that was down."""
+        def in_vain(one):
+            members = self.endpoint_members.get(one.coordinator, [])
+            return any(stretch.down.intersection(members) for stretch in self.timeline
+                       if stretch.start <= one.invoked < stretch.end)
+        return [one for one in digest.requests if not one.not_sent and one.intent not in GETS and
+                one.invoked < until and not in_vain(one)]
+
     def probes(self, name):
         """(rule, from its first signal, until its last victim was ready) of each step."""
         steps = collections.defaultdict(list)
@@ -3794,21 +3813,26 @@ class Signer(OwnSystem):
         return 2 * nearest_rank(times, 0.5) if times else FOREVER
 
     def threshold_enforced(self, outcome):
-        enough, evidence = self.time_to_sign(), []
+        enough, evidence, at_member = self.time_to_sign(), [], []
         for stretch in self.timeline:
             if len(stretch.absent) <= self.spare:
                 continue
             until = min(self.end, sorted(stretch.absent.values(), reverse=True)[self.spare])
             for digest in self.fresh(stretch.start, stretch.end):
+                declined_at = {one.coordinator for one in self.reached(digest, until)
+                               if is_own_answer(one) and one.ended < until or
+                               min(one.ended, until) - one.invoked >= enough}
                 if digest.signed is not None and digest.signed < until:
                     outcome.violations.append(digest.where + ": signed below the threshold")
-                elif not any(is_own_answer(one) and one.ended < until or
-                             min(one.ended, until) - one.invoked >= enough
-                             for one in reached(digest, until)):
+                elif not declined_at or stretch.others:  # a relay may be the reason
                     continue
                 evidence.append(digest.sent)
+                at_member += [digest.sent] if declined_at & set(self.endpoint_members) else []
         outcome.checked = len(evidence)
         self.require_evidence("threshold-enforced", evidence)
+        asked_member = at_member and all(any(since <= at <= to for at in at_member)
+                                         for _, since, to in self.probes("threshold-enforced"))
+        self.endpoint_unknown = bool(evidence and not outcome.violations and not asked_member)
 
     def member_rejoins(self, outcome):
         returns = sorted((fault for fault in self.part_faults() if fault["victim"] in self.members
@@ -3837,7 +3861,7 @@ class Signer(OwnSystem):
         self.require_evidence("member-rejoins", evidence, idle)
 
     def waited_too_long(self, start, end, outcome):
-        requests = [one for digest in self.fresh(start, end) for one in reached(digest, end)]
+        requests = [one for digest in self.fresh(start, end) for one in self.reached(digest, end)]
         since = min((one.invoked for one in requests), default=end)
         until = min(end, max((one.ended for one in requests), default=start))
         return self.too_long(since, until, outcome)
@@ -3998,12 +4022,6 @@ def is_own_answer(request):
     return request.told == "refused" or request.status not in (None, 0, 502, 504)
 
 
-def reached(digest, until):
-    """Its requests that left the client before this time."""
-    return [one for one in digest.requests
-            if not one.not_sent and one.intent not in GETS and one.invoked < until]
-
-
 def check_signing_figures(signer, report, verdict):
     counted = [one for one in signer.wanted if one.purpose != "conflict" and not one.replaced]
     signed = sum(one.signed is not None for one in counted)
@@ -4036,6 +4054,10 @@ def check_signer(archive, report, verdict):
                         (name, *told, outcome.status, outcome.checked))
     if signer.whole:
         check_signing_figures(signer, report, verdict)
+        limits = [one["code"] for one in verdict["coverage"]["limits"]]
+        if signer.endpoint_unknown != ("threshold-endpoint-unknown" in limits):
+            report.find("verdict.json: its coverage and the records disagree on whether a running "
+                        "member was asked below the threshold")
     check_result(signer, report, verdict, signer.violations())
     report.count("signatures that verify under the test key",
                  sum(one.valid for one in signer.operations.values()))

@@ -7,5 +7,11 @@ endfunction()
 signer_judge_test("both verifiers find invalid signatures, reused nonces and slots signed twice"
   Signatures Slots NoncesOfPayments)
 signer_judge_test("both verifiers find a signer's outages, and judge its probes" Continuity Probes)
-signer_judge_test("both verifiers prove disk faults of parts, and refuse forged signing bundles"
-  DiskFaults Bundles)
+signer_judge_test("both verifiers prove points and disk faults, and refuse forged signing bundles"
+  Points DiskFaults Bundles)
+
+set(stays_down "unit: both verifiers exempt a payout service from returning only if its file does")
+add_test(NAME ${stays_down} COMMAND ${ROULETTE_PYTHON} -B
+  ${CMAKE_CURRENT_SOURCE_DIR}/verify_rules_test.py $<TARGET_FILE:small_bundle>
+  $<TARGET_FILE:roulette> PartsThatStayDown)
+set_tests_properties(${stays_down} PROPERTIES LABELS unit TIMEOUT 300)

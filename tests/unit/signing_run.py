@@ -13,6 +13,7 @@ import verify_bundle as auditor  # noqa: E402
 
 SECRET = 0x1234567
 LOAD_MS, DRAIN_MS, SETTLE_MS = 1000, 11000, 11500
+FIRST_PORT, PROXY_PORT = 7000, 7100  # m1 is ready at the first, m2 at the next
 CURVES = {"bip340": auditor.SECP256K1, "ecdsa-secp256k1": auditor.SECP256K1,
           "ecdsa-p256": auditor.P256}
 
@@ -51,7 +52,10 @@ def digest_of(number):
 
 
 def fault(parts, at_ms, down_ms=500, signal="SIGKILL", probe=None, recover=None):
-    """Its victims are gone 5 ms after `at_ms`, and ready 100 ms after their restart."""
+    """Its victims are gone 5 ms after `at_ms`, and ready 100 ms after their restart.
+
+    A test may add `rule`, `line` and `proof`: changes to its rule, its record and its proof.
+    """
     return {"parts": parts.split(), "at": at_ms, "down": down_ms, "signal": signal, "probe": probe,
             "recover": recover or ("continue" if signal == "SIGSTOP" else "restart")}
 
@@ -64,7 +68,8 @@ class SigningRun:
         self.signing = {"protocol": "single", "outage_ms": 1000, "p99_ms": None,
                         "conflicting_slots": False, **signing}
         self.requests, self.more_lines, self.pauses, self.part_records = [], [], [], []
-        self.returns_within_ms = None
+        self.returns_within_ms, self.tap_records = None, []
+        self.ports = [PROXY_PORT]  # of `urls`; a request's `endpoint` is an index into them
         for at_ms in range(LOAD_MS + 50, DRAIN_MS, 250):
             self.ask(at_ms, result="signed" if self.can_sign(at_ms) else "error")
 
@@ -96,6 +101,7 @@ class SigningRun:
     def rule(self, one):
         rule = {"target": {"parts": one["parts"]}, "trigger": {"at_ms": one["at"] - LOAD_MS},
                 "signal": one["signal"]}
+        rule.update(one.get("rule", {}))
         if one["probe"]:
             return {**rule, "probe": one["probe"], "hold_ms": one["down"]}
         return {**rule, "recover": {"how": one["recover"]}}
@@ -105,7 +111,7 @@ class SigningRun:
         for number, name in enumerate(self.members + ["relay"]):
             parts[name] = {"systemd": name + ".service"} if self.supervised else \
                 {"command": ["signer"], "data": {"dir": "data/" + name, "disposable": True}}
-            parts[name]["ready"] = {"http": "http://127.0.0.1:%d/" % (7000 + number)}
+            parts[name]["ready"] = {"http": "http://127.0.0.1:%d/" % (FIRST_PORT + number)}
             if self.returns_within_ms:
                 parts[name]["returns_within_ms"] = self.returns_within_ms
         given = {name: value for name, value in self.signing.items() if value}
@@ -114,13 +120,18 @@ class SigningRun:
         body.update({"slot": "{slot}"} if self.signing["conflicting_slots"] else {})
         signing = {"scheme": self.scheme, "test_key": public_key(self.scheme).hex(), **given,
                    "quorum": {"parts": self.members, "threshold": self.threshold},
-                   "request": {"url": "http://127.0.0.1:7000/sign", "body": body,
-                               "signature": "/signature"},
+                   "request": {"urls": ["http://localhost:%d/sign" % port for port in self.ports],
+                               "body": body, "signature": "/signature"},
                    "objectives": objectives}
+        system = {"parts": parts, "signing": signing, "leader": {"command": ["who-leads"]},
+                  "taps": {"link": {"listen": "127.0.0.1:7200", "to": "127.0.0.1:7000"}}}
         return json.dumps({"title": "A signer", "description": "Made by hand.", "extensions": [{
-            "name": "quorum-roulette", "version": 1, "system": {"parts": parts, "signing": signing},
+            "name": "quorum-roulette", "version": 1, "system": system,
             "workload": {"rate_per_s": 4, "duration_s": 10, "undisturbed_s": 1},
             "faults": [self.rule(one) for one in self.faults]}]}, indent=1)
+
+    def endpoint(self, index):
+        return "service-%d" % (index + 1) if len(self.ports) > 1 else "service"
 
     def environment(self):
         parts, key = self.members + ["relay"], public_key(self.scheme).hex()
@@ -131,7 +142,11 @@ class SigningRun:
                  "returns_within_us": {part: self.returns_within_ms * 1000 for part in parts
                                        if self.returns_within_ms}}
         terms.update({} if self.supervised else {"started_by_run": parts})
-        return {"format": "roulette-environment", "version": 1, "terms": terms, "taps": {},
+        known = {self.endpoint(index): [self.members[port - FIRST_PORT]]
+                 for index, port in enumerate(self.ports) if port != PROXY_PORT}
+        terms.update({"endpoint_members": known} if known else {})
+        return {"format": "roulette-environment", "version": 1, "terms": terms,
+                "taps": {"link": {"listen": "127.0.0.1:7200"}},
                 "parts": {part: {"pid": 1, "executable": "signer"} for part in parts}}
 
     def outcome(self, request):
@@ -153,7 +168,8 @@ class SigningRun:
                 "key": "k%d" % one["digest"], "digest": digest_of(one["digest"]).hex(),
                 "preimage": "run:%d" % one["digest"], **one["key"]})
             lines += [{"type": "key", "t_us": at_us, **key}] * is_new
-            lines += [{"type": "invoke", "t_us": at_us, "op": op, "coordinator": "service",
+            lines += [{"type": "invoke", "t_us": at_us, "op": op,
+                       "coordinator": self.endpoint(one.get("endpoint", 0)),
                        "intent": "new" if is_new else "retry",
                        "intended_us": one.get("due", one["at"]) * 1000, **key},
                       {"t_us": one["end"] * 1000, "op": op, **self.outcome(one)}]
@@ -180,7 +196,8 @@ class SigningRun:
                        "ready_us": at.get("ready", at.get("continued")),
                        "proof": {"send_result": 0, "sent_us": at["sent"],
                                  "reaped_us": at.get("reaped"), "stopped": "stopped" in at,
-                                 "continued": "continued" in at, **one.get("proof", {})}}
+                                 "continued": "continued" in at, **one.get("proof", {})},
+                       **one.get("line", {})}
 
     def events(self):
         phases = {"setup": 500, "undisturbed": LOAD_MS, "disturbed": 2000, "drain": DRAIN_MS,
@@ -208,7 +225,7 @@ class SigningRun:
                  "history.ndjson": ndjson("history", self.history(), 2),
                  "faults.ndjson": ndjson("faults", self.fault_lines()),
                  "events.ndjson": ndjson("events", self.events()),
-                 "state/taps.ndjson": counted("taps", [])}
+                 "state/taps.ndjson": counted("taps", self.tap_records)}
         if self.part_records:
             files["state/parts.ndjson"] = counted("parts", self.part_records)
         return files

@@ -58,6 +58,42 @@ class Verifiers(Bundles):
             self.assertEqual("NOT AUTHENTIC" in out, due == 1, out)
 
 
+class PartsThatStayDown(Verifiers):
+    def never_back(self, in_file, in_record):
+        """The tool's verdict on system.tar if its part never returned. Python must accept it."""
+        forger = self.made("system.tar")
+        forger.files["experiment.yaml"] = forger.files["experiment.yaml"].replace(
+            b"SIGKILL\n", b"SIGKILL\n        recover: {how: %s}\n" % in_file.encode()).replace(
+            b"pid_file: a, executable: b", b"command: [b]")
+        forger.edit("faults.ndjson", fault_id=1, change=lambda line: line.update(
+            recover=in_record, restarted_us=None, ready_us=None))
+        forger.json("journal.json", lambda journal: journal.update(schedule_hash=""))
+        drawn = json.loads(self.verdict_on(forger))["schedule_hash"]
+        forger.json("journal.json", lambda journal: journal.update(schedule_hash=drawn))
+        forger.files["verdict.json"] = self.verdict_on(forger)
+        code, out = self.judged(forger.remade().tar())
+        self.assertEqual(code, 0, out)
+        verdict = json.loads(forger.files["verdict.json"])
+        return verdict["verdict"], {one["id"]: one["status"] for one in verdict["invariants"]}
+
+    def verdict_on(self, forger):
+        folder = pathlib.Path(self.folder.name) / "records" / forger.run
+        for name, data in forger.remade().files.items():
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
+            (folder / name).write_bytes(data)
+        done = subprocess.run([ROULETTE, "judge", folder, "--json"], capture_output=True,
+                              timeout=120, check=False)
+        self.assertTrue(done.stdout, done.stderr)
+        return done.stdout
+
+    def test_only_a_part_that_the_file_leaves_down_need_not_return(self):
+        word, status = self.never_back("none", "none")
+        self.assertEqual((word, status["parts-return"]), ("pass", "not-exercised"))
+        word, status = self.never_back("restart", "restart")
+        self.assertEqual((word, status["parts-return"]), ("fail", "fail"))
+        self.assertEqual(self.never_back("restart", "none")[0], "inconclusive")
+
+
 class Rules(Verifiers):
     def test_a_verdict_names_its_rules(self):
         self.both(self.made("system.tar"), 0, "rules: 3\n", ("--min-rules", "3"))

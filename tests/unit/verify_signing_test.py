@@ -311,6 +311,30 @@ class Probes(Judged):
             run.between(5000, 7100, result=result)
             self.is_open(run, "probe-without-evidence")
 
+    def test_a_request_to_an_absent_members_own_address_shows_nothing(self):
+        run = threshold_probe("SIGSTOP")
+        run.ports = [7000, 7001, 7100]  # m1, which keeps running; m2; a proxy
+        for result in ("silent", "error"):
+            run.between(5000, 7000, endpoint=1, result=result, end=6999)
+            self.is_open(run, "probe-without-evidence")
+        self.catches_planted_bug("reached", "not in_vain(one)", "True")
+        for endpoint, unknown in ((2, True), (0, False)):
+            run.between(6000, 6100, endpoint=endpoint)
+            self.passes(run, "threshold-enforced")
+            self.assertEqual("threshold-endpoint-unknown" in self.limits, unknown)
+
+    def test_a_signer_without_its_relay_shows_nothing_about_its_threshold(self):
+        run = SigningRun([fault("relay", 4900, 2200), fault("m2", 5000, 2000),
+                          fault("m3", 5100, 1900)])
+        self.passes(run)
+        self.assertEqual(self.status["threshold-enforced"], "not-exercised")
+
+    def test_a_returned_member_is_not_blamed_for_requests_to_the_absent_one(self):
+        run = SigningRun([fault("m1", 3000), fault("m3", 5000, 2000, "SIGSTOP", "member-rejoins")])
+        run.ports = [7002]
+        run.between(5000, 7100, result="silent", end=7100)
+        self.fails(run, "signing-outage")
+
     def test_a_restarted_member_must_sign_when_it_is_needed(self):
         run = rejoin_probe(outage_ms=400)
         self.passes(run, "member-rejoins")
@@ -347,6 +371,52 @@ class Slots(Judged):
         self.is_open(run, "no-conflict-refused")
         conflict.update(result="refused", at=2700, end=2720)
         self.is_open(run, "no-conflict-across-kill")
+
+
+class Points(Judged):
+    @staticmethod
+    def kill_at(point, target, **line):
+        """A run in which m1 is killed at this point."""
+        run = killed()
+        run.faults[0]["rule"] = {"target": target, "trigger": {"point": point}}
+        run.faults[0]["line"] = {"point": point, "trigger_process": point.split(".")[0],
+                                 "hit": {"t_us": 2_999_000, "sequence": 4, "occurrence": 1}, **line}
+        return run
+
+    def is_unproven(self, run, due):
+        self.is_open(run, due)
+        self.assertEqual(self.verdict["faults"]["proven"], 0)
+
+    def test_a_kill_at_a_system_call_needs_the_record_of_that_call(self):
+        run = self.kill_at("m1.fsync.before", {"part": "m1"}, sender="m1", sender_relation="victim")
+        call = {"record": "call", "part": "m1", "t_us": 2_999_000, "fault_id": 1, "sequence": 4,
+                "point": "m1.fsync.before"}
+        run.part_records = [call]
+        self.passes(run)
+        for change in ({"sequence": 5}, {"fault_id": 2}, {"point": "m1.fsync.after"},
+                       {"t_us": 3_000_001}):
+            run.part_records = [{**call, **change}]
+            self.is_unproven(run, "call-not-recorded")
+
+    def test_a_receiver_or_a_leader_need_not_be_the_sender_but_the_message_must_be_held(self):
+        held = {"record": "message", "t_us": 2_999_000, "tap": "link", "method": "post",
+                "fate": "held", "answer": False, "status": 0, "bytes": 9}
+        for target in ("receiver", "leader", "sender"):
+            run = self.kill_at("link.post.request.before", target, role="(%s)" % target,
+                               sender="m2", sender_relation="other-instance-intended")
+            run.tap_records = [held]
+            if target == "sender":
+                self.is_unproven(run, "hit-other-instance")
+                continue
+            self.passes(run)
+            run.tap_records = [{**held, "fate": "passed"}]
+            self.is_unproven(run, "message-not-recorded")
+
+    def test_a_leader_that_is_killed_by_the_clock_counts_as_that_member(self):
+        run = SigningRun([fault("m1", 3000), fault("m3", 5000, 2000, probe="member-rejoins")])
+        run.faults[0].update(rule={"target": "leader"},
+                             line={"role": "(leader)", "point": "(leader).process.at_time"})
+        self.passes(run, "member-rejoins", "parts-return")
 
 
 class DiskFaults(Judged):

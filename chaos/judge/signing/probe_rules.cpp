@@ -32,16 +32,31 @@ std::vector<std::string> absent_until(const Stretch& stretch, std::int64_t t_us)
   return out;
 }
 
+// Whether the request can have reached a running signer before `until_us`. A paused member, and a
+// tap in front of a dead one, accept connections too.
+bool reached_signer(const SigningJudgement& judged, const SignRequest& request,
+                    std::int64_t until_us) {
+  if (request.not_sent || request.get() || request.invoked_us >= until_us) return false;
+  const auto members = judged.history.endpoint_members.find(request.coordinator);
+  const auto stretch = std::ranges::partition_point(
+      judged.timeline, [&](const Stretch& one) { return one.time.to <= request.invoked_us; });
+  if (members == judged.history.endpoint_members.end() || stretch == judged.timeline.end())
+    return true;
+  return std::ranges::none_of(
+      members->second, [&](const std::string& member) { return stretch->down.contains(member); });
+}
+
+bool any_in(const Probe& probe, const std::vector<std::int64_t>& times_us) {
+  return std::ranges::any_of(times_us,
+                             [&](std::int64_t t_us) { return probe.time.contains(t_us, t_us); });
+}
+
 // Each declared probe must have yielded evidence, at one of these times. A probe of all members has
 // several steps; one that had nothing to show (`idle_us`) is accepted if another step had evidence.
 void require_evidence(const std::vector<Probe>& probes,
                       const std::vector<std::int64_t>& evidence_us,
                       const std::vector<std::int64_t>& idle_us, const Finding& why,
                       Findings& findings) {
-  const auto any_in = [](const Probe& probe, const std::vector<std::int64_t>& times_us) {
-    return std::ranges::any_of(times_us,
-                               [&](std::int64_t t_us) { return probe.time.contains(t_us, t_us); });
-  };
   for (const Probe& probe : probes) {
     const bool rule_showed = std::ranges::any_of(probes, [&](const Probe& step) {
       return step.rule == probe.rule && any_in(step, evidence_us);
@@ -74,16 +89,18 @@ bool is_own_answer(const SignRequest& request) {
          (request.status != 0 && request.status != 502 && request.status != 504);
 }
 
-// Whether the signer had its chance: it answered, or had enough time to. A request to an endpoint
-// that is itself dead tests nothing.
-bool was_declined(const SigningHistory& history, const Digest& digest, std::int64_t until_us,
-                  std::int64_t enough_us) {
-  return std::ranges::any_of(digest.requests, [&](std::size_t number) {
-    const SignRequest& request = history.requests[number];
-    if (request.not_sent || request.get() || request.invoked_us >= until_us) return false;
-    return (is_own_answer(request) && request.answered_us < until_us) ||
-           std::min(request.answered_us, until_us) - request.invoked_us >= enough_us;
-  });
+// The endpoints at which the signer had its chance: it answered, or had enough time to.
+std::set<std::string> declined_at(const SigningJudgement& judged, const Digest& digest,
+                                  std::int64_t until_us, std::int64_t enough_us) {
+  std::set<std::string> out;
+  for (const std::size_t number : digest.requests) {
+    const SignRequest& request = judged.history.requests[number];
+    if (!reached_signer(judged, request, until_us)) continue;
+    if ((is_own_answer(request) && request.answered_us < until_us) ||
+        std::min(request.answered_us, until_us) - request.invoked_us >= enough_us)
+      out.insert(request.coordinator);
+  }
+  return out;
 }
 
 void report_below_threshold(SigningJudgement& judged, Findings& findings, const Digest& digest,
@@ -134,12 +151,13 @@ std::vector<const FaultRecord*> returns_before(const SigningHistory& history,
 }
 
 // How long fresh digests waited within the stretch, from the first request that reached anybody.
-Interval waited_in(const SigningHistory& history, const Interval& time) {
+Interval waited_in(const SigningJudgement& judged, const Interval& time) {
+  const SigningHistory& history = judged.history;
   Interval out{time.to, time.from};
   for (const Digest* digest : first_sent_in(history, time)) {
     for (const std::size_t number : digest->requests) {
       const SignRequest& request = history.requests[number];
-      if (request.not_sent || request.get() || request.invoked_us >= time.to) continue;
+      if (!reached_signer(judged, request, time.to)) continue;
       out.from = std::min(out.from, request.invoked_us);
       out.to = std::max(out.to, std::min(request.answered_us, time.to));
     }
@@ -152,7 +170,7 @@ Interval waited_in(const SigningHistory& history, const Interval& time) {
 bool blame(SigningJudgement& judged, Findings& findings, Stretch& stretch,
            const std::vector<const FaultRecord*>& returned) {
   const SigningHistory& history = judged.history;
-  const Interval waited = waited_in(history, stretch.time);
+  const Interval waited = waited_in(judged, stretch.time);
   const std::int64_t waited_us = waited.to - waited.from - paused_us(history.events, waited);
   std::vector<std::string> suspects;
   std::int64_t since_us = kForever;
@@ -223,25 +241,33 @@ std::vector<Probe> fired_probes(const RunRecords& records, const std::string& na
 void threshold_enforced(SigningJudgement& judged, Findings& findings) {
   const SigningHistory& history = judged.history;
   const std::int64_t enough_us = time_to_sign_us(history);
-  std::vector<std::int64_t> evidence_us;
+  std::vector<std::int64_t> evidence_us, at_member_us;
   std::int64_t longest_us = 0;
+  const auto is_members = [&](const std::string& endpoint) {
+    return history.endpoint_members.contains(endpoint);
+  };
   for (const Stretch& stretch : judged.timeline) {
     const auto until_us = below_threshold_until(history, stretch);
     if (!until_us) continue;
     for (const Digest* digest : first_sent_in(history, stretch.time)) {
+      const std::set<std::string> endpoints = declined_at(judged, *digest, *until_us, enough_us);
       if (digest->signed_by && digest->until_us < *until_us)
         report_below_threshold(judged, findings, *digest, absent_until(stretch, *until_us));
-      else if (!was_declined(history, *digest, *until_us, enough_us))
+      else if (endpoints.empty() || !stretch.others_down.empty())  // a relay may be the reason
         continue;
+      if (std::ranges::any_of(endpoints, is_members)) at_member_us.push_back(digest->sent_us);
       findings.checked();
       evidence_us.push_back(digest->sent_us);
       longest_us = std::max(longest_us, *until_us - digest->sent_us);
     }
   }
-  require_evidence(fired_probes(history, "threshold-enforced"), evidence_us, {},
-                   Finding("nothing-fresh-reached-signer"), findings);
+  const std::vector<Probe> probes = fired_probes(history, "threshold-enforced");
+  require_evidence(probes, evidence_us, {}, Finding("nothing-fresh-reached-signer"), findings);
   if (evidence_us.empty()) return findings.not_exercised({"never-below-threshold"});
   judged.limit(Finding("threshold-watched", {{"watched_ms", longest_us / 1000}}));
+  const auto asked_member = [&](const Probe& probe) { return any_in(probe, at_member_us); };
+  if (!findings.failed() && (at_member_us.empty() || !std::ranges::all_of(probes, asked_member)))
+    judged.limit(Finding("threshold-endpoint-unknown"));
 }
 
 void member_rejoins(SigningJudgement& judged, Findings& findings) {

@@ -7,6 +7,8 @@
 #include <sstream>
 #include <utility>
 
+#include <nlohmann/json.hpp>
+
 #include "chaos/judge/record_reader.h"
 #include "chaos/judge/system/own_system.h"
 #include "chaos/signature/public_key.h"
@@ -150,6 +152,8 @@ void read_signing_run(const std::string& run_dir, SigningHistory& history) {
   read_taps(run_dir, history);
   read_part_records(run_dir, history);
   verify_signatures(history);
+  const auto terms = nlohmann::json::parse(chaos::terms_json(*history.experiment.system));
+  history.endpoint_members = terms.value("endpoint_members", history.endpoint_members);
   std::int64_t last_us = 0;
   for (Digest& digest : history.digests) {
     if (digest.requests.empty()) continue;

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -55,6 +56,8 @@ struct SigningHistory : RunRecords {
   // The digests that the signer was to sign, in the order of `sent_us`. A conflicting request for a
   // slot is among them only if it was signed.
   std::vector<const Digest*> wanted;
+  // The members that an endpoint is known to lead to. A proxy or a driver has no entry.
+  std::map<std::string, std::vector<std::string>> endpoint_members;
   std::vector<LateTurns> late;
   std::vector<std::int64_t> skipped_us;  // when the turns were due that were never sent
   std::int64_t end_us = 0;               // when the run stopped watching

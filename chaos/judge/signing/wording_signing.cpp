@@ -91,7 +91,7 @@ std::span<const Wording> signing_wording() {
        "Use a less busy machine or a lower `rate_per_s`."},
       {"probe-without-evidence", "the probe (fault {fault}) proved nothing: {causes}"},
       {"nothing-fresh-reached-signer",
-       "no fresh digest reached the signer while too few members were running",
+       "no fresh digest reached a running member while there were too few of them",
        "List every member's endpoint under `urls`, so that a running member is asked, or raise the "
        "probe's `hold_ms`. With a threshold of 1, no member is left to ask: remove the probe."},
       {"no-returned-member-needed",
@@ -142,8 +142,11 @@ std::span<const Wording> signing_wording() {
        "against the signatures"},
       {"threshold-watched",
        "the signer was watched below its threshold for up to {watched_ms} ms, and a slower "
-       "fallback would not be seen. The records do not show which member received a request: check "
-       "that `urls` or the driver reach a member that kept running"},
+       "fallback would not be seen"},
+      {"threshold-endpoint-unknown",
+       "no request below the threshold is known to have reached a running member, because none "
+       "went to such a member's `ready` address. If a proxy or driver asked only absent members, "
+       "`threshold-enforced` was not tested: list each member's own address under `urls`"},
       {"rejoin-not-shown",
        "{members} returned at least once without being shown to sign again; readiness does not "
        "prove that"},

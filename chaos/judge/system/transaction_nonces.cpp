@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "chaos/judge/system/system_records.h"
+#include "common/bitcoin/address.h"
 #include "common/bitcoin/chain_facts.h"
 
 namespace roulette::check {
@@ -43,7 +44,7 @@ std::optional<Scalar> take_integer(ByteSpan& rest) {
     return std::nullopt;
   ByteSpan digits = rest.subspan(2, rest[1]);
   rest = rest.subspan(2 + digits.size());
-  if (digits[0] == 0) digits = digits.subspan(1);
+  while (!digits.empty() && digits[0] == 0) digits = digits.subspan(1);
   Scalar out{};
   if (digits.size() > out.size()) return std::nullopt;
   std::ranges::copy_backward(digits, out.end());
@@ -103,19 +104,29 @@ std::vector<InputSignature> signatures_of(const bitcoin::TxIn& input) {
 
 class NonceCheck {
  public:
-  NonceCheck(const SystemHistory& history, Findings& out) : history_(history), out_(out) {}
+  NonceCheck(const SystemHistory& history, Findings& out) : history_(history), out_(out) {
+    for (const system::Order& order : history.payments.orders) {
+      if (const Result<Bytes> script = bitcoin::script_from_address(order.address))
+        ordered_.insert(*script);
+    }
+  }
 
   void take(const bitcoin::Transaction& tx, const At& at) {
     if (tx.is_coinbase()) return;
     const std::string txid = bitcoin::txid_to_hex(bitcoin::txid(tx));
+    const bool pays_order = std::ranges::any_of(
+        tx.outputs, [&](const bitcoin::TxOut& output) { return ordered_.contains(output.script); });
     for (std::size_t i = 0; i < tx.inputs.size(); ++i) {
-      for (const InputSignature& one : signatures_of(tx.inputs[i]))
+      for (const InputSignature& one : signatures_of(tx.inputs[i])) {
         take(one, {txid + ":" + std::to_string(i), at});
+        if (pays_order) of_service_.insert(one.r);
+      }
     }
   }
 
   [[nodiscard]] std::uint64_t schnorr() const { return schnorr_; }
-  [[nodiscard]] std::size_t distinct() const { return seen_.size(); }
+  // Only these count towards a pass: any other transaction may be a stranger's.
+  [[nodiscard]] std::size_t of_service() const { return of_service_.size(); }
 
  private:
   struct Use {
@@ -138,6 +149,8 @@ class NonceCheck {
 
   const SystemHistory& history_;
   Findings& out_;
+  std::set<Bytes> ordered_;      // the scripts of the orders
+  std::set<Scalar> of_service_;  // the nonces of transactions that pay one
   std::set<std::pair<Scalar, Scalar>> seen_;
   std::map<Scalar, Use> first_;  // by r
   std::uint64_t schnorr_ = 0;
@@ -172,7 +185,7 @@ InvariantResult transaction_nonces(const SystemHistory& history, Coverage& cover
   if (unread > 0) coverage.limits.push_back(Finding("transactions-unread", {{"count", unread}}));
   if (nonces.schnorr() > 0)
     out.not_exercised({"schnorr-nonces-not-observable"});
-  else if (nonces.distinct() < 2)
+  else if (nonces.of_service() < 2)
     out.not_exercised({"too-few-signatures"});
   return out.result();
 }
