@@ -46,8 +46,9 @@ MockSigner::~MockSigner() {
 }
 
 void MockSigner::serve(std::uint64_t stall_at, Duration stall) {
-  const std::unique_ptr<secp256k1_context, decltype(&secp256k1_context_destroy)> context(
-      secp256k1_context_create(SECP256K1_CONTEXT_NONE), secp256k1_context_destroy);
+  const std::shared_ptr<secp256k1_context> context(
+      secp256k1_context_create(SECP256K1_CONTEXT_NONE),
+      [](secp256k1_context* made) { secp256k1_context_destroy(made); });
   runtime::EventLoop loop;
   const auto handle = [&](const runtime::HttpRequest& request,
                           const runtime::HttpResponder& respond) {
