@@ -22,9 +22,9 @@ inline constexpr Duration kLongestRetry = seconds(1);
 
 // The words with which the engine reports on the load.
 struct WorkloadLabels {
-  const char* waiting;      // while it waits for ask_complete()
-  const char* incomplete;   // the problem when that wait times out
-  const char* quorum_lost;  // instead of both, when too few members remain
+  const char* waiting;                    // while it waits for ask_complete()
+  const char* incomplete;                 // the problem when that wait times out
+  const char* quorum_lost;                // instead of both, when too few members remain
   const char* accepted = "acknowledged";  // in the progress line
 };
 

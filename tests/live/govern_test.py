@@ -130,8 +130,8 @@ class Governed(Payout):
         number = people.plan(path)
         self.assertIn("into payout (", people.act("bob", 0, "govern", "approve", number).stdout)
         self.assertIn("1 of 2 approvals", people.act("ada", 2, *run).stderr)
-        self.assertIn("a role that may not log", people.act("ada", 2, "govern", "approve",
-                                                          number).stderr)
+        self.assertIn("a role that may not log",
+                      people.act("ada", 2, "govern", "approve", number).stderr)
         people.act("carol", 0, "govern", "approve", number)
         text = path.read_text()
         path.write_text(text + "\n")

@@ -132,10 +132,10 @@ TEST_CASE("a baseline that is too thin is inconclusive, and says what it lacks")
   const Regression found = against_baseline({a_run(1, thin)}, {a_run(2)});
   INFO(regression_table(found));
   CHECK(found.holding() == Holding::Open);
-  CHECK(line(found, "p99 under faults").why.starts_with(
-      "the baseline has too few requests under faults (48 of "));
-  CHECK(line(found, "recovery of signer").why.starts_with(
-      "the baseline has too few recoveries (1 of "));
+  CHECK(line(found, "p99 under faults")
+            .why.starts_with("the baseline has too few requests under faults (48 of "));
+  CHECK(line(found, "recovery of signer")
+            .why.starts_with("the baseline has too few recoveries (1 of "));
   // The other side alike, and three of them together are enough.
   CHECK(against_baseline({a_run(1)}, {a_run(2, thin)}).holding() == Holding::Open);
   thin.seconds = 7;

@@ -251,8 +251,8 @@ class Audited(Bundles):
         """The same run without its log is authentic, so only whoever asks for the log misses it."""
         fingerprint = auditor.Governance(self.forger_archive()).fingerprint()
         self.assertEqual(self.both(self.bundle, "--governance", fingerprint), [])
-        self.assertIn("but --governance requires", self.both(self.bundle, "--governance",
-                                                "SHA256:" + 64 * "0")[0])
+        self.assertIn("but --governance requires",
+                      self.both(self.bundle, "--governance", "SHA256:" + 64 * "0")[0])
         path = pathlib.Path(self.folder.name) / "system.tar"
         self.assertEqual(self.both(path), [])
         self.assertIn("is missing: the run was not under governance",

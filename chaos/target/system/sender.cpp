@@ -205,8 +205,8 @@ SenderRelation SenderTrace::relation(const RunningPart& victim) {
 
 chaos::Sender SenderTrace::relative_to(const std::string& victim) {
   const auto part = std::ranges::find(parts_, victim, &RunningPart::name);
-  return {part_, part == parts_.end() ? SenderRelation::OtherProgram : relation(*part),
-          described(), victim == chaos::kReceiver ? receiver() : ""};
+  return {part_, part == parts_.end() ? SenderRelation::OtherProgram : relation(*part), described(),
+          victim == chaos::kReceiver ? receiver() : ""};
 }
 
 }  // namespace roulette::system
