@@ -10,8 +10,8 @@ signer_judge_test("both verifiers find a signer's outages, and judge its probes"
 signer_judge_test("both verifiers prove points and disk faults, and refuse forged signing bundles"
   Points DiskFaults Bundles)
 
-set(stays_down "unit: both verifiers exempt a payout service from returning only if its file does")
-add_test(NAME ${stays_down} COMMAND ${ROULETTE_PYTHON} -B
+set(payouts "unit: both verifiers judge the nonces of a payout service, and one that stays down")
+add_test(NAME ${payouts} COMMAND ${ROULETTE_PYTHON} -B
   ${CMAKE_CURRENT_SOURCE_DIR}/verify_rules_test.py $<TARGET_FILE:small_bundle>
-  $<TARGET_FILE:roulette> PartsThatStayDown)
-set_tests_properties(${stays_down} PROPERTIES LABELS unit TIMEOUT 300)
+  $<TARGET_FILE:roulette> Payouts)
+set_tests_properties(${payouts} PROPERTIES LABELS unit TIMEOUT 300)

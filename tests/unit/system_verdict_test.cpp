@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/experiment/schedule.h"
+#include "chaos/judge/system/system_records.h"
 #include "tests/unit/system_run.h"
 
 using namespace roulette;
@@ -53,6 +54,12 @@ TEST_CASE("a system whose payments were each made once over a kill passes") {
     CHECK(result.status == (result.id == "nonce-unique" ? check::InvariantStatus::NotExercised
                                                         : check::InvariantStatus::Pass));
   }
+}
+
+TEST_CASE("the command that restarts a part can be pasted into a shell") {
+  chaos::SystemPlan plan = *SystemRun().experiment.system;
+  plan.parts.at(0).start = {"sh", "-c", "exec payout $HOME"};
+  CHECK(check::system_labels(plan).components.at(0).restart == "sh -c 'exec payout $HOME'");
 }
 
 TEST_CASE("a payment that was made again after the kill fails the invariant that it breaks") {

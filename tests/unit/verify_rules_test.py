@@ -18,6 +18,7 @@ import unittest.mock
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 import verify_bundle_test  # noqa: E402
 from verify_bundle_test import Bundles, Forger, auditor, sign, verified  # noqa: E402
+from verify_signing_test import der, transaction  # noqa: E402
 
 RELEASED = pathlib.Path(__file__).resolve().parents[1] / "released/e49602c"
 ROULETTE = ""
@@ -58,9 +59,10 @@ class Verifiers(Bundles):
             self.assertEqual("NOT AUTHENTIC" in out, due == 1, out)
 
 
-class PartsThatStayDown(Verifiers):
+class Payouts(Verifiers):
+    """Changed records of system.tar, judged again by the tool. Python must accept its verdict."""
+
     def never_back(self, in_file, in_record):
-        """The tool's verdict on system.tar if its part never returned. Python must accept it."""
         forger = self.made("system.tar")
         forger.files["experiment.yaml"] = forger.files["experiment.yaml"].replace(
             b"SIGKILL\n", b"SIGKILL\n        recover: {how: %s}\n" % in_file.encode()).replace(
@@ -70,6 +72,9 @@ class PartsThatStayDown(Verifiers):
         forger.json("journal.json", lambda journal: journal.update(schedule_hash=""))
         drawn = json.loads(self.verdict_on(forger))["schedule_hash"]
         forger.json("journal.json", lambda journal: journal.update(schedule_hash=drawn))
+        return self.statuses(forger)
+
+    def statuses(self, forger):
         forger.files["verdict.json"] = self.verdict_on(forger)
         code, out = self.judged(forger.remade().tar())
         self.assertEqual(code, 0, out)
@@ -92,6 +97,20 @@ class PartsThatStayDown(Verifiers):
         word, status = self.never_back("restart", "restart")
         self.assertEqual((word, status["parts-return"]), ("fail", "fail"))
         self.assertEqual(self.never_back("restart", "none")[0], "inconclusive")
+
+    def test_only_signatures_that_pay_an_order_make_nonces_pass(self):
+        key = next(line for line in self.made("system.tar").lines("history.ndjson")
+                   if line.get("type") == "key")
+        order, stranger = auditor.script_of_address(key["address"]), b"\x51"
+        first, other, reused, negated = der(b"a", 5), der(b"b", 6), der(b"b", 5), der(b"a", -5)
+        for script, second, due in ((order, other, "pass"), (stranger, other, "not-exercised"),
+                                    (order, reused, "fail"), (order, negated, "not-exercised")):
+            sent = [transaction(witness=[signature, b"\2" * 33], pays=script)
+                    for signature in (first, second)]
+            forger = self.made("system.tar").edit(
+                "state/taps.ndjson", lambda line, sent=sent: line.update(transactions=sent),
+                record="message")
+            self.assertEqual(self.statuses(forger)[1]["nonce-unique"], due)
 
 
 class Rules(Verifiers):

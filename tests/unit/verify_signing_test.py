@@ -482,11 +482,11 @@ class Bundles(Judged):
         self.both(self.forged(faster), False)
 
 
-def transaction(script=b"", witness=()):
-    """In hex: one input, with this script or witness."""
+def transaction(script=b"", witness=(), pays=b"\x51"):
+    """In hex: one input, with this script or witness, and one output to the script `pays`."""
     def counted(data):
         return bytes([len(data)]) + data
-    body = b"\1" + b"\7" * 36 + counted(script) + b"\xff" * 4 + b"\1" + bytes(8) + counted(b"\x51")
+    body = b"\1" + b"\7" * 36 + counted(script) + b"\xff" * 4 + b"\1" + bytes(8) + counted(pays)
     if witness:
         body = b"\0\1" + body + bytes([len(witness)]) + b"".join(map(counted, witness))
     return (b"\2\0\0\0" + body + bytes(4)).hex()
