@@ -4289,7 +4289,7 @@ class Governance:
 
     # ---- the rules
     def allow(self, entry):
-        act, who, facts = entry["act"], entry["who"], entry["facts"]
+        act, who = entry["act"], entry["who"]
         if (entry["number"] == 1) != (act == "founded"):
             raise Forbidden("only the first entry may list the people, and it must")
         if act != "founded":

@@ -73,7 +73,7 @@ TEST_CASE("a run that watched for less than paid_within_s is no pass") {
 
 TEST_CASE("an open port meets an objective only together with an accepted order") {
   SystemRun run;
-  run.experiment.system->parts[0].returns_within_ms = 2'000;  // the port was open after 1,855 ms
+  run.changed_plan().parts[0].returns_within_ms = 2'000;  // the port was open after 1,855 ms
   record_terms(run);
   const check::Verdict verdict = run.judged();
   REQUIRE(codes_of(verdict.findings.inconclusive) == Codes{"return-not-shown"});

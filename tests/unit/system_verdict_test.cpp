@@ -245,8 +245,8 @@ TEST_CASE("a system's run that was not as its file asks is no pass") {
       "ends before the run did");
   told([](SystemRun& run) { run.facts.schedule_hash.clear(); }, "which schedule was followed");
   told([](SystemRun& run) { run.experiment.floor.settled = 4; }, "floor: 3 payments in blocks");
-  told([](SystemRun& run) { run.experiment.floor.kills = 2; }, "floor: 1 proven faults");
-  told([](SystemRun& run) { run.experiment.floor.points = 2; }, "floor: 1 different points");
+  told([](SystemRun& run) { run.experiment.floor.kills = 2; }, "floor: 1 proven fault,");
+  told([](SystemRun& run) { run.experiment.floor.points = 2; }, "floor: 1 different point,");
   told(
       [](SystemRun& run) {
         run.changed_plan().payment.accepted = {200, 202};
@@ -270,7 +270,7 @@ TEST_CASE("an experiment on a system that does not hang together is refused with
   CHECK(refusal(send, "rpc.send.answer") ==
         "f.yaml:18: there is no tap 'rpc'; there are: node-rpc");
   CHECK(refusal(send + ".before", "signer.share.before")
-            .starts_with("f.yaml:18: 'signer.share.before' is no message: write TAP.METHOD."));
+            .starts_with("f.yaml:18: 'signer.share.before' is not a valid point: write TAP."));
   CHECK(refusal("{address}", "{adress}").starts_with("f.yaml:11: {adress} means nothing here"));
   CHECK(refusal("cookie: .cookie", "cokie: .cookie").starts_with("f.yaml:7: "));
   CHECK(refusal("SIGKILL", "SIGHUP").starts_with("f.yaml:19: "));
@@ -281,9 +281,9 @@ TEST_CASE("an experiment on a system that does not hang together is refused with
       "{tap: node-rpc}\n        trigger: {point: " + send + ".before}\n        do: lose-";
   CHECK(refusal(kill, lose + "answer").empty());
   CHECK(refusal(kill, lose + "request")
-            .ends_with("lose-request takes the message that it waits for: write point: "
+            .ends_with("lose-request acts on the message that triggers it: write point: "
                        "node-rpc.METHOD.request.before"));
-  CHECK(refusal("{part: payout}", "{tap: node-rpc}").find("a tap is not ended") !=
+  CHECK(refusal("{part: payout}", "{tap: node-rpc}").find("a tap cannot be killed") !=
         std::string::npos);
   CHECK(
       refusal("signal: SIGKILL", "signal: SIGKILL\n        recover: {how: restart, after_ms: 9000}")
