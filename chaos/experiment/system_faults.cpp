@@ -75,7 +75,8 @@ Found probe_keys_defect(const json& object, const SystemPlan& system) {
   }
   if (!object.at("trigger").contains("at_ms"))
     return PlanDefect{"/trigger", "a probe starts at a time: write `trigger: {at_ms: N}`"};
-  if (object.contains("target") && !object.at("target").contains("parts"))
+  if (const auto target = object.find("target");
+      target != object.end() && (!target->contains("parts") || target->size() > 1))
     return PlanDefect{
         "/target", "remove `target`, or list the members to take down: `target: {parts: [...]}`"};
   if (!object.contains("member")) return std::nullopt;

@@ -128,6 +128,7 @@ TEST_CASE("a fault that cannot be carried out on a quorum is refused with its re
       {probe(kRejoinProbe, R"(, "member": "relay")"), "not listed under `quorum.parts`"},
       {probe(kRejoinProbe, R"(, "hold_ms": 1000)"), "longer than `objectives.outage_ms`"},
       {probe(kThresholdProbe, R"(, "hold_ms": 20000)"), "raise duration_s"},
+      {probe(kRejoinProbe, R"(, "target": {"parts": ["m1"], "part": "m2"})"), "remove `target`"},
       {probe(kThresholdProbe, R"(, "target": {"parts": ["m1", "relay"]})"), "exactly 2 members"}};
   for (const auto& [fault, why] : refused) {
     const Result<Experiment> file = parsed(group(3, 2, fault));
