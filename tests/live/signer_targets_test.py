@@ -48,12 +48,13 @@ class Targets(unittest.TestCase):
 
     def test_late_victims(self):
         tap = self.copy.ports["28210"]
-        kill = {"signal": "SIGKILL", "recover": {"how": "restart", "after_ms": 0}}
+        # Pauses: on a slow machine, a restart would use up the blast radius of the next fault.
+        stop = {"signal": "SIGSTOP", "recover": {"how": "continue", "after_ms": 100}}
         self.write({name: {"command": self.command(name)} for name in MEMBERS},
                    [tap, self.ports["signer-2"], self.ports["signer-3"]], 8,
-                   [{"target": "receiver", "trigger": {"point": "api.post.request.before"}, **kill},
-                    {"target": "leader", "trigger": {"at_ms": 2000}, **kill},
-                    {"target": "member", "trigger": {"every_ms": 2200}, **kill}],
+                   [{"target": "receiver", "trigger": {"point": "api.post.request.before"}, **stop},
+                    {"target": "leader", "trigger": {"at_ms": 2000}, **stop},
+                    {"target": "member", "trigger": {"every_ms": 2200}, **stop}],
                    leader={"command": ["echo", "2"], "names": {"2": "signer-2", "3": "signer-3"}},
                    taps={"api": {"listen": "127.0.0.1:" + tap,
                                  "to": "127.0.0.1:" + self.ports["signer-1"]}})
