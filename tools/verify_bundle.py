@@ -3824,7 +3824,8 @@ class Signer(OwnSystem):
                                min(one.ended, until) - one.invoked >= enough}
                 if digest.signed is not None and digest.signed < until:
                     outcome.violations.append(digest.where + ": signed below the threshold")
-                elif not declined_at or stretch.others:  # a relay may be the reason
+                elif not declined_at or len(stretch.down) == len(self.members) or \
+                        stretch.others:  # a relay may be the reason
                     continue
                 evidence.append(digest.sent)
                 at_member += [digest.sent] if declined_at & set(self.endpoint_members) else []
@@ -3918,6 +3919,31 @@ class Signer(OwnSystem):
             if end < self.end and self.is_cut_short(start, end):
                 outcome.doubts.append("a fault took the quorum before signing had resumed")
         self.require_signing_after_faults(outcome)
+        if self.waited_for_a_member():
+            outcome.doubts.append("nothing was signed until a member returned")
+        if self.many_unsigned():
+            outcome.doubts.append("more than a tenth of the requests were never signed")
+
+    def waited_for_a_member(self):
+        """A quick restart ends an outage in time even in a group without failover."""
+        least, able, shown, awaited = max(250_000, self.time_to_sign()), self.able_to_sign(), [], []
+        for fault in self.part_faults():
+            since, until = gone_at(fault), ready_at(fault) - 100_000  # readiness is seen late
+            if fault["victim"] not in self.members:
+                continue
+            if self.next_signature(since) < until:
+                shown.append(fault["victim"])
+            if any(start <= since and until <= end for start, end in able) and \
+                    any(until - first.sent > least for first in self.fresh(since, until)[:1]):
+                awaited.append(fault["victim"])
+        return self.spare > 0 and bool(set(awaited) - set(shown))
+
+    def many_unsigned(self):
+        load = [one for start, end in self.able_to_sign()
+                for one in self.fresh(start, end - self.limit)
+                if not one.purpose and not one.replaced]
+        failed = sum(one.signed is None and (one.refused or len(one.requests) > 1) for one in load)
+        return failed > 2 and failed * 10 > len(load)
 
     def is_cut_short(self, start, end):
         """A fault that takes the quorum at `end` may also restart a group that hung."""

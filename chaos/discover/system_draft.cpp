@@ -94,7 +94,9 @@ constexpr std::string_view kSigningRest = R"(          body: {digest: "{digest_h
 )";
 
 constexpr std::string_view kProbes =
-    R"(      # A probe takes members down for a few seconds. It kills them if the run started
+    R"(      # Failover: the others must sign while this member is away for longer than outage_ms.
+      - {target: {part: PART}, trigger: {at_ms: 9000}, signal: SIGSTOP, recover: {after_ms: 4500}}
+      # A probe takes members down for a few seconds. It kills them if the run started
       # them, and pauses them otherwise. Without its probe, an invariant is not tested.
       # Leaves exactly `threshold` members up, so every signature needs the restarted one.
       - {probe: member-rejoins, member: PART, trigger: {at_ms: 15000}}

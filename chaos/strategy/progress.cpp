@@ -181,7 +181,7 @@ void print_verdict(const check::Verdict& v, const std::string& run_dir,
   std::fprintf(stderr, "\n%s\n%s", v.headline.c_str(), check::verdict_name(v.verdict));
   for (const std::string& reason : v.reasons) std::fprintf(stderr, "\n  %s", reason.c_str());
   for (const std::string& id : check::not_applicable(v))
-    std::fprintf(stderr, "\n  did not apply: %s", id.c_str());
+    std::fprintf(stderr, "\n  not tested: %s", id.c_str());
   for (const std::string& line : check::other_result_lines(v))
     std::fprintf(stderr, "\n%s", line.c_str());
   print_stories(v);

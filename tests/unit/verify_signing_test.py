@@ -257,6 +257,21 @@ class Continuity(Judged):
         run.between(3000, 3900, result="error")
         self.is_open(run, "outage-cut-short")
 
+    def test_a_quick_restart_must_not_hide_a_group_without_failover(self):
+        run = killed()
+        self.passes(run)
+        self.assertIn("nothing was signed without: m2, m3.", self.screen)
+        run.between(3000, 3600, result="error")
+        self.is_open(run, "signing-waited-for-member")
+        self.catches_planted_bug("waited_for_a_member", "self.spare > 0", "self.spare > 1")
+
+    def test_a_signer_that_serves_only_some_requests_does_not_pass(self):
+        run = killed()
+        for one in run.requests[1::2]:
+            one["result"] = "refused"
+        self.is_open(run, "many-unsigned")
+        self.catches_planted_bug("many_unsigned", "failed * 10", "failed * 1")
+
     def test_a_part_must_be_back_in_time(self):
         run = killed()
         run.returns_within_ms = 599

@@ -9,6 +9,10 @@ namespace roulette::check {
 namespace {
 
 constexpr std::int64_t kLateLineUs = 5'000'000;  // from late turns to the line about them
+constexpr std::int64_t kReadyLagUs =
+    100'000;  // a member may sign this long before it is seen ready
+constexpr std::int64_t kLeastFailoverUs = 250'000;  // a shorter wait shows nothing
+constexpr std::uint64_t kFewUnsigned = 2;
 
 // The part of an outage that lies within `able`. One that began earlier counts from the first
 // request in that time: a client that still waits on a dead connection shows nothing.
@@ -143,6 +147,52 @@ void check_not_hidden(const SigningHistory& history, const Interval& able, Findi
   }
 }
 
+// A quick restart ends an outage in time even in a group that has no failover at all.
+void check_failover(const SigningJudgement& judged, const std::vector<Interval>& able,
+                    Findings& findings) {
+  const SigningHistory& history = judged.history;
+  const chaos::QuorumPlan& quorum = history.plan().quorum;
+  if (quorum.threshold == quorum.parts.size()) return;
+  const std::int64_t least_us = std::max(kLeastFailoverUs, time_to_sign_us(history));
+  std::set<std::string> unshown(quorum.parts.begin(), quorum.parts.end()), awaited;
+  for (const FaultRecord& fault : history.faults) {
+    if (!takes_part_down(fault) || !is_member(quorum, fault.victim)) continue;
+    const std::int64_t from_us = fault.reaped_us.value_or(fault.sent_us);
+    const std::int64_t to_us = fault.ready_us.value_or(kForever) - kReadyLagUs;
+    if (history.next_signature_us(from_us).value_or(kForever) < to_us) unshown.erase(fault.victim);
+    const auto first = std::ranges::lower_bound(history.wanted, from_us, {}, &Digest::sent_us);
+    if (first != history.wanted.end() && to_us - (*first)->sent_us > least_us &&
+        std::ranges::any_of(able,
+                            [&](const Interval& one) { return one.contains(from_us, to_us); }))
+      awaited.insert(fault.victim);
+  }
+  if (unshown.empty()) return;
+  const std::vector<std::string> members(unshown.begin(), unshown.end());
+  judged.limit(Finding("failover-not-shown", {{"members", members}}));
+  for (const std::string& member : members) {
+    if (awaited.contains(member))
+      return findings.inconclusive({"signing-waited-for-member", {{"member", member}}});
+  }
+}
+
+// A signer that serves a few requests and fails the rest never has a long outage.
+void check_served(const SigningHistory& history, const std::vector<Interval>& able,
+                  Findings& findings) {
+  std::uint64_t all = 0, failed = 0;
+  for (const Interval& time : able) {
+    for (auto one = std::ranges::lower_bound(history.wanted, time.from, {}, &Digest::sent_us);
+         one != history.wanted.end() && (*one)->sent_us < time.to - history.outage_limit_us();
+         ++one) {
+      const Digest& digest = **one;
+      if (!digest.purpose.empty() || digest.replaced) continue;
+      ++all;
+      if (!digest.signed_by && (digest.refused || digest.requests.size() > 1)) ++failed;
+    }
+  }
+  if (failed > kFewUnsigned && failed * 10 > all)
+    findings.inconclusive({"many-unsigned", {{"count", failed}, {"of", all}}});
+}
+
 // An outage that the objective does not count is still reported.
 void report_excused(const SigningJudgement& judged, std::int64_t counted_us) {
   const Interval* longest = nullptr;
@@ -205,7 +255,8 @@ std::vector<SigningOutage> signing_outages(const SigningHistory& history) {
 void quorum_continuity(SigningJudgement& judged, Findings& findings) {
   const SigningHistory& history = judged.history;
   std::int64_t longest_us = 0;
-  for (const Interval& able : able_to_sign(history.plan().quorum, judged.timeline)) {
+  const std::vector<Interval> times = able_to_sign(history.plan().quorum, judged.timeline);
+  for (const Interval& able : times) {
     const auto sent_from = [&](std::int64_t t_us) {
       return std::ranges::lower_bound(history.wanted, t_us, {}, &Digest::sent_us);
     };
@@ -213,7 +264,11 @@ void quorum_continuity(SigningJudgement& judged, Findings& findings) {
     longest_us = std::max(longest_us, check_outages(judged, findings, able));
     if (!findings.failed()) check_not_hidden(history, able, findings);
   }
-  if (!findings.failed()) check_signs_again(judged, findings);
+  if (!findings.failed()) {
+    check_signs_again(judged, findings);
+    check_failover(judged, times, findings);
+    check_served(history, times, findings);
+  }
   report_excused(judged, longest_us);
   judged.out.verdict.objectives.push_back(
       {"longest outage while a quorum was up",

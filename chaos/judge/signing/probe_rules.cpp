@@ -243,6 +243,8 @@ void threshold_enforced(SigningJudgement& judged, Findings& findings) {
   const std::int64_t enough_us = time_to_sign_us(history);
   std::vector<std::int64_t> evidence_us, at_member_us;
   std::int64_t longest_us = 0;
+  const std::vector<std::string>& members = history.plan().quorum.parts;
+  std::vector<std::string> never_left = members;
   const auto is_members = [&](const std::string& endpoint) {
     return history.endpoint_members.contains(endpoint);
   };
@@ -253,8 +255,11 @@ void threshold_enforced(SigningJudgement& judged, Findings& findings) {
       const std::set<std::string> endpoints = declined_at(judged, *digest, *until_us, enough_us);
       if (digest->signed_by && digest->until_us < *until_us)
         report_below_threshold(judged, findings, *digest, absent_until(stretch, *until_us));
-      else if (endpoints.empty() || !stretch.others_down.empty())  // a relay may be the reason
+      else if (endpoints.empty() || !stretch.others_down.empty() ||  // a relay may be the reason
+               stretch.down.size() == members.size())
         continue;
+      std::erase_if(never_left,
+                    [&](const std::string& one) { return !stretch.down.contains(one); });
       if (std::ranges::any_of(endpoints, is_members)) at_member_us.push_back(digest->sent_us);
       findings.checked();
       evidence_us.push_back(digest->sent_us);
@@ -265,6 +270,8 @@ void threshold_enforced(SigningJudgement& judged, Findings& findings) {
   require_evidence(probes, evidence_us, {}, Finding("nothing-fresh-reached-signer"), findings);
   if (evidence_us.empty()) return findings.not_exercised({"never-below-threshold"});
   judged.limit(Finding("threshold-watched", {{"watched_ms", longest_us / 1000}}));
+  if (!findings.failed() && !never_left.empty())
+    judged.limit(Finding("threshold-members-untested", {{"members", never_left}}));
   const auto asked_member = [&](const Probe& probe) { return any_in(probe, at_member_us); };
   if (!findings.failed() && (at_member_us.empty() || !std::ranges::all_of(probes, asked_member)))
     judged.limit(Finding("threshold-endpoint-unknown"));

@@ -186,6 +186,7 @@ void one_signature_per_slot(SigningJudgement& judged, Findings& findings) {
       history.faults, [&](const FaultRecord& fault) { return kills_member(history, fault); });
   if (findings.failed()) return;
   if (!contested) return findings.inconclusive({"no-conflict-refused"});
+  if (killed && history.plan().quorum.parts.size() > 1) judged.limit(Finding("slot-memory-shared"));
   if (killed && !across_kill) findings.inconclusive({"no-conflict-across-kill"});
 }
 

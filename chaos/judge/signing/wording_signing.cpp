@@ -74,6 +74,16 @@ std::span<const Wording> signing_wording() {
        "signing had not resumed after fault {fault} when a later fault took the quorum, so the "
        "length of that outage is unknown",
        "Leave more than `outage_ms` between a fault's recovery and the next fault."},
+      {"signing-waited-for-member",
+       "nothing was signed while {member} was down, although a quorum was up. It returned within "
+       "`outage_ms`, so the run cannot tell slow failover from none",
+       "Keep the member down for longer than `outage_ms`, with `recover: {after_ms: N}`. If a "
+       "supervisor restarts it, pause it instead."},
+      {"many-unsigned",
+       "{count} of {of#request} that began while a quorum was up were refused, or failed again "
+       "when they were retried",
+       "Read the errors in the report and the signer's log. If it is overloaded, lower "
+       "`rate_per_s`."},
       {"outage-unclear",
        "an outage of {outage_ms} ms may be the tool's own, because the load generator was up to "
        "{late_ms} ms late",
@@ -147,6 +157,15 @@ std::span<const Wording> signing_wording() {
        "no request below the threshold is known to have reached a running member, because none "
        "went to such a member's `ready` address. If a proxy or driver asked only absent members, "
        "`threshold-enforced` was not tested: list each member's own address under `urls`"},
+      {"threshold-members-untested",
+       "not shown to refuse below the threshold: {members}. Add a `threshold-enforced` probe "
+       "whose `target` leaves them up"},
+      {"failover-not-shown",
+       "failover was not shown, because nothing was signed without: {members}. Kill each, and "
+       "keep it down for longer than `outage_ms`"},
+      {"slot-memory-shared",
+       "one member that remembers a slot can refuse it for the group. To test each member's "
+       "storage, let all of them lose power at once"},
       {"rejoin-not-shown",
        "{members} returned at least once without being shown to sign again; readiness does not "
        "prove that"},
