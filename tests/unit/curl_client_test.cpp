@@ -16,11 +16,11 @@
 using namespace roulette;
 using namespace roulette::system;
 using runtime::test::ScriptedServer;
-using Reply = ScriptedServer::Reply;
+using Canned = ScriptedServer::Reply;
 
 namespace {
 
-Reply numbered(std::size_t number) {
+Canned numbered(std::size_t number) {
   return {ScriptedServer::response(200, std::to_string(number))};
 }
 
@@ -32,7 +32,7 @@ std::string body_or_error(const Result<runtime::HttpResponse>& response) {
 
 TEST_CASE("libcurl: 1xx responses are skipped, and each call gets its own final response") {
   const ScriptedServer server([](std::size_t number) {
-    return Reply{
+    return Canned{
         "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 102 Processing\r\n\r\n"
         "HTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\n" +
         numbered(number).bytes};
@@ -71,7 +71,7 @@ TEST_CASE("libcurl: a request goes to a Unix socket where one is named") {
 TEST_CASE("libcurl: a request is not sent again when its reused connection closes") {
   const std::string method = GENERATE("POST", "GET");
   const ScriptedServer server([](std::size_t number) {
-    return number == 1 ? Reply{"", true} : numbered(number);
+    return number == 1 ? Canned{"", true} : numbered(number);
   });
   runtime::EventLoop loop;
   CurlClient client(loop);
@@ -96,7 +96,7 @@ TEST_CASE("libcurl: an incomplete response is an error whose outcome is unknown"
                                      "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\nA: b\r\n",
                                      "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{");
   CAPTURE(bytes);
-  const ScriptedServer server([&](std::size_t) { return Reply{bytes, true}; });
+  const ScriptedServer server([&](std::size_t) { return Canned{bytes, true}; });
   const auto response = curl_fetch({.url = server.url()});
   REQUIRE_FALSE(response.ok());
   CHECK_FALSE(CurlClient::not_sent(response.error()));
@@ -105,7 +105,7 @@ TEST_CASE("libcurl: an incomplete response is an error whose outcome is unknown"
 TEST_CASE("libcurl: the request goes as written, without proxy, redirect or Expect") {
   const ScriptedServer proxy(numbered);
   const ScriptedServer server([&](std::size_t) {
-    return Reply{"HTTP/1.1 307 X\r\nLocation: " + proxy.url() + "\r\nContent-Length: 0\r\n\r\n"};
+    return Canned{"HTTP/1.1 307 X\r\nLocation: " + proxy.url() + "\r\nContent-Length: 0\r\n\r\n"};
   });
   ::setenv("http_proxy", proxy.url().c_str(), 1);
   ::unsetenv("no_proxy");
@@ -131,7 +131,7 @@ TEST_CASE("libcurl: only a request that certainly did not leave is reported as n
     const auto response = curl_fetch(request);
     return !response && CurlClient::not_sent(response.error());
   };
-  const ScriptedServer silent([](std::size_t) { return Reply{}; });
+  const ScriptedServer silent([](std::size_t) { return Canned{}; });
   const std::string closed = ScriptedServer(numbered).url();
   CHECK(not_sent({.url = closed}));
   CHECK(not_sent({.url = "file:///dev/null"}));
@@ -143,7 +143,7 @@ TEST_CASE("libcurl: only a request that certainly did not leave is reported as n
 
 TEST_CASE("libcurl: a response beyond the limit is an error that names the limit") {
   const ScriptedServer server(
-      [](std::size_t) { return Reply{ScriptedServer::response(200, "12345")}; });
+      [](std::size_t) { return Canned{ScriptedServer::response(200, "12345")}; });
   CHECK(body_or_error(curl_fetch({.url = server.url(), .max_response_bytes = 5})) == "12345");
   CHECK(body_or_error(curl_fetch({.url = server.url(), .max_response_bytes = 4})) ==
         "the response exceeds 4 bytes");
