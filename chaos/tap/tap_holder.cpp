@@ -147,6 +147,13 @@ Result<std::unique_ptr<TapHolder>> TapHolder::hold(runtime::EventLoop& loop,
   return std::unique_ptr<TapHolder>(new TapHolder(std::move(state)));
 }
 
+// One short send on a Unix socket is never interleaved with another.
+void TapHolder::renew_from_thread() const {
+  const std::string line = json{{"do", "lease"}}.dump() + "\n";
+  static_cast<void>(
+      ::send(state_->socket.get(), line.data(), line.size(), MSG_NOSIGNAL | MSG_DONTWAIT));
+}
+
 const TapRoute& TapHolder::route() const {
   return state_->route;
 }

@@ -40,7 +40,9 @@ class TapHolder {
   TapHolder(const TapHolder&) = delete;
   TapHolder& operator=(const TapHolder&) = delete;
 
-  void renew();  // the lease, for whoever keeps the loop from running
+  void renew();  // the lease, for a caller that keeps the loop from running
+  // The same from another thread, while this object exists. The loop notices any failure later.
+  void renew_from_thread() const;
 
   // Of the message that was held last.
   [[nodiscard]] const TapRoute& route() const;

@@ -2,6 +2,9 @@
 #include "chaos/target/system/tap_points.h"
 
 #include <algorithm>
+#include <chrono>
+#include <future>
+#include <thread>
 #include <utility>
 
 #include <netinet/tcp.h>
@@ -30,6 +33,23 @@ bool reaches_server(const TapRoute& route) {
          std::ranges::any_of(tcp_sockets("/proc"), is_open);
 }
 
+// One read of /proc can block for seconds on a busy machine, so a thread renews the leases while
+// `work` runs. It gives up after a while, so that a run that hangs holds no traffic.
+void with_leases(const std::map<std::string, std::unique_ptr<TapHolder>>& taps,
+                 const std::function<void()>& work) {
+  constexpr std::chrono::milliseconds kRenewal(400);
+  constexpr int kMostRenewals = 25;
+  std::jthread renewer;  // joined after `working` is gone
+  std::promise<void> working;
+  renewer = std::jthread([&taps, kRenewal, over = working.get_future()] {
+    for (int i = 0; i < kMostRenewals && over.wait_for(kRenewal) != std::future_status::ready;
+         ++i) {
+      for (const auto& [name, tap] : taps) tap->renew_from_thread();
+    }
+  });
+  work();
+}
+
 }  // namespace
 
 TapHolder::Hooks TapPoints::hooks() {
@@ -39,7 +59,9 @@ TapHolder::Hooks TapPoints::hooks() {
             system_.observer->record(message);
           },
           [this](std::int64_t number, const TapMessage& message) {
-            system_.observer->while_held(message, [&] { on_hit(number, message); });
+            with_leases(taps_, [&] {
+              system_.observer->while_held(message, [&] { on_hit(number, message); });
+            });
           },
           [this](std::int64_t number, const TapMessage& message) {
             taken_.erase(number);
