@@ -120,7 +120,9 @@ std::string opening(const std::string& title) {
 
 std::string with_part(std::string_view text, const std::string& part) {
   std::string out(text);
-  return out.replace(out.find("PART"), 4, part);
+  for (std::size_t at = 0; (at = out.find("PART", at)) != std::string::npos; at += part.size())
+    out.replace(at, 4, part);
+  return out;
 }
 
 std::string parts_text(const std::vector<DraftPart>& parts) {

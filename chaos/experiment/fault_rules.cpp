@@ -52,10 +52,9 @@ std::uint32_t recovery_delay_ms(const Experiment& experiment, const FaultRule& r
                                 const std::string& victim) {
   if (!experiment.system || rule.gives_delay || !rule.fault->ends_victim())
     return rule.recover.after_ms;
-  const bool restarted_by_others =
-      std::ranges::any_of(experiment.system->parts, [&](const PartPlan& part) {
-        return part.name == victim && is_restarted_by_others(part);
-      });
+  const bool restarted_by_others = std::ranges::any_of(
+      experiment.system->parts,
+      [&](const PartPlan& part) { return part.name == victim && is_restarted_by_others(part); });
   return restarted_by_others ? 0 : rule.recover.after_ms;
 }
 

@@ -20,7 +20,7 @@ namespace roulette::chaos {
 struct TargetGroup {
   std::string name, label;  // "ledger" (Victim::group), "ledger replicas"
   std::uint32_t members = 0;
-  std::optional<std::uint32_t> needed;  // nothing: a majority
+  std::optional<std::uint32_t> needed;    // nothing: a majority
   std::vector<std::string> targets = {};  // empty: those whose Victim::group is `name`
 };
 
@@ -29,10 +29,10 @@ struct Outline {
   std::vector<std::string> steps;            // of an operation that are recorded during the run
   std::vector<std::string> periodic_events;  // that the tool writes with or without load
   std::vector<TargetGroup> groups;
-  std::map<std::string, std::string> locations;  // target -> "unit payout.service"
+  std::map<std::string, std::string> locations;        // target -> "unit payout.service"
   std::map<std::string, std::uint32_t> shared_limits;  // blast radii that span several groups
-  std::string approval_scope;                    // as `approvals_for` of a people file names it
-  std::string base_folder;  // where the file's relative paths start; empty if it has no paths
+  std::string approval_scope;  // as `approvals_for` of a people file names it
+  std::string base_folder;     // where the file's relative paths start; empty if it has no paths
 };
 [[nodiscard]] Outline outline_of(const Experiment& experiment);
 

@@ -26,8 +26,8 @@ struct StruckFault {
   FaultInstance plan;
   std::optional<Hit> hit;
   std::optional<Sender> sender;  // of the message, where the hit is one
-  std::string late_target;  // kSender or the like; then plan.victims is that part, once known
-  std::string probe;        // FaultRule::probe
+  std::string late_target;       // kSender or the like; then plan.victims is that part, once known
+  std::string probe;             // FaultRule::probe
   std::vector<std::unique_ptr<Strike>> strikes;
   std::string why_not = "its time did not come before the load ended";
   [[nodiscard]] bool timed() const { return !plan.trigger_process.has_value(); }

@@ -257,8 +257,7 @@ struct FaultEngine::State {
     const FaultRule* rule = rule_of(instance);
     const bool intended = instance.late_target == kReceiver || instance.late_target == kLeader ||
                           (rule != nullptr && rule->other_instance);
-    if (misses_sender(sender) && intended)
-      sender.relation = SenderRelation::OtherInstanceIntended;
+    if (misses_sender(sender) && intended) sender.relation = SenderRelation::OtherInstanceIntended;
     if (misses_sender(sender)) {
       instance.why_not = why_sender_is_missed(sender, victim);
       if (sender.relation == SenderRelation::OtherInstance ||

@@ -68,7 +68,7 @@ struct LoadProgress {
   double elapsed_s = 0;
   LoadCounts load;
   const char* accepted = "acknowledged";  // the workload's word for `load.acknowledged`
-  std::size_t fired = 0, scheduled = 0;  // faults, one a victim
+  std::size_t fired = 0, scheduled = 0;   // faults, one a victim
   Standing standing;
 };
 

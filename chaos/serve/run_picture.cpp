@@ -281,7 +281,7 @@ void RunPicture::take_client_record(std::string_view line) {
 
 void RunPicture::take_answer(std::string_view line, std::int64_t at) {
   const std::int64_t status = number_field(line, "status");  // 0: no answer came
-  const std::string_view told = text_field(line, "told");  // where the status does not say it
+  const std::string_view told = text_field(line, "told");    // where the status does not say it
   const bool unknown = told.empty() ? status == 0 || status >= 500 : told == "unknown";
   note_outcome(at, unknown);
   const auto create = creates_.find(static_cast<std::uint64_t>(number_field(line, "op")));

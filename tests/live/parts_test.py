@@ -239,7 +239,7 @@ class DryRun(Stage):
         here, free = f"127.0.0.1:{self.port}", f"127.0.0.1:{self.free}"
         self.dry(self.by_pid, 2, "tap a: ", system={"taps": {"a": {"listen": here, "to": free}}})
         nowhere = {"request": {"url": f"http://{free}/{{address}}"}, "accepted": [200]}
-        self.dry(self.by_pid, 2, "payments: nothing takes", system={"payment": nowhere})
+        self.dry(self.by_pid, 2, "payments: nothing accepts", system={"payment": nowhere})
         started = {"command": [SLEEP, "1"]}
         for part, url, status in ((self.by_pid, free, 2), (started, free, 0), (started, here, 2)):
             self.dry(part, status, "stop rule", stop=[{"http": f"http://{url}/", "for_ms": 0}])

@@ -266,7 +266,7 @@ class ShortRun(unittest.TestCase):
             for fault in records(run / "faults.ndjson"):
                 self.assertIn(f'id="fault-{fault["fault_id"]}"', page)
             phases = "before the first fault|under faults|after the last fault was over"
-            rows = re.findall(f">({phases})</td><td[^>]*>([0-9,]+)<", page)
+            rows = re.findall(f"<tr><td>({phases})</td><td[^>]*>([0-9,]+)<", page)
             self.assertEqual(len(rows), 3, rows)
             signed = sum(int(n.replace(",", "")) for _, n in rows)
             self.assertLessEqual(signed, verdict["load"]["acknowledged"])

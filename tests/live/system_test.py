@@ -203,7 +203,7 @@ class Payout(unittest.TestCase):
                     if r["type"] == "answer" and r["status"] == 200]
 
         def held():  # other tests have taps of their own
-            return any(str(self.tap_port) in line and ", in use by a run" in line
+            return any(str(self.tap_port) in line and ", held by a run" in line
                        for line in self.tool("tap", "list").stdout.splitlines())
         try:
             wait_for(paid, 60, "somebody is paid")

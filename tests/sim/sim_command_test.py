@@ -204,7 +204,7 @@ class SimCommand(unittest.TestCase):
         folder = fresh_runs("sim-refusals")
         path = folder / "file.json"
         for change, words in (({"version": 2}, "version 2 of roulette-schedule"),
-                              ({"format": "x"}, "no roulette-schedule file"),
+                              ({"format": "x"}, "not a roulette-schedule file"),
                               ({"faults": ["kick_all"]}, "faults[0]"),
                               ({"sede": 1}, "unknown field 'sede'")):
             path.write_text(json.dumps({**HURRIED, **change}))

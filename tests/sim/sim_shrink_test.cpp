@@ -124,7 +124,7 @@ TEST_CASE("a schedule file of another version or with an unknown word is refused
     CHECK_THAT(file.error().message, Catch::Matchers::Contains(words));
   };
   refused("\"version\": 1", "\"version\": 2", "version 2 of roulette-schedule");
-  refused("roulette-schedule", "roulette-history", "no roulette-schedule file");
+  refused("roulette-schedule", "roulette-history", "not a roulette-schedule file");
   refused("\"note\"", "\"nota\"", "unknown field 'nota'");
   refused("\"hop\"", "\"hoop\"", "hoop");
   refused("strike", "stroke", "faults[");

@@ -183,7 +183,7 @@ TEST_CASE("legacy base58 addresses are refused as such") {
        {"1A1zP1eP5QGefi2DMPTfTL5SLmv7DivfNa", "3J98t1WpEZ73CNmQviecrnyiWrnqRhWNLy",
         "mipcBbFg9gMiCh81Kj8tqqdgoZub1ZJRfn", "2MzQwSSnBHWHqSAqtTVQ6v47XtaisrJa1Vc"}) {
     CHECK(refusal(address) ==
-          "address: a legacy base58 address; only segwit addresses (bcrt1...) are paid");
+          "address: a legacy base58 address; only segwit addresses (bcrt1...) are supported");
   }
 }
 

@@ -1,8 +1,7 @@
-# The judge of a user's own signer, on runs that are made by hand.
+# The judge of a user's own signer, on runs that are made by hand. python_test: evidence.cmake.
 function(signer_judge_test name)
-  add_test(NAME "unit: ${name}" COMMAND ${ROULETTE_PYTHON} -B
-    ${CMAKE_CURRENT_SOURCE_DIR}/verify_signing_test.py $<TARGET_FILE:roulette> ${ARGN})
-  set_tests_properties("unit: ${name}" PROPERTIES LABELS unit TIMEOUT 300)
+  python_test("unit: ${name}" ${CMAKE_CURRENT_SOURCE_DIR}/verify_signing_test.py
+    $<TARGET_FILE:roulette> ${ARGN})
 endfunction()
 signer_judge_test("both verifiers find invalid signatures, reused nonces and slots signed twice"
   Signatures Slots NoncesOfPayments)
@@ -10,8 +9,6 @@ signer_judge_test("both verifiers find a signer's outages, and judge its probes"
 signer_judge_test("both verifiers prove points and disk faults, and refuse forged signing bundles"
   Points DiskFaults Bundles)
 
-set(payouts "unit: both verifiers judge the nonces of a payout service, and one that stays down")
-add_test(NAME ${payouts} COMMAND ${ROULETTE_PYTHON} -B
+python_test("unit: both verifiers judge the nonces of a payout service, and one that stays down"
   ${CMAKE_CURRENT_SOURCE_DIR}/verify_rules_test.py $<TARGET_FILE:small_bundle>
   $<TARGET_FILE:roulette> Payouts)
-set_tests_properties(${payouts} PROPERTIES LABELS unit TIMEOUT 300)

@@ -391,7 +391,7 @@ TEST_CASE("a request of an unknown kind or to an unknown coordinator is a defect
   Run coordinator;
   coordinator.line("history.ndjson", {{"type", "invoke"}, {"op", 4}})["coordinator"] =
       "coordinator-7";
-  CHECK(note(coordinator).find("'coordinator-7' is no coordinator") != std::string::npos);
+  CHECK(note(coordinator).find("'coordinator-7' is not an endpoint") != std::string::npos);
 }
 
 TEST_CASE("an event of an unknown name is a defect: a lost one may hide behind it") {

@@ -274,7 +274,7 @@ class Views(unittest.TestCase):
             self.assertEqual(oscal_defects(plan, results, files), [])
             components = plan["assessment-plan"]["local-definitions"]["components"]
             self.assertEqual([one["title"] for one in components], ["payout", "tool"])
-            self.assertEqual(len(results["assessment-results"]["results"][0]["findings"]), 5)
+            self.assertEqual(len(results["assessment-results"]["results"][0]["findings"]), 6)
 
     def test_each_rule_of_the_journal_bites(self):
         for path, value, said in (

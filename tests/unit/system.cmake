@@ -24,3 +24,4 @@ roulette_test(NAME test_taps TIER unit
   SOURCES system_program_test.cpp system_rpc_test.cpp system_sender_test.cpp
   LINK roulette_chaos_system roulette_chaos_govern roulette_chaos_experiment ZLIB::ZLIB
        nlohmann_json::nlohmann_json)
+target_compile_definitions(test_taps PRIVATE ROULETTE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")

@@ -100,7 +100,7 @@ struct Services {
                           << " timeout server 10m\n timeout connect 10m\n bind " << address
                           << "\n server tap " << tap.address << "\nfrontend up\n bind " << ready
                           << "\n";
-    run("", {"/usr/sbin/haproxy", "-db", "-f", config}, ready);
+    run("", {ROULETTE_SOURCE_DIR "/build/haproxy/usr/sbin/haproxy", "-db", "-f", config}, ready);
     return address;
   }
   // Of the next connection.

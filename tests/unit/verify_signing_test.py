@@ -194,7 +194,7 @@ class Continuity(Judged):
         self.fails(run, "signing-outage")
 
     def test_an_outage_may_last_exactly_as_long_as_the_objective(self):
-        run = killed()
+        run = SigningRun([fault("m1", 3000, 2000)])
         run.between(3000, 4000, end=4050)
         self.passes(run)
         run.between(3000, 4000, end=4051)
@@ -267,7 +267,7 @@ class Continuity(Judged):
 
     def test_a_signer_that_serves_only_some_requests_does_not_pass(self):
         run = killed()
-        for one in run.requests[1::2]:
+        for one in run.requests[20:-2:2]:
             one["result"] = "refused"
         self.is_open(run, "many-unsigned")
         self.catches_planted_bug("many_unsigned", "failed * 10", "failed * 1")

@@ -62,8 +62,7 @@ Json system_words(const chaos::SystemPlan& plan) {
   Json out = payment_words();
   out["subject"] = "A payout service (" + chaos::client_in_words(payment) + ")";
   out["description"] =
-      answers_in_words(payment) + " The chain is regtest at " +
-      plan.chain.rpc + "." +
+      answers_in_words(payment) + " The chain is regtest at " + plan.chain.rpc + "." +
       (payment.paid_within_s
            ? " A payment is lost when it is in no block " + std::to_string(*payment.paid_within_s) +
                  " s after it was accepted."

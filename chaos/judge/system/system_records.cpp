@@ -39,40 +39,41 @@ void read_blocks(const std::string& run_dir, SystemHistory& history, Payments& o
     const auto hash = bitcoin::txid_from_hex(fields.hex("hash", 32));
     return system::ChainPoint{fields.integer("height"), hash.value_or(Hash32{})};
   };
-  read_counted_file(run_dir, system::kBlocksRecord, history,
-            [&](Fields& fields, const std::string& record, std::int64_t t_us) {
-              const bool in_order = record == "start" ? starts == 0 : starts == 1 && tips == 0;
-              if (!in_order) return fields.fail("'" + record + "' may not stand here");
-              if (record == "start") {
-                ++starts;
-                out.chain.start = point(fields);
-              } else if (record == "block") {
-                history.blocks.push_back(fields.at());
-                out.chain.blocks.push_back(from_hex(fields.any_hex("hex")).value_or(Bytes{}));
-              } else if (record == "unmined") {
-                out.chain.unmined.push_back(fields.hex("txid", 32));
-              } else if (record == "hold" && history.recorded_under > kFirstRules) {
-                read_hold(fields, out.chain.holds);
-              } else if (record == "tip") {
-                ++tips;
-                out.chain.tip = point(fields);
-                out.end_us = t_us;
-              } else {
-                fields.fail("unknown record '" + record + "'");
-              }
-            });
+  read_counted_file(
+      run_dir, system::kBlocksRecord, history,
+      [&](Fields& fields, const std::string& record, std::int64_t t_us) {
+        const bool in_order = record == "start" ? starts == 0 : starts == 1 && tips == 0;
+        if (!in_order) return fields.fail("'" + record + "' may not stand here");
+        if (record == "start") {
+          ++starts;
+          out.chain.start = point(fields);
+        } else if (record == "block") {
+          history.blocks.push_back(fields.at());
+          out.chain.blocks.push_back(from_hex(fields.any_hex("hex")).value_or(Bytes{}));
+        } else if (record == "unmined") {
+          out.chain.unmined.push_back(fields.hex("txid", 32));
+        } else if (record == "hold" && history.recorded_under > kFirstRules) {
+          read_hold(fields, out.chain.holds);
+        } else if (record == "tip") {
+          ++tips;
+          out.chain.tip = point(fields);
+          out.end_us = t_us;
+        } else {
+          fields.fail("unknown record '" + record + "'");
+        }
+      });
   Source& source = history.sources.back();
   if (source.whole() && (starts != 1 || tips != 1)) note_defect(source, 0, "not one start and tip");
 }
 
 void read_statuses(const std::string& run_dir, SystemHistory& history, Payments& out) {
   read_counted_file(run_dir, system::kStatusesRecord, history,
-            [&](Fields& fields, const std::string& record, std::int64_t t_us) {
-              const std::string key = fields.text("key");
-              const auto told = told_of(fields.text("told"));
-              if (record != "status" || !told) return fields.fail("no state of a payment");
-              out.statuses.push_back({key, *told, t_us});
-            });
+                    [&](Fields& fields, const std::string& record, std::int64_t t_us) {
+                      const std::string key = fields.text("key");
+                      const auto told = told_of(fields.text("told"));
+                      if (record != "status" || !told) return fields.fail("no state of a payment");
+                      out.statuses.push_back({key, *told, t_us});
+                    });
 }
 
 void take_operations(const SystemHistory& history, Payments& out) {
