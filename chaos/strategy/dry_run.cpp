@@ -192,7 +192,10 @@ Status try_first_operation(const Experiment& experiment, const RunOptions& optio
 
 void print_schedule(const Experiment& experiment) {
   const Schedule schedule = draw_schedule(experiment);
-  for (const FaultInstance& instance : schedule.instances) print_line(describe(instance));
+  // People get sentences. Scripts get the lines that the schedule's hash is made of.
+  const bool for_people = ::isatty(STDOUT_FILENO) == 1;
+  for (const FaultInstance& one : schedule.instances)
+    print_line(for_people ? std::to_string(one.id) + ". " + fault_sentence(one) : describe(one));
   for (const FaultInstance& instance : schedule.instances) {
     const std::string& probe = experiment.faults.at(instance.rule).probe;
     if (probe.empty()) continue;
