@@ -132,7 +132,7 @@ class Released(unittest.TestCase):
                 again = json.loads(judged.stdout)
                 self.assertEqual(again["verdict"], stated["verdict"])
                 for one in again["invariants"] + stated["invariants"]:
-                    one["note"] = re.findall(r"\d+", one["note"])  # its wording has a version
+                    one["note"] = re.findall(r"\d+", one.get("note", ""))  # the wording may change
                 for key in ("invariants", "faults", "load"):
                     self.assertEqual(again[key], stated[key], key)
                 (self.folder / "run/identity.dsse.json").unlink()
