@@ -28,8 +28,7 @@ void print_operator_key() {
     std::cerr << "`roulette bundle` will sign this run with operator key "
               << evidence::fingerprint(key->public_key()) << "\n";
   } else {
-    std::cerr << "`roulette bundle` has no operator key to sign with: " << key.error().message
-              << "\n";
+    std::cerr << "note: signing this run later will need a key: " << key.error().message << "\n";
   }
 }
 

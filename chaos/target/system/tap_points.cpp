@@ -78,7 +78,7 @@ Status TapPoints::start(const std::string& program, const chaos::Say& say) {
   for (const chaos::TapPlan& tap : system_.plan.taps) {
     if (Status started = start_tap(program, tap); !started) return started;
     say("tap " + tap.name + ": " + tap.listen + " to " + tap.to +
-        (started_.contains(tap.listen) ? "" : ", from an earlier run"));
+        (started_.contains(tap.listen) ? "" : ", already running"));
   }
   return start_guard(program);
 }
