@@ -44,8 +44,9 @@ function coverageLines({points_tested, points_observed, chain, limits, ...covera
     `${plural(Object.keys(points_tested).length, "kill point")} tested, ` +
         `${Object.keys(points_observed).length} observed`,
     watched !== null && `Watched for ${span(watched)} after the last fault`,
-    chain.block_interval_ms !== null && `One block every ${span(chain.block_interval_ms)}`,
-    chain.holds > 0 && `Mining paused ${plural(chain.holds, "time")}, for ${span(chain.held_ms)}`,
+    // A signing run has no chain.
+    chain?.block_interval_ms > 0 && `One block every ${span(chain.block_interval_ms)}`,
+    chain?.holds > 0 && `Mining paused ${plural(chain.holds, "time")}, for ${span(chain.held_ms)}`,
     ...limits.map((limit) => `Limitation: ${limit.text}`)
   ].filter(Boolean);
 }
