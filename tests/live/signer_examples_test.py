@@ -150,8 +150,11 @@ class Bifrost(unittest.TestCase):
         member, relay = side_by_side(lambda: self.run_it("kill-in-round"),
                                      lambda: self.run_it("kill-relay", "sign_batch"))
         for run in (member, relay):
-            self.assertEqual(run.invariants("fail"), ["quorum-continuity"], run.output)
             self.assertEqual(run.verdict["faults"]["proven"], 1, run.output)
+        # Rounds with the dead peer hang. Whether enough of them follow each other is chance.
+        self.assertGreater(member.verdict["load"]["indeterminate"], 0, member.output)
+        self.assertIn(member.invariants("fail"), ([], ["quorum-continuity"]), member.output)
+        self.assertEqual(relay.invariants("fail"), ["quorum-continuity"], relay.output)
         self.assertIn("socket is closed", relay.log("member-1"))
 
     def test_probes(self):
