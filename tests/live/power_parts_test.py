@@ -2,6 +2,7 @@
 
 Invariant: every data directory is made here, below the test's own folder.
 """
+import contextlib
 import json
 import os
 import signal
@@ -87,8 +88,10 @@ class Group(unittest.TestCase):
         with urllib.request.urlopen(request, timeout=10 * PATIENCE) as response:
             self.assertIn("signature", json.load(response))
         for pid in alive(children):
-            if os.path.realpath(f"/proc/{pid}/exe") == os.path.realpath(sys.executable):
-                os.kill(pid, signal.SIGKILL)
+            # A standby can end at any moment, because its part was killed earlier in this loop.
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+                if os.path.samefile(f"/proc/{pid}/exe", sys.executable):
+                    os.kill(pid, signal.SIGKILL)
         wait_gone(children, "the standby ends with its part")
 
     def test_refused(self):
