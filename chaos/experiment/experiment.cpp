@@ -75,6 +75,7 @@ Trigger read_trigger(const json& object) {
     PointTrigger trigger;
     read_key(object, "point", trigger.point);
     read_key(object, "occurrence", trigger.occurrence);
+    read_key(object, "after", trigger.after);
     if (object.contains("process")) {
       const std::string name = object.at("process").get<std::string>();
       const auto dash = name.rfind('-');
@@ -101,7 +102,9 @@ Trigger read_trigger(const json& object) {
 
 FaultRule read_fault(const json& object, const SystemPlan* system) {
   FaultRule rule;
-  rule.trigger = read_trigger(object.at("trigger"));
+  // Only a fault of a sequence can be without one. It is injected when its turn comes.
+  rule.trigger = object.contains("trigger") ? read_trigger(object.at("trigger")) : AtTrigger{};
+  read_key(object, "during_recovery", rule.during_recovery);
   if (const std::string name = object.value("do", object.value("signal", "")); !name.empty())
     rule.fault = Fault(name);  // the schemas admit only names of the table
   // Those of any kind, so that one which this kind does not have is refused.
@@ -186,7 +189,7 @@ std::optional<PlanDefect> system_keys_defect(const json& extension) {
   }
   const json faults = extension.value("faults", json::array());
   for (std::size_t i = 0; i < faults.size(); ++i) {
-    if (const auto defect = fault_keys_defect(faults[i], system))
+    if (const auto defect = fault_keys_defect(faults[i], system, extension.contains("sequence")))
       return PlanDefect{"/faults/" + std::to_string(i) + defect->pointer, defect->what};
   }
   return std::nullopt;
@@ -201,8 +204,13 @@ void read_extension(const json& object, Experiment& out) {
     out.workload.duplicate_share = out.workload.conflict_share = 0;
     if (system->signing) out.workload.clients = 0;  // an open loop measures latency correctly
     read_key(object.value("blast_radius", json::object()), "signers", system->most_members_down);
+    read_key(object, "observe", system->observed);
   } else {
     read_cluster(object.at("cluster"), out.cluster);
+  }
+  if (const auto found = object.find("sequence"); found != object.end()) {
+    read_key(*found, "wait_ms", out.sequence.emplace().wait_ms);
+    read_key(*found, "optional", out.sequence->optional);
   }
   read_workload(object.at("workload"), out.workload);
   // What must survive by default: signers n-t, coordinators all but one, ledger and etcd

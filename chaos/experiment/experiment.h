@@ -75,9 +75,14 @@ inline constexpr char kLeader[] = "(leader)";
 [[nodiscard]] inline bool is_found_late(const std::string& target) {
   return target == kSender || target == kReceiver || target == kLeader;
 }
+// Targets that the workload itself controls, named likewise.
+inline constexpr char kChain[] = "(chain)";
+inline constexpr char kClient[] = "(client)";
 struct Target {
   std::string part, tap;  // of somebody's own system, whose file names no role; else empty
-  std::vector<std::string> parts;  // instead of `part`: several at once
+  // Instead of `part`: several parts. With a target that is found late: those that it may be.
+  std::vector<std::string> parts;
+  std::string workload;  // instead of both: kChain or kClient
   Role role = Role::Signer;
   TargetMode mode = TargetMode::One;
   std::uint32_t value = 1;           // count (fixed) or percent
@@ -88,6 +93,7 @@ struct PointTrigger {
   std::uint32_t occurrence = 1;  // passes in the triggering process since arming, over its restarts
   std::optional<ProcessName>
       process;  // which one; without: the first victim when the roles agree, else drawn
+  std::string after = {};  // another point: passes count only from its next pass on
 };
 struct AtTrigger {
   std::uint32_t at_ms = 0;
@@ -115,6 +121,14 @@ struct FaultRule {
   // The invariant that this fault exists to exercise, if any. Such a fault waits until every part
   // is up, and no other fault is injected until it is over.
   std::string probe;
+  bool during_recovery = false;  // in a sequence: due as soon as the fault before it is injected
+};
+
+// `sequence`: the faults are tried one at a time, in the file's order (chaos/run/fault_sequence.h).
+struct SequencePlan {
+  std::uint32_t wait_ms = 10'000;  // of each fault, for its point
+  // A fault that is not injected is listed under coverage, and does not prevent a pass.
+  bool optional = false;
 };
 
 struct StopRule {
@@ -146,6 +160,7 @@ struct Experiment {
   WorkloadPlan workload;
   std::map<Role, std::uint32_t> blast_radius;
   std::vector<FaultRule> faults;
+  std::optional<SequencePlan> sequence;
   std::vector<SteadyProbe> steady_state;
   std::vector<StopRule> stop;
   Floor floor;

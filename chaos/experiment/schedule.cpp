@@ -113,6 +113,10 @@ class Drawer {
   Schedule draw() {
     for (std::size_t i = 0; i < e_.faults.size(); ++i) draw_rule(i, e_.faults[i]);
     spread_points();
+    for (FaultInstance& instance : instances_) {
+      if (e_.sequence)
+        instance.at_ms = e_.workload.undisturbed_s * 1000;  // at the earliest
+    }
     Schedule out;
     std::stable_sort(instances_.begin(), instances_.end(),
                      [](const FaultInstance& a, const FaultInstance& b) {
@@ -131,7 +135,8 @@ class Drawer {
 
  private:
   std::vector<Victim> victims_of(const Target& target) {
-    if (target.parts.empty()) return draw_victims(target, cast_.groups.at(group_of(target)), prng_);
+    if (target.parts.empty() || !target.part.empty())
+      return draw_victims(target, cast_.groups.at(group_of(target)), prng_);
     std::vector<Victim> listed;
     for (const std::string& part : target.parts) listed.emplace_back(part, part);
     return target.mode == TargetMode::All ? listed : draw_victims(target, listed, prng_);

@@ -67,13 +67,13 @@ void read_probe(const json& object, const SystemPlan& system, FaultRule& rule) {
 Found probe_keys_defect(const json& object, const SystemPlan& system) {
   if (!system.signing)
     return PlanDefect{"/probe", "a probe tests a signing quorum, and this file has no `signing`"};
-  for (const char* key : {"do", "recover", "other_instance"}) {
+  for (const char* key : {"do", "recover", "other_instance", "among", "during_recovery"}) {
     if (object.contains(key))
       return PlanDefect{std::string("/") + key,
                         std::string("a probe has no `") + key +
                             "`: remove it; `hold_ms` says how long the members stay down"};
   }
-  if (!object.at("trigger").contains("at_ms"))
+  if (object.contains("trigger") && !object.at("trigger").contains("at_ms"))
     return PlanDefect{"/trigger", "a probe starts at a time: write `trigger: {at_ms: N}`"};
   if (const auto target = object.find("target");
       target != object.end() && (!target->contains("parts") || target->size() > 1))
@@ -85,6 +85,17 @@ Found probe_keys_defect(const json& object, const SystemPlan& system) {
   const std::string member = object.at("member");
   if (std::ranges::count(system.signing->quorum.parts, member) > 0) return std::nullopt;
   return PlanDefect{"/member", "'" + member + "' is not listed under `quorum.parts`"};
+}
+
+Found turn_keys_defect(const json& object, bool in_sequence) {
+  if (!in_sequence && !object.contains("trigger")) return PlanDefect{"", "missing key 'trigger'"};
+  if (!in_sequence && object.contains("during_recovery"))
+    return PlanDefect{"/during_recovery", "it applies only in a file with `sequence`"};
+  if (in_sequence && object.contains("trigger") && !object.at("trigger").contains("point"))
+    return PlanDefect{"/trigger",
+                      "in a `sequence`, a fault is injected in its turn: remove this trigger, or "
+                      "name a `point`"};
+  return std::nullopt;
 }
 
 Found target_keys_defect(const json& target, const SystemPlan& system) {
@@ -101,7 +112,8 @@ Found target_keys_defect(const json& target, const SystemPlan& system) {
 
 }  // namespace
 
-Found fault_keys_defect(const json& object, const SystemPlan& system) {
+Found fault_keys_defect(const json& object, const SystemPlan& system, bool in_sequence) {
+  if (Found defect = turn_keys_defect(object, in_sequence)) return defect;
   if (object.contains("probe")) return probe_keys_defect(object, system);
   for (const char* key : {"member", "hold_ms"}) {
     if (object.contains(key))
@@ -112,7 +124,10 @@ Found fault_keys_defect(const json& object, const SystemPlan& system) {
     return PlanDefect{"",
                       "write exactly one of `signal` (a fault of a part, such as SIGKILL) and `do` "
                       "(a fault of a message at a tap, such as lose-answer)"};
-  return target_keys_defect(object.at("target"), system);
+  const json& target = object.at("target");
+  if (object.contains("among") && (!target.is_string() || target == "member"))
+    return PlanDefect{"/among", "it applies only to the targets `sender`, `receiver` and `leader`"};
+  return target_keys_defect(target, system);
 }
 
 void read_system_target(const json& object, const SystemPlan& system, FaultRule& rule) {
@@ -122,6 +137,7 @@ void read_system_target(const json& object, const SystemPlan& system, FaultRule&
   read_key(written, "part", target.part);
   read_key(written, "parts", target.parts);
   read_key(written, "tap", target.tap);
+  read_key(object, "among", target.parts);
   // `{part: sender}` means `sender`, unless a part has that name.
   const bool names_part = std::ranges::count(system.parts, target.part, &PartPlan::name) > 0;
   const std::string word = written.is_string() ? written.get<std::string>()
@@ -138,6 +154,7 @@ void read_system_target(const json& object, const SystemPlan& system, FaultRule&
 Names parts_hit_by(const FaultRule& rule, const SystemPlan& system) {
   if (!is_found_late(rule.target.part))
     return rule.target.part.empty() ? rule.target.parts : Names{rule.target.part};
+  if (!rule.target.parts.empty()) return rule.target.parts;
   Names out;
   for (const PartPlan& part : system.parts) out.push_back(part.name);
   if (rule.target.part == kLeader && system.leader && !system.leader->names.empty()) {

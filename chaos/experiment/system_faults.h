@@ -21,7 +21,8 @@ inline constexpr char kRejoinProbe[] = "member-rejoins";
 
 // Keys of a rule that are missing or exclude each other. The pointer starts at the rule.
 [[nodiscard]] std::optional<PlanDefect> fault_keys_defect(const nlohmann::json& object,
-                                                          const SystemPlan& system);
+                                                          const SystemPlan& system,
+                                                          bool in_sequence);
 // Completes a rule that has no such defect with its target and, for a probe, its defaults.
 void read_system_target(const nlohmann::json& object, const SystemPlan& system, FaultRule& rule);
 

@@ -51,6 +51,7 @@ struct SystemPlan {
   std::optional<LeaderPlan> leader;
   std::uint32_t most_members_down = 0;  // `blast_radius.signers`; 0: the default
   bool other_instance = false;  // some fault may hit another instance than a message's sender
+  bool observed = false;        // `observe`: every sender and system call is recorded
 };
 
 // Whether it has one workload, with the keys that this needs. The pointer starts at `system`.

@@ -137,7 +137,8 @@ Found trigger_defect(const FaultRule& rule, const SystemPlan& system) {
     return PlanDefect{"/target",
                       "only a message has a receiver: trigger this fault by a `point`, or write "
                       "`target: {part: NAME}`"};
-  if (trigger != nullptr && target.mode == TargetMode::All && target.parts.size() > 1)
+  if (trigger != nullptr && target.part.empty() && target.mode == TargetMode::All &&
+      target.parts.size() > 1)
     return PlanDefect{"/trigger", "several parts at once can only be hit at a time: write `at_ms`"};
   if (rule.other_instance &&
       (trigger == nullptr || is_found_late(target.part) || !target.tap.empty()))
@@ -213,7 +214,7 @@ Found duration_defect(const FaultRule& rule, const Experiment& e) {
 }
 
 Found blast_radius_defect(const FaultRule& rule, const Experiment& e) {
-  if (rule.target.mode != TargetMode::All) return std::nullopt;
+  if (rule.target.mode != TargetMode::All || !rule.target.part.empty()) return std::nullopt;
   const MemberLimit limit = member_limit(e);
   for (const auto& victims : victim_sets(rule, *e.system)) {
     const auto down = static_cast<std::uint32_t>(std::ranges::count_if(
@@ -238,7 +239,12 @@ Found fault_defect(const FaultRule& rule, const Experiment& e) {
   if (Found defect = blast_radius_defect(rule, e)) return defect;
   if (Found defect = duration_defect(rule, e)) return defect;
   const auto* trigger = std::get_if<PointTrigger>(&rule.trigger);
-  return trigger == nullptr ? Found{} : point_defect(trigger->point, system);
+  if (trigger == nullptr) return std::nullopt;
+  if (Found defect = trigger->after.empty() ? Found{} : point_defect(trigger->after, system))
+    return PlanDefect{"/trigger/after", defect->what};
+  if (parse_call_point(trigger->after))
+    return PlanDefect{"/trigger/after", "`after` must be a message at a tap"};
+  return point_defect(trigger->point, system);
 }
 
 }  // namespace
@@ -247,6 +253,8 @@ std::optional<PlanDefect> system_defect(const Experiment& experiment) {
   if (Found defect = defect_of(*experiment.system))
     return PlanDefect{"/system" + defect->pointer, defect->what};
   if (Found defect = workload_defect(experiment)) return defect;
+  if (!experiment.faults.empty() && experiment.faults.front().during_recovery)
+    return PlanDefect{"/faults/0/during_recovery", "there is no fault before this one"};
   for (std::size_t i = 0; i < experiment.faults.size(); ++i) {
     if (Found defect = fault_defect(experiment.faults[i], experiment))
       return PlanDefect{"/faults/" + std::to_string(i) + defect->pointer, defect->what};

@@ -35,6 +35,7 @@ constexpr StatusRow kStatuses[] = {{CellStatus::Exercised, "exercised", '#'},
                                    {CellStatus::NotRun, "not-run", '-'},
                                    {CellStatus::Unreachable, "unreachable", 'u'},
                                    {CellStatus::Unproven, "unproven", '?'},
+                                   {CellStatus::Suspected, "suspected", 'S'},
                                    {CellStatus::Failed, "failed", 'F'}};
 
 const StatusRow* row_of(CellStatus status) {

@@ -18,6 +18,7 @@ enum class CellStatus : std::uint8_t {
   Unreachable,  // its situation could not be brought about: the reason says what was tried
   Unproven,     // the fault has no proof of its kind, or the records do not suffice for a verdict
   Failed,       // the outcome was another, or an invariant was violated in its cluster's life
+  Suspected,    // its run violated an invariant, which did not happen again when it was tried alone
 };
 [[nodiscard]] std::string_view status_name(CellStatus status);
 

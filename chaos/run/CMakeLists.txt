@@ -1,5 +1,6 @@
 # The engine: one experiment from its file to its verdict.
-add_library(roulette_chaos_run STATIC fault_record.cpp faults.cpp kpi_watch.cpp preflight.cpp
+add_library(roulette_chaos_run STATIC fault_record.cpp fault_sequence.cpp faults.cpp
+  kpi_watch.cpp preflight.cpp
   run.cpp run_end.cpp stop_rules.cpp subjects.cpp)
 target_link_libraries(roulette_chaos_run PUBLIC roulette_chaos_signing roulette_chaos_experiment
   roulette_chaos_govern roulette_chaos_http roulette_chaos_judge roulette_chaos_process

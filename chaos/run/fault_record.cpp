@@ -76,6 +76,7 @@ json line_of(const StruckFault& fault, const Victim& victim, const char* trigger
       {"ready_us", nullptr},
       {"why_not", fault.why_not}};
   if (!plan.fault.parameters.empty()) line["parameters"] = plan.fault.parameters;
+  if (fault.had_turn) line["had_turn"] = *fault.had_turn;
   if (!fault.probe.empty()) line["probe"] = fault.probe;
   if (fault.hit)
     line["hit"] = {{"t_us", fault.hit->at.us},

@@ -28,6 +28,7 @@ struct Instance : StruckFault {
   std::uint32_t deferrals = 0, unknown_senders = 0;
   std::unique_ptr<runtime::Timer> timer;
   std::optional<std::uint64_t> successes_before;  // of a probe: when all was up again
+  std::string awaited;  // the point of `after`, until it is passed
 
   [[nodiscard]] bool is_over() const {
     return phase == Phase::Over &&
@@ -120,7 +121,30 @@ struct FaultEngine::State {
     }
     instance.phase = Phase::Armed;
     instance.why_not = "the point was not passed often enough before the load ended";
-    arm(instance, instance.plan.occurrence);
+    if (instance.had_turn) instance.why_not = "the point was not passed often enough";
+    if (const FaultRule* rule = rule_of(instance)) {
+      if (const auto* point = std::get_if<PointTrigger>(&rule->trigger))
+        instance.awaited = point->after;
+    }
+    if (instance.awaited.empty()) return arm(instance, instance.plan.occurrence);
+    points.arm(armed_at(instance), {instance.plan.id, instance.awaited, 1});
+  }
+
+  // Who passes the point that the fault waits for now.
+  static Victim armed_at(const Instance& instance) {
+    const std::string tap = instance.awaited.substr(0, instance.awaited.find('.'));
+    return tap.empty() ? *instance.plan.trigger_process : Victim{tap, tap};
+  }
+
+  void cancel(Instance& instance) {
+    if (instance.phase == Phase::Armed) {
+      const Victim by = armed_at(instance);
+      points.disarm(by, instance.plan.id);
+      const std::string unseen = senders != nullptr ? senders->blind_spots(by.name) : "";
+      if (!unseen.empty()) instance.why_not += "; " + unseen;
+    }
+    instance.timer.reset();
+    instance.phase = Phase::Over;
   }
 
   // A probe needs a known number of members, so it runs alone, at its place in the schedule.
@@ -154,6 +178,12 @@ struct FaultEngine::State {
       const Result<Victim> found = late == kLeader ? victims.leader() : party_to_message(late);
       if (!found) instance.why_not = found.error().message;
       if (!found) return false;
+      const FaultRule* rule = rule_of(instance);
+      if (rule != nullptr && !rule->target.parts.empty() &&
+          std::ranges::count(rule->target.parts, found->name) == 0) {
+        instance.why_not = "its target was " + found->name + ", which `among` does not list";
+        return false;
+      }
       instance.plan.victims = {*found};
     }
     if (!within_budget(instance, by) || !within_member_limit(instance)) {
@@ -206,11 +236,19 @@ struct FaultEngine::State {
     std::uint32_t down = 0;
     for (const Victim& one : victims.all()) {
       const bool struck = strikes(instance.plan, one);
-      const bool serving = victims.serving(one) || (one == standing_still && !being_struck(one));
+      const bool serving = victims.serving(one) || (one == standing_still && !being_struck(one)) ||
+                           (struck && is_starting(instance, one));
       if (struck && !serving) return false;  // it is down already: killing it again proves nothing
       if (one.group == group && (struck || !serving)) ++down;
     }
     return down <= most_down(experiment, group);
+  }
+
+  // A fault during recovery may hit a victim that runs again and is not ready yet.
+  [[nodiscard]] bool is_starting(const Instance& instance, const Victim& victim) const {
+    const FaultRule* rule = rule_of(instance);
+    return rule != nullptr && rule->during_recovery && !being_struck(victim) &&
+           victims.pid(victim).has_value();
   }
 
   // A blow of an earlier fault is under way: whose its end is could not be told.
@@ -242,8 +280,12 @@ struct FaultEngine::State {
   void on_hit(const Victim& by, const Hit& hit) {
     Instance* instance = by_id(hit.arm_id);
     if (instance != nullptr && instance->phase == Phase::Armed && !ended) {
-      if (takes_hit(*instance, by)) return strike_at(*instance, by, hit);
-      if (++instance->deferrals < kMaxDeferrals) arm(*instance, 1);
+      if (!std::exchange(instance->awaited, "").empty())
+        arm(*instance, instance->plan.occurrence);
+      else if (takes_hit(*instance, by))
+        return strike_at(*instance, by, hit);
+      else if (++instance->deferrals < kMaxDeferrals)
+        arm(*instance, 1);
     }
     points.release(by, hit);
   }
@@ -346,6 +388,7 @@ FaultEngine::FaultEngine(runtime::EventLoop& loop, runtime::EventLog& log, Victi
   for (const FaultInstance& plan : schedule.instances) {
     Instance& instance = state_->instances.emplace_back();
     instance.plan = plan;
+    if (experiment.sequence) instance.had_turn = false;
     if (is_found_late(plan.victims.front().name)) instance.late_target = plan.victims.front().name;
     if (const FaultRule* rule = state_->rule_of(instance)) instance.probe = rule->probe;
   }
@@ -356,8 +399,28 @@ FaultEngine::~FaultEngine() = default;
 void FaultEngine::begin(Instant began) {
   state_->keep_old_records();
   for (Instance& instance : state_->instances) {
-    state_->schedule(instance, began + milliseconds(instance.plan.at_ms.value_or(0)));
+    if (!instance.had_turn)
+      state_->schedule(instance, began + milliseconds(instance.plan.at_ms.value_or(0)));
   }
+}
+
+FaultEngine::Stage FaultEngine::stage(std::size_t index) const {
+  const Instance& instance = state_->instances.at(index);
+  if (instance.phase != Phase::Over) return Stage::Pending;
+  if (instance.strikes.empty()) return Stage::GivenUp;
+  return instance.is_over() ? Stage::Recovered : Stage::Injected;
+}
+
+void FaultEngine::make_due(std::size_t index) {
+  Instance& instance = state_->instances.at(index);
+  instance.had_turn = true;
+  state_->due(instance);
+}
+
+void FaultEngine::give_up(std::size_t index, const std::string& why) {
+  Instance& instance = state_->instances.at(index);
+  instance.why_not = instance.had_turn == true ? why + ": " + instance.why_not : why;
+  state_->cancel(instance);
 }
 
 bool FaultEngine::explains(const Victim& victim, const End& end) const {
@@ -427,16 +490,7 @@ bool FaultEngine::proven(std::uint32_t fault_id) const {
 
 void FaultEngine::end() {
   state_->ended = true;
-  for (Instance& instance : state_->instances) {
-    if (instance.phase == Phase::Armed) {
-      const Victim& by = *instance.plan.trigger_process;
-      state_->points.disarm(by, instance.plan.id);
-      const std::string unseen = state_->senders ? state_->senders->blind_spots(by.name) : "";
-      if (!unseen.empty()) instance.why_not += "; " + unseen;
-    }
-    instance.timer.reset();
-    instance.phase = Phase::Over;
-  }
+  for (Instance& instance : state_->instances) state_->cancel(instance);
 }
 
 void FaultEngine::count_successes(std::uint64_t total) {

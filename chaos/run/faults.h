@@ -50,6 +50,14 @@ class FaultEngine final : public VictimWatcher, public PointWatcher {
   // Every victim of this instance was struck and shows the proof of its kind.
   [[nodiscard]] bool proven(std::uint32_t fault_id) const;
 
+  // ---- for a sequence (fault_sequence.h), whose faults begin() leaves waiting ----
+  enum class Stage : std::uint8_t { Pending, Injected, Recovered, GivenUp };
+  [[nodiscard]] Stage stage(std::size_t index) const;  // in the schedule
+  // Arms it, or injects it as soon as the blast radius allows.
+  void make_due(std::size_t index);
+  // Of one that is pending.
+  void give_up(std::size_t index, const std::string& why);
+
   // Disarms and cancels what has not fired. Recoveries under way go on.
   void end();
   // How many operations have succeeded so far. A probe waits for one more after an earlier fault.

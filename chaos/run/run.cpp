@@ -206,6 +206,10 @@ void Run::load_phase() {
   phase("undisturbed");
   load_->begin(began_);
   faults_->begin(began_);
+  if (e_.sequence) {
+    sequence_ = std::make_unique<FaultSequence>(e_, schedule_, *faults_, *workload_,
+                                                subject_->return_limit(), began_);
+  }
   tick_ = std::make_unique<runtime::Timer>(folder_->loop(), [this] { tick(); });
   tick_->arm(began_ + kTick);
   folder_->loop().run();
@@ -223,6 +227,8 @@ void Run::tick() {
   if (!load_->broken().empty()) interrupt(load_->broken());
   stop_if_hopeless();
   faults_->count_successes(load_->counts().acknowledged);
+  if (sequence_ && !stopped_) sequence_->advance(now);
+  if (sequence_ && sequence_->finished()) return folder_->loop().stop();
   if (!faults_->settled()) faults_pending_at_ = now;
   const bool waits = now < faults_pending_at_ + seconds(2);  // with some load after the last fault
   // A probe that began late is completed, because only the load can give it a result.

@@ -16,6 +16,7 @@
 #include "chaos/experiment/schedule.h"
 #include "chaos/govern/governed_run.h"
 #include "chaos/judge/verdict.h"
+#include "chaos/run/fault_sequence.h"
 #include "chaos/run/faults.h"
 #include "chaos/run/folder/run_folder.h"
 #include "chaos/run/kpi_watch.h"
@@ -138,6 +139,7 @@ class Run {
   std::unique_ptr<Subject> subject_;
   std::unique_ptr<Workload> workload_;
   std::unique_ptr<FaultEngine> faults_;
+  std::unique_ptr<FaultSequence> sequence_;  // where the file has one
   std::unique_ptr<Load> load_;
   std::unique_ptr<runtime::Timer> tick_, rules_;
   StopRules stop_rules_;

@@ -69,6 +69,10 @@ class Workload {
   // How long the workload itself has kept operations from completing since then. That time counts
   // towards no limit of the run.
   [[nodiscard]] virtual Duration suspended_since(Instant /*since*/) const { return {}; }
+  // When the newest operation that has verifiably succeeded was first requested.
+  [[nodiscard]] virtual std::optional<Instant> newest_success() const { return std::nullopt; }
+  // False while the next fault of a sequence should wait.
+  [[nodiscard]] virtual bool admits_fault() const { return true; }
   // Why going on is pointless, if it is. `rejecting`: the last answer was an error that will not
   // pass by itself, or the load is over.
   [[nodiscard]] virtual std::optional<std::string> hopeless(bool /*rejecting*/) {

@@ -1,0 +1,37 @@
+// What an exploration may do: `explore` of an experiment file, with its defaults.
+//
+// Invariant: the planner uses no other part and no other kind of fault, so an approval of the scope
+// covers every run.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include <nlohmann/json_fwd.hpp>
+
+#include "chaos/experiment/experiment.h"
+#include "common/base/result.h"
+
+namespace roulette::chaos {
+
+struct ExploreScope {
+  std::vector<std::string> parts;  // that may be hit
+  // Names of the fault table, the recoveries "rolled-back" and "wiped", and the probes.
+  std::vector<std::string> kinds;
+  std::uint32_t pause_ms = 0;  // of a fault that must outlast a lease
+
+  [[nodiscard]] bool hits(const std::string& part) const;
+  [[nodiscard]] bool allows(const std::string& kind) const;
+};
+
+// Usage, with the line, if the file cannot be explored.
+[[nodiscard]] Result<ExploreScope> explore_scope(const Experiment& experiment);
+
+// One run of an exploration: the explored file with other values for `title`, `description` and
+// `tags`, and in its extension for `seed`, `workload`, `faults`, `sequence`, `observe` and `floor`.
+// `explore` is removed. `changes` has these keys side by side. The text is JSON.
+[[nodiscard]] Result<Experiment> derived_experiment(const Experiment& explored,
+                                                    const nlohmann::json& changes);
+
+}  // namespace roulette::chaos

@@ -1,0 +1,54 @@
+// What one operation does, as a run without faults saw it: the messages at taps and the system
+// calls of parts, in their order.
+//
+// Invariant: it follows from the run's records alone, and knows no method of any service by name.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "chaos/experiment/experiment.h"
+#include "common/base/result.h"
+
+namespace roulette::explore {
+
+enum class StepKind : std::uint8_t { Request, Answer, BeforeCall, AfterCall };
+
+// One pass of a point.
+struct Step {
+  std::string point;  // as a trigger names it
+  StepKind kind = StepKind::Request;
+  std::string via;  // the tap, or the part that makes the call
+  // The parts that `target: sender` and `target: receiver` found here in any operation. The sender
+  // of an answer is the client that waits for it. Empty: no part, or not known.
+  std::vector<std::string> senders, receivers;
+  // How a trigger selects this pass where an operation has several: the `occurrence`-th after the
+  // point `after`, or after the operation's start if that is empty.
+  std::string after;
+  std::uint32_t occurrence = 1;
+  // Its call has an effect that cannot be taken back: a broadcast, or the release of a signature.
+  bool irreversible = false;
+  std::uint32_t at_ms = 0;  // typical time since the operation was requested
+};
+
+struct Observation {
+  std::uint32_t operations = 0;    // that were observed to their end
+  std::uint32_t operation_ms = 0;  // the longest, from its request to its last step
+  std::vector<Step> steps;         // passed by every operation, in their usual order
+  // Passed again and again without an operation, or only by some operations: polls, heartbeats.
+  std::vector<Step> background;
+  std::uint32_t longest_gap_ms = 0;      // between two passes of one of `background`
+  std::vector<std::string> rare;         // points that were seen too seldom to wait for
+  std::vector<std::string> blind_spots;  // sentences: what could not be observed, and why
+};
+
+// Of a run of an experiment with `observe: true` that ObservingScript drove.
+[[nodiscard]] Result<Observation> read_observation(const std::string& run_dir,
+                                                   const chaos::Experiment& experiment);
+
+// Of any run: the messages at taps from the restart of a fault's victim until the first request of
+// a new operation after its return, each point once. `rule` is the fault's index in the file.
+[[nodiscard]] Result<std::vector<Step>> read_recovery(const std::string& run_dir, std::size_t rule);
+
+}  // namespace roulette::explore

@@ -1,0 +1,79 @@
+// The state and result of an exploration: its cells, runs and findings. Stored as explore.json.
+//
+// Invariant: the verdict is `pass` only if there are cells, every one is held, and no run failed.
+// A cell is held only if a run that passed has proven each of its faults.
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "chaos/explore/observe/observation.h"
+#include "chaos/judge/verdict.h"
+#include "chaos/matrix/matrix_report.h"
+
+namespace roulette::explore {
+
+inline constexpr char kExplorationFile[] = "explore.json";
+inline constexpr std::size_t kMostCells = 5000;
+
+// In `result`: `point` is the row of the grid, and `blow` and `victims` are its column. `life` is
+// the folder of the run that decided it, and `took_ms` the time that it took there.
+// Exercised is shown as "held", Failed as "violated", Suspected as "not repeated", Unreachable as
+// "not reached", Unproven as "not proven" and NotRun as "not tried".
+struct Cell {
+  chaos::CellResult result;
+  std::string faults;         // a JSON array: its rules, as they stand under `faults` in a run
+  std::uint32_t rule = 0;     // the index of its first rule in that run
+  std::string sentence;       // what it does, for people
+  bool changes_disk = false;  // it must be the first cell of its run
+  std::uint32_t danger = 0;   // cells are tried in falling order of this
+  std::uint32_t cost_ms = 0;  // an estimate
+  std::uint32_t attempts = 0;
+};
+
+enum class Purpose : std::uint8_t { Observe, Cells, Repeat, Shrink };
+
+struct RunEntry {
+  std::string folder;  // relative to the exploration's folder; empty if the run made none
+  Purpose purpose = Purpose::Cells;
+  std::vector<std::string> cells;  // ids, in the order of its faults
+  std::string verdict;             // "pass", "fail", "inconclusive"; "error" if it has none
+  std::string summary;             // the verdict's, or the error
+  std::int64_t started_s = 0;      // Unix time
+  double took_s = 0;
+};
+
+struct Finding {
+  std::string invariant, code;
+  std::string text, remedy;
+  std::vector<std::string> cells;  // the fewest that caused it, or the suspects; none: no fault
+  std::string first_run;           // folder of the run that showed it first
+  std::string repeated_run;        // that of `cells` alone; empty: it was not repeated
+  std::string reproduction;        // an experiment file in the exploration's folder, if repeated
+  double after_s = 0;              // the time that the exploration had used by then
+};
+
+struct Exploration {
+  std::string id;  // random; the `tags` of its runs are "explore:ID" and "explore-run:NUMBER"
+  std::string title;
+  std::string experiment_sha256;  // of experiment.yaml in its folder: the file that was explored
+  std::string programs_sha256;    // of the parts' programs; it does not continue after a change
+  std::uint64_t seed = 1;
+  double used_s = 0;  // over all calls
+  Observation observation;
+  std::vector<std::string> rows;         // every `point` of a cell, in the order of the grid
+  std::vector<std::string> not_planned;  // sentences: what has no cell, and why
+  std::vector<Cell> cells;
+  std::vector<RunEntry> runs;  // every run, in order; the first has NUMBER 1
+  std::vector<Finding> findings;
+  std::string ending;  // why the last call ended: "the budget of 5 minutes is used up"
+};
+
+[[nodiscard]] check::VerdictKind verdict_of(const Exploration& exploration);
+[[nodiscard]] std::string exploration_json(const Exploration& exploration);
+[[nodiscard]] Result<Exploration> parse_exploration(const std::string& text,
+                                                    const std::string& name);
+
+}  // namespace roulette::explore
