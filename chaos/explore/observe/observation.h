@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+#include <nlohmann/json_fwd.hpp>
+
 #include "chaos/experiment/experiment.h"
 #include "common/base/result.h"
 
@@ -30,6 +32,13 @@ struct Step {
   // Its call has an effect that cannot be taken back: a broadcast, or the release of a signature.
   bool irreversible = false;
   std::uint32_t at_ms = 0;  // typical time since the operation was requested
+  // The run's own client is at the other end: it uses the tap, or receives what the part sends.
+  bool client = false;
+  // In `background`: it belongs to operations, but not to each, as with replicas or a quorum.
+  // `after`, `occurrence` and `irreversible` are then set as for a step.
+  bool some_operations = false;
+
+  bool operator==(const Step&) const = default;
 };
 
 struct Observation {
@@ -41,7 +50,13 @@ struct Observation {
   std::uint32_t longest_gap_ms = 0;      // between two passes of one of `background`
   std::vector<std::string> rare;         // points that were seen too seldom to wait for
   std::vector<std::string> blind_spots;  // sentences: what could not be observed, and why
+
+  bool operator==(const Observation&) const = default;
 };
+
+[[nodiscard]] nlohmann::json observation_json(const Observation& observation);
+// ErrorKind::Usage, with the key, for anything that observation_json() cannot have returned.
+[[nodiscard]] Result<Observation> parse_observation(const nlohmann::json& object);
 
 // Of a run of an experiment with `observe: true` that ObservingScript drove.
 [[nodiscard]] Result<Observation> read_observation(const std::string& run_dir,

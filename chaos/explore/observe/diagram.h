@@ -1,0 +1,19 @@
+// The sequence diagram of an observed operation, for a terminal and for a report.
+//
+// Invariant: names from the system under test stay text, in both forms.
+#pragma once
+
+#include <string>
+
+#include "chaos/explore/observe/observation.h"
+
+namespace roulette::explore {
+
+// Lines of at most 100 columns: the diagram, then the background, rare points and blind spots.
+[[nodiscard]] std::string diagram_text(const Observation& observation);
+
+// One <svg> element with the diagram alone, without scripts, styles or links. It is drawn in the
+// page's text colour. Empty if there is nothing to draw.
+[[nodiscard]] std::string diagram_svg(const Observation& observation);
+
+}  // namespace roulette::explore

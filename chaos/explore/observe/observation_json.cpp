@@ -1,0 +1,94 @@
+// An Observation as JSON, both ways: see observation.h.
+#include <algorithm>
+#include <array>
+#include <limits>
+#include <stdexcept>
+#include <string_view>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/explore/observe/observation.h"
+
+namespace roulette::explore {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::array<std::string_view, 4> kKindNames{"request", "answer", "before-call",
+                                                     "after-call"};
+
+json steps_json(const std::vector<Step>& steps) {
+  json out = json::array();
+  for (const Step& step : steps) {
+    out.push_back({{"point", step.point},
+                   {"kind", kKindNames.at(static_cast<std::size_t>(step.kind))},
+                   {"via", step.via},
+                   {"senders", step.senders},
+                   {"receivers", step.receivers},
+                   {"after", step.after},
+                   {"occurrence", step.occurrence},
+                   {"irreversible", step.irreversible},
+                   {"at_ms", step.at_ms},
+                   {"client", step.client},
+                   {"some_operations", step.some_operations}});
+  }
+  return out;
+}
+
+std::uint32_t count_at(const json& object, const std::string& key) {
+  const json& value = object.at(key);
+  if (!value.is_number_integer() || value < 0 || value > std::numeric_limits<std::uint32_t>::max())
+    throw std::invalid_argument("'" + key + "' is not a whole number from 0 to 4294967295");
+  return value.get<std::uint32_t>();
+}
+
+std::vector<Step> steps_of(const json& list) {
+  std::vector<Step> steps;
+  for (const json& object : list.get_ref<const json::array_t&>()) {
+    Step& step = steps.emplace_back();
+    const auto* kind = std::ranges::find(kKindNames, object.at("kind").get<std::string>());
+    if (kind == kKindNames.end()) throw std::invalid_argument("'kind' is not a kind of step");
+    step.kind = static_cast<StepKind>(kind - kKindNames.begin());
+    object.at("point").get_to(step.point);
+    object.at("via").get_to(step.via);
+    object.at("senders").get_to(step.senders);
+    object.at("receivers").get_to(step.receivers);
+    object.at("after").get_to(step.after);
+    step.occurrence = count_at(object, "occurrence");
+    object.at("irreversible").get_to(step.irreversible);
+    step.at_ms = count_at(object, "at_ms");
+    object.at("client").get_to(step.client);
+    object.at("some_operations").get_to(step.some_operations);
+  }
+  return steps;
+}
+
+}  // namespace
+
+json observation_json(const Observation& observation) {
+  return {{"operations", observation.operations},
+          {"operation_ms", observation.operation_ms},
+          {"steps", steps_json(observation.steps)},
+          {"background", steps_json(observation.background)},
+          {"longest_gap_ms", observation.longest_gap_ms},
+          {"rare", observation.rare},
+          {"blind_spots", observation.blind_spots}};
+}
+
+Result<Observation> parse_observation(const json& object) {
+  try {
+    Observation out;
+    out.operations = count_at(object, "operations");
+    out.operation_ms = count_at(object, "operation_ms");
+    out.steps = steps_of(object.at("steps"));
+    out.background = steps_of(object.at("background"));
+    out.longest_gap_ms = count_at(object, "longest_gap_ms");
+    object.at("rare").get_to(out.rare);
+    object.at("blind_spots").get_to(out.blind_spots);
+    return out;
+  } catch (const std::exception& error) {
+    return Error{ErrorKind::Usage, std::string("the observation is malformed: ") + error.what()};
+  }
+}
+
+}  // namespace roulette::explore
