@@ -7,7 +7,6 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/text/xml_text.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos {
@@ -25,25 +24,6 @@ Json reasons_of(const MatrixReport& report, CellStatus status) {
   return out;
 }
 
-struct StatusRow {
-  CellStatus status;
-  std::string_view name;
-  char glyph;
-};
-// The gravest last. The heat map shows the gravest of a point's cells with one blow and victims.
-constexpr StatusRow kStatuses[] = {{CellStatus::Exercised, "exercised", '#'},
-                                   {CellStatus::NotRun, "not-run", '-'},
-                                   {CellStatus::Unreachable, "unreachable", 'u'},
-                                   {CellStatus::Unproven, "unproven", '?'},
-                                   {CellStatus::Suspected, "suspected", 'S'},
-                                   {CellStatus::Failed, "failed", 'F'}};
-
-const StatusRow* row_of(CellStatus status) {
-  const StatusRow* row = std::ranges::find(kStatuses, status, &StatusRow::status);
-  ROULETTE_ASSERT(row != std::end(kStatuses));
-  return row;
-}
-
 // Rows that share their columns: the points of one role.
 struct Block {
   std::vector<std::string> blows, points;                   // in the order of the cells
@@ -51,10 +31,6 @@ struct Block {
   std::map<std::string, std::map<std::string, CellStatus>> at;  // point -> blow/victims -> status
 };
 constexpr std::size_t kNarrow = 8;  // columns; a blow with more (pairs) is drawn by itself
-
-void note_once(std::vector<std::string>& list, const std::string& value) {
-  if (std::find(list.begin(), list.end(), value) == list.end()) list.push_back(value);
-}
 
 std::string padded(std::string text, std::size_t size) {
   text.resize(std::max(text.size(), size), ' ');
@@ -66,7 +42,7 @@ std::string glyphs(const Block& block, const std::string& point, const std::stri
   for (const std::string& victims : block.victims.at(blow)) {
     const auto& row = block.at.at(point);
     const auto found = row.find(blow + "/" + victims);
-    out += found == row.end() ? ' ' : row_of(found->second)->glyph;
+    out += found == row.end() ? ' ' : status_row(found->second).sign;
   }
   return out;
 }
@@ -122,10 +98,6 @@ std::string legend(const std::vector<std::string>& columns) {
 
 }  // namespace
 
-std::string_view status_name(CellStatus status) {
-  return row_of(status)->name;
-}
-
 CellResult result_of(const Cell& cell) {
   CellResult out;
   out.id = cell.id();
@@ -139,8 +111,7 @@ CellResult result_of(const Cell& cell) {
 }
 
 std::size_t MatrixReport::count(CellStatus status) const {
-  return static_cast<std::size_t>(std::count_if(
-      cells.begin(), cells.end(), [&](const CellResult& c) { return c.status == status; }));
+  return count_cells(cells, status);
 }
 
 int MatrixReport::exit_code() const {
@@ -187,35 +158,9 @@ std::string matrix_json(const MatrixReport& report) {
 }
 
 std::string matrix_junit(const MatrixReport& report) {
-  std::map<std::string, std::vector<const CellResult*>> suites;
-  for (const CellResult& cell : report.cells) suites[cell.point].push_back(&cell);
-  std::string out = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
-  out += "<testsuites name=\"roulette matrix " + xml_text(report.kind) + "\">\n";
-  for (const auto& [point, cells] : suites) {
-    const auto with = [&all = cells](CellStatus status) {
-      return std::ranges::count(all, status, &CellResult::status);
-    };
-    out += formatted(
-        " <testsuite name=\"%s\" tests=\"%zu\" failures=\"%td\" errors=\"%td\" skipped=\"%td\">\n",
-        xml_text(point).c_str(), cells.size(), with(CellStatus::Failed), with(CellStatus::Unproven),
-        with(CellStatus::Unreachable) + with(CellStatus::NotRun));
-    for (const CellResult* cell : cells) {
-      out += "  <testcase classname=\"" + xml_text(point) + "\" name=\"" +
-             xml_text(cell->blow + "/" + cell->victims + "/" + cell->occurrence) + "\" time=\"" +
-             formatted("%.3f", cell->took_ms / 1000) + "\"";
-      const std::string reason = xml_text(cell->reason);
-      if (cell->status == CellStatus::Exercised)
-        out += "/>\n";
-      else if (cell->status == CellStatus::Failed)
-        out += "><failure message=\"" + reason + "\"/></testcase>\n";
-      else if (cell->status == CellStatus::Unproven)
-        out += "><error message=\"" + reason + "\"/></testcase>\n";
-      else
-        out += "><skipped message=\"" + reason + "\"/></testcase>\n";
-    }
-    out += " </testsuite>\n";
-  }
-  return out + "</testsuites>\n";
+  return cells_junit("roulette matrix " + report.kind, report.cells, [](const CellResult& cell) {
+    return cell.blow + "/" + cell.victims + "/" + cell.occurrence;
+  });
 }
 
 std::string matrix_heat_map(const MatrixReport& report) {
@@ -233,7 +178,7 @@ std::string matrix_heat_map(const MatrixReport& report) {
     note_once(block.points, cell.point);
     const auto [slot, first] =
         block.at[cell.point].emplace(cell.blow + "/" + cell.victims, cell.status);
-    if (!first && row_of(cell.status) > row_of(slot->second)) slot->second = cell.status;
+    if (!first) slot->second = std::max(slot->second, cell.status);
   }
   for (const auto& [role, block] : blocks) {
     for (const auto& [blow, victims] : block.victims) {

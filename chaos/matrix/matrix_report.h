@@ -8,30 +8,11 @@
 #include <string>
 #include <vector>
 
+#include "chaos/matrix/cell_result.h"
 #include "chaos/matrix/matrix.h"
 
 namespace roulette::chaos {
 
-enum class CellStatus : std::uint8_t {
-  NotRun,       // the matrix ended before its turn
-  Exercised,
-  Unreachable,  // its situation could not be brought about: the reason says what was tried
-  Unproven,     // the fault has no proof of its kind, or the records do not suffice for a verdict
-  Failed,       // the outcome was another, or an invariant was violated in its cluster's life
-  Suspected,    // its run violated an invariant, which did not happen again when it was tried alone
-};
-[[nodiscard]] std::string_view status_name(CellStatus status);
-
-struct CellResult {
-  std::string id, point, blow, victims, occurrence, expected;
-  CellStatus status = CellStatus::NotRun;
-  std::string reason;                // of every status but Exercised
-  std::vector<std::string> struck;   // names of the victims
-  std::string scheme = "frost";      // what its signers sign with
-  std::string life;                  // folder of the cluster's records
-  std::uint64_t fault_id = 0;        // in its faults.ndjson
-  double took_ms = 0;
-};
 [[nodiscard]] CellResult result_of(const Cell& cell);  // NotRun
 
 struct MatrixReport {

@@ -11,18 +11,25 @@
 
 namespace roulette::chaos {
 
+std::string cells_progress(std::span<const CellResult> cells, double elapsed_s,
+                           std::string_view CellStatusRow::*wording) {
+  const std::size_t left = count_cells(cells, CellStatus::NotRun), done = cells.size() - left;
+  std::string text = formatted("%zu/%zu cells  ", done, cells.size());
+  for (const CellStatus status : {CellStatus::Failed, CellStatus::Unreachable})
+    text += std::to_string(count_cells(cells, status)) + " " +
+            std::string(status_row(status).*wording) + "  ";
+  if (done > 0)
+    text += duration_text(elapsed_s / static_cast<double>(done) * static_cast<double>(left)) +
+            " left  ";
+  return text;
+}
+
 CellGrid::CellGrid(MatrixReport report, std::filesystem::path folder, bool json)
     : report_(std::move(report)), folder_(std::move(folder)), json_(json) {}
 
 void CellGrid::begin_cell(std::size_t cell) {
-  const std::size_t left = report_.count(CellStatus::NotRun), done = report_.cells.size() - left;
-  std::string text =
-      formatted("%zu/%zu cells  %zu failed  %zu unreachable  ", done, report_.cells.size(),
-                report_.count(CellStatus::Failed), report_.count(CellStatus::Unreachable));
-  if (done > 0)
-    text += duration_text(elapsed_s() / static_cast<double>(done) * static_cast<double>(left)) +
-            " left  ";
-  line_.progress(text + report_.cells[cell].id);
+  line_.progress(cells_progress(report_.cells, elapsed_s(), &CellStatusRow::name) +
+                 report_.cells[cell].id);
 }
 
 void CellGrid::end_cell(std::size_t cell, CellResult result) {

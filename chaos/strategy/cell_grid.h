@@ -6,7 +6,9 @@
 #pragma once
 
 #include <filesystem>
+#include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "chaos/matrix/matrix_report.h"
@@ -14,6 +16,11 @@
 #include "common/runtime/clock.h"
 
 namespace roulette::chaos {
+
+// "12/80 cells  0 failed  1 unreachable  2 min 10 s left  ", for a StatusLine. `wording` chooses
+// the statuses' names in a matrix or in an exploration.
+[[nodiscard]] std::string cells_progress(std::span<const CellResult> cells, double elapsed_s,
+                                         std::string_view CellStatusRow::*wording);
 
 class CellGrid {
  public:

@@ -112,13 +112,6 @@ void StatusLine::progress(const std::string& text) {
   say(text);
 }
 
-std::string duration_text(double seconds) {
-  const long s = std::lround(std::max(0.0, seconds));
-  if (s < 60) return formatted("%ld s", s);
-  if (s < 3600) return formatted("%ld min %02ld s", s / 60, s % 60);
-  return formatted("%ld h %02ld min", s / 3600, s / 60 % 60);
-}
-
 void Progress::began(const Experiment& experiment, const std::string& run_dir) {
   duration_s_ = experiment.workload.duration_s;
   say("roulette " ROULETTE_VERSION);

@@ -12,6 +12,7 @@
 
 #include "chaos/judge/verdict.h"
 #include "chaos/run/run.h"
+#include "chaos/text/duration_text.h"
 
 namespace roulette::chaos {
 
@@ -55,9 +56,6 @@ class Progress final : public RunWatcher {
   double last_shown_s_ = -1;
   std::uint64_t last_acknowledged_ = 0;
 };
-
-// "42 s", "3 min 05 s", "2 h 10 min".
-[[nodiscard]] std::string duration_text(double seconds);
 
 // `program` is the tool as it was called.
 void print_verdict(const check::Verdict& verdict, const std::string& run_dir,

@@ -29,6 +29,7 @@ install(DIRECTORY chaos/experiments docs/schemas DESTINATION ${shipped}
   PATTERN __pycache__ EXCLUDE PATTERN node_modules EXCLUDE PATTERN runs EXCLUDE)
 install(FILES chaos/evidence/web/charts.js chaos/evidence/web/live.js
   chaos/evidence/web/package.json chaos/evidence/web/page.js chaos/evidence/web/render.mjs
+  chaos/evidence/web/report.css
   DESTINATION ${shipped}/report)
 install(DIRECTORY chaos/serve/web/ DESTINATION ${shipped}/live-page PATTERN package.json EXCLUDE)
 # Of ECharts what the page is made with, from where tools/package had npm put it.

@@ -11,59 +11,6 @@ const MEANING = {
 };
 const STATUS_SIGNS = {"pass": "✔", "fail": "✖", "inconclusive": "?", "not-exercised": "–"};
 
-const CSS = `
-:root { --ink: #1a1a1a; --faint: #595959; --rule: #d5d5d5; --pass: #00603f; --fail: #9b0018;
-        --open: #7a4b00; }
-* { box-sizing: border-box; }
-body { margin: 0; color: var(--ink); background: #fff; font: 16px/1.5 system-ui, sans-serif;
-       overflow-wrap: break-word; }
-main, header, footer { max-width: 1100px; margin: 0 auto; padding: 0 20px; }
-h1 { font-size: 1.6rem; line-height: 1.25; margin: 1.2rem 0 .4rem; }
-h2 { font-size: 1.2rem; margin: 2.2rem 0 .6rem; padding-top: .8rem; border-top: 1px solid var(--rule); }
-h3 { font-size: 1rem; margin: 1.2rem 0 .4rem; }
-a { color: #00509e; }
-.skip { position: absolute; left: -999px; }
-.skip:focus { left: 8px; top: 8px; background: #fff; padding: 8px; z-index: 9; }
-.verdict { display: flex; gap: 1.2rem; align-items: baseline; border-left: 8px solid var(--colour);
-           background: #f6f6f6; padding: .9rem 1.1rem; margin: 1rem 0; }
-.verdict strong { font-size: 1.5rem; color: var(--colour); white-space: nowrap; }
-.verdict p { margin: 0; }
-.pass { --colour: var(--pass); } .fail { --colour: var(--fail); } .open { --colour: var(--open); }
-td.pass, td.fail, td.open { color: var(--colour); font-weight: 600; white-space: nowrap; }
-.columns { display: grid; grid-template-columns: repeat(auto-fit, minmax(290px, 1fr)); gap: 0 2rem; }
-.facts { display: grid; grid-template-columns: repeat(auto-fit, minmax(150px, 1fr)); gap: .8rem; margin: 1rem 0; padding: 0; list-style: none; }
-.facts li { border: 1px solid var(--rule); padding: .5rem .7rem; }
-.facts b { display: block; font-size: 1.25rem; }
-.story td:nth-child(-n+2), .story td:last-child code { white-space: nowrap; }
-.story td:last-child { color: var(--faint); }
-.story h3 { font-size: 1.05rem; margin-bottom: 0; } .story > p.note { margin: 0; }
-summary { cursor: pointer; margin: .6rem 0; font-weight: 600; }
-.remedy { border-left: 8px solid var(--pass); background: #f6f6f6; padding: .6rem 1rem; margin: .6rem 0; }
-.wide { overflow-x: auto; }
-table { border-collapse: collapse; width: 100%; font-size: .86rem; margin: .6rem 0; }
-caption { text-align: left; color: var(--faint); padding: .3rem 0; }
-th, td { text-align: left; vertical-align: top; padding: .3rem .5rem; border-bottom: 1px solid var(--rule); }
-td.number, th.number { text-align: right; font-variant-numeric: tabular-nums; }
-tr:target td { background: #fff3cd; }
-code { font: .92em ui-monospace, monospace; overflow-wrap: anywhere; }
-figure { margin: 1rem 0; } .chart svg { width: 100%; height: auto; display: block; }
-figcaption, .note { color: var(--faint); font-size: .88rem; }
-nav ol { columns: 3 220px; padding-left: 1.2rem; font-size: .9rem; }
-@media (max-width: 600px) {
-  h1 { font-size: 1.25rem; } main, header, footer { padding: 0 12px; }
-  .verdict { display: block; padding: .6rem .8rem; }
-  .story td:nth-child(-n+2) { white-space: normal; }
-  .story thead { display: none; } .story tr { display: block; padding: .4rem 0; border-bottom: 1px solid var(--rule); }
-  .story td { display: inline; border: 0; padding: 0 .3rem 0 0; } .story td:nth-child(3) { display: block; }
-  .story td:nth-child(2) { font-weight: 600; }
-}
-@media print {
-  @page { size: A4; margin: 14mm; }
-  body { font-size: 10pt; } nav, .skip { display: none; } main, header, footer { max-width: none; padding: 0; }
-  h2 { break-after: avoid; } figure, tr { break-inside: avoid; } a { color: inherit; text-decoration: none; }
-  .wide { overflow: visible; } #verdict-page { break-after: page; }
-}`;
-
 const escape = (value) => String(value ?? "").replaceAll("&", "&amp;").replaceAll("<", "&lt;")
     .replaceAll(">", "&gt;").replaceAll('"', "&quot;");
 const code = (value) => value === "" || value == null ? "" : `<code>${escape(value)}</code>`;
@@ -566,7 +513,7 @@ export function page(data, tools) {
 <html lang="en"><head><meta charset="utf-8"><title>${escape(title)}</title>
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; img-src data:">
-<style>${CSS}</style></head><body>
+<style>${tools.css}</style></head><body>
 <a class="skip" href="#verdict-page">To the verdict</a>
 <header><h1>${escape(data.plan.title)}</h1>
 <p class="note">Run ${code(data.run)}, ${escape(utc(data.journal.start))} to ${

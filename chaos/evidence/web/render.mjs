@@ -23,10 +23,11 @@ function svgOf(name, data) {
   return svg.replace(/^<svg width="\d+" height="\d+"/, "<svg");
 }
 
+const read = (path) => readFileSync(path, "utf8");
+const here = (name) => read(new URL(name, import.meta.url));
+
 function scripts() {
-  const read = (path) => readFileSync(path, "utf8");
   const library = read(createRequire(import.meta.url).resolve("echarts/dist/echarts.min.js"));
-  const here = (name) => read(new URL(name, import.meta.url));
   const own = here("charts.js").replace(/^export \{drawn\};$/m, "") + here("live.js");
   return [library, `(() => {\n${own}\n})();`]
       .map((text) => text.replaceAll("</script", "<\\/script"));
@@ -47,5 +48,6 @@ writeFileSync(target, page(data, {
   svg: (name) => svgOf(name, data),
   // One line of JSON: no "<" may end the element early.
   embedded: text.trimEnd().replaceAll("<", "\\u003c"),
+  css: here("report.css"),
   scripts: scripts(),
 }));

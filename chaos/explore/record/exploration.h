@@ -11,15 +11,18 @@
 
 #include "chaos/explore/observe/observation.h"
 #include "chaos/judge/verdict.h"
-#include "chaos/matrix/matrix_report.h"
+#include "chaos/matrix/cell_result.h"
 
 namespace roulette::explore {
 
 inline constexpr char kExplorationFile[] = "explore.json";
 inline constexpr std::size_t kMostCells = 5000;
+inline constexpr std::size_t kMostRuns = 10000;
+inline constexpr std::size_t kMostExplorationBytes = std::size_t{32} << 20;
 
 // In `result`: `point` is the row of the grid, and `blow` and `victims` are its column. `life` is
-// the folder of the run that decided it, and `took_ms` the time that it took there.
+// the `folder` of the run that decided it, and `took_ms` the time that it took there. A row that
+// is not a point is in parentheses: "(any time)".
 // Exercised is shown as "held", Failed as "violated", Suspected as "not repeated", Unreachable as
 // "not reached", Unproven as "not proven" and NotRun as "not tried".
 struct Cell {
@@ -68,12 +71,22 @@ struct Exploration {
   std::vector<Cell> cells;
   std::vector<RunEntry> runs;  // every run, in order; the first has NUMBER 1
   std::vector<Finding> findings;
-  std::string ending;  // why the last call ended: "the budget of 5 minutes is used up"
+  // Why the last call ended: "the budget of 5 minutes is used up". Empty during a call.
+  std::string ending;
 };
 
 [[nodiscard]] check::VerdictKind verdict_of(const Exploration& exploration);
+[[nodiscard]] std::vector<chaos::CellResult> results_of(const Exploration& exploration);
+[[nodiscard]] const char* purpose_name(Purpose purpose);
+
 [[nodiscard]] std::string exploration_json(const Exploration& exploration);
+// Corrupt, with `name` and the place, unless every key is known, every reference resolves, every
+// path stays inside the folder, and the stated verdict is that of verdict_of().
 [[nodiscard]] Result<Exploration> parse_exploration(const std::string& text,
                                                     const std::string& name);
+
+[[nodiscard]] bool is_exploration(const std::filesystem::path& folder);
+// Preflight, with the remedy, if the folder's explore.json cannot be read.
+[[nodiscard]] Result<Exploration> read_exploration(const std::filesystem::path& folder);
 
 }  // namespace roulette::explore

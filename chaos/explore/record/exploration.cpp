@@ -1,0 +1,60 @@
+// The verdict of an exploration, and reading its folder. See exploration.h.
+#include "chaos/explore/record/exploration.h"
+
+#include <algorithm>
+#include <array>
+#include <set>
+#include <utility>
+
+#include "common/runtime/durable_file.h"
+
+namespace roulette::explore {
+
+check::VerdictKind verdict_of(const Exploration& exploration) {
+  using chaos::CellStatus;
+  bool failed = !exploration.findings.empty(), held = !exploration.cells.empty();
+  std::set<std::pair<std::string, std::string>> passed;  // a run's folder, and one of its cells
+  for (const RunEntry& run : exploration.runs) {
+    failed = failed || run.verdict == "fail";
+    if (run.verdict != "pass" || run.folder.empty()) continue;
+    for (const std::string& id : run.cells) passed.emplace(run.folder, id);
+  }
+  for (const Cell& cell : exploration.cells) {
+    const chaos::CellResult& result = cell.result;
+    failed =
+        failed || result.status == CellStatus::Failed || result.status == CellStatus::Suspected;
+    held =
+        held && result.status == CellStatus::Exercised && passed.contains({result.life, result.id});
+  }
+  if (failed) return check::VerdictKind::Fail;
+  return held ? check::VerdictKind::Pass : check::VerdictKind::Inconclusive;
+}
+
+std::vector<chaos::CellResult> results_of(const Exploration& exploration) {
+  std::vector<chaos::CellResult> out;
+  for (const Cell& cell : exploration.cells) out.push_back(cell.result);
+  return out;
+}
+
+const char* purpose_name(Purpose purpose) {
+  constexpr std::array<const char*, 4> kNames{"observe", "cells", "repeat", "shrink"};
+  return kNames.at(static_cast<std::size_t>(purpose));
+}
+
+bool is_exploration(const std::filesystem::path& folder) {
+  std::error_code ignored;
+  return std::filesystem::is_regular_file(folder / kExplorationFile, ignored);
+}
+
+Result<Exploration> read_exploration(const std::filesystem::path& folder) {
+  const std::filesystem::path file = folder / kExplorationFile;
+  const Result<Bytes> text = runtime::read_whole_file(file, kMostExplorationBytes);
+  Result<Exploration> read =
+      text ? parse_exploration({text->begin(), text->end()}, file.string()) : text.error();
+  if (read) return read;
+  return Error{
+      ErrorKind::Preflight,
+      read.error().message + "; restore the file, or start again with `roulette explore --fresh`"};
+}
+
+}  // namespace roulette::explore

@@ -1,0 +1,318 @@
+// explore.json, in both directions. One list of members per struct serves writing and reading.
+//
+// Invariant: reading accepts no missing or unknown key, and no path that leaves the folder.
+#include <algorithm>
+#include <limits>
+#include <set>
+#include <type_traits>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/explore/record/exploration.h"
+#include "chaos/text/secret_text.h"
+#include "chaos/text/words.h"
+#include "common/base/json_text.h"
+
+namespace roulette::explore {
+namespace {
+
+constexpr char kExplorationFormat[] = "roulette-exploration";
+constexpr std::uint64_t kExplorationVersion = 1;
+constexpr std::size_t kMostListItems = 20000;
+constexpr int kMostRuleDepth = 8;
+constexpr double kMostTime = 1e12;
+
+// ---- members ----
+
+// A string that holds a JSON array, and is stored as that array.
+template <class Text>
+struct JsonArray {
+  Text& text;
+};
+
+template <class T, class Plain>
+concept MaybeConst = std::is_same_v<std::remove_const_t<T>, Plain>;
+
+void members(MaybeConst<Cell> auto& cell, auto& member) {
+  member("id", cell.result.id);
+  member("point", cell.result.point);
+  member("fault", cell.result.blow);
+  member("target", cell.result.victims);
+  member("sentence", cell.sentence);
+  member("status", cell.result.status);
+  member("reason", cell.result.reason);
+  member("run", cell.result.life);
+  member("rule", cell.rule);
+  member("fault_id", cell.result.fault_id);
+  member("victims", cell.result.struck);
+  member("took_ms", cell.result.took_ms);
+  JsonArray<std::remove_reference_t<decltype((cell.faults))>> faults{cell.faults};
+  member("faults", faults);
+  member("changes_disk", cell.changes_disk);
+  member("danger", cell.danger);
+  member("cost_ms", cell.cost_ms);
+  member("attempts", cell.attempts);
+}
+
+void members(MaybeConst<RunEntry> auto& run, auto& member) {
+  member("folder", run.folder);
+  member("purpose", run.purpose);
+  member("cells", run.cells);
+  member("verdict", run.verdict);
+  member("summary", run.summary);
+  member("started_s", run.started_s);
+  member("took_s", run.took_s);
+}
+
+void members(MaybeConst<Finding> auto& finding, auto& member) {
+  member("invariant", finding.invariant);
+  member("code", finding.code);
+  member("text", finding.text);
+  member("remedy", finding.remedy);
+  member("cells", finding.cells);
+  member("first_run", finding.first_run);
+  member("repeated_run", finding.repeated_run);
+  member("reproduction", finding.reproduction);
+  member("after_s", finding.after_s);
+}
+
+void members(MaybeConst<Exploration> auto& exploration, auto& member) {
+  member("id", exploration.id);
+  member("title", exploration.title);
+  member("experiment_sha256", exploration.experiment_sha256);
+  member("programs_sha256", exploration.programs_sha256);
+  member("seed", exploration.seed);
+  member("used_s", exploration.used_s);
+  member("ending", exploration.ending);
+  member("findings", exploration.findings);
+  member("runs", exploration.runs);
+  member("rows", exploration.rows);
+  member("cells", exploration.cells);
+  member("not_planned", exploration.not_planned);
+  member("observation", exploration.observation);
+}
+
+// The stored names of an enumeration, in the order of its values.
+std::vector<std::string> stored_names(Purpose /*tag*/) {
+  return {purpose_name(Purpose::Observe), purpose_name(Purpose::Cells),
+          purpose_name(Purpose::Repeat), purpose_name(Purpose::Shrink)};
+}
+
+std::vector<std::string> stored_names(chaos::CellStatus /*tag*/) {
+  std::vector<std::string> out;
+  for (const chaos::CellStatusRow& row : chaos::cell_statuses()) {
+    out.emplace_back(row.word);
+    std::ranges::replace(out.back(), ' ', '-');
+  }
+  return out;
+}
+
+// ---- writing ----
+
+template <class T>
+nlohmann::ordered_json stored(const T& value) {
+  using Json = nlohmann::ordered_json;
+  if constexpr (std::is_enum_v<T>) {
+    return stored_names(value).at(static_cast<std::size_t>(value));
+  } else if constexpr (std::is_arithmetic_v<T> || std::is_same_v<T, std::string>) {
+    return value;
+  } else if constexpr (std::is_same_v<T, JsonArray<const std::string>>) {
+    Json rules = Json::parse(value.text, nullptr, false);
+    ROULETTE_ASSERT(rules.is_array());
+    return rules;
+  } else if constexpr (std::is_same_v<T, Observation>) {
+    return Json::parse(json_line(observation_json(value)));
+  } else if constexpr (requires { value.size(); }) {
+    Json out = Json::array();
+    for (const auto& item : value) out.push_back(stored(item));
+    return out;
+  } else {
+    Json out = Json::object();
+    const auto member = [&](const char* key, const auto& one) { out[key] = stored(one); };
+    members(value, member);
+    return out;
+  }
+}
+
+// ---- reading ----
+
+struct Defect {
+  std::string where, what;
+};
+
+void require(bool holds, const std::string& where, const std::string& what) {
+  if (!holds) throw Defect{where, what};
+}
+
+std::string item_at(const std::string& list, std::size_t index) {
+  return list + "[" + std::to_string(index) + "]";
+}
+
+bool is_shallow(const nlohmann::json& value, int depth) {
+  if (!value.is_structured()) return true;
+  return depth > 0 && std::all_of(value.begin(), value.end(), [&](const nlohmann::json& item) {
+           return is_shallow(item, depth - 1);
+         });
+}
+
+template <class T>
+void load_number(const nlohmann::json& from, const std::string& where, T& value) {
+  if constexpr (std::is_same_v<T, bool>) {
+    require(from.is_boolean(), where, "must be true or false");
+  } else if constexpr (std::is_integral_v<T>) {
+    constexpr auto kMost = static_cast<std::uint64_t>(std::numeric_limits<T>::max());
+    require(from.is_number_unsigned() && from.get<std::uint64_t>() <= kMost, where,
+            "must be a whole number from 0 to " + std::to_string(kMost));
+  } else {
+    require(from.is_number() && from.get<double>() >= 0 && from.get<double>() <= kMostTime, where,
+            "must be a number from 0 to 1e12");
+  }
+  value = from.get<T>();
+}
+
+template <class T>
+void load(const nlohmann::json& from, const std::string& where, T& value);
+
+template <class T>
+void load_object(const nlohmann::json& from, const std::string& where, T& value) {
+  require(from.is_object(), where, "must be an object");
+  const std::string prefix = where.empty() ? "" : where + ".";
+  std::set<std::string> known;
+  const auto member = [&](const char* key, auto& one) {
+    require(from.contains(key), prefix + key, "is missing");
+    known.insert(key);
+    load(from.at(key), prefix + key, one);
+  };
+  members(value, member);
+  for (auto it = from.begin(); it != from.end(); ++it)
+    if (!known.contains(it.key()))
+      throw Defect{prefix + chaos::quoted_line(it.key()), "is not a known key"};
+}
+
+template <class T>
+void load(const nlohmann::json& from, const std::string& where, T& value) {
+  if constexpr (std::is_enum_v<T>) {
+    const std::vector<std::string> names = stored_names(value);
+    const auto found = std::ranges::find(names, from.is_string() ? from.get<std::string>() : "");
+    require(found != names.end(), where, "must be one of " + joined(names, ", "));
+    value = static_cast<T>(found - names.begin());
+  } else if constexpr (std::is_arithmetic_v<T>) {
+    load_number(from, where, value);
+  } else if constexpr (std::is_same_v<T, std::string>) {
+    require(from.is_string(), where, "must be a string");
+    value = from.get<std::string>();
+  } else if constexpr (std::is_same_v<T, JsonArray<std::string>>) {
+    require(from.is_array() && is_shallow(from, kMostRuleDepth), where, "must be a list of faults");
+    value.text = json_line(from);
+  } else if constexpr (std::is_same_v<T, Observation>) {
+    Result<Observation> read = parse_observation(from);
+    if (!read) throw Defect{where, "cannot be read: " + read.error().message};
+    value = std::move(*read);
+  } else if constexpr (requires { value.size(); }) {
+    require(from.is_array() && from.size() <= kMostListItems, where,
+            "must be a list of at most " + counted(kMostListItems, "item"));
+    value.resize(from.size());
+    for (std::size_t i = 0; i < from.size(); ++i) load(from[i], item_at(where, i), value[i]);
+  } else {
+    load_object(from, where, value);
+  }
+}
+
+// ---- what must fit together ----
+
+using Names = std::set<std::string>;
+
+void check_path(const std::string& path, const std::string& where) {
+  const auto plain = [](const std::string& name) {
+    return chaos::is_word_of(name, "._-+") && name.front() != '.' && name.front() != '-';
+  };
+  require(!path.ends_with('/') && std::ranges::all_of(chaos::split_at(path, '/'), plain), where,
+          "must be a relative path of letters, digits and ._-+ inside the exploration's folder");
+}
+
+void check_cell_ids(const std::vector<std::string>& ids, const Names& cells,
+                    const std::string& where) {
+  for (std::size_t i = 0; i < ids.size(); ++i)
+    require(cells.contains(ids[i]), item_at(where, i), "is not the id of a cell");
+}
+
+void check_run_named(const std::string& folder, const Names& runs, const std::string& where) {
+  require(folder.empty() || runs.contains(folder), where, "is not the folder of a run in `runs`");
+}
+
+// Returns the runs' folders.
+Names check_runs(const std::vector<RunEntry>& runs, const Names& cells) {
+  require(runs.size() <= kMostRuns, "runs", "has more than " + counted(kMostRuns, "item"));
+  const Names verdicts{"pass", "fail", "inconclusive", "error"};
+  Names folders;
+  for (std::size_t i = 0; i < runs.size(); ++i) {
+    const std::string where = item_at("runs", i);
+    check_path(runs[i].folder, where + ".folder");
+    require(runs[i].folder.empty() || folders.insert(runs[i].folder).second, where + ".folder",
+            "is also the folder of an earlier run");
+    require(verdicts.contains(runs[i].verdict), where + ".verdict",
+            "must be one of " + joined(verdicts, ", "));
+    check_cell_ids(runs[i].cells, cells, where + ".cells");
+  }
+  return folders;
+}
+
+void check_references(const Exploration& exploration) {
+  const std::vector<Cell>& cells = exploration.cells;
+  require(cells.size() <= kMostCells, "cells", "has more than " + counted(kMostCells, "item"));
+  Names ids;
+  for (std::size_t i = 0; i < cells.size(); ++i)
+    require(!cells[i].result.id.empty() && ids.insert(cells[i].result.id).second,
+            item_at("cells", i) + ".id", "is empty, or also the id of an earlier cell");
+  const Names runs = check_runs(exploration.runs, ids);
+  for (std::size_t i = 0; i < cells.size(); ++i)
+    check_run_named(cells[i].result.life, runs, item_at("cells", i) + ".run");
+  for (std::size_t i = 0; i < exploration.findings.size(); ++i) {
+    const Finding& finding = exploration.findings[i];
+    const std::string where = item_at("findings", i);
+    check_cell_ids(finding.cells, ids, where + ".cells");
+    check_run_named(finding.first_run, runs, where + ".first_run");
+    check_run_named(finding.repeated_run, runs, where + ".repeated_run");
+    check_path(finding.reproduction, where + ".reproduction");
+  }
+}
+
+Exploration load_exploration(const std::string& text) {
+  require(text.size() <= kMostExplorationBytes, "the file",
+          "is larger than " + counted(kMostExplorationBytes, "byte"));
+  nlohmann::json read = nlohmann::json::parse(text, nullptr, false);
+  require(read.is_object(), "the file", "is not a JSON object");
+  require(string_member(read, "format") == kExplorationFormat, "format",
+          std::string("must be ") + kExplorationFormat);
+  require(unsigned_member(read, "version") == kExplorationVersion, "version",
+          "must be 1; a newer release may have written the file");
+  const std::string stated = string_member(read, "verdict");
+  for (const char* key : {"format", "version", "verdict"}) read.erase(key);
+  Exploration out;
+  load(read, "", out);
+  check_references(out);
+  const std::string derived = check::verdict_name(verdict_of(out));
+  require(stated == derived, "verdict", "must be " + derived + ", as the cells and runs show");
+  return out;
+}
+
+}  // namespace
+
+std::string exploration_json(const Exploration& exploration) {
+  nlohmann::ordered_json out{{"format", kExplorationFormat},
+                             {"version", kExplorationVersion},
+                             {"verdict", check::verdict_name(verdict_of(exploration))}};
+  out.update(stored(exploration));
+  return json_document(out);
+}
+
+Result<Exploration> parse_exploration(const std::string& text, const std::string& name) {
+  try {
+    return load_exploration(text);
+  } catch (const Defect& defect) {
+    return Error{ErrorKind::Corrupt, name + ": " + defect.where + " " + defect.what};
+  }
+}
+
+}  // namespace roulette::explore

@@ -1,0 +1,166 @@
+// See grid.h.
+#include "chaos/explore/record/grid.h"
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <utility>
+
+#include "chaos/text/duration_text.h"
+#include "common/base/strings.h"
+
+namespace roulette::explore {
+namespace {
+
+using chaos::CellStatus;
+
+std::string column_of(const chaos::CellResult& cell) {
+  return cell.victims.empty() ? cell.blow : cell.blow + " " + cell.victims;
+}
+
+// The indices of the cells, column by column. Faults and targets keep the order of the cells.
+std::vector<std::size_t> by_column(const std::vector<Cell>& cells) {
+  std::map<std::string, std::size_t> first_of_fault, first_of_column;
+  std::vector<std::array<std::size_t, 3>> keys;
+  for (std::size_t i = 0; i < cells.size(); ++i)
+    keys.push_back({first_of_fault.emplace(cells[i].result.blow, i).first->second,
+                    first_of_column.emplace(column_of(cells[i].result), i).first->second, i});
+  std::ranges::sort(keys);
+  std::vector<std::size_t> out;
+  for (const auto& key : keys) out.push_back(key.back());
+  return out;
+}
+
+// "40 of 104 cells held, 1 violated, 63 not tried".
+std::string tally_of(const Exploration& exploration) {
+  const std::vector<chaos::CellResult> cells = results_of(exploration);
+  std::string others;
+  for (const chaos::CellStatusRow& row : chaos::cell_statuses()) {
+    const std::size_t count = count_cells(cells, row.status);
+    if (count > 0 && row.status != CellStatus::Exercised)
+      others.insert(0, ", " + std::to_string(count) + " " + std::string(row.word));
+  }
+  return std::to_string(count_cells(cells, CellStatus::Exercised)) + " of " +
+         counted(cells.size(), "cell") + " held" + others;
+}
+
+}  // namespace
+
+const Square* GridRow::at(const std::string& column) const {
+  const auto found = std::ranges::find(squares, column, &Square::column);
+  return found == squares.end() ? nullptr : &*found;
+}
+
+Grid grid_of(const Exploration& exploration) {
+  Grid grid;
+  std::map<std::string, std::vector<Square>> squares;  // by point
+  for (const std::size_t i : by_column(exploration.cells)) {
+    const chaos::CellResult& cell = exploration.cells[i].result;
+    const std::string column = column_of(cell);
+    if (!cell.point.starts_with('(')) chaos::note_once(grid.columns, column);
+    std::vector<Square>& row = squares[cell.point];
+    auto square = std::ranges::find(row, column, &Square::column);
+    if (square == row.end()) square = row.insert(row.end(), {column, cell.status, {}});
+    square->cells.insert(cell.status > square->status ? square->cells.begin() : square->cells.end(),
+                         i);
+    square->status = std::max(square->status, cell.status);
+  }
+  // A cell whose point is missing from `rows` must still be shown.
+  std::vector<std::string> points = exploration.rows;
+  for (const Cell& cell : exploration.cells) points.push_back(cell.result.point);
+  for (const std::string& point : points) {
+    auto row = squares.extract(point);
+    if (row.empty()) continue;
+    (point.starts_with('(') ? grid.without_point : grid.rows)
+        .push_back({point, std::move(row.mapped())});
+  }
+  return grid;
+}
+
+std::string summary_of(const Exploration& exploration) {
+  const check::VerdictKind verdict = verdict_of(exploration);
+  const std::string tally =
+      exploration.cells.empty() ? "no cell was planned" : tally_of(exploration);
+  if (verdict == check::VerdictKind::Pass) return "No violation was found: " + tally;
+  if (verdict == check::VerdictKind::Inconclusive)
+    return "No violation was found, but the exploration is incomplete: " + tally;
+  const std::vector<Finding>& findings = exploration.findings;
+  if (findings.empty()) return "A run failed, and its cause has not been isolated: " + tally;
+  const auto once = std::ranges::count(findings, "", &Finding::repeated_run);
+  return "Found " + counted(findings.size(), "violation") +
+         (once == 0 ? "" : " (" + std::to_string(once) + " not repeated)") + ": " + tally;
+}
+
+std::string effort_of(const Exploration& exploration) {
+  const std::string used =
+      counted(exploration.runs.size(), "run") + " in " + chaos::duration_text(exploration.used_s);
+  if (exploration.ending.empty()) return used + " so far.";
+  return used + ". Ended: " + as_sentence(exploration.ending);
+}
+
+std::string as_sentence(const std::string& text) {
+  return text.empty() || text.ends_with('.') ? text : text + ".";
+}
+
+const char* meaning_of(CellStatus status) {
+  switch (status) {
+    case CellStatus::Exercised:
+      return "the fault was injected and proven, and its run passed";
+    case CellStatus::NotRun:
+      return "its turn has not come";
+    case CellStatus::Unreachable:
+      return "the point was not reached, so the fault was not injected";
+    case CellStatus::Unproven:
+      return "the fault has no proof, or its run did not pass";
+    case CellStatus::Suspected:
+      return "suspected of a violation that was not repeated";
+    case CellStatus::Failed:
+      break;
+  }
+  return "the fault caused a violation, and caused it again in a run of its own";
+}
+
+const std::string& name_of(const Finding& finding) {
+  return finding.invariant.empty() ? finding.code : finding.invariant;
+}
+
+std::string cause_of(const Finding& finding) {
+  if (finding.cells.empty()) return "It happened without any fault.";
+  if (finding.repeated_run.empty()) return "It was seen once and not repeated. Suspected:";
+  return finding.cells.size() == 1 ? "Caused by this cell alone:"
+                                   : "Caused by these cells together:";
+}
+
+std::vector<std::string> sentences_of(const Exploration& exploration,
+                                      const std::vector<std::string>& ids) {
+  std::vector<std::string> out;
+  for (const std::string& id : ids) {
+    const auto cell = std::ranges::find_if(exploration.cells,
+                                           [&](const Cell& one) { return one.result.id == id; });
+    out.push_back(cell == exploration.cells.end() || cell->sentence.empty() ? id : cell->sentence);
+  }
+  return out;
+}
+
+const std::string& run_of(const Finding& finding) {
+  return finding.repeated_run.empty() ? finding.first_run : finding.repeated_run;
+}
+
+std::vector<RunEntry> unexplained_failures(const Exploration& exploration) {
+  std::vector<RunEntry> out;
+  for (const RunEntry& run : exploration.runs) {
+    if (run.verdict != "fail" || run.purpose == Purpose::Repeat || run.purpose == Purpose::Shrink)
+      continue;
+    if (std::ranges::count(exploration.findings, run.folder, &Finding::first_run) == 0)
+      out.push_back(run);
+  }
+  return out;
+}
+
+std::vector<std::string> not_covered(const Exploration& exploration) {
+  std::vector<std::string> out = exploration.not_planned;
+  for (const std::string& spot : exploration.observation.blind_spots) chaos::note_once(out, spot);
+  return out;
+}
+
+}  // namespace roulette::explore

@@ -1,0 +1,64 @@
+// An exploration as JUnit XML. See views.h.
+#include "chaos/explore/record/grid.h"
+#include "chaos/explore/record/views.h"
+#include "chaos/text/terminal_text.h"
+#include "common/base/strings.h"
+
+namespace roulette::explore {
+namespace {
+
+using chaos::CellResult;
+using chaos::CellStatus;
+
+CellResult summary_case(const std::string& name, CellStatus status, const std::string& message) {
+  CellResult out;
+  out.point = "(exploration)";
+  out.id = name;
+  out.status = status;
+  out.reason = message;
+  return out;
+}
+
+// CI systems show skipped cases as green, so an inconclusive verdict must be an error.
+CellResult verdict_case(const Exploration& exploration) {
+  const check::VerdictKind verdict = verdict_of(exploration);
+  const CellStatus status = verdict == check::VerdictKind::Pass   ? CellStatus::Exercised
+                            : verdict == check::VerdictKind::Fail ? CellStatus::Failed
+                                                                  : CellStatus::Unproven;
+  return summary_case("verdict", status,
+                      std::string(check::verdict_name(verdict)) + ": " + summary_of(exploration) +
+                          (exploration.ending.empty() ? "" : "; " + exploration.ending));
+}
+
+CellResult finding_case(const Exploration& exploration, std::size_t index) {
+  const Finding& finding = exploration.findings[index];
+  std::string message = as_sentence(finding.text) + " " + cause_of(finding);
+  for (const std::string& cell : sentences_of(exploration, finding.cells))
+    message += " " + as_sentence(cell);
+  if (!finding.remedy.empty()) message += " To fix it: " + as_sentence(finding.remedy);
+  if (!finding.reproduction.empty())
+    message += " To reproduce it: roulette run " + finding.reproduction;
+  return summary_case("finding " + std::to_string(index + 1) + ": " + name_of(finding),
+                      CellStatus::Failed, message);
+}
+
+}  // namespace
+
+std::string exploration_junit(const Exploration& exploration) {
+  std::vector<CellResult> cases{verdict_case(exploration)};
+  for (std::size_t i = 0; i < exploration.findings.size(); ++i)
+    cases.push_back(finding_case(exploration, i));
+  for (const Cell& cell : exploration.cells) {
+    CellResult& one = cases.emplace_back(cell.result);
+    one.reason = std::string(status_row(one.status).word) + ": " +
+                 (one.reason.empty() ? meaning_of(one.status) : one.reason) + " (" + cell.sentence +
+                 ")";
+  }
+  for (CellResult& one : cases) {
+    for (std::string* text : {&one.point, &one.id, &one.reason}) *text = chaos::visible_line(*text);
+  }
+  return cells_junit("roulette explore: " + chaos::visible_line(exploration.title), cases,
+                     [](const CellResult& one) { return one.id; });
+}
+
+}  // namespace roulette::explore
