@@ -3922,7 +3922,7 @@ class Signer(OwnSystem):
         if self.waited_for_a_member():
             outcome.doubts.append("nothing was signed until a member returned")
         if self.many_unsigned():
-            outcome.doubts.append("more than a tenth of the requests were never signed")
+            outcome.doubts.append("too many digests were never signed")
 
     def waited_for_a_member(self):
         """A quick restart ends an outage in time even in a group without failover."""
@@ -3939,11 +3939,45 @@ class Signer(OwnSystem):
         return self.spare > 0 and bool(set(awaited) - set(shown))
 
     def many_unsigned(self):
-        load = [one for start, end in self.able_to_sign()
-                for one in self.fresh(start, end - self.limit)
-                if not one.purpose and not one.replaced]
-        failed = sum(one.signed is None and (one.refused or len(one.requests) > 1) for one in load)
-        return failed > 2 and failed * 10 > len(load)
+        """More than one in 100 digests of the load, or one in 20 heartbeats, without an excuse."""
+        neglected = self.neglected()
+        lost = collections.Counter(one.purpose for one in neglected)
+        due = lost + collections.Counter(one.purpose for one in self.wanted
+                                         if one.signed is not None and not one.replaced)
+        return lost[""] * 100 > due[""] or \
+            lost["heartbeat"] > 1 and lost["heartbeat"] * 20 > due["heartbeat"]
+
+    def unsettled(self):
+        """From each fault, and each return of a part, until the next fresh signature."""
+        fired = [fault for fault in self.faults if fault["fired"] is True]
+        return [(one["proof"]["sent_us"], self.next_signature(gone_at(one))) for one in fired] + \
+            [(one["ready_us"] - 100_000, self.next_signature(one["ready_us"])) for one in fired
+             if one.get("ready_us") is not None]
+
+    def neglected(self):
+        """The digests that were never signed, although no fault explains it."""
+        able, unsettled, out = self.able_to_sign(), self.unsettled(), []
+        enough, requests = max(250_000, self.time_to_sign()), list(self.operations.values())
+        next_sent = {one: after.invoked for one, after in zip(requests, requests[1:])}
+
+        def is_calm(request):
+            since, until = request.invoked, min(request.ended, request.invoked + enough)
+            return any(start <= since and until <= end for start, end in able) and \
+                not any(start <= until and since < end for start, end in unsettled)
+        for digest in self.wanted:
+            if digest.signed is not None or digest.replaced:
+                continue
+            calm = [one.invoked for one in self.reached(digest, self.end - self.limit)
+                    if is_calm(one)]
+            overtaken = digest.slot is not None and \
+                next_sent.get(digest.requests[-1], FOREVER) <= digest.until
+            if digest.refused:  # it may refuse to repeat work that a fault interrupted
+                counts = not overtaken and len(calm) == len(digest.requests)
+            else:  # after a change, the objective allows errors for a time
+                counts = any(digest.until - at > self.limit or not overtaken and not any(
+                    0 <= at - start <= self.limit for start, _ in unsettled) for at in calm)
+            out += [digest] * counts
+        return out
 
     def is_cut_short(self, start, end):
         """A fault that takes the quorum at `end` may also restart a group that hung."""

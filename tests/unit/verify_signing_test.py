@@ -141,8 +141,8 @@ class Signatures(Judged):
         run.requests[5]["result"] = {"undecodable": "null"}
         self.fails(run, "signature-missing")
         run.requests[5]["result"] = {"told": "unknown", "problem": "busy"}
+        run.ask(2400, digest=run.requests[5]["digest"])
         self.passes(run)
-        self.assertIn("digests-unsigned", self.limits)
 
     def test_a_digest_must_be_the_hash_of_its_preimage(self):
         def edit(files):
@@ -266,11 +266,44 @@ class Continuity(Judged):
         self.catches_planted_bug("waited_for_a_member", "self.spare > 0", "self.spare > 1")
 
     def test_a_signer_that_serves_only_some_requests_does_not_pass(self):
-        run = killed()
-        for one in run.requests[20:-2:2]:
-            one["result"] = "refused"
+        for result in ("error", "refused"):
+            run = killed()
+            run.between(6000, 6100, result=result)
+            self.is_open(run, "many-unsigned")
+        self.catches_planted_bug("many_unsigned", "* 100", "* 10")
+
+    def test_heartbeats_that_hang_while_others_are_signed_prevent_a_pass(self):
+        run = SigningRun([fault("m1", 3000, 1000), fault("m2", 4700, 1000)])
+        run.between(3000, key={"purpose": "heartbeat"})
+        run.between(3500, 3600, result="silent", end=6500)
+        self.passes(run)
+        run.between(5000, 5100, result="silent", end=8000)
         self.is_open(run, "many-unsigned")
-        self.catches_planted_bug("many_unsigned", "failed * 10", "failed * 1")
+        self.catches_planted_bug("neglected", "request.invoked + enough", "FOREVER")
+
+    def test_a_long_sequence_of_faults_excuses_only_the_digests_that_it_met(self):
+        run = SigningRun([fault("m%d" % (i % 3 + 1), 2060 + i * 1000, 600) for i in range(8)])
+        run.ports = [7100, 7001]
+        for at_ms in range(2000, 10000, 1000):
+            request, = run.between(at_ms, at_ms + 100, result="silent")  # in flight at the kill
+            run.ask(at_ms + 400, digest=request["digest"], result="refused")
+            run.ask(at_ms + 900, result="error", key={"purpose": "heartbeat"})
+        run.ask(3500, endpoint=1, result="silent", end=6000)  # m2 is down
+        self.passes(run)
+        self.assertIn("digests-unsigned", self.limits)
+        request = run.ask(4500, result="error")
+        self.passes(run)
+        run.ask(5900, digest=request["digest"], result="error")
+        self.is_open(run, "many-unsigned")
+
+    def test_a_digest_whose_slot_was_overtaken_may_be_refused(self):
+        run = killed()
+        request = run.ask(6040, result="refused", key={"slot": 7, "purpose": "heartbeat"})
+        run.ask(7040, result="refused", key={"slot": 8, "purpose": "heartbeat"})
+        run.ask(8000, result="refused", key={"slot": 9, "purpose": "heartbeat"})
+        self.passes(run)
+        request["end"] = 6045
+        self.is_open(run, "many-unsigned")
 
     def test_a_part_must_be_back_in_time(self):
         run = killed()

@@ -12,7 +12,8 @@ constexpr std::int64_t kLateLineUs = 5'000'000;  // from late turns to the line 
 constexpr std::int64_t kReadyLagUs =
     100'000;  // a member may sign this long before it is seen ready
 constexpr std::int64_t kLeastFailoverUs = 250'000;  // a shorter wait shows nothing
-constexpr std::uint64_t kFewUnsigned = 2;
+// One digest in so many may stay unsigned without an excuse. A heartbeat gets no retry.
+constexpr std::uint64_t kOneInLoad = 100, kOneInHeartbeats = 20;
 
 // The part of an outage that lies within `able`. One that began earlier counts from the first
 // request in that time: a client that still waits on a dead connection shows nothing.
@@ -175,22 +176,90 @@ void check_failover(const SigningJudgement& judged, const std::vector<Interval>&
   }
 }
 
-// A signer that serves a few requests and fails the rest never has a long outage.
-void check_served(const SigningHistory& history, const std::vector<Interval>& able,
-                  Findings& findings) {
-  std::uint64_t all = 0, failed = 0;
-  for (const Interval& time : able) {
-    for (auto one = std::ranges::lower_bound(history.wanted, time.from, {}, &Digest::sent_us);
-         one != history.wanted.end() && (*one)->sent_us < time.to - history.outage_limit_us();
-         ++one) {
-      const Digest& digest = **one;
-      if (!digest.purpose.empty() || digest.replaced) continue;
-      ++all;
-      if (!digest.signed_by && (digest.refused || digest.requests.size() > 1)) ++failed;
-    }
+// When a correct signer may fail a request: from each fault, and from each return of a part, until
+// the next fresh digest is signed.
+std::vector<Interval> unsettled_times(const SigningHistory& history) {
+  std::vector<Interval> out;
+  const auto add = [&](std::int64_t from_us, std::int64_t fresh_us) {
+    out.push_back({from_us, history.next_signature_us(fresh_us).value_or(kForever)});
+  };
+  for (const FaultRecord& fault : history.faults) {
+    if (!fault.fired) continue;
+    add(fault.sent_us, fault.reaped_us.value_or(fault.sent_us));
+    if (fault.ready_us) add(*fault.ready_us - kReadyLagUs, *fault.ready_us);
   }
-  if (failed > kFewUnsigned && failed * 10 > all)
-    findings.inconclusive({"many-unsigned", {{"count", failed}, {"of", all}}});
+  return out;
+}
+
+// Decides whether a digest that was never signed is held against the signer.
+struct Excuses {
+  const SigningJudgement& judged;
+  const std::vector<Interval>& able;
+  const SigningHistory& history = judged.history;
+  std::vector<Interval> unsettled = unsettled_times(history);
+  std::int64_t enough_us = std::max(kLeastFailoverUs, time_to_sign_us(history));
+
+  // A fault that comes after the signer had enough time does not explain a request that hangs.
+  [[nodiscard]] bool is_undisturbed(const SignRequest& request) const {
+    const std::int64_t from_us = request.invoked_us;
+    const std::int64_t to_us = from_us + std::min(request.answered_us - from_us, enough_us);
+    const auto covers = [&](const Interval& time) { return time.contains(from_us, to_us); };
+    const auto meets = [&](const Interval& one) { return one.from <= to_us && from_us < one.to; };
+    return reached_signer(judged, request, history.end_us - history.outage_limit_us()) &&
+           std::ranges::any_of(able, covers) && std::ranges::none_of(unsettled, meets);
+  }
+
+  // The objective allows errors for this long, also while other endpoints already sign.
+  [[nodiscard]] bool follows_change(const SignRequest& request) const {
+    return std::ranges::any_of(unsettled, [&](const Interval& time) {
+      return time.from <= request.invoked_us &&
+             request.invoked_us - time.from <= history.outage_limit_us();
+    });
+  }
+
+  // Another request for the same or a higher slot may have arrived first.
+  [[nodiscard]] bool may_be_overtaken(const Digest& digest) const {
+    const std::size_t next = digest.requests.back() + 1;
+    return digest.slot && next < history.requests.size() &&
+           history.requests[next].invoked_us <= digest.until_us;
+  }
+
+  [[nodiscard]] bool cover(const Digest& digest) const {
+    const bool overtaken = may_be_overtaken(digest);
+    std::size_t undisturbed = 0;
+    for (const std::size_t number : digest.requests) {
+      const SignRequest& request = history.requests[number];
+      if (!is_undisturbed(request)) continue;
+      ++undisturbed;
+      const bool waited = digest.until_us - request.invoked_us > history.outage_limit_us();
+      if (!digest.refused && (waited || (!overtaken && !follows_change(request)))) return false;
+    }
+    // A signer may refuse to repeat work that a fault interrupted.
+    return !digest.refused || overtaken || undisturbed < digest.requests.size();
+  }
+};
+
+// A signer that serves some requests and fails the rest never has a long outage.
+void check_served(const SigningJudgement& judged, const std::vector<Interval>& able,
+                  Findings& findings) {
+  struct Tally {
+    std::uint64_t all = 0, failed = 0;
+  };
+  Tally load, heartbeats;
+  const Excuses excuses{judged, able};
+  for (const Digest* digest : judged.history.wanted) {
+    const bool heartbeat = digest->purpose == "heartbeat";
+    if ((!heartbeat && !digest->purpose.empty()) || digest->replaced) continue;
+    if (!digest->signed_by && excuses.cover(*digest)) continue;
+    Tally& tally = heartbeat ? heartbeats : load;
+    ++tally.all;
+    if (!digest->signed_by) ++tally.failed;
+  }
+  if (load.failed * kOneInLoad > load.all ||
+      (heartbeats.failed > 1 && heartbeats.failed * kOneInHeartbeats > heartbeats.all))
+    findings.inconclusive(
+        {"many-unsigned",
+         {{"count", load.failed + heartbeats.failed}, {"of", load.all + heartbeats.all}}});
 }
 
 // An outage that the objective does not count is still reported.
@@ -267,7 +336,7 @@ void quorum_continuity(SigningJudgement& judged, Findings& findings) {
   if (!findings.failed()) {
     check_signs_again(judged, findings);
     check_failover(judged, times, findings);
-    check_served(history, times, findings);
+    check_served(judged, times, findings);
   }
   report_excused(judged, longest_us);
   judged.out.verdict.objectives.push_back(

@@ -32,20 +32,6 @@ std::vector<std::string> absent_until(const Stretch& stretch, std::int64_t t_us)
   return out;
 }
 
-// Whether the request can have reached a running signer before `until_us`. A paused member, and a
-// tap in front of a dead one, accept connections too.
-bool reached_signer(const SigningJudgement& judged, const SignRequest& request,
-                    std::int64_t until_us) {
-  if (request.not_sent || request.get() || request.invoked_us >= until_us) return false;
-  const auto members = judged.history.endpoint_members.find(request.coordinator);
-  const auto stretch = std::ranges::partition_point(
-      judged.timeline, [&](const Stretch& one) { return one.time.to <= request.invoked_us; });
-  if (members == judged.history.endpoint_members.end() || stretch == judged.timeline.end())
-    return true;
-  return std::ranges::none_of(
-      members->second, [&](const std::string& member) { return stretch->down.contains(member); });
-}
-
 bool any_in(const Probe& probe, const std::vector<std::int64_t>& times_us) {
   return std::ranges::any_of(times_us,
                              [&](std::int64_t t_us) { return probe.time.contains(t_us, t_us); });
@@ -215,6 +201,18 @@ void report_unproven_returns(const SigningJudgement& judged) {
 }
 
 }  // namespace
+
+bool reached_signer(const SigningJudgement& judged, const SignRequest& request,
+                    std::int64_t until_us) {
+  if (request.not_sent || request.get() || request.invoked_us >= until_us) return false;
+  const auto members = judged.history.endpoint_members.find(request.coordinator);
+  const auto stretch = std::ranges::partition_point(
+      judged.timeline, [&](const Stretch& one) { return one.time.to <= request.invoked_us; });
+  if (members == judged.history.endpoint_members.end() || stretch == judged.timeline.end())
+    return true;
+  return std::ranges::none_of(
+      members->second, [&](const std::string& member) { return stretch->down.contains(member); });
+}
 
 std::int64_t time_to_sign_us(const SigningHistory& history) {
   std::vector<std::int64_t> times_us;

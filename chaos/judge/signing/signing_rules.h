@@ -63,6 +63,10 @@ void quorum_continuity(SigningJudgement& judged, Findings& findings);
 
 // ---- probe_rules.cpp ----
 [[nodiscard]] std::vector<Probe> fired_probes(const RunRecords& records, const std::string& name);
+// Whether the request can have reached a running signer before `until_us`. A paused member, and a
+// tap in front of a dead one, accept connections too.
+[[nodiscard]] bool reached_signer(const SigningJudgement& judged, const SignRequest& request,
+                                  std::int64_t until_us);
 // Twice the median time of a successful request.
 [[nodiscard]] std::int64_t time_to_sign_us(const SigningHistory& history);
 void threshold_enforced(SigningJudgement& judged, Findings& findings);

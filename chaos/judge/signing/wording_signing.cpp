@@ -80,10 +80,10 @@ std::span<const Wording> signing_wording() {
        "Keep the member down for longer than `outage_ms`, with `recover: {after_ms: N}`. If a "
        "supervisor restarts it, pause it instead."},
       {"many-unsigned",
-       "{count} of {of#request} that began while a quorum was up were refused, or failed again "
-       "when they were retried",
+       "{count} of {of#digest} never got a signature, although a quorum was up and signed others",
        "Read the errors in the report and the signer's log. If it is overloaded, lower "
-       "`rate_per_s`."},
+       "`rate_per_s`. If it declines to repeat a request that a fault interrupted, list that "
+       "response under `refused`."},
       {"outage-unclear",
        "an outage of {outage_ms} ms may be the tool's own, because the load generator was up to "
        "{late_ms} ms late",
