@@ -122,6 +122,17 @@ std::optional<CallPoint> call_point_of(const FaultRule& rule) {
   return trigger == nullptr ? std::nullopt : parse_call_point(trigger->point);
 }
 
+std::optional<CallPoint> call_anchor_of(const FaultRule& rule) {
+  const auto* trigger = std::get_if<PointTrigger>(&rule.trigger);
+  return trigger == nullptr ? std::nullopt : parse_call_point(trigger->after);
+}
+
+bool is_bitcoin_node(const SystemPlan& system, const PartPlan& part) {
+  if (system.signing || part.command.empty()) return false;
+  return (!part.ready.empty() && same_address(address_of_url(system.chain.rpc), part.ready)) ||
+         ("/" + part.command.front()).ends_with("/bitcoind");
+}
+
 std::vector<const PartPlan*> possible_victims(const SystemPlan& system, const FaultRule& rule) {
   const std::optional<CallPoint> point = call_point_of(rule);
   const bool is_caller = point && rule.target.part == kSender;
@@ -282,6 +293,10 @@ std::optional<PlanDefect> part_fault_defect(const SystemPlan& system, const Faul
                         "only a `send` has a receiver: write `target: sender` for the "
                         "part that makes the call, or name a part"};
   }
+  if (const std::optional<CallPoint> anchor = call_anchor_of(rule)) {
+    if (std::string why = call_point_defect(system, *anchor); !why.empty())
+      return PlanDefect{"/trigger/after", std::move(why)};
+  }
   return disk_fault_defect(system, rule);
 }
 
@@ -290,10 +305,13 @@ SystemPlan with_part_signals(const Experiment& experiment) {
   for (PartPlan& part : out.parts) {
     part.signals = {false, false, false};
     part.data.experiment_file = experiment.path;
+    part.needs.observed = out.observed && !part.command.empty() && !is_bitcoin_node(out, part);
     for (const FaultRule& rule : experiment.faults) {
       if (std::ranges::count(possible_victims(out, rule), &part) > 0) allow(part, rule);
-      if (const auto point = call_point_of(rule); point && point->part == part.name)
-        (point->call == "send" ? part.needs.send_points : part.needs.file_points) = true;
+      for (const auto& point : {call_point_of(rule), call_anchor_of(rule)}) {
+        if (point && point->part == part.name)
+          (point->call == "send" ? part.needs.send_points : part.needs.file_points) = true;
+      }
     }
   }
   return out;

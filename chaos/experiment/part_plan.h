@@ -44,6 +44,7 @@ struct PartSignals {
 struct PartNeeds {
   bool power_loss = false, wipe = false, rollback = false;  // to its data directory
   bool file_points = false, send_points = false;            // at its system calls
+  bool observed = false;  // its system calls are recorded, if they can be intercepted
 
   [[nodiscard]] bool changes_data() const { return power_loss || wipe || rollback; }
   [[nodiscard]] bool intercepts_calls() const { return power_loss || file_points || send_points; }

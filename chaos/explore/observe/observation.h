@@ -50,6 +50,8 @@ struct Observation {
   std::uint32_t longest_gap_ms = 0;      // between two passes of one of `background`
   std::vector<std::string> rare;         // points that were seen too seldom to wait for
   std::vector<std::string> blind_spots;  // sentences: what could not be observed, and why
+  // Parts with a `command` whose system calls could not be intercepted.
+  std::vector<std::string> not_intercepted;
 
   bool operator==(const Observation&) const = default;
 };

@@ -72,7 +72,8 @@ json observation_json(const Observation& observation) {
           {"background", steps_json(observation.background)},
           {"longest_gap_ms", observation.longest_gap_ms},
           {"rare", observation.rare},
-          {"blind_spots", observation.blind_spots}};
+          {"blind_spots", observation.blind_spots},
+          {"not_intercepted", observation.not_intercepted}};
 }
 
 Result<Observation> parse_observation(const json& object) {
@@ -85,6 +86,7 @@ Result<Observation> parse_observation(const json& object) {
     out.longest_gap_ms = count_at(object, "longest_gap_ms");
     object.at("rare").get_to(out.rare);
     object.at("blind_spots").get_to(out.blind_spots);
+    object.at("not_intercepted").get_to(out.not_intercepted);
     return out;
   } catch (const std::exception& error) {
     return Error{ErrorKind::Usage, std::string("the observation is malformed: ") + error.what()};

@@ -18,6 +18,8 @@ struct RecordFile {
 inline constexpr RecordFile kBlocksRecord{"state/blocks.ndjson", "roulette-blocks"};
 inline constexpr RecordFile kStatusesRecord{"state/statuses.ndjson", "roulette-statuses"};
 inline constexpr RecordFile kTapsRecord{"state/taps.ndjson", "roulette-taps"};
+// Only with `observe: true`. It is for chaos/explore/observe; no judge reads it.
+inline constexpr RecordFile kObservedRecord{"state/observed.ndjson", "roulette-observed"};
 inline constexpr int kRecordVersion = 1;
 // The service in the client record (history.ndjson), where a cluster has its coordinators.
 inline constexpr const char* kDoor = "service";
