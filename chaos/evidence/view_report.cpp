@@ -163,7 +163,7 @@ Json faults_json(const check::RunRecords& run, const EventLines& lines, const Ru
                    {"role", fault.role},
                    {"signal", fault.signal},
                    {"kills", check::has_effect(fault, chaos::FaultEffect::Kills)},
-                   {"of_message", check::hits_message(fault)},
+                   {"of_message", check::takes_nothing_down(fault)},
                    {"recover", fault.recover},
                    {"point", fault.point},
                    {"occurrence", fault.occurrence},

@@ -41,6 +41,7 @@ struct Cast {
 };
 
 std::string group_of(const Target& target) {
+  if (!target.workload.empty()) return target.workload;
   if (!target.tap.empty()) return target.tap;
   return target.part.empty() ? role_name(target.role) : target.part;
 }
@@ -50,7 +51,8 @@ Cast cast_of(const SystemPlan& system, const std::vector<FaultRule>& faults) {
   Cast cast;
   for (const PartPlan& part : system.parts) cast.groups[part.name] = {{part.name, part.name}};
   for (const TapPlan& tap : system.taps) cast.groups[tap.name] = {{tap.name, tap.name}};
-  for (const char* late : {kSender, kReceiver, kLeader}) cast.groups[late] = {{late, late}};
+  for (const char* name : {kSender, kReceiver, kLeader, kChain, kClient})
+    cast.groups[name] = {{name, name}};
   for (const FaultRule& rule : faults) {
     if (const auto* trigger = std::get_if<PointTrigger>(&rule.trigger))  // "TAP..." or "PART..."
       cast.points.push_back({trigger->point, trigger->point.substr(0, trigger->point.find('.'))});
@@ -271,11 +273,11 @@ std::string fault_sentence(const FaultInstance& instance) {
   for (const Victim& victim : instance.victims) {
     const std::string& name = victim.name;
     victims += (victims.empty() ? "" : ", ") +
-               (is_found_late(name) ? "the " + name.substr(1, name.size() - 2) : name);
+               (name.starts_with('(') ? "the " + name.substr(1, name.size() - 2) : name);
   }
   const std::string what =
       instance.fault->verb + " " + victims + " (" + instance.fault.text() +
-      (instance.recover.how == RecoverHow::None && instance.fault->effect != FaultEffect::Message
+      (instance.recover.how == RecoverHow::None && !instance.fault->takes_nothing_down()
            ? ", for the rest of the run)"
            : ")");
   const std::uint32_t at_ms = instance.at_ms.value_or(0);

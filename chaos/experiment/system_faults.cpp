@@ -98,16 +98,25 @@ Found turn_keys_defect(const json& object, bool in_sequence) {
   return std::nullopt;
 }
 
+// kChain or kClient; empty for any other target.
+std::string workload_target(const json& target) {
+  if (target == "chain") return kChain;
+  return target == "client" ? kClient : "";
+}
+
 Found target_keys_defect(const json& target, const SystemPlan& system) {
   if (target == "member" && !system.signing)
     return PlanDefect{"/target", "`target: member` needs a signing quorum: name a part instead"};
+  if (target == "chain" && system.signing)
+    return PlanDefect{"/target", "a signing experiment has no chain: remove this fault"};
+  if (!workload_target(target).empty()) return std::nullopt;
   const bool known = target.is_object() ? target.size() == 1
                                         : target == "sender" || target == "receiver" ||
                                               target == "leader" || target == "member";
   if (known) return std::nullopt;
   return PlanDefect{"/target",
                     "write {part: NAME}, {parts: [NAME, ...]}, {tap: NAME}, `sender`, "
-                    "`receiver`, `leader` or `member`"};
+                    "`receiver`, `leader`, `member`, `chain` or `client`"};
 }
 
 }  // namespace
@@ -123,9 +132,9 @@ Found fault_keys_defect(const json& object, const SystemPlan& system, bool in_se
   if (object.contains("signal") == object.contains("do"))
     return PlanDefect{"",
                       "write exactly one of `signal` (a fault of a part, such as SIGKILL) and `do` "
-                      "(a fault of a message at a tap, such as lose-answer)"};
+                      "(a fault of a message, the chain or a client, such as lose-answer)"};
   const json& target = object.at("target");
-  if (object.contains("among") && (!target.is_string() || target == "member"))
+  if (object.contains("among") && target != "sender" && target != "receiver" && target != "leader")
     return PlanDefect{"/among", "it applies only to the targets `sender`, `receiver` and `leader`"};
   return target_keys_defect(target, system);
 }
@@ -138,6 +147,7 @@ void read_system_target(const json& object, const SystemPlan& system, FaultRule&
   read_key(written, "parts", target.parts);
   read_key(written, "tap", target.tap);
   read_key(object, "among", target.parts);
+  target.workload = workload_target(written);
   // `{part: sender}` means `sender`, unless a part has that name.
   const bool names_part = std::ranges::count(system.parts, target.part, &PartPlan::name) > 0;
   const std::string word = written.is_string() ? written.get<std::string>()

@@ -47,17 +47,40 @@ Found workload_defect(const Experiment& e) {
 }
 
 // "`do: lose-request` or `do: lose-answer`"
-std::string faults_of_taps() {
+std::string faults_of(FaultTarget target) {
   std::string out;
   for (const auto& kind : fault_table()) {
-    if (kind->applies_to(FaultTarget::Tap))
+    if (kind->applies_to(target))
       out += (out.empty() ? "`do: " : " or `do: ") + kind->name + "`";
   }
   return out;
 }
 
-// Whether this kind of fault applies to its target. Pointers from here on start at the rule.
+// For a rule whose target or kind is the chain's or a client's. Pointers from here on start at the
+// rule.
+Found workload_target_defect(const FaultRule& rule) {
+  const std::string& name = rule.fault->name;
+  if (rule.fault->effect != FaultEffect::Workload) {
+    const bool chain = rule.target.workload == kChain;
+    return PlanDefect{"/target", name + " is not a fault of the " + (chain ? "chain" : "client") +
+                                     ": write " +
+                                     faults_of(chain ? FaultTarget::Chain : FaultTarget::Client)};
+  }
+  const std::string wanted = rule.fault->applies_to(FaultTarget::Chain) ? "chain" : "client";
+  if (rule.target.workload != "(" + wanted + ")")
+    return PlanDefect{"/target",
+                      name + " is a fault of the " + wanted + ": write `target: " + wanted + "`"};
+  if (std::holds_alternative<PointTrigger>(rule.trigger))
+    return PlanDefect{"/trigger", name +
+                                      " cannot wait for a point: write `at_ms` or `every_ms`, or "
+                                      "no trigger in a `sequence`"};
+  return kind_defect(rule);
+}
+
+// Whether this kind of fault applies to its target.
 Found target_defect(const FaultRule& rule, const SystemPlan& system) {
+  if (!rule.target.workload.empty() || rule.fault->effect == FaultEffect::Workload)
+    return workload_target_defect(rule);
   const std::string& tap = rule.target.tap;
   if (tap.empty() && !rule.fault->applies_to(FaultTarget::Part))
     return PlanDefect{"/do",
@@ -66,7 +89,7 @@ Found target_defect(const FaultRule& rule, const SystemPlan& system) {
     return PlanDefect{"/signal",
                       "a tap cannot be killed or paused, because that would disconnect your "
                       "program: write " +
-                          faults_of_taps()};
+                          faults_of(FaultTarget::Tap)};
   if (!tap.empty() && !has(system.taps, tap))
     return PlanDefect{"/target/tap",
                       "there is no tap '" + tap + "'; there are: " + listed(system.taps)};

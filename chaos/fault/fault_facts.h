@@ -3,8 +3,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "chaos/fault/fault.h"
 #include "chaos/fault/power/power_loss.h"
@@ -15,6 +17,18 @@ namespace roulette::chaos {
 // How late the exit of a signer may be seen whose token hung for longer than its timeout.
 inline constexpr Duration kTokenHangSlack = seconds(1);
 
+// What the workload saw of a fault of the chain or of a client, under names that its kind chooses.
+// A name is used in only one of the three maps.
+struct Seen {
+  std::map<std::string, std::int64_t> numbers;
+  std::map<std::string, std::string> texts;
+  std::map<std::string, std::vector<std::string>> lists;
+
+  [[nodiscard]] std::vector<std::string> list(const std::string& name) const {
+    return lists.contains(name) ? lists.at(name) : std::vector<std::string>{};
+  }
+};
+
 struct FaultFacts {
   FaultParameters parameters;
   std::int64_t send_result = -1, sent_us = 0;  // the result is 0 or -errno
@@ -22,6 +36,7 @@ struct FaultFacts {
   bool stopped = false, continued = false, shutdown_started = false, escalated = false;
   std::optional<std::int64_t> token_calls, token_back_us;
   std::optional<PowerLoss> dropped;
+  Seen seen;
 };
 
 struct ProofTerms {

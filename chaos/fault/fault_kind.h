@@ -27,6 +27,8 @@ enum class FaultTarget : std::uint8_t {
   Token,    // the PKCS#11 token of one of its signers
   Part,     // of a user's system
   Tap,      // the message that a tap holds
+  Chain,    // the regtest node of a payment workload
+  Client,   // the clients of the workload
 };
 
 // What the fault does to its victim's availability.
@@ -37,6 +39,7 @@ enum class FaultEffect : std::uint8_t {
   Disables,  // it runs, but cannot do its work
   Slows,     // it does its work, later
   Message,   // one message is affected, and nothing is down
+  Workload,  // the chain or a client behaves differently, and nothing is down
 };
 
 // A whole number that a rule with this fault must give.
@@ -62,6 +65,7 @@ struct FaultTraits {
   std::string tap_fate = {};      // what the tap itself must have recorded of the message
   std::string token_answer = {};  // what the token itself must have recorded of each call
   bool times_out = false;         // the victim exits when the fault outlasts its timeout
+  std::string in_timeline = {};   // what the chain or the client does: "sends a request twice"
 };
 
 class FaultKind : public FaultTraits {
@@ -72,6 +76,9 @@ class FaultKind : public FaultTraits {
   [[nodiscard]] bool applies_to(FaultTarget target) const;
   [[nodiscard]] bool ends_victim() const {
     return effect == FaultEffect::Kills || effect == FaultEffect::Stops;
+  }
+  [[nodiscard]] bool takes_nothing_down() const {
+    return effect == FaultEffect::Message || effect == FaultEffect::Workload;
   }
 
   // Must call Injection::sent(), and see to it that the injection is over in the end.

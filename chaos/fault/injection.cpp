@@ -3,6 +3,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <utility>
 
 namespace roulette::chaos {
 
@@ -48,6 +49,21 @@ void Injection::restart() {
 void Injection::recovered(const std::string& moment) {
   facts.ready_us = now().us;
   log(moment);
+  over = true;
+}
+
+bool Injection::take_effect() {
+  sent(victims.begin_workload_fault());
+  return !over;
+}
+
+void Injection::finish() {
+  victims.end_workload_fault();
+  recovered("ready");
+}
+
+void Injection::give_up(std::string why) {
+  doubt(std::move(why));
   over = true;
 }
 

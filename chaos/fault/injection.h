@@ -7,6 +7,7 @@
 #include <string>
 
 #include "chaos/fault/fault_facts.h"
+#include "chaos/fault/workload_targets.h"
 #include "chaos/target/points.h"
 #include "chaos/target/victims.h"
 
@@ -35,6 +36,16 @@ class Injection {
   // The victim works again, and the injection is over.
   void recovered(const std::string& moment);
 
+  // ---- for a fault of the chain or of a client (workload_targets.h) ----
+  // The fault begins now: calls sent(), and holds blocks as for any fault. False: no fault is
+  // allowed yet, and the injection is over.
+  [[nodiscard]] bool take_effect();
+  // After take_effect(): the fault is over, and the time that the system is watched for begins.
+  void finish();
+  // Instead of both: it could not be injected.
+  void give_up(std::string why);
+
+  WorkloadTargets targets;
   Victims& victims;
   Points& points;
   std::uint32_t fault_id = 0;

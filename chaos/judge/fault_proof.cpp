@@ -24,9 +24,10 @@ std::optional<Finding> send_defect(const FaultRecord& fault) {
 // `child`: its victim is a child of the tool.
 std::optional<Finding> kind_defect(const FaultRecord& fault, bool child) {
   const FaultKind* kind = chaos::find_fault(fault.signal);
-  const auto targets = child ? std::pair{FaultTarget::Process, FaultTarget::Token}
-                             : std::pair{FaultTarget::Part, FaultTarget::Tap};
-  if (kind == nullptr || !(kind->applies_to(targets.first) || kind->applies_to(targets.second)))
+  const auto is_possible = [child](FaultTarget target) {
+    return child == (target == FaultTarget::Process || target == FaultTarget::Token);
+  };
+  if (kind == nullptr || std::ranges::none_of(kind->targets, is_possible))
     return Finding("signal-unknown", {{"signal", fault.signal}});
   const auto defect = kind->defect(fault, {child, fault.role, fault.recover != "none"});
   if (!defect) return std::nullopt;

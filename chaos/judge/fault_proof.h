@@ -21,6 +21,12 @@ namespace roulette::check {
 [[nodiscard]] inline bool hits_message(const FaultRecord& fault) {  // of a tap, and no process
   return has_effect(fault, chaos::FaultEffect::Message);
 }
+[[nodiscard]] inline bool hits_workload(const FaultRecord& fault) {  // the chain, or a client
+  return has_effect(fault, chaos::FaultEffect::Workload);
+}
+[[nodiscard]] inline bool takes_nothing_down(const FaultRecord& fault) {
+  return hits_message(fault) || hits_workload(fault);
+}
 // The fault of a token that a record names; null for any other.
 [[nodiscard]] const chaos::FaultKind* token_fault(const std::string& name);
 

@@ -34,6 +34,20 @@ void take_parameters(Fields& fields, FaultRecord& fault) {
   }
 }
 
+void take_seen(Fields& proof, chaos::Seen& out) {
+  auto seen = proof.object("seen");
+  if (!seen) return;
+  for (const auto& item : seen->raw().items()) {
+    const std::string& name = item.key();
+    if (item.value().is_array())
+      out.lists[name] = seen->text_list(name.c_str());
+    else if (item.value().is_string())
+      out.texts[name] = seen->text(name.c_str());
+    else
+      out.numbers[name] = seen->integer(name.c_str());
+  }
+}
+
 void take_proof(Fields& fields, FaultRecord& fault) {
   auto proof = fields.object("proof");
   if (!proof) return;
@@ -50,6 +64,7 @@ void take_proof(Fields& fields, FaultRecord& fault) {
   fault.token_calls = proof->maybe_integer("token_calls");
   fault.token_back_us = proof->maybe_integer("token_back_us");
   fault.dropped = read_dropped(*proof);
+  take_seen(*proof, fault.seen);
 }
 
 class EventReader {

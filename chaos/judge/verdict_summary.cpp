@@ -178,6 +178,11 @@ void add_fault_steps(const FaultRecord& fault, const std::string& record,
   const auto add = [&](std::int64_t t_us, std::string what) {
     steps.push_back({t_us, fault.victim, std::move(what), record});
   };
+  if (hits_workload(fault)) {
+    add(fault.sent_us, chaos::find_fault(fault.signal)->in_timeline + " (" + fault.signal + ")");
+    if (fault.ready_us) add(*fault.ready_us, "ends the fault (" + fault.signal + ")");
+    return;
+  }
   add(fault.sent_us, fault_words(fault) + " (" + fault.signal + ") at " + fault.point);
   if (hits_message(fault)) return;
   if (fault.restarted_us && (fault.recover == "wiped" || fault.recover == "rolled-back"))

@@ -88,7 +88,7 @@ Result<EvidenceRun> measured(const std::string& run_dir) {
   out.recoveries = check::recoveries(*today->records);
   out.outages = std::move(details.outages);
   for (const check::FaultRecord& fault : today->records->faults) {
-    if (!check::hits_message(fault)) continue;  // nothing was down, so nothing recovered
+    if (!check::takes_nothing_down(fault)) continue;  // nothing was down, so nothing recovered
     out.recoveries.erase(fault.role);
     out.outages.erase(fault.role);
   }

@@ -34,6 +34,9 @@ json proof(const FaultFacts& facts) {
     out["syncs_seen"] = lost->syncs_seen;
     out["doubt"] = lost->doubt;
   }
+  for (const auto& [name, number] : facts.seen.numbers) out["seen"][name] = number;
+  for (const auto& [name, text] : facts.seen.texts) out["seen"][name] = text;
+  for (const auto& [name, list] : facts.seen.lists) out["seen"][name] = list;
   return out;
 }
 

@@ -61,6 +61,7 @@ struct FaultEngine::State {
   std::deque<Instance> instances = {};  // timers keep references
   std::vector<std::function<void()>> when_told = {};
   std::vector<FaultInstance> unscheduled = {};
+  WorkloadTargets targets = {};
   bool ended = false;
   std::uint64_t successes = 0;
   const MemberLimit member_limit = chaos::member_limit(experiment);
@@ -337,7 +338,8 @@ struct FaultEngine::State {
       one.hit = instance.hit;
       one.recover = plan.recover;
       one.facts.parameters = plan.fault.parameters;
-      if (plan.fault->effect != FaultEffect::Message) one.pid = victims.pid(victim);
+      one.targets = targets;
+      if (!plan.fault->takes_nothing_down()) one.pid = victims.pid(victim);
     }
     for (const auto& one : instance.strikes) plan.fault->inject(*one);
   }
@@ -395,6 +397,10 @@ FaultEngine::FaultEngine(runtime::EventLoop& loop, runtime::EventLog& log, Victi
 }
 
 FaultEngine::~FaultEngine() = default;
+
+void FaultEngine::reach(const WorkloadTargets& targets) {
+  state_->targets = targets;
+}
 
 void FaultEngine::begin(Instant began) {
   state_->keep_old_records();

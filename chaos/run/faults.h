@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "chaos/experiment/schedule.h"
+#include "chaos/fault/workload_targets.h"
 #include "chaos/target/points.h"
 #include "chaos/target/victims.h"
 #include "common/runtime/event_log.h"
@@ -29,6 +30,8 @@ class FaultEngine final : public VictimWatcher, public PointWatcher {
               const Experiment& experiment, const Schedule& schedule);
   ~FaultEngine();
 
+  // Before begin(). They must stay valid while the loop runs.
+  void reach(const WorkloadTargets& targets);
   // The load began: everything scheduled is relative to `began`.
   void begin(Instant began);
 

@@ -147,6 +147,7 @@ Status Run::start() {
       Load::create(folder_->loop(), e_.workload, *workload_, folder_->path() + "/history.ndjson");
   if (!load) return load.error();
   load_ = std::move(load).value();
+  faults_->reach({.chain = workload_->chain()});
   return look_at_kpis();
 }
 

@@ -76,6 +76,10 @@ class Victims {
     return 0;
   }
 
+  // A fault of the chain or of a client lasts from the first of these calls to the second.
+  [[nodiscard]] virtual int begin_workload_fault() { return -EOPNOTSUPP; }
+  virtual void end_workload_fault() {}
+
   // ---- restore ----
   // Starts it again, or sees to it that whoever restarts it does. serves() tells when it is back.
   [[nodiscard]] virtual Status bring_back(const Victim& victim) = 0;

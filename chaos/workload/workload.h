@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 
+#include "chaos/fault/workload_targets.h"
 #include "chaos/target/subject.h"
 #include "chaos/workload/operation.h"
 #include "common/base/time.h"
@@ -55,6 +56,8 @@ class Workload {
   // ---- the load, after start() ----
   [[nodiscard]] virtual Generator& generator() = 0;
   [[nodiscard]] virtual Client& client() = 0;
+  // For faults of the chain. Null: this workload has none.
+  [[nodiscard]] virtual ChainControl* chain() { return nullptr; }
   [[nodiscard]] virtual Lifetime lifetime() const { return Lifetime::Lasting; }
   // How long an Immediate operation is worth waiting for once the load has ended.
   [[nodiscard]] virtual Duration answer_limit() const { return seconds(10); }

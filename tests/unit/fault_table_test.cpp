@@ -39,7 +39,8 @@ std::set<std::string> admitted(const json& key) {
 }
 
 std::string row_of(const FaultKind& kind) {
-  const char* const target_names[] = {"cluster process", "signer's token", "part", "tap"};
+  const char* const target_names[] = {"cluster process", "signer's token", "part", "tap",
+                                      "chain",           "client"};
   std::string targets;
   for (const FaultTarget target : kind.targets)
     targets += (targets.empty() ? "" : ", ") + std::string(target_names[static_cast<int>(target)]);
@@ -59,22 +60,26 @@ TEST_CASE("the schemas admit exactly the faults of the table, each for its targe
   const json system = fault_keys("system.schema.json");
   CHECK(admitted(cluster.at("signal")) == names_of({FaultTarget::Process, FaultTarget::Token}));
   CHECK(admitted(system.at("signal")) == names_of({FaultTarget::Part}));
-  CHECK(admitted(system.at("do")) == names_of({FaultTarget::Tap}));
+  CHECK(admitted(system.at("do")) ==
+        names_of({FaultTarget::Tap, FaultTarget::Chain, FaultTarget::Client}));
   CHECK(admitted(cluster.at("recover").at("properties").at("how")) ==
         std::set<std::string>(kRecoverNames.begin(), kRecoverNames.end()));
 }
 
-TEST_CASE("the schemas give each parameter of a fault the limits of the table") {
+TEST_CASE("the schemas admit each parameter of a fault within the limits of the table") {
   std::set<std::string> names;
   for (const auto& kind : fault_table()) {
     INFO(kind->name);
     CHECK(names.insert(kind->name).second);
     for (const FaultTarget target : kind->targets) {
-      const bool of_system = target == FaultTarget::Part || target == FaultTarget::Tap;
+      const bool of_system = target != FaultTarget::Process && target != FaultTarget::Token;
       const json keys = fault_keys(of_system ? "system.schema.json" : "experiment.schema.json");
       for (const FaultParameter& one : kind->parameters) {
-        CHECK(keys.value(one.name, json()) ==
-              json{{"type", "integer"}, {"minimum", one.least}, {"maximum", one.most}});
+        // Kinds share parameters, and each checks its own limits.
+        const json& key = keys.at(one.name);
+        CHECK(key.at("type") == "integer");
+        CHECK(key.at("minimum") <= one.least);
+        CHECK(key.at("maximum") >= one.most);
       }
     }
   }

@@ -58,7 +58,7 @@ bool is_member(const chaos::QuorumPlan& quorum, const std::string& part) {
 }
 
 bool takes_part_down(const FaultRecord& fault) {
-  return fault.fired && !hits_message(fault);
+  return fault.fired && !takes_nothing_down(fault);
 }
 
 std::vector<Stretch> quorum_timeline(const SigningHistory& history) {

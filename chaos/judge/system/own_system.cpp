@@ -146,7 +146,7 @@ const chaos::PartPlan* part_named(const RunRecords& records, const std::string& 
 }
 
 bool stays_down(const FaultRecord& fault) {
-  return fault.recover == "none" && !hits_message(fault) && !fault.ready_us;
+  return fault.recover == "none" && !takes_nothing_down(fault) && !fault.ready_us;
 }
 
 std::vector<system::Absence> absences_of(const RunRecords& records) {
@@ -164,7 +164,7 @@ std::vector<system::Absence> absences_of(const RunRecords& records) {
 
 bool return_is_proven(const RunRecords& records, const FaultRecord& fault) {
   const chaos::PartPlan* part = part_named(records, fault.victim);
-  return hits_message(fault) || pauses_victim(fault) ||
+  return takes_nothing_down(fault) || pauses_victim(fault) ||
          (part != nullptr && part->proves_readiness());
 }
 

@@ -114,7 +114,7 @@ void describe_system(const SystemHistory& history, Details& details) {
   std::vector<std::pair<std::int64_t, int>> changes{
       {0, static_cast<int>(history.plan().parts.size())}};
   for (const FaultRecord& fault : history.faults) {
-    if (!fault.fired || hits_message(fault)) continue;
+    if (!fault.fired || takes_nothing_down(fault)) continue;
     changes.emplace_back(fault.sent_us, -1);
     if (fault.ready_us) changes.emplace_back(*fault.ready_us, 1);
   }

@@ -66,6 +66,7 @@ Status PartVictims::start(const chaos::Say& say, const std::function<bool()>& ca
 }
 
 bool PartVictims::is_recovering() const {
+  if (workload_faults_ > 0) return true;
   return std::ranges::any_of(
       members_, [](const auto& one) { return !one.second.up && !one.second.left_down; });
 }
@@ -128,6 +129,18 @@ int PartVictims::cut_power(const Victim& victim) {
   const int sent = signal(victim, SIGKILL);
   if (sent == 0) member.without_power = true;
   return sent;
+}
+
+int PartVictims::begin_workload_fault() {
+  if (!system_.faults_allowed) return -EAGAIN;
+  system_.observer->before_fault();
+  ++workload_faults_;
+  return 0;
+}
+
+void PartVictims::end_workload_fault() {
+  --workload_faults_;
+  system_.observer->recovered();
 }
 
 Status PartVictims::take_records(const Victim& victim, chaos::RecoverHow how,

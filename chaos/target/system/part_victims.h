@@ -84,6 +84,8 @@ class PartVictims final : public chaos::Victims {
   [[nodiscard]] Status resume(const chaos::Victim& victim) override;
   void leave_down(const chaos::Victim& victim) override;
   [[nodiscard]] int cut_power(const chaos::Victim& victim) override;
+  [[nodiscard]] int begin_workload_fault() override;
+  void end_workload_fault() override;
   // start() has made the copies: the victim of a fault may be known only when it is injected.
   [[nodiscard]] Status keep_records(const chaos::Victim& /*victim*/) override { return {}; }
   [[nodiscard]] Status take_records(const chaos::Victim& victim, chaos::RecoverHow how,
@@ -92,7 +94,7 @@ class PartVictims final : public chaos::Victims {
   [[nodiscard]] Status start(const chaos::Say& say, const std::function<bool()>& cancelled);
   [[nodiscard]] const std::map<std::string, Member>& members() const { return members_; }
   [[nodiscard]] Duration return_limit() const;
-  // Whether a part is down that is expected back.
+  // Whether a part is down that is expected back, or a fault of the chain or of a client lasts.
   [[nodiscard]] bool is_recovering() const;
   // `changed` is called when a part has gone down or come up, or a fault has taken effect.
   void on_change(std::function<void()> changed) { changed_ = std::move(changed); }
@@ -117,6 +119,7 @@ class PartVictims final : public chaos::Victims {
   TapPoints& taps_;
   std::map<std::string, Member> members_;
   std::function<void()> changed_ = [] {};
+  std::uint32_t workload_faults_ = 0;  // in progress
 };
 
 }  // namespace roulette::system

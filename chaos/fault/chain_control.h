@@ -1,0 +1,42 @@
+// What the payment workload does to its regtest node for a chain fault (docs/CHAIN_FAULTS.md), and
+// the names under which it records the node's answers in FaultFacts::seen.
+#pragma once
+
+#include <cstdint>
+
+#include "common/base/time.h"
+
+namespace roulette::chaos {
+
+class Injection;
+
+enum class ChainAction : std::uint8_t { HoldBlocks, Evict, Reorganise, Lag, Orphan };
+
+struct ChainFault {
+  ChainAction action = ChainAction::HoldBlocks;
+  std::uint32_t depth = 0;  // in blocks
+  Duration length{};
+};
+
+class ChainControl {
+ public:
+  // Returns at once. Chain faults take turns, and each first waits for a payment that it can hit.
+  virtual void inject(const ChainFault& fault, Injection& run) = 0;
+
+ protected:
+  ~ChainControl() = default;
+};
+
+// The payments that the fault hit, and their orders.
+inline constexpr char kSeenTransactions[] = "transactions";
+inline constexpr char kSeenOrders[] = "orders";
+// The node is asked three times. A name is one of the next three, followed by one of the last four.
+inline constexpr char kSeenBefore[] = "before_";  // the fault
+inline constexpr char kSeenDuring[] = "during_";  // as soon as it has taken effect
+inline constexpr char kSeenAfter[] = "after_";    // when it is over, and no block was mined yet
+inline constexpr char kSeenTip[] = "tip";
+inline constexpr char kSeenHeight[] = "height";
+inline constexpr char kSeenMempool[] = "mempool";  // those of the payments that were in it
+inline constexpr char kSeenMined[] = "mined";      // those that were in a block of its best chain
+
+}  // namespace roulette::chaos
