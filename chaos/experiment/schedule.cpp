@@ -268,18 +268,21 @@ Schedule draw_schedule(const Experiment& experiment) {
   return Drawer(experiment).draw();
 }
 
-std::string fault_sentence(const FaultInstance& instance) {
+std::string fault_action(const FaultInstance& instance) {
   std::string victims;
   for (const Victim& victim : instance.victims) {
     const std::string& name = victim.name;
     victims += (victims.empty() ? "" : ", ") +
                (name.starts_with('(') ? "the " + name.substr(1, name.size() - 2) : name);
   }
-  const std::string what =
-      instance.fault->verb + " " + victims + " (" + instance.fault.text() +
-      (instance.recover.how == RecoverHow::None && !instance.fault->takes_nothing_down()
-           ? ", for the rest of the run)"
-           : ")");
+  const bool for_good =
+      instance.recover.how == RecoverHow::None && !instance.fault->takes_nothing_down();
+  return instance.fault->verb + " " + victims + " (" + instance.fault.text() +
+         (for_good ? ", for the rest of the run)" : ")");
+}
+
+std::string fault_sentence(const FaultInstance& instance) {
+  const std::string what = fault_action(instance);
   const std::uint32_t at_ms = instance.at_ms.value_or(0);
   const std::string time = std::to_string(at_ms / 1000) + "." + std::to_string(at_ms % 1000 / 100) +
                            " s after the load begins";

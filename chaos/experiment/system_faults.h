@@ -16,6 +16,8 @@
 
 namespace roulette::chaos {
 
+struct FaultInstance;
+
 inline constexpr char kThresholdProbe[] = "threshold-enforced";
 inline constexpr char kRejoinProbe[] = "member-rejoins";
 
@@ -33,6 +35,9 @@ void read_system_target(const nlohmann::json& object, const SystemPlan& system, 
 // takes turns, until each member has once been needed for the quorum.
 [[nodiscard]] std::vector<std::vector<std::string>> victim_sets(const FaultRule& rule,
                                                                 const SystemPlan& system);
+
+// "Kill payout (SIGKILL)": the beginning of fault_sentence() in schedule.h.
+[[nodiscard]] std::string fault_action(const FaultInstance& instance);
 
 // The blast radius of a signing quorum. Without a quorum it has no members.
 struct MemberLimit {

@@ -188,6 +188,14 @@ Found point_defect(const std::string& name, const SystemPlan& system) {
   return PlanDefect{"/trigger/point", std::move(why)};
 }
 
+// The point of `after`, which has no victim of its own.
+Found anchor_defect(const std::string& name, const SystemPlan& system) {
+  FaultRule at_anchor;
+  at_anchor.trigger = PointTrigger{name, 1, std::nullopt};
+  if (Found defect = part_fault_defect(system, at_anchor)) return defect;
+  return point_defect(name, system);
+}
+
 Found probe_defect(const FaultRule& rule, const SystemPlan& system) {
   const QuorumPlan& quorum = system.signing->quorum;
   const bool rejoin = rule.probe == kRejoinProbe;
@@ -263,10 +271,8 @@ Found fault_defect(const FaultRule& rule, const Experiment& e) {
   if (Found defect = duration_defect(rule, e)) return defect;
   const auto* trigger = std::get_if<PointTrigger>(&rule.trigger);
   if (trigger == nullptr) return std::nullopt;
-  if (Found defect = trigger->after.empty() ? Found{} : point_defect(trigger->after, system))
+  if (Found defect = trigger->after.empty() ? Found{} : anchor_defect(trigger->after, system))
     return PlanDefect{"/trigger/after", defect->what};
-  if (parse_call_point(trigger->after))
-    return PlanDefect{"/trigger/after", "`after` must be a message at a tap"};
   return point_defect(trigger->point, system);
 }
 

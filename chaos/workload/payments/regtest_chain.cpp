@@ -57,7 +57,8 @@ struct RegtestChain::State {
   Instant mine_at{};
 
   mutable std::mutex shared;
-  std::map<Bytes, std::int64_t> arrived;
+  std::map<Bytes, std::int64_t> arrived, in_mempool;
+  std::map<std::string, std::vector<bitcoin::TxOut>> outputs;  // of each of `payments`
   std::string trouble;
   std::int64_t kept_blocks = 0;
   std::map<std::string, std::vector<Bytes>> scripts;  // of each transaction that was seen
@@ -117,6 +118,7 @@ struct RegtestChain::State {
   void count(const Kept& kept, bool there) {
     const std::lock_guard lock(shared);
     kept_blocks += there ? 1 : -1;
+    in_mempool.clear();
     for (std::size_t i = 0; i < kept.block.transactions.size(); ++i) {
       const std::string txid = bitcoin::txid_to_hex(kept.block.txids[i]);
       there ? static_cast<void>(mined.insert(txid)) : static_cast<void>(mined.erase(txid));
@@ -131,7 +133,18 @@ struct RegtestChain::State {
     payments.push_back({txid, hex});
     const auto transaction = bitcoin::parse_transaction(from_hex(hex).value_or(Bytes{}));
     const std::lock_guard lock(shared);
-    if (transaction) keep_scripts(txid, *transaction);
+    if (!transaction) return;
+    keep_scripts(txid, *transaction);
+    outputs[txid] = transaction->outputs;
+  }
+
+  void count_mempool(const std::set<std::string>& txids) {
+    const std::lock_guard lock(shared);
+    in_mempool.clear();
+    for (const std::string& txid : txids) {
+      if (mined.contains(txid)) continue;
+      for (const bitcoin::TxOut& out : outputs[txid]) in_mempool[out.script] += out.amount_sat;
+    }
   }
 
   Status take_branch(std::size_t fork, std::vector<Kept> branch) {
@@ -199,6 +212,7 @@ struct RegtestChain::State {
       const Result<json> hex = ask("getrawtransaction", json::array({txid}));
       if (hex && hex->is_string()) keep_payment(txid, hex->get<std::string>());
     }
+    count_mempool(now);
     for (Payment& payment : payments) {
       if (now.contains(payment.txid) || mined.contains(payment.txid) || payment.given >= kMaxGiven)
         continue;
@@ -241,7 +255,7 @@ struct RegtestChain::State {
     return !held && loop.now() >= mine_at;
   }
 
-  void go_on() {
+  void go_on(Duration between_looks) {
     while (!ending) {
       const std::uint64_t wished = wishes;
       const Status looked = look(wished > seen && before_kill);
@@ -252,7 +266,7 @@ struct RegtestChain::State {
         mining = false;
       }
       looked_again.notify_all();
-      pause(kLook);
+      pause(between_looks);
     }
   }
 
@@ -316,8 +330,8 @@ const ChainPoint& RegtestChain::start() const {
   return state_->start;
 }
 
-void RegtestChain::mine_steadily() {
-  state_->steady = std::thread([state = state_.get()] { state->go_on(); });
+void RegtestChain::mine_steadily(Duration look) {
+  state_->steady = std::thread([state = state_.get(), look] { state->go_on(look); });
 }
 
 std::int64_t RegtestChain::arrived(const std::string& address) const {
@@ -325,6 +339,17 @@ std::int64_t RegtestChain::arrived(const std::string& address) const {
   const std::lock_guard lock(state_->shared);
   const auto found = script ? state_->arrived.find(*script) : state_->arrived.end();
   return found == state_->arrived.end() ? 0 : found->second;
+}
+
+std::int64_t RegtestChain::offered(const std::string& address) const {
+  const Result<Bytes> script = bitcoin::script_from_address(address);
+  const std::lock_guard lock(state_->shared);
+  std::int64_t sum = 0;
+  for (const auto* amounts : {&state_->arrived, &state_->in_mempool}) {
+    const auto found = script ? amounts->find(*script) : amounts->end();
+    if (found != amounts->end()) sum += found->second;
+  }
+  return sum;
 }
 
 std::int64_t RegtestChain::height() const {

@@ -31,9 +31,13 @@ class RegtestChain {
 
   // The node's tip, before anything was asked for: the exported chain starts there.
   [[nodiscard]] const ChainPoint& start() const;
-  void mine_steadily();
+  // `look`: the pause between two readings of the node's blocks and mempool.
+  void mine_steadily(Duration look = milliseconds(100));
   // What stands in blocks for this address, in satoshi. Any thread.
   [[nodiscard]] std::int64_t arrived(const std::string& address) const;
+  // The same, plus what the node's mempool pays to it. It can be too low for a moment after a new
+  // block, and is never too high: a replaced transaction does not count. Any thread.
+  [[nodiscard]] std::int64_t offered(const std::string& address) const;
   // The newest block that was seen, and whether any has this transaction. Any thread.
   [[nodiscard]] std::int64_t height() const;
   [[nodiscard]] bool in_block(const std::string& txid) const;
