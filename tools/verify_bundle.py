@@ -2966,7 +2966,7 @@ def power_was_lost(proof):
 
 class OwnSystem(Run):
     """What every run on a user's system has: parts, taps and faults. A doubt leaves no pass."""
-    RECORDS = {"state/taps.ndjson", PARTS_RECORD}
+    RECORDS = {"state/taps.ndjson", PARTS_RECORD, "state/observed.ndjson"}
     ENVIRONMENT = {"format", "parts", "taps", "terms", "version"}
 
     def __init__(self, archive, rules):
@@ -2977,6 +2977,8 @@ class OwnSystem(Run):
         self.events, self.interrupted = collections.defaultdict(list), False
         self.doubts, self.proven, self.whole = [], 0, False
         self.terms = archive.json("environment.json")["terms"]
+        self.sequence = self.terms.get("sequence")
+        self.optional = bool(self.sequence) and self.sequence["optional"] is True
         self.messages, self.losses, self.broadcasts, self.part_records = [], set(), [], []
         self.phases, self.pauses = {}, []  # when each began; when the machine did not run
         self.end, self.last_fault, self.last_return = 0, -1, 0
@@ -3119,7 +3121,7 @@ class OwnSystem(Run):
 
     def weigh_fault(self, fault):
         why = self.unproven(fault)
-        if why:
+        if why and not (self.optional and fault["fired"] is not True):
             self.doubts.append("%s: fault %d: %s" % (fault["where"], fault["fault_id"], why))
         self.proven += not why
         if fault["fired"] is not True:
@@ -3130,7 +3132,7 @@ class OwnSystem(Run):
         if stays_down(fault):
             return
         self.last_return = max(self.last_return, until)
-        within = self.terms["returns_within_us"].get(fault["victim"])
+        within = self.return_allowance(fault)
         late = within is not None and fault["signal"] != "SIGSTOP" and until - gone > within
         if late or back is None and fault.get("stays_away"):
             self.overdue.append(fault["victim"])
@@ -3143,7 +3145,48 @@ class OwnSystem(Run):
         if fault["fired"] is not True or fault["signal"] == "SIGSTOP" or stays_down(fault) or \
                 fault["victim"] in self.terms.get("proven_ready", []):
             return None
-        return self.terms["returns_within_us"].get(fault["victim"])
+        return self.return_allowance(fault)
+
+    # ---- a sequence of faults ----
+    def cell_of(self, fault):
+        """The id of the first fault of its cell. A `during_recovery` rule has exactly one fault."""
+        before = 0
+        while self.sequence and fault["rule"] - before in self.sequence["during_recovery"]:
+            before += 1
+        return fault["fault_id"] - before
+
+    def return_allowance(self, fault):
+        """The objective of its victim, or None. A `during_recovery` fault that interrupts the
+        return within that time starts the time anew when it is over."""
+        allowed = objective = self.terms["returns_within_us"].get(fault["victim"])
+        sent, back = fault["proof"]["sent_us"], fault["ready_us"]
+        for later in self.faults if self.sequence and objective is not None else []:
+            if later["fired"] is not True or later["ready_us"] is None or \
+                    later["fault_id"] <= fault["fault_id"] or \
+                    self.cell_of(later) != self.cell_of(fault):
+                continue
+            began = later["proof"]["sent_us"]
+            if (back is None or began < back) and began - sent <= allowed:
+                allowed = max(allowed, later["ready_us"] - sent + objective)
+        return allowed
+
+    def weigh_sequence(self, first_success):
+        """`first_success(t)`: the earliest time at which an operation can have succeeded that was
+        first sent at t or later; FOREVER if none did."""
+        cells = collections.defaultdict(list)
+        for fault in self.faults if self.sequence else []:
+            if fault["fired"] is True:
+                cells[self.cell_of(fault)].append(fault)
+        if self.optional and self.faults and not self.proven:
+            self.doubts.append("no fault was proven")
+        next_began = FOREVER
+        for first, faults in sorted(cells.items(), reverse=True):
+            sent = [fault["proof"]["sent_us"] for fault in faults]
+            over = max(sent + [fault["ready_us"] or 0 for fault in faults])
+            success = first_success(over)
+            if success == FOREVER or success > next_began:
+                self.doubts.append("no new operation succeeded after fault %d" % first)
+            next_began = min(sent)
 
 
 def der_signature(item):
@@ -3187,6 +3230,7 @@ class System(OwnSystem):
         self.found, self.told, self.arrived = set(), {}, {}
         self.height = self.blocks = 0
         self.paid = self.paid_after = self.refused = self.unresolved = 0
+        self.paid_requested = []  # when each paid order was first sent
         self.status_speaks, self.ever_failed = False, set()
         self.holds, self.open = [], []  # (from, until, blocks that came meanwhile); orders
         self.signatures = set()  # of all transactions, as input_signatures() gives them
@@ -3215,6 +3259,8 @@ class System(OwnSystem):
             self.doubts.append("no payment reached this chain")
         elif self.terms["status"] and not self.status_speaks:
             self.doubts.append("status said neither paid nor failed of any payment")
+        self.weigh_sequence(lambda start: min(
+            (sent for sent in self.paid_requested if sent >= start), default=FOREVER))
         if self.faults and self.paid_after == 0:
             self.doubts.append("nothing was paid after the last fault")
         if self.rules > FIRST_RULES:
@@ -3398,6 +3444,7 @@ class System(OwnSystem):
             return
         self.paid += 1
         self.status_speaks |= self.told.get(key.key, (0, ""))[1] in ("paid", "failed")
+        self.paid_requested += sorted(one[0] for one in answers)[:1]
         self.paid_after += bool(answers) and min(one[0] for one in answers) > self.last_fault
 
 
@@ -3688,11 +3735,12 @@ class Signer(OwnSystem):
         self.end = self.phases.get("settle", max((one.until for one in asked), default=0))
         for fault in self.faults:
             self.weigh_fault(fault)
+        self.weigh_sequence(self.next_signature)
         self.timeline = self.stretches()
         for name, outcome in self.outcomes.items():
             getattr(self, name.replace("-", "_"))(outcome)
         required = {"signature-valid", "quorum-continuity"} | {
-            fault.get("probe") for fault in self.faults}
+            fault.get("probe") for fault in self.faults if not self.optional}
         required |= {"one-signature-per-slot"} if self.signing["conflicting_slots"] else set()
         for name, outcome in self.outcomes.items():
             if outcome.status == "inconclusive" or name in required and \
