@@ -1,16 +1,24 @@
-"""What the benchmark's payout services share: a JSON-RPC client, the HTTP API and a worker loop.
+"""What the benchmark's payout services share: RPC, coin selection, SQLite and the HTTP API.
 
 Invariant: nothing here has a planted bug, and nothing here knows about the explorer.
 """
+import argparse
 import base64
+import contextlib
 import http.client
 import http.server
 import json
 import pathlib
+import random
+import sqlite3
 import sys
 import threading
 import time
 import traceback
+
+FINAL_CONFIRMATIONS = 4
+FEE_SAT = 2000
+POLL_S = 0.3
 
 
 class RpcError(Exception):
@@ -52,6 +60,97 @@ class Node:
 
 def btc(sat):
     return f"{sat // 10**8}.{sat % 10**8:08d}"
+
+
+def free_coin(node, sat, is_reserved):
+    """A confirmed coin that covers `sat` and any fee, or else an RpcError."""
+    coins = node.call("listunspent", FINAL_CONFIRMATIONS, None, None, False,
+                      {"minimumAmount": btc(sat + 100 * FEE_SAT), "maximumCount": 20})
+    free = [{"txid": coin["txid"], "vout": coin["vout"], "address": coin["address"],
+             "sat": round(coin["amount"] * 10**8)}
+            for coin in coins if not is_reserved(outpoint(coin))]
+    if not free:
+        raise RpcError(-6, "no free coin")
+    return random.choice(free)
+
+
+def outpoint(coin):
+    return f"{coin['txid']}:{coin['vout']}"
+
+
+def inputs_and_outputs(coin, address, sat, fee_sat=FEE_SAT):
+    """The arguments of createrawtransaction or createpsbt. The change returns to its address."""
+    return ([{"txid": coin["txid"], "vout": coin["vout"]}],
+            [{address: btc(sat)}, {coin["address"]: btc(coin["sat"] - sat - fee_sat)}])
+
+
+def signed_by_node(node, *payment):
+    """(txid, hex) of a transaction that has not been broadcast."""
+    unsigned = node.call("createrawtransaction", *inputs_and_outputs(*payment))
+    signed = node.call("signrawtransactionwithwallet", unsigned)
+    if not signed["complete"]:
+        raise RpcError(-4, f"not signed: {signed['errors']}")
+    return node.call("decoderawtransaction", signed["hex"])["txid"], signed["hex"]
+
+
+def confirmations(node, txid):
+    try:
+        return max(0, node.call("gettransaction", txid)["confirmations"])
+    except RpcError as error:
+        if error.code != -5:  # the wallet has never seen it
+            raise
+        return 0
+
+
+class Database:
+    """SQLite in WAL mode, for several threads and processes."""
+
+    def __init__(self, path, schema, synchronous="FULL"):
+        path.parent.mkdir(parents=True, exist_ok=True)
+        self.lock = threading.RLock()
+        self.connection = sqlite3.connect(path, timeout=2, isolation_level=None,
+                                          check_same_thread=False)
+        self.connection.row_factory = sqlite3.Row
+        # The checkpoint syncs a commit that a killed process wrote and did not sync.
+        script = (f"PRAGMA journal_mode=WAL; PRAGMA synchronous={synchronous}; {schema};"
+                  "PRAGMA wal_checkpoint")
+        for tries_left in reversed(range(100)):
+            try:
+                self.connection.executescript(script)
+                return
+            except sqlite3.OperationalError:  # locked by another replica
+                if not tries_left:
+                    raise
+                time.sleep(0.1)
+
+    def run(self, statement, *values):
+        with self.lock:
+            return self.connection.execute(statement, values).fetchall()
+
+    @contextlib.contextmanager
+    def transaction(self):
+        with self.lock, self.connection:
+            self.run("BEGIN IMMEDIATE")
+            yield
+
+
+def options(flaws, *more):
+    """The command line of a service. `more` names further flags."""
+    parser = argparse.ArgumentParser()
+    parser.add_argument("--flaw", choices=["none", *flaws], required=True)
+    parser.add_argument("--data", type=pathlib.Path, required=True)
+    for flag in ("--port", "--node-port", "--cookie", *more):
+        parser.add_argument(flag, required=True)
+    return parser.parse_args()
+
+
+def each(items, work):
+    """Calls `work` for each item. An error that the node reports for one does not stop the rest."""
+    for item in items:
+        try:
+            work(item)
+        except RpcError as error:
+            log(error)
 
 
 def log(*words):
