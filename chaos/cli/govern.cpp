@@ -9,6 +9,7 @@
 #include "chaos/experiment/experiment_input.h"
 #include "chaos/govern/acts.h"
 #include "chaos/govern/audit_log.h"
+#include "chaos/govern/exploration_plan.h"
 #include "chaos/govern/governed.h"
 #include "chaos/govern/lever.h"
 #include "chaos/govern/people_change.h"
@@ -31,7 +32,8 @@ struct GovernOptions {
   std::vector<std::string> people, remove;
   std::uint32_t approvals = 2;
   std::optional<std::uint32_t> new_approvals;
-  bool clusters_too = false, search = false;
+  bool clusters_too = false, search = false, explore = false;
+  std::optional<std::uint32_t> minutes;
   std::uint64_t plan = 0;  // or a proposal
   std::string from, until, act, file, reason;
   RunOptions run;  // what is planned
@@ -203,11 +205,12 @@ Result<int> govern_status_command(const GovernOptions& options) {
   for (const auto& [number, proposal] : log.standing.proposals()) tell_change(log.standing, number);
   const std::int64_t now = std::time(nullptr);
   for (const auto& [number, plan] : log.standing.plans()) {
-    if ((plan.run != 0 && !plan.facts.contains("search")) || plan.facts.at("until") <= now)
-      continue;
+    if (log.standing.is_used_up(number) || plan.facts.at("until") <= now) continue;
     print_plan(number, plan.facts);
     std::cout << "  approvals: " << plan.approvers.size() << " of "
               << log.standing.people().approvals_needed << "\n";
+    if (plan.facts.contains(govern::kExplore))
+      std::cout << "  time left: " << log.standing.remaining_s(number) << " s\n";
   }
   return kExitPass;
 }
@@ -223,7 +226,22 @@ Result<int> govern_log_command(const GovernOptions& options) {
   return log.findings.empty() ? kExitPass : kExitFail;
 }
 
+Result<json> facts_to_approve(const fs::path& folder, const GovernOptions& options) {
+  // A search writes out what each of its steps requires.
+  Result<Experiment> experiment = options.search ? load_experiment_input(options.file)
+                                                 : complete_experiment(options.file, options.run);
+  if (!experiment) return experiment.error();
+  if (options.run.seed) experiment->seed = *options.run.seed;
+  if (!options.minutes)
+    return planned(folder, *experiment, options.search ? PlanKind::Search : PlanKind::Run);
+  experiment->workload.duration_s = *options.minutes * 60;
+  return planned(folder, *experiment, PlanKind::Exploration);
+}
+
 Result<int> govern_plan_command(const GovernOptions& options) {
+  if (options.explore && !options.minutes)
+    return Error{ErrorKind::Usage,
+                 "--explore needs --minutes N: the time that all its runs may take together"};
   const auto seat = seat_of(options);
   if (!seat) return seat.error();
   const std::int64_t now = std::time(nullptr);
@@ -231,12 +249,7 @@ Result<int> govern_plan_command(const GovernOptions& options) {
   if (!from) return from.error();
   const auto until = read_time("--until", options.until, *from + kUsualWindowS);
   if (!until) return until.error();
-  // A search writes out what each of its steps requires.
-  Result<Experiment> experiment = options.search ? load_experiment_input(options.file)
-                                                 : complete_experiment(options.file, options.run);
-  if (experiment && options.search && options.run.seed) experiment->seed = *options.run.seed;
-  if (!experiment) return experiment.error();
-  Result<json> drawn = planned(seat->folder, *experiment, options.search);
+  Result<json> drawn = facts_to_approve(seat->folder, options);
   if (!drawn) return drawn.error();
   json facts = std::move(drawn).value();
   facts["from"] = *from;
@@ -346,7 +359,7 @@ const Registration kGovernLogCommand(Task::Govern, "govern log", [](Command& c) 
 });
 
 const Registration kGovernPlanCommand(Task::Govern, "govern plan", [](Command& c) {
-  c.summary = "Request approval for one run of an experiment";
+  c.summary = "Request approval for one run, a search or an exploration";
   c.details = "Give the same --seed, --duration and --var as you will give to `roulette run`.";
   c.example = "roulette govern plan experiment.yaml --until 2027-01-15T18:00:00Z";
   auto& o = c.runs(govern_plan_command);
@@ -358,6 +371,11 @@ const Registration kGovernPlanCommand(Task::Govern, "govern plan", [](Command& c
   c.text("--var NAME=VALUE", o.run.variables, "Override a variable of the file's configuration")
       .one_value_each();
   c.toggle("--search", o.search, "Request approval for a whole `roulette escalate` of the file");
+  c.toggle("--explore", o.explore, "Request approval for `roulette explore` of the file")
+      .excludes({"--search", "--seed", "--duration"});
+  c.number("--minutes N", o.minutes, "Allow the exploration this much time, over all its runs", 1,
+           govern::kMostExploredMinutes)
+      .needs("--explore");
   c.text("--from TIME", o.from, "Allow the run from this time, in UTC").by_default("now");
   c.text("--until TIME", o.until, "Allow faults until this time").by_default("a day after --from");
   add_seat(c, o.folder, o.key);

@@ -43,7 +43,7 @@ serve::Deeds deeds_under(const fs::path& rules) {
             options.duration_s = order.duration_s;
             const auto experiment = complete_experiment(order.file.string(), options);
             if (!experiment) return experiment.error();
-            return planned(rules, *experiment, false);
+            return planned(rules, *experiment, PlanKind::Run);
           },
           [rules](const nlohmann::json& plan) { return checked_plan(rules, plan); }};
 }

@@ -3,6 +3,8 @@
 
 #include "chaos/govern/acts.h"
 #include "chaos/govern/audit_log.h"
+#include "chaos/govern/exploration_plan.h"
+#include "common/base/json_text.h"
 
 namespace roulette::govern {
 namespace {
@@ -20,6 +22,8 @@ std::string difference(const json& began, const json& ended, const RecordedRun& 
   if (began.at("seed") != run.seed) return "seed";
   if (began.at("duration_s") != run.duration_s) return "duration";
   if (began.at("schedule") != run.schedule) return "schedule";
+  if (began.contains(kFootprint) && json_line(began.at(kFootprint)) != run.footprint)
+    return "footprint";
   if (ended.at("history") != run.history) return "history.ndjson";
   return "";
 }

@@ -20,6 +20,7 @@ struct RecordedRun {
   std::string schedule;             // its hash
   std::uint64_t seed = 0, duration_s = 0;
   std::string approval_scope;  // of its experiment (outline.h)
+  std::string footprint = {};  // of its experiment (footprint.h), as json_line() prints it
 };
 
 struct AuditedRun {

@@ -1,6 +1,8 @@
 // See chosen_plan.h.
 #include "chaos/govern/chosen_plan.h"
 
+#include "chaos/govern/exploration_plan.h"
+
 namespace roulette::govern {
 
 using nlohmann::json;
@@ -9,7 +11,9 @@ std::uint64_t choose_plan(const Standing& standing, const json& deed, std::int64
   std::uint64_t named = 0;
   for (auto plan = standing.plans().rbegin(); plan != standing.plans().rend(); ++plan) {
     if (standing.plan_defect(plan->first, deed, at).empty()) return plan->first;
-    if (named == 0 && plan->second.facts.at("name") == deed.at("name")) named = plan->first;
+    const json& facts = plan->second.facts;
+    if (named == 0 && (facts.at("name") == deed.at("name") || explores_file_of(facts, deed)))
+      named = plan->first;
   }
   return named;
 }

@@ -8,8 +8,8 @@
 
 namespace roulette::govern {
 
-// The newest plan that allows this run; else the newest one of a file of that name, so that the
-// refusal says what differs; 0: there is none.
+// The newest plan that allows this run; else the newest one of a file of that name or of its
+// exploration, so that the refusal says what differs; 0: there is none.
 [[nodiscard]] std::uint64_t choose_plan(const Standing& standing, const nlohmann::json& deed,
                                         std::int64_t at);
 

@@ -8,6 +8,7 @@
 #include "chaos/govern/acts.h"
 #include "chaos/govern/audit_log.h"
 #include "chaos/govern/chosen_plan.h"
+#include "chaos/govern/exploration_plan.h"
 #include "chaos/govern/lever.h"
 #include "chaos/govern/plan_facts.h"
 #include "common/base/strings.h"
@@ -59,10 +60,13 @@ Status held_back(const Seat& seat, const json& deed) {
 Facts facts_of(const Seat& seat, const json& deed) {
   return [&seat, &deed](const Standing& standing) -> Result<json> {
     json facts = deed;
+    facts.erase(kFootprint);  // only the plan of an exploration needs it
     if (!standing.needs_approval(deed)) return facts;
     const std::uint64_t plan =
         choose_plan(standing, deed, std::max(now_of(seat), standing.last_at()));
-    if (plan != 0) facts["plan"] = plan;
+    if (plan == 0) return facts;
+    if (standing.plans().at(plan).facts.contains(kExplore)) facts = deed;
+    facts["plan"] = plan;
     return facts;
   };
 }
@@ -71,7 +75,7 @@ Facts facts_of(const Seat& seat, const json& deed) {
 
 Status GovernedRun::may_begin(const Seat& seat, const chaos::Experiment& experiment,
                               const chaos::Schedule& schedule) {
-  const json deed = plan_facts(experiment, schedule);
+  const json deed = run_facts(experiment, schedule);
   if (const Status free = held_back(seat, deed); !free) return free;
   const Status allowed = may_write(seat, acts::kRan, facts_of(seat, deed));
   return allowed ? allowed : refuse(seat, deed, allowed.error().message);
@@ -80,7 +84,7 @@ Status GovernedRun::may_begin(const Seat& seat, const chaos::Experiment& experim
 Result<std::unique_ptr<GovernedRun>> GovernedRun::begin(const Seat& seat,
                                                         const chaos::Experiment& experiment,
                                                         const chaos::Schedule& schedule) {
-  const json deed = plan_facts(experiment, schedule);
+  const json deed = run_facts(experiment, schedule);
   if (const Status free = held_back(seat, deed); !free) return free.error();
   const auto entry = write_entry(seat, acts::kRan, facts_of(seat, deed));
   if (!entry) return refuse(seat, deed, entry.error().message);
@@ -92,6 +96,11 @@ Result<std::unique_ptr<GovernedRun>> GovernedRun::begin(const Seat& seat,
   if (plan == 0) return run;
   const Plan& used = entry->standing.plans().at(plan);
   run->until_ = used.facts.at("until").get<std::int64_t>();
+  if (used.facts.contains(kExplore)) {
+    // The run's own duration has already been taken from what remains.
+    const std::uint64_t left_s = entry->standing.remaining_s(plan) + experiment.workload.duration_s;
+    run->budget_ends_ = entry->entry.at + static_cast<std::int64_t>(left_s);
+  }
   run->told_ += ", plan " + std::to_string(plan) + " approved by " + joined(used.approvers, ", ");
   return run;
 }
@@ -99,6 +108,8 @@ Result<std::unique_ptr<GovernedRun>> GovernedRun::begin(const Seat& seat,
 std::optional<std::string> GovernedRun::must_stop(bool striking) const {
   if (const auto says = lever_says(seat_.folder)) return "the lever was engaged: " + *says;
   if (striking && until_ && now_of(seat_) >= *until_) return "the plan has expired";
+  if (striking && budget_ends_ && now_of(seat_) >= *budget_ends_)
+    return "the approved minutes of the exploration are used up";
   return std::nullopt;
 }
 

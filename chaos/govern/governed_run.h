@@ -29,7 +29,8 @@ class GovernedRun {
 
   // "entry 12 of gov/audit.ndjson, plan 9 approved by bob, carol".
   [[nodiscard]] const std::string& told() const { return told_; }
-  // Why it stops now: the lever, or the end of its plan's time window while it strikes.
+  // Why it stops now: the lever or, while it injects faults, the end of its plan's time window or
+  // of an exploration's approved minutes.
   [[nodiscard]] std::optional<std::string> must_stop(bool striking) const;
   // Once. The log should hold it before the run's end; an error is for people.
   [[nodiscard]] Status stopped(const std::string& why) const;
@@ -42,7 +43,7 @@ class GovernedRun {
   GovernedRun() = default;
   Seat seat_;
   std::uint64_t entry_ = 0;
-  std::optional<std::int64_t> until_;
+  std::optional<std::int64_t> until_, budget_ends_;
   std::string told_;
 };
 

@@ -5,11 +5,15 @@
 #include <filesystem>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include <unistd.h>
 #include <nlohmann/json.hpp>
 
+#include "chaos/experiment/footprint.h"
 #include "chaos/experiment/outline.h"
+#include "chaos/experiment/system_faults.h"
+#include "chaos/govern/exploration_plan.h"
 #include "chaos/govern/search_plan.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
@@ -38,17 +42,14 @@ std::string utc_text(std::time_t at) {
   return text;
 }
 
-}  // namespace
-
-json plan_facts(const chaos::Experiment& experiment, const chaos::Schedule& schedule) {
+json facts_with(const chaos::Experiment& experiment, const chaos::Schedule& schedule,
+                const std::vector<chaos::Victim>& victims) {
   const chaos::Outline outline = chaos::outline_of(experiment);
   std::set<std::string> names;
   json targets = json::array(), blast_radius = json::object();
-  for (const chaos::FaultInstance& fault : schedule.instances) {
-    for (const chaos::Victim& victim : chaos::possible_victims(experiment, fault)) {
-      names.insert(victim.name);
-      blast_radius[victim.group] = chaos::most_down(experiment, victim.group);
-    }
+  for (const chaos::Victim& victim : victims) {
+    names.insert(victim.name);
+    blast_radius[victim.group] = chaos::most_down(experiment, victim.group);
   }
   for (const auto& [members, most] : outline.shared_limits) blast_radius[members] = most;
   for (const std::string& name : names) {
@@ -70,10 +71,52 @@ json plan_facts(const chaos::Experiment& experiment, const chaos::Schedule& sche
   return json::parse(json_line(facts));
 }
 
+std::string budget_text(std::uint64_t budget_s) {
+  return budget_s % 60 == 0 ? counted(budget_s / 60, "minute") : counted(budget_s, "second");
+}
+
+}  // namespace
+
+json plan_facts(const chaos::Experiment& experiment, const chaos::Schedule& schedule) {
+  std::vector<chaos::Victim> victims;
+  for (const chaos::FaultInstance& fault : schedule.instances) {
+    for (const chaos::Victim& victim : chaos::possible_victims(experiment, fault))
+      victims.push_back(victim);
+  }
+  return facts_with(experiment, schedule, victims);
+}
+
+json run_facts(const chaos::Experiment& experiment, const chaos::Schedule& schedule) {
+  json facts = plan_facts(experiment, schedule);
+  if (json footprint = chaos::footprint_of(experiment); !footprint.is_null())
+    facts[kFootprint] = std::move(footprint);
+  return facts;
+}
+
+Result<json> exploration_facts(const chaos::Experiment& explored) {
+  const Result<chaos::ExploreScope> scope = chaos::explore_scope(explored);
+  if (!scope) return scope.error();
+  // The file's own faults are not run. Of those in the scope, only this probe widens a limit.
+  chaos::Experiment widest = explored;
+  widest.faults.clear();
+  if (scope->allows(chaos::kThresholdProbe))
+    widest.faults.emplace_back().probe = chaos::kThresholdProbe;
+  std::vector<chaos::Victim> victims;
+  for (const std::string& part : scope->parts) victims.emplace_back(part, part);
+  json facts = facts_with(widest, {}, victims);
+  facts["schedule"] = "";
+  facts[kExplore] = chaos::footprint_of(explored, *scope);
+  return facts;
+}
+
 std::string plan_sentence(const json& plan) {
   const auto fact = [&](const char* key) { return text_of(plan.value(key, json("?"))); };
   std::string out = "Run " + fact("name");
-  if (plan.contains(kSearch))
+  const bool explores = plan.contains(kExplore);
+  if (explores)
+    out = "Explore " + fact("name") + " for " + budget_text(unsigned_member(plan, "duration_s")) +
+          " in all, in any number of runs, and inject faults";
+  else if (plan.contains(kSearch))
     out += " up to " + std::to_string(kMostSearchRuns) +
            " times with increasingly severe faults, for " + fact("duration_s") +
            " s each, and inject faults";
@@ -81,6 +124,7 @@ std::string plan_sentence(const json& plan) {
     out += " once, for " + fact("duration_s") + " s with seed " + fact("seed") + ", and inject " +
            fact("strikes") + (fact("strikes") == "1" ? " fault" : " faults");
   if (!plan.at("targets").empty()) out += " into " + joined(plan.at("targets"), ", ", text_of);
+  if (explores) out += ". " + exploration_bounds(plan);
   const char* separator = ". The most that may be down at once: ";
   for (const auto& [group, most] : plan.at("blast_radius").items())
     out += std::exchange(separator, ", ") + text_of(most) + " of " + group;

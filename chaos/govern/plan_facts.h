@@ -19,6 +19,12 @@ namespace roulette::govern {
 // paths start, or empty (outline.h). `experiment.text` is what the run folder will hold.
 [[nodiscard]] nlohmann::json plan_facts(const chaos::Experiment& experiment,
                                         const chaos::Schedule& schedule);
+// The same with the run's `footprint`, where it has one: what a plan must allow.
+[[nodiscard]] nlohmann::json run_facts(const chaos::Experiment& experiment,
+                                       const chaos::Schedule& schedule);
+// The facts of a plan to explore this file for its `workload.duration_s` (exploration_plan.h). Its
+// `schedule` is empty, so it matches no single run. Usage if the file cannot be explored.
+[[nodiscard]] Result<nlohmann::json> exploration_facts(const chaos::Experiment& explored);
 
 // What an approver signs, in plain English, from the facts of a `planned` entry. It contains
 // names that users chose: escape it for the terminal or the page.

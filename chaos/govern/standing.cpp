@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "chaos/govern/acts.h"
+#include "chaos/govern/exploration_plan.h"
 #include "chaos/govern/people_change.h"
 #include "chaos/govern/search_plan.h"
 #include "common/base/json_text.h"
@@ -31,6 +32,10 @@ constexpr std::pair<const char*, const char*> kDeed[] = {
 
 std::string number(std::uint64_t value) {
   return std::to_string(value);
+}
+
+bool allows_many_runs(const Plan& plan) {
+  return plan.facts.contains(kSearch) || plan.facts.contains(kExplore);
 }
 
 // Why this run is not part of the search; empty when it is.
@@ -146,6 +151,8 @@ Status Standing::plan(const Entry& entry) {
   const json& until = entry.facts.at("until");
   if (!from.is_number_integer() || !until.is_number_integer() || until <= from)
     return refused("its time window ends before it begins");
+  if (entry.facts.contains(kExplore) && !is_valid_exploration(entry.facts))
+    return refused("the plan does not state the bounds of its exploration");
   plans_[entry.number] = {entry.facts, entry.who, entry.hash, {}, 0, {}};
   return {};
 }
@@ -175,8 +182,10 @@ std::string Standing::plan_defect(std::uint64_t which, const json& deed, std::in
   const auto found = plans_.find(which);
   if (found == plans_.end()) return "there is no " + name;
   const Plan& plan = found->second;
-  if (plan.facts.contains(kSearch)) {
-    const std::string defect = search_defect(plan.facts, deed, plan.seeds);
+  if (allows_many_runs(plan)) {
+    const std::string defect = plan.facts.contains(kExplore)
+                                   ? exploration_defect(plan.facts, deed, remaining_s(which))
+                                   : search_defect(plan.facts, deed, plan.seeds);
     if (!defect.empty()) return name + " " + defect;
   } else {
     for (const auto& [key, what] : kDeed) {
@@ -196,6 +205,23 @@ std::string Standing::plan_defect(std::uint64_t which, const json& deed, std::in
   return "";
 }
 
+std::uint64_t Standing::remaining_s(std::uint64_t which) const {
+  std::uint64_t left = unsigned_member(plans_.at(which).facts, "duration_s");
+  for (const auto& [entry, one] : runs_) {
+    if (one.plan != which) continue;
+    const std::uint64_t took =
+        one.ended == 0 ? one.duration_s : static_cast<std::uint64_t>(one.ended - one.at);
+    left -= std::min(left, std::max<std::uint64_t>(took, 1));
+  }
+  return left;
+}
+
+bool Standing::is_used_up(std::uint64_t which) const {
+  const Plan& planned = plans_.at(which);
+  if (planned.facts.contains(kExplore)) return remaining_s(which) == 0;
+  return planned.run != 0 && !allows_many_runs(planned);
+}
+
 Status Standing::run(const Entry& entry) {
   if (lever_)
     return refused("the lever is engaged" + (lever_->who.empty() ? "" : " by " + lever_->who) +
@@ -212,7 +238,8 @@ Status Standing::run(const Entry& entry) {
   }
   const std::uint64_t ordered = unsigned_member(entry.facts, kOrder);
   if (ordered != 0) orders_.at(ordered).used = true;
-  runs_[entry.number] = {entry.who, which, ordered, entry.at, 0};
+  runs_[entry.number] = {entry.who, which, ordered, entry.at, 0,
+                         unsigned_member(entry.facts, "duration_s")};
   return {};
 }
 
@@ -300,7 +327,7 @@ Status Standing::agree(const Entry& entry) {
 void Standing::put_in_force(const People& next) {
   const std::set<std::string> changed = changed_people(people_, next);
   for (auto& [number, plan] : plans_)
-    if (plan.run == 0 || plan.facts.contains(kSearch))
+    if (plan.run == 0 || allows_many_runs(plan))
       std::erase_if(plan.approvers, [&](const std::string& who) { return changed.contains(who); });
   for (auto& [number, order] : orders_) order.used = order.used || changed.contains(order.by);
   people_ = next;

@@ -36,7 +36,7 @@ struct Plan {
   std::string by;
   Hash32 hash{};
   std::set<std::string> approvers;
-  std::uint64_t run = 0;          // that used it, the last one of a search
+  std::uint64_t run = 0;          // the last run that used it
   std::set<std::uint64_t> seeds;  // that a search has used
 };
 
@@ -73,6 +73,7 @@ struct GovernedRunFacts {
   std::uint64_t plan = 0;   // 0: none was needed
   std::uint64_t order = 0;  // 0: none was given
   std::int64_t at = 0, ended = 0;
+  std::uint64_t duration_s = 0;  // as it was planned
 };
 
 class Standing {
@@ -97,6 +98,11 @@ class Standing {
   // Why this run may not use this plan at that time; empty when it may.
   [[nodiscard]] std::string plan_defect(std::uint64_t plan, const nlohmann::json& deed,
                                         std::int64_t at) const;
+  // What is left of the time of an exploration's plan. A run counts from its start to its end, and
+  // with its planned duration until it has ended, so a crash does not give time back.
+  [[nodiscard]] std::uint64_t remaining_s(std::uint64_t plan) const;
+  // Whether this plan of the log allows no further run, whatever its time window and approvals.
+  [[nodiscard]] bool is_used_up(std::uint64_t plan) const;
 
  private:
   Status found(const Entry& entry);

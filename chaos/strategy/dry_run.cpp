@@ -150,7 +150,7 @@ Status check_governance(const Experiment& experiment, const RunOptions& options)
   const govern::Reading log = govern::read_log(*text);
   const std::optional<std::string> lever = govern::lever_says(*folder);
   const std::int64_t now = std::max<std::int64_t>(std::time(nullptr), log.standing.last_at());
-  const nlohmann::json facts = govern::plan_facts(experiment, draw_schedule(experiment));
+  const nlohmann::json facts = govern::run_facts(experiment, draw_schedule(experiment));
   std::string why = govern::run_defect(log.standing, facts, now);
   if (!log.findings.empty()) why = log.findings.front();
   if (lever) why = "the lever is engaged: " + *lever;

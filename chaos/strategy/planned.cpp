@@ -1,11 +1,18 @@
 // See planned.h.
 #include "chaos/strategy/planned.h"
 
+#include <algorithm>
+#include <ctime>
+
 #include "chaos/experiment/schedule.h"
 #include "chaos/govern/audit_log.h"
+#include "chaos/govern/chosen_plan.h"
+#include "chaos/govern/exploration_plan.h"
+#include "chaos/govern/governed.h"
 #include "chaos/govern/plan_facts.h"
 #include "chaos/govern/search_plan.h"
 #include "chaos/judge/requirements.h"
+#include "chaos/strategy/one_run.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/durable_file.h"
 
@@ -31,13 +38,29 @@ Result<json> steps_of(const Experiment& experiment) {
   return out;
 }
 
-Result<json> facts_of(const Experiment& experiment, bool search) {
+Result<json> facts_of(const Experiment& experiment, PlanKind kind) {
+  if (kind == PlanKind::Exploration) return govern::exploration_facts(experiment);
   json facts = govern::plan_facts(experiment, draw_schedule(experiment));
-  if (!search) return facts;
+  if (kind == PlanKind::Run) return facts;
   Result<json> steps = steps_of(experiment);
   if (!steps) return steps;
   facts[govern::kSearch] = std::move(steps).value();
   return facts;
+}
+
+PlanKind kind_of(const json& plan) {
+  if (plan.contains(govern::kExplore)) return PlanKind::Exploration;
+  return plan.contains(govern::kSearch) ? PlanKind::Search : PlanKind::Run;
+}
+
+// The facts of a run that uses the whole scope of the exploration, and takes no time.
+Result<json> widest_run(const Experiment& explored) {
+  Result<json> plan = govern::exploration_facts(explored);
+  if (!plan) return plan;
+  json run = std::move(plan).value();
+  run[govern::kFootprint] = run.at(govern::kExplore);
+  run["duration_s"] = 0U;
+  return run;
 }
 
 }  // namespace
@@ -49,8 +72,8 @@ Result<Experiment> search_step(const Experiment& experiment, const escalation::D
                                                : check::with_new_requirements(*out);
 }
 
-Result<json> planned(const fs::path& folder, const Experiment& experiment, bool search) {
-  Result<json> facts = facts_of(experiment, search);
+Result<json> planned(const fs::path& folder, const Experiment& experiment, PlanKind kind) {
+  Result<json> facts = facts_of(experiment, kind);
   if (!facts) return facts;
   // A wrong name makes no folder.
   if (const auto log = govern::log_text(folder); !log) return log.error();
@@ -77,17 +100,20 @@ Result<std::string> checked_plan(const fs::path& folder, const json& plan) {
   if (!experiment) return Error{ErrorKind::Preflight, experiment.error().message};
   experiment->seed = plan.at("seed");
   experiment->workload.duration_s = plan.at("duration_s");
-  const bool search = plan.contains(govern::kSearch);
-  const Result<json> drawn = facts_of(*experiment, search);
+  const PlanKind kind = kind_of(plan);
+  const Result<json> drawn = facts_of(*experiment, kind);
   if (!drawn) return Error{ErrorKind::Preflight, drawn.error().message};
-  for (const char* key :
-       {"kind", "schedule", "targets", "blast_radius", "strikes", govern::kSearch}) {
+  for (const char* key : {"kind", "schedule", "targets", "blast_radius", "strikes", govern::kSearch,
+                          govern::kExplore}) {
     if (plan.contains(key) && drawn->at(key) != plan.at(key))
       return Error{ErrorKind::Preflight,
                    path.string() + " does not match the plan: its `" + key + "` differs"};
   }
   std::string out = "  Experiment file: " + path.string() + "\n";
-  if (search) {
+  if (kind == PlanKind::Exploration)
+    return out + "  Each run keeps the file's parts, taps, requests and stop rules. Faults of " +
+           "messages may occur at any of its taps.\n";
+  if (kind == PlanKind::Search) {
     out += "  A search that may run each of these steps, with different seeds:\n";
     for (const json& step : plan.at(govern::kSearch))
       out += "  " + step.at("disturbance").get<std::string>() + "\n";
@@ -96,6 +122,36 @@ Result<std::string> checked_plan(const fs::path& folder, const json& plan) {
   for (const FaultInstance& one : draw_schedule(*experiment).instances)
     out += "  " + fault_sentence(one) + "\n";
   return out;
+}
+
+Result<std::optional<std::uint32_t>> approved_seconds(const Experiment& explored,
+                                                      const RunOptions& options) {
+  const auto obeyed = folder_to_obey(options.govern, &explored);
+  if (!obeyed) return obeyed.error();
+  const std::optional<std::string>& folder = *obeyed;
+  if (!folder) return std::optional<std::uint32_t>();
+  const Result<std::string> text = govern::log_text(*folder);
+  if (!text) return text.error();
+  const Result<json> run = widest_run(explored);
+  if (!run) return run.error();
+  const govern::Reading log = govern::read_log(*text);
+  const std::string refused = "refused by " + *folder + ": ";
+  if (!log.findings.empty()) return Error{ErrorKind::Preflight, refused + log.findings.front()};
+  const govern::Standing& standing = log.standing;
+  const std::int64_t now = std::max<std::int64_t>(std::time(nullptr), standing.last_at());
+  if (const std::string why = govern::run_defect(standing, *run, now); !why.empty())
+    return Error{ErrorKind::Preflight,
+                 refused + why +
+                     (standing.lever() ? ""
+                                       : " (an exploration needs an approved `roulette govern "
+                                         "plan FILE --explore --minutes N`)")};
+  std::uint64_t most_s = 0;
+  for (const auto& [number, plan] : standing.plans()) {
+    if (standing.plan_defect(number, *run, now).empty())
+      most_s = std::max(most_s, standing.remaining_s(number));
+  }
+  return std::optional(static_cast<std::uint32_t>(
+      std::min<std::uint64_t>(most_s, std::uint64_t{govern::kMostExploredMinutes} * 60)));
 }
 
 }  // namespace roulette::chaos

@@ -1,11 +1,13 @@
-// What is planned and approved under a governance folder: one run of an experiment, or a whole
-// search for the hardest disturbance.
+// What is planned and approved under a governance folder: one run of an experiment, a whole search
+// for the hardest disturbance, or an exploration.
 //
-// Invariant: approvers see what strikes, drawn again from the text that the folder keeps; a plan
+// Invariant: approvers see the faults, computed again from the text that the folder keeps; a plan
 // that says otherwise is not signed.
 #pragma once
 
+#include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
 
 #include <nlohmann/json.hpp>
@@ -15,16 +17,27 @@
 
 namespace roulette::chaos {
 
+struct RunOptions;
+
+// For `roulette run`, `escalate` and `explore`. The experiment's duration is the budget of an
+// exploration.
+enum class PlanKind : std::uint8_t { Run, Search, Exploration };
+
 // One step of a search, as it runs: its text is the same whatever its seed.
 [[nodiscard]] Result<Experiment> search_step(const Experiment& experiment,
                                              const escalation::Disturbance& step);
 
-// The facts of a plan but for its time window; the text is kept in `folder`. `search`: for
-// `roulette escalate` of that file.
+// The facts of a plan but for its time window; the text is kept in `folder`.
 [[nodiscard]] Result<nlohmann::json> planned(const std::filesystem::path& folder,
-                                             const Experiment& experiment, bool search);
-// What such a plan strikes, in words.
+                                             const Experiment& experiment, PlanKind kind);
+// What such a plan injects, in words.
 [[nodiscard]] Result<std::string> checked_plan(const std::filesystem::path& folder,
                                                const nlohmann::json& plan);
+
+// The longest `workload.duration_s` that the next run of this file's exploration may have; 0 if the
+// approved minutes are used up. Nothing if no governance applies. Preflight, with the reason, if no
+// approved plan covers the file's whole scope now.
+[[nodiscard]] Result<std::optional<std::uint32_t>> approved_seconds(const Experiment& explored,
+                                                                    const RunOptions& options);
 
 }  // namespace roulette::chaos

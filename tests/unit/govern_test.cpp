@@ -1,18 +1,26 @@
 // Who may run what: people, the log of their acts, approvals, the lever.
 #include <catch2/catch.hpp>
 
+#include <algorithm>
+#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <functional>
+#include <optional>
 #include <thread>
+#include <tuple>
 #include <vector>
 
+#include "chaos/experiment/footprint.h"
+#include "chaos/experiment/yaml_tree.h"
 #include "chaos/govern/acts.h"
 #include "chaos/govern/audited_run.h"
 #include "chaos/govern/governed_run.h"
 #include "chaos/govern/lever.h"
 #include "chaos/govern/plan_facts.h"
 #include "chaos/govern/requirement.h"
+#include "chaos/strategy/one_run.h"
+#include "chaos/strategy/planned.h"
 #include "common/crypto/hash.h"
 #include "tests/unit/governed_folder.h"
 #include "tests/unit/system_run.h"
@@ -368,6 +376,218 @@ TEST_CASE("a bundle's audit log is of this run, up to its end") {
   other = recorded;
   other.experiment = other.history;
   CHECK(found(log, other).find("does not match this run's experiment.yaml") != std::string::npos);
+}
+
+// ---- explorations ----
+
+namespace {
+
+json at_turn(json rule) {
+  return {{"sequence", json::object()}, {"faults", json::array({std::move(rule)})}};
+}
+
+json pause(const char* part, int after_ms) {
+  return at_turn({{"target", {{"part", part}}},
+                  {"signal", "SIGSTOP"},
+                  {"recover", {{"how", "continue"}, {"after_ms", after_ms}}}});
+}
+
+// A payout service whose exploration may hit `payout` but not `db`.
+json payout_file() {
+  json file;
+  REQUIRE(chaos::parse_yaml(roulette::test::system_experiment(), "payout.yaml", file).ok());
+  json& extension = file["extensions"][0];
+  extension["system"]["parts"]["db"] = {{"command", {"db"}}};
+  extension["explore"] = {{"parts", {"payout"}}, {"skip", {"lose-request"}}, {"pause_ms", 4000}};
+  return file;
+}
+
+json signer_file() {
+  return json::parse(R"({"title": "T", "description": "D", "extensions": [{
+    "name": "quorum-roulette", "version": 1, "workload": {"duration_s": 40},
+    "explore": {"pause_ms": 1000},
+    "system": {
+      "parts": {"a": {"command": ["s"]}, "b": {"command": ["s"]}, "c": {"command": ["s"]}},
+      "signing": {"scheme": "bip340", "objectives": {"outage_ms": 2000, "p99_ms": 900},
+        "quorum": {"parts": ["a", "b", "c"], "threshold": 2},
+        "test_key": "79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798",
+        "request": {"url": "http://127.0.0.1:7000/", "body": {"d": "{digest_hex}"},
+                    "signature": "/s"}}}}]})");
+}
+
+Experiment valid(Result<Experiment> read) {
+  INFO((read ? "" : read.error().message));
+  REQUIRE(read.ok());
+  return std::move(read).value();
+}
+
+// One minute of exploration, planned by ada.
+struct Exploration {
+  explicit Exploration(const json& file, bool approved = true)
+      : explored(valid(chaos::parse_experiment(file.dump(1), "payout.yaml"))) {
+    folder.now = std::max<std::int64_t>(folder.now, std::time(nullptr));
+    Experiment budgeted = explored;
+    budgeted.workload.duration_s = 60;
+    facts = chaos::planned(folder.path, budgeted, chaos::PlanKind::Exploration).value();
+    facts.update({{"from", folder.now}, {"until", folder.now + 86'400}});
+    REQUIRE(note(folder, "ada", acts::kPlanned, facts).ok());
+    if (approved) REQUIRE((folder.approve("bob", 2).ok() && folder.approve("carol", 2).ok()));
+  }
+  [[nodiscard]] Experiment run(const json& changes) const {
+    return valid(chaos::derived_experiment(explored, changes));
+  }
+  [[nodiscard]] bool allows(const Experiment& what) const {
+    return GovernedRun::may_begin(folder.seat("ada"), what, chaos::draw_schedule(what)).ok();
+  }
+  [[nodiscard]] Result<std::optional<std::uint32_t>> seconds_left() const {
+    chaos::RunOptions options;
+    options.govern = folder.path.string();
+    return chaos::approved_seconds(explored, options);
+  }
+
+  GovernedFolder folder;
+  Experiment explored;
+  json facts;
+};
+
+}  // namespace
+
+TEST_CASE("an approved exploration allows only its parts, its kinds of fault and its pause") {
+  const Exploration plan(payout_file());
+  CHECK(plan.allows(plan.run({{"observe", true}, {"seed", 99}, {"title", "Observe"}})));
+  CHECK(plan.allows(plan.run(pause("payout", 4000))));
+  check_refused(plan.folder, plan.run(pause("payout", 4001)), "SIGSTOP for at most 4000 ms");
+  check_refused(plan.folder, plan.run(pause("db", 100)), "does not allow faults in db");
+
+  const json point{{"point", "node-rpc.sendrawtransaction.request.before"}};
+  json rule{{"target", "sender"}, {"trigger", point}, {"signal", "SIGKILL"}};
+  check_refused(plan.folder, plan.run(at_turn(rule)), "does not allow faults in db");
+  rule["among"] = {"payout"};
+  CHECK(plan.allows(plan.run(at_turn(rule))));
+  rule["signal"] = "SIGTERM";
+  check_refused(plan.folder, plan.run(at_turn(rule)), "does not allow the fault SIGTERM");
+  rule.update({{"signal", "SIGSTOP"}, {"recover", {{"how", "none"}}}});
+  check_refused(plan.folder, plan.run(at_turn(rule)), "does not allow the fault no-recovery");
+
+  rule = {{"target", {{"tap", "node-rpc"}}}, {"trigger", point}, {"do", "lose-request"}};
+  check_refused(plan.folder, plan.run(at_turn(rule)), "does not allow the fault lose-request");
+  rule.update({{"do", "delay"}, {"delay_ms", 4000}});
+  CHECK(plan.allows(plan.run(at_turn(rule))));
+  rule["delay_ms"] = 4001;
+  check_refused(plan.folder, plan.run(at_turn(rule)), "delay for at most 4000 ms");
+}
+
+TEST_CASE("an approved exploration allows no other file and no heavier load") {
+  const Exploration plan(payout_file());
+  const std::vector<std::tuple<const char*, json, const char*>> changes{
+      {"/system/parts/db/command", {"rm"}, "explores another file"},
+      {"/system/taps/node-rpc/to", "127.0.0.1:18444", "explores another file"},
+      {"/governance", "required", "explores another file"},
+      {"/workload/clients", 9, "no higher `clients`"},
+      {"/workload/rate_per_s", 20.5, "no higher `rate_per_s`"},
+      {"/workload/duplicate_share", 0.0001, "no higher `duplicate_share`"},
+      {"/workload/max_amount_sat", 2'000'001, "no higher `max_amount_sat`"},
+      {"/workload/think_ms", 149, "no lower `think_ms`"}};
+  for (const auto& [pointer, value, why] : changes) {
+    json file = payout_file();
+    file["extensions"][0][json::json_pointer(pointer)] = value;
+    check_refused(plan.folder, valid(chaos::parse_experiment(file.dump(), "payout.yaml")), why);
+  }
+  CHECK(plan.allows(plan.run({{"workload", {{"duration_s", 9}, {"clients", 0}}}})));
+
+  // A reproduction is an ordinary file, and its own `explore` widens nothing.
+  json file = payout_file();
+  CHECK(plan.allows(valid(chaos::parse_experiment(file.dump(), "reproduce-1.yaml"))));
+  file["extensions"][0].erase("explore");
+  file["extensions"][0].update(pause("db", 100));
+  check_refused(plan.folder, valid(chaos::parse_experiment(file.dump(), "reproduce-1.yaml")),
+                "does not allow faults in db");
+}
+
+TEST_CASE("an approved exploration of a signer binds probes, recoveries and the blast radius") {
+  const Exploration plan(signer_file());
+  CHECK(plan.allows(plan.run(at_turn({{"probe", "member-rejoins"}}))));
+  CHECK(plan.allows(plan.run(pause("a", 7000))));
+  check_refused(plan.folder, plan.run(pause("a", 7001)), "for at most 7000 ms");
+  const json threshold = at_turn({{"probe", "threshold-enforced"}});
+  check_refused(plan.folder, plan.run(threshold), "does not allow the fault threshold-enforced");
+  CHECK(plan.facts.at("blast_radius").at("the quorum's members") == 1);
+
+  json file = signer_file();
+  json& extension = file["extensions"][0];
+  extension["explore"]["also"] = {"threshold-enforced"};
+  extension["system"]["parts"]["a"]["data"] = {{"dir", "/srv/a"}, {"disposable", true}};
+  const Exploration wider(file);
+  CHECK(wider.allows(wider.run(threshold)));
+  CHECK(wider.facts.at("blast_radius").at("the quorum's members") == 2);
+  json rule{{"target", {{"part", "a"}}}, {"signal", "SIGKILL"}, {"recover", {{"how", "wiped"}}}};
+  check_refused(wider.folder, wider.run(at_turn(rule)), "does not allow the fault wiped");
+  extension["blast_radius"] = {{"signers", 3}};
+  check_refused(wider.folder, valid(chaos::parse_experiment(file.dump(), "payout.yaml")),
+                "explores another file");
+}
+
+TEST_CASE("the approved minutes of an exploration are shared by all its runs") {
+  Exploration plan(payout_file());
+  const auto lasting = [&](int duration_s) {
+    return plan.run({{"workload", {{"duration_s", duration_s}, {"undisturbed_s", 0}}}});
+  };
+  CHECK(plan.seconds_left().value() == 60U);
+  const auto first = begin(plan.folder, lasting(60));
+  REQUIRE(first.ok());
+  check_refused(plan.folder, lasting(1), "has 0 s left");
+  plan.folder.now += 25;
+  REQUIRE((*first)->ended("", "").ok());
+  CHECK(plan.seconds_left().value() == 35U);
+  check_refused(plan.folder, lasting(36), "has 35 s left");
+
+  REQUIRE(begin(plan.folder, lasting(15), "alan").ok());  // it crashes, and never ends
+  CHECK(plan.seconds_left().value() == 20U);
+  const auto overrunning = begin(plan.folder, lasting(5));
+  REQUIRE(overrunning.ok());
+  plan.folder.now += 19;
+  CHECK_FALSE((*overrunning)->must_stop(true));
+  plan.folder.now += 1;
+  CHECK((*overrunning)->must_stop(true));
+  CHECK_FALSE((*overrunning)->must_stop(false));
+  plan.folder.now += 9;
+  REQUIRE((*overrunning)->ended("", "").ok());
+  CHECK(plan.seconds_left().value() == 0U);
+  CHECK(read_log(plan.folder.log()).standing.is_used_up(2));
+}
+
+TEST_CASE("approvers see the bounds of an exploration, and sign no others") {
+  const Exploration plan(payout_file(), false);
+  CHECK_THAT(plan.seconds_left().error().message, Catch::Contains("has 0 of 2 approvals"));
+  check_refused(plan.folder, plan.run(json::object()), "has 0 of 2 approvals");
+  CHECK_THAT(plan_sentence(plan.facts),
+             Catch::StartsWith("Explore payout.yaml for 1 minute in all, in any number of runs, "
+                               "and inject faults into payout (b by a). Allowed faults: SIGKILL") &&
+                 Catch::Contains("for at most 4 s at a time; hold-blocks, late-retry for at most "
+                                 "600 s at a time. The heaviest load: 8 clients") &&
+                 Catch::Contains("down at once: 1 of payout."));
+  CHECK(chaos::checked_plan(plan.folder.path, plan.facts).ok());
+  json forged = plan.facts;
+  forged["explore"]["parts"].push_back("db");
+  CHECK_FALSE(chaos::checked_plan(plan.folder.path, forged).ok());
+  forged["explore"]["kinds"]["SIGKILL"] = "always";
+  CHECK_FALSE(note(plan.folder, "ada", acts::kPlanned, forged).ok());
+}
+
+TEST_CASE("the audit log of an exploration's run states the footprint of that run's file") {
+  const Exploration plan(payout_file());
+  const Experiment ran = plan.run(pause("payout", 100));
+  const std::string log = begin(plan.folder, ran).value()->ended("", "").value();
+  RecordedRun recorded{.experiment = to_hex(crypto::sha256(as_bytes(ran.text))),
+                       .history = "",
+                       .schedule = to_hex(chaos::draw_schedule(ran).hash),
+                       .seed = ran.seed,
+                       .duration_s = ran.workload.duration_s,
+                       .approval_scope = "system",
+                       .footprint = chaos::footprint_of(ran).dump()};
+  CHECK(check_audited_run(log, recorded).findings.empty());
+  recorded.footprint = chaos::footprint_of(plan.run(pause("db", 100))).dump();
+  CHECK_THAT(check_audited_run(log, recorded).findings.at(0), Catch::Contains("footprint"));
 }
 
 }  // namespace roulette::govern
