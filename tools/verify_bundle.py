@@ -4249,6 +4249,54 @@ def is_whole(number):
     return type(number) is int and number >= 0
 
 
+LOAD_BOUNDS = (("clients", "clients"), ("rate_per_1000_s", "rate_per_s"),
+               ("duplicates_per_1000", "duplicate_share"), ("max_amount_sat", "max_amount_sat"))
+
+
+def states_bounds(facts, name):
+    """Whether a plan's `explore` or a run's `footprint` is well formed."""
+    def counts(values):
+        return isinstance(values, dict) and all(map(is_whole, values.values()))
+    bounds = facts.get(name)
+    return isinstance(bounds, dict) and isinstance(bounds.get("basis"), str) and \
+        isinstance(bounds.get("parts"), list) and \
+        all(isinstance(part, str) for part in bounds["parts"]) and \
+        counts(bounds.get("kinds")) and counts(bounds.get("load")) and \
+        {"think_ms", *dict(LOAD_BOUNDS)} <= set(bounds["load"]) and \
+        counts(facts.get("blast_radius")) and is_whole(facts.get("duration_s"))
+
+
+def exploration_defect(plan, run, remaining_s):
+    """Why the plan of an exploration does not allow this run; empty if it does."""
+    allowed, footprint = plan["explore"], run.get("footprint")
+    if not states_bounds(run, "footprint") or footprint["basis"] != allowed["basis"] or \
+            run.get("kind") != plan["kind"]:
+        return "explores another file: a run may change only its faults, load, seed and floor"
+    if run.get("place") != plan["place"]:
+        return "is for another machine or folder"
+    for part in footprint["parts"]:
+        if part not in allowed["parts"]:
+            return "does not allow faults in " + part
+    for kind, duration_ms in sorted(footprint["kinds"].items()):
+        if kind not in allowed["kinds"]:
+            return "does not allow the fault " + kind
+        if duration_ms > allowed["kinds"][kind]:
+            return "allows %s for at most %d ms" % (kind, allowed["kinds"][kind])
+    load = footprint["load"]
+    for name, key in LOAD_BOUNDS:
+        if load[name] > allowed["load"][name]:
+            return "allows no higher `%s` than the explored file has" % key
+    if load["clients"] and load["think_ms"] < allowed["load"]["think_ms"]:
+        return "allows no lower `think_ms` than the explored file has"
+    for group, most in sorted(plan["blast_radius"].items()):
+        if run["blast_radius"].get(group, 0) > most:
+            return "allows fewer of %s to be down at once" % group
+    if run["duration_s"] <= remaining_s:
+        return ""
+    return "has %d s left, and this run may last %d s: request a new plan" % (
+        remaining_s, run["duration_s"])
+
+
 class People:
     """Of the log's first entry, or of a change that came into force."""
 
@@ -4448,7 +4496,7 @@ class Governance:
             return
         changed = self.people.changed_by(proposal["people"])
         for plan in self.plans.values():
-            if not plan["run"] or "search" in plan["facts"]:
+            if not plan["run"] or "search" in plan["facts"] or "explore" in plan["facts"]:
                 plan["approvers"] -= changed
         for order in self.orders.values():
             order["used"] = order["used"] or order["by"] in changed
@@ -4496,6 +4544,8 @@ class Governance:
         if type(facts["from"]) is not int or type(facts["until"]) is not int or \
                 facts["until"] <= facts["from"]:
             raise Forbidden("its time window ends before it begins")
+        if "explore" in facts and (not states_bounds(facts, "explore") or "search" in facts):
+            raise Forbidden("the plan does not state the bounds of its exploration")
         self.plans[entry["number"]] = {"facts": facts, "hash": entry["hash"], "approvers": set(),
                                        "run": 0, "seeds": set()}
 
@@ -4530,13 +4580,21 @@ class Governance:
         if is_whole(order) and order:
             self.orders[order]["used"] = True
         self.runs[entry["number"]] = {"who": entry["who"], "plan": number, "ended": False,
-                                      "facts": facts, "order": order}
+                                      "facts": facts, "order": order, "at": entry["at"],
+                                      "took_s": facts.get("duration_s")}
 
     def use_plan(self, number, entry):
         if number not in self.plans:
             raise Forbidden("there is no plan %d" % number)
         plan = self.plans[number]
-        if "search" in plan["facts"]:
+        if "explore" in plan["facts"]:
+            spent_s = sum(max(run["took_s"], 1) for run in self.runs.values()
+                          if run["plan"] == number)
+            defect = exploration_defect(plan["facts"], entry["facts"],
+                                        max(plan["facts"]["duration_s"] - spent_s, 0))
+            if defect:
+                raise Forbidden("plan %d %s" % (number, defect))
+        elif "search" in plan["facts"]:
             self.check_search(number, plan, entry["facts"])
         else:
             for key, what in DEED:
@@ -4597,6 +4655,8 @@ class Governance:
         if run["ended"]:
             raise Forbidden("run %d has ended" % number)
         run["ended"] = entry["act"] == "ended"
+        if run["ended"]:
+            run["took_s"] = entry["at"] - run["at"]
 
     def engage(self, entry):
         text(entry["facts"], "reason")

@@ -14,10 +14,12 @@
 #include "chaos/evidence/statement.h"
 #include "chaos/evidence/views.h"
 #include "chaos/experiment/desktop_files.h"
+#include "chaos/experiment/footprint.h"
 #include "chaos/experiment/outline.h"
 #include "chaos/experiment/request_checks.h"
 #include "chaos/judge/run_journal.h"
 #include "chaos/judge/stated_verdict.h"
+#include "common/base/json_text.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::evidence {
@@ -136,6 +138,7 @@ Result<Derived> derive(const RunFiles& files, const std::string& run_dir) {
                               files.text("events.ndjson"), attached}))
     derived.files.emplace_back(std::move(view.name), std::move(view.content));
   derived.approval_scope = chaos::outline_of(judged->records->experiment).approval_scope;
+  derived.footprint = json_line(chaos::footprint_of(judged->records->experiment));
   derived.public_key = details.public_key;
   derived.written_secret = chaos::secret_in_file(judged->records->experiment);
   derived.verdict = std::move(judged->verdict);
@@ -153,7 +156,8 @@ govern::AuditedRun check_audit(const RunFiles& files, const Derived& derived) {
        .schedule = journal.at("schedule_hash").get<std::string>(),
        .seed = journal.at("seed").get<std::uint64_t>(),
        .duration_s = journal.at("duration_s").get<std::uint64_t>(),
-       .approval_scope = derived.approval_scope});
+       .approval_scope = derived.approval_scope,
+       .footprint = derived.footprint});
 }
 
 Status check_cluster_signature(const RunFiles& files, const Derived& derived) {

@@ -58,6 +58,7 @@ struct Derived {
   Bytes public_key;  // of the system's own signature; empty where no record names one
   std::string written_secret;  // where experiment.yaml has a password or token; else empty
   std::string approval_scope;  // that an audit log must name for this run
+  std::string footprint;       // that it must state, if the run was part of an exploration
   std::string attached_defect;  // why what is attached cannot be shown; the report is without it
 };
 // The cluster's own signature is there and of these records. A key in a token signs payments only:

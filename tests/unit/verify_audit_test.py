@@ -240,6 +240,31 @@ class Audited(Bundles):
                 "seed" in changed)})
             self.refused(told, f"plan {plan} {why}")
 
+    def test_exploration(self):
+        """One approval for many runs, each within its bounds, and all within its minutes."""
+        load = {"clients": 2, "think_ms": 100, "rate_per_1000_s": 0, "duplicates_per_1000": 0,
+                "max_amount_sat": 5000}
+        bounds = {"basis": "b", "parts": ["payout"], "kinds": {"SIGKILL": 500}, "load": load}
+        for changed, why in (
+                ({"footprint": None}, "explores another file"),
+                ({"footprint": {**bounds, "basis": "c"}}, "explores another file"),
+                ({"place": "elsewhere:/"}, "is for another machine or folder"),
+                ({"footprint": {**bounds, "parts": ["db"]}}, "does not allow faults in db"),
+                ({"footprint": {**bounds, "kinds": {"wiped": 1}}}, "does not allow the fault"),
+                ({"footprint": {**bounds, "kinds": {"SIGKILL": 501}}}, "allows SIGKILL for"),
+                ({"footprint": {**bounds, "load": {**load, "clients": 3}}}, "allows no higher"),
+                ({"footprint": {**bounds, "load": {**load, "think_ms": 99}}}, "allows no lower"),
+                ({"blast_radius": {"payout": 2}}, "allows fewer of payout"),
+                ({"duration_s": 40}, "has 39 s left")):
+            self.setUp()
+            told = self.story()
+            plan = told.plan("bob", "carol", explore=bounds, schedule="", duration_s=60)
+            told.run(plan, footprint=bounds)  # it takes 1 s
+            allowed = {**told.deed, "plan": plan, "footprint": bounds, "duration_s": 20}
+            told.add("ada", "ran", **allowed)  # it never ends
+            told.add("ada", "ran", **{**allowed, **changed})
+            self.refused(told, f"plan {plan} {why}")
+
     def test_another_run(self):
         """A log that is whole, beside records of a run that it does not know."""
         text = self.forger.files["history.ndjson"]
