@@ -2940,13 +2940,54 @@ CALL_POINT = re.compile(r"[a-z][a-z0-9-]*\.(fsync|rename|send)(\(.+\))?\.(before
 DEFAULT_HOLD_BLOCKS_S = 10
 
 
-def at_message(fault):
-    """It affects one message at a tap, and takes no part down."""
-    return fault["signal"] in ("lose-request", "lose-answer", "delay")
+CHAIN_FAULTS = ("hold-blocks", "evict", "reorganise", "lag", "orphan")
+ADDS_A_BLOCK = ("reorganise", "orphan")  # the new branch is one empty block longer
+CLIENT_FAULTS = ("duplicate", "late-retry")
+PROXY_STATUSES = (0, 408, 429, 502, 503, 504)  # which need not come from the service
+
+
+def takes_nothing_down(fault):
+    """It affects one message at a tap, the chain or a client."""
+    return fault["signal"] in ("lose-request", "lose-answer", "delay", *CHAIN_FAULTS,
+                               *CLIENT_FAULTS)
+
+
+def chain_unproven(fault):
+    """Why the node's answers before, during and after a chain fault do not show it; or ""."""
+    seen, given = fault["proof"].get("seen"), fault.get("parameters")
+    if not isinstance(seen, dict) or not isinstance(given, dict) or "problem" in seen:
+        return "the node could not be changed"
+    payments = seen.get("transactions")
+    if not all(isinstance(one, list) and one for one in (payments, seen.get("orders"))):
+        return "it affected no payment of this run"
+    kinds = {"tip": str, "height": int, "mempool": list, "mined": list}
+    before, during, after = answers = [{name: seen.get(moment + name) for name in kinds}
+                                       for moment in ("before_", "during_", "after_")]
+    if any(type(one[name]) is not kind for one in answers for name, kind in kinds.items()) or \
+            any(one["height"] < 0 for one in answers):
+        return "the node's answers are incomplete"
+    same_tip, back = during["tip"] == before["tip"], after["tip"] == before["tip"]
+    waited = before["mempool"] == payments and same_tip and back
+    unmined = before["mined"] == payments and not during["mined"]
+    replaced = (unmined and not same_tip and during["height"] == before["height"] + 1 and
+                after["tip"] == during["tip"] and not after["mined"])
+    shown = {"hold-blocks": waited and not after["mined"],
+             "evict": waited and not during["mempool"],
+             "reorganise": replaced,
+             "orphan": replaced and not during["mempool"],
+             "lag": (unmined and not during["mempool"] and back and after["mined"] == payments and
+                     before["height"] - during["height"] == given.get("depth", 0))}
+    if not shown[fault["signal"]]:
+        return "the node's answers do not show its effect on the payments"
+    if fault.get("ready_us") is None or \
+            fault["ready_us"] - fault["proof"]["sent_us"] < given.get("for_ms", 0) * 1000:
+        return "it was shorter than stated"
+    return ""
 
 
 def stays_down(fault):
-    return fault["recover"] == "none" and not at_message(fault) and fault.get("ready_us") is None
+    return fault["recover"] == "none" and not takes_nothing_down(fault) and \
+        fault.get("ready_us") is None
 
 
 def gone_at(fault):
@@ -3061,6 +3102,14 @@ class OwnSystem(Run):
             held_us = (fault.get("ready_us") or 0) - sent
             if type(asked) is not int or asked < 1 or held_us < asked * 1000:
                 return "its message was not delayed for the stated time"
+        elif fault["signal"] in CHAIN_FAULTS:
+            if chain_unproven(fault):
+                return chain_unproven(fault)
+        elif fault["signal"] in CLIENT_FAULTS:
+            if fault.get("ready_us") is None or not any(
+                    self.shows_client_fault(fault, key)
+                    for key in (proof.get("seen") or {}).get("keys") or []):
+                return "the history does not have its requests and their answers"
         elif not paused and (gone is None or gone < sent):
             return "its target was not seen to exit"
         if fault["signal"] == "power-loss" and not power_was_lost(proof):
@@ -3079,6 +3128,22 @@ class OwnSystem(Run):
         timed = point.endswith(".at_time")
         why = self.data_unchanged(fault) or ("" if timed else self.missed(fault))
         return why or ("" if fault["proven"] is True else "the tool did not record it as proven")
+
+    def shows_client_fault(self, fault, key):
+        """Two copies that were open at once, or a retry long after an acceptance; all answered."""
+        answered = [one for one in self.operations.values() if one.key == key and
+                    one.status is not None and one.intent in ("new", "duplicate", "retry")]
+        own = [one for one in answered
+               if fault["proof"]["sent_us"] <= one.invoked <= fault["ready_us"]]
+        if fault["signal"] == "duplicate":
+            copies = [one for one in own if one.intent != "retry"]
+            return any(a.told == "accepted" and b.invoked <= a.ended and a.invoked <= b.ended
+                       for a, b in itertools.permutations(copies, 2))
+        age_us = (fault.get("parameters") or {}).get("for_ms", FOREVER) * 1000
+        accepted = min((one.ended for one in answered if one.told == "accepted"), default=FOREVER)
+        return any(one.intent == "retry" and accepted <= one.invoked - age_us and
+                   (one.told in ("accepted", "refused") or one.status not in PROXY_STATUSES)
+                   for one in own)
 
     def missed(self, fault):
         """Why a fault at a point is not shown to have hit there."""
@@ -3100,7 +3165,7 @@ class OwnSystem(Run):
                 return "no tap recorded the message that triggered it"
         relation = fault.get("sender_relation")
         intended = self.terms.get("other_instance") or fault["role"] in ("(receiver)", "(leader)")
-        if self.recorded_under > FIRST_RULES and not at_message(fault) and not (
+        if self.recorded_under > FIRST_RULES and not takes_nothing_down(fault) and not (
                 relation == "other-program" or relation == "other-instance-intended" and intended or
                 relation == "victim" and fault.get("sender") == fault["victim"]):
             return "it may have missed the instance that sent the message"
@@ -3348,7 +3413,10 @@ class System(OwnSystem):
 
     def weigh_coverage(self):
         self.doubts += ["order %s was still open by its status" % key for key in self.open[:1]]
-        if any(grew for _, _, grew in self.holds):
+        added = [fault["proof"]["sent_us"] for fault in self.faults
+                 if fault["signal"] in ADDS_A_BLOCK and not self.unproven(fault)]
+        if any(grew != sum(start <= at <= until for at in added)
+               for start, until, grew in self.holds):
             self.doubts.append("the chain grew during a hold")
         fired = [fault for fault in self.faults if fault["fired"] is True]
         recovered = [fault for fault in fired if fault["ready_us"] is not None]
@@ -3768,7 +3836,8 @@ class Signer(OwnSystem):
 
     # ---- who was up ----
     def part_faults(self):
-        return [fault for fault in self.faults if fault["fired"] is True and not at_message(fault)]
+        return [fault for fault in self.faults
+                if fault["fired"] is True and not takes_nothing_down(fault)]
 
     def absence(self, fault):
         """When the victim is proven unable to run. A supervisor may restart it unseen."""
