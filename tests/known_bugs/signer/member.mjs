@@ -1,0 +1,108 @@
+// One member of a 2-of-3 FROST group whose members talk through relay.mjs.
+//
+//   node member.mjs FLAW MEMBER PORT RELAY_PORT DATA_FOLDER
+//   POST /sign {"digest": HEX} -> {"signature": HEX, "commitments": [HEX]}        GET /health
+//
+// The member that gets a request leads the round, with the first peer that offers a nonce.
+// Invariant, with the flaw `none`: a nonce is new whatever is on disk, and signs once. A round that
+// fails is repeated with new nonces. bugs.json describes the other flaws.
+import { randomUUID } from "node:crypto";
+import { appendFileSync, fdatasyncSync, fstatSync, mkdirSync, openSync } from "node:fs";
+import { createServer } from "node:http";
+import { json } from "node:stream/consumers";
+import { aggregate, deriveNonce, signShare } from "./frost.mjs";
+import { Peers } from "./peers.mjs";
+
+const REPLY_TIMEOUT_MS = 800;
+const REQUEST_TIMEOUT_MS = 5000;
+
+const [flaw, memberText, port, relayPort, dataFolder] = process.argv.slice(2);
+const member = Number(memberText);
+mkdirSync(dataFolder, { recursive: true });
+const journal = openSync(`${dataFolder}/journal`, "a");
+const offered = new Map();  // by leader: its current round, and our nonce for it
+const queue = [];
+let busy = false;
+let awaited = null;
+const peers = new Peers(flaw, member, relayPort, receive);
+
+/** The journal's length is a counter that survives a kill and a power loss. */
+function newNonce(digest) {
+  appendFileSync(journal, `${digest}\n`);
+  fdatasyncSync(journal);
+  const counter = fstatSync(journal).size;
+  return deriveNonce(member, flaw === "nonces-on-disk" ? counter : `${counter} ${randomUUID()}`);
+}
+
+function receive(type, from, body) {
+  const { round } = body;
+  if (type === "invite") {
+    const nonce = newNonce(body.digest);
+    offered.set(from, { round, nonce, digest: body.digest });
+    peers.send("commitment", from, { round, commitment: nonce.commitment });
+  } else if (type === "sign" && offered.get(from)?.round === round) {
+    const { nonce, digest } = offered.get(from);
+    offered.delete(from);
+    const { share } = signShare(member, nonce, body.commitments, digest);
+    peers.send("share", from, { round, share });
+  } else if (awaited?.type === type && awaited.round === round) {
+    awaited.resolve({ from, ...body });
+  }
+}
+
+function reply(type, round) {
+  return new Promise((resolve, reject) => {
+    awaited = { type, round, resolve };
+    setTimeout(() => reject(new Error(`no ${type} arrived`)), REPLY_TIMEOUT_MS);
+  });
+}
+
+async function leadRound(digest) {
+  const round = randomUUID();
+  peers.sendToAll("invite", { round, digest });
+  const { from, commitment } = await reply("commitment", round);
+  const nonce = newNonce(digest);
+  const commitments = { [member]: nonce.commitment, [from]: commitment };
+  peers.send("sign", from, { round, commitments });
+  const own = signShare(member, nonce, commitments, digest);
+  const { share } = await reply("share", round);
+  return { signature: aggregate(own.r, [own.share, share]),
+           commitments: Object.values(commitments).flat() };
+}
+
+/** Leads one round at a time. */
+async function work() {
+  if (busy) return;
+  while (queue[0]?.deadline < Date.now()) queue.shift();
+  if (queue.length === 0) return;
+  busy = true;
+  try {
+    queue[0].resolve(await leadRound(queue[0].digest));
+    queue.shift();
+  } catch (error) {
+    console.error(error.message);
+    if (flaw === "stalled-queue") return;
+  }
+  busy = false;
+  work();
+}
+
+function sign(digest) {
+  return new Promise((resolve, reject) => {
+    setTimeout(() => reject(new Error("no signature in time")), REQUEST_TIMEOUT_MS);
+    queue.push({ digest, resolve, deadline: Date.now() + REQUEST_TIMEOUT_MS });
+    work();
+  });
+}
+
+async function respond(request) {
+  if (request.url === "/sign") return sign((await json(request)).digest);
+  if (!peers.connected) throw new Error("not connected to the relay");
+  return {};
+}
+
+createServer(async (request, response) => {
+  const [status, body] = await respond(request).then(
+    (result) => [200, result], (error) => [503, { error: error.message }]);
+  response.writeHead(status, { "Content-Type": "application/json" }).end(JSON.stringify(body));
+}).listen(Number(port), "127.0.0.1");
