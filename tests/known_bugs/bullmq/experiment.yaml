@@ -21,8 +21,10 @@ extensions:
         hold_blocks_s: 4
       parts:
         node:
-          command: [sh, -c, 'exec "$ROULETTE" node runs/bullmq/node --port "$0"', '${node_port}']
-          ready: {tcp: "127.0.0.1:${node_port}"}
+          command: [tests/known_bugs/node.sh, runs/bullmq/node, "--port=${node_port}"]
+          ready:
+            tcp: "127.0.0.1:${node_port}"
+            http: "http://127.0.0.1:${node_port}/rest/chaininfo.json"
         redis:
           command: [bash, tests/known_bugs/bullmq/redis.sh, "${flaw}", runs/bullmq/redis,
                     '${redis_port}']

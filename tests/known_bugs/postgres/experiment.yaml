@@ -21,8 +21,10 @@ extensions:
         hold_blocks_s: 4
       parts:
         node:
-          command: [sh, -c, 'exec "$ROULETTE" node runs/postgres/node --port "$0"', '${node_port}']
-          ready: {tcp: "127.0.0.1:${node_port}"}
+          command: [tests/known_bugs/node.sh, runs/postgres/node, "--port=${node_port}"]
+          ready:
+            tcp: "127.0.0.1:${node_port}"
+            http: "http://127.0.0.1:${node_port}/rest/chaininfo.json"
         db:
           command: [bash, tests/known_bugs/postgres/database.sh, runs/postgres/db, '${db_port}']
           # The line that `pg_ctl start --wait` waits for.
