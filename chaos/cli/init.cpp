@@ -92,7 +92,8 @@ int init_command(const InitOptions& options) {
     return write_draft(options.file, signing_file({}),
                        "a starter experiment; " + std::string(kSigningEdits));
   return write_draft(options.file, options.system ? system_file({}) : std::string(kTemplate),
-                     "a starter experiment; its comments explain every key");
+                     "a starter experiment; its comments explain every key",
+                     options.system ? NextStep::Explore : NextStep::DryRun);
 }
 
 const Registration kInitCommand(Task::Write, "init", [](Command& c) {
@@ -106,7 +107,8 @@ const Registration kInitCommand(Task::Write, "init", [](Command& c) {
 
 }  // namespace
 
-int write_draft(const std::string& file, std::string_view text, const std::string& summary) {
+int write_draft(const std::string& file, std::string_view text, const std::string& summary,
+                NextStep next) {
   const auto failed = [&](ErrorKind kind, const std::string& why) {
     return report_error({kind, "cannot create " + file + ": " + why});
   };
@@ -121,9 +123,14 @@ int write_draft(const std::string& file, std::string_view text, const std::strin
     ::unlink(file.c_str());  // a file that is cut short may be valid, with fewer faults
     return failed(ErrorKind::Io, ::strerror(why));
   }
-  std::cout << file << ": " << summary << "\n"
-            << "next: " << shell_word(program_name()) << " run " << shell_word(file)
-            << " --dry-run\n";
+  const std::string program = shell_word(program_name());
+  const std::string dry_run = program + " run " + shell_word(file) + " --dry-run\n";
+  std::cout << file << ": " << summary << "\n";
+  if (next == NextStep::Explore)
+    std::cout << "edit it, and check it with: " << dry_run << "next: " << program << " explore "
+              << shell_word(file) << "\n";
+  else
+    std::cout << "next: " << dry_run;
   return kExitPass;
 }
 

@@ -6,6 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/experiment/document_text.h"
 #include "chaos/experiment/outline.h"
 #include "chaos/experiment/schedule.h"
 #include "chaos/experiment/signing_plan.h"
@@ -48,7 +49,7 @@ class SystemDeriver {
       out.notes.emplace_back("probes are left out, because they depend on the quorum");
     if (&file != &reference_ && !file.faults.empty())
       out.notes.push_back("its own faults are replaced by those of " + reference_.path);
-    Result<Experiment> parsed = parse_experiment(document->dump(1) + "\n", file.path);
+    Result<Experiment> parsed = parse_experiment(chaos::json_document(*document), file.path);
     if (!parsed)
       return parsed.error().with_context("under the faults of " + reference_.path +
                                          " (line numbers are of the combined file)");

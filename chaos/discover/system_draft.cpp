@@ -17,9 +17,11 @@ constexpr std::size_t kNameLimit = 40;  // as the schema has it
 constexpr std::string_view kTap = "127.0.0.1:18500";
 
 constexpr std::string_view kHead =
-    R"(# A payout service of your own: killed at a chosen message; the chain shows who was paid.
+    R"(# A payout service of your own: faults are injected, and the chain shows who was paid.
 #   roulette run FILE --dry-run      check this file against this machine; changes nothing
-#   roulette run FILE                exit 0 pass, 1 fail, 2 inconclusive, 64 this file is wrong
+#   roulette explore FILE            try faults at every point of the service; needs no `faults`
+#   roulette run FILE                inject only the `faults` below
+# Exit codes: 0 pass, 1 fail, 2 inconclusive, 64 this file is wrong.
 # Every key, and what a verdict means: docs/YOUR_SYSTEM.md.
 )";
 
@@ -69,7 +71,9 @@ constexpr std::string_view kExampleFault =
 constexpr std::string_view kSigningHead =
     R"(# Your own signer under faults. The run asks it for signatures and verifies each one.
 #   roulette run FILE --dry-run      check this file, and make and verify one signature
-#   roulette run FILE                exit 0 pass, 1 fail, 2 inconclusive, 64 this file is wrong
+#   roulette explore FILE            try faults at every point of the signer; needs no `faults`
+#   roulette run FILE                inject only the `faults` below
+# Exit codes: 0 pass, 1 fail, 2 inconclusive, 64 this file is wrong.
 # Tutorial: docs/GETTING_STARTED_SIGNER.md. Every key: docs/SIGNING.md.
 )";
 

@@ -6,6 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/experiment/document_text.h"
 #include "chaos/experiment/schedule.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "common/base/strings.h"
@@ -167,7 +168,7 @@ Result<Experiment> disturbed(const Experiment& experiment, const Disturbance& di
   // Each blow must have been struck, or a step would hold that nobody tried.
   extension["floor"] = {{"settled", 1}, {"kills", disturbance.strikes * disturbance.victims}};
   document["title"] = experiment.title + " (" + describe(disturbance) + ")";
-  return chaos::parse_experiment(document.dump(1) + "\n", experiment.path);
+  return chaos::parse_experiment(chaos::json_document(document), experiment.path);
 }
 
 std::optional<Level> level_of(const std::string& faults) {

@@ -7,6 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/experiment/document_text.h"
 #include "chaos/experiment/read_key.h"
 #include "chaos/experiment/signing_plan.h"
 #include "chaos/experiment/system_plan.h"
@@ -87,6 +88,7 @@ std::optional<PlanDefect> read_scope(const json& object, const SystemPlan& syste
   }
   if (auto defect = names_defect(object, "skip", known)) return defect;
   if (auto defect = names_defect(object, "also", known)) return defect;
+  out.skipped = skip;
   // The manual asks for a hold that is longer than any lease, so it is the best guess.
   const std::uint32_t hold_ms = system.signing ? 0 : system.chain.hold_blocks_s * 1000;
   out.pause_ms = object.value("pause_ms", hold_ms > 0 ? hold_ms : kDefaultPauseMs);
@@ -127,13 +129,15 @@ Result<Experiment> derived_experiment(const Experiment& explored, const json& ch
   json& extension = document.at("extensions").at(0);
   for (const char* key : {"explore", "faults", "sequence", "observe", "floor"})
     extension.erase(key);
+  if (json& system = extension.at("system"); system.contains("/signing/objectives"_json_pointer))
+    system["signing"]["objectives"].erase("p99_ms");
   for (const char* key : {"title", "description", "tags"}) {
     if (changes.contains(key)) document[key] = changes.at(key);
   }
   for (const char* key : {"seed", "workload", "faults", "sequence", "observe", "floor"}) {
     if (changes.contains(key)) extension[key] = changes.at(key);
   }
-  return parse_experiment(document.dump(1) + "\n", explored.path);
+  return parse_experiment(json_document(document), explored.path);
 }
 
 }  // namespace roulette::chaos

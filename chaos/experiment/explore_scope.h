@@ -19,7 +19,8 @@ struct ExploreScope {
   std::vector<std::string> parts;  // that may be hit
   // Names of the fault table, the recoveries "rolled-back" and "wiped", and the probes.
   std::vector<std::string> kinds;
-  std::uint32_t pause_ms = 0;  // of a fault that must outlast a lease
+  std::vector<std::string> skipped;  // kinds that the file leaves out
+  std::uint32_t pause_ms = 0;        // of a fault that must outlast a lease
 
   [[nodiscard]] bool hits(const std::string& part) const;
   [[nodiscard]] bool allows(const std::string& kind) const;
@@ -30,7 +31,8 @@ struct ExploreScope {
 
 // One run of an exploration: the explored file with other values for `title`, `description` and
 // `tags`, and in its extension for `seed`, `workload`, `faults`, `sequence`, `observe` and `floor`.
-// `explore` is removed. `changes` has these keys side by side. The text is JSON.
+// `explore` is removed, and so is a signer's `p99_ms`, which many faults in a row would miss.
+// `changes` has these keys side by side. The text is JSON.
 [[nodiscard]] Result<Experiment> derived_experiment(const Experiment& explored,
                                                     const nlohmann::json& changes);
 

@@ -59,7 +59,8 @@ Status Run::prepare() {
 }
 
 Status Run::set_up(const MakeUnderTest& make) {
-  const std::string label = std::filesystem::path(e_.path).stem().string();
+  const std::string label =
+      settings_.label.empty() ? std::filesystem::path(e_.path).stem().string() : settings_.label;
   auto folder = RunFolder::create(settings_.runs_dir, label);
   if (!folder) return folder.error();
   folder_ = std::move(folder).value();

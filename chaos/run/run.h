@@ -51,6 +51,7 @@ class RunScript {
 
 struct RunSettings {
   std::string runs_dir = "runs";
+  std::string label;                    // in the run folder's name; empty: the file's name
   bool keep = false;                    // keeps work/
   std::optional<std::uint32_t> heal_s;  // for operations to complete; nothing: the usual
   // The load goes on for at most this much longer while a fault has not fired or not recovered.

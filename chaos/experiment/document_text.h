@@ -1,0 +1,17 @@
+// An experiment's JSON tree as the text of a file.
+//
+// Invariant: parse_yaml() of the text gives the same tree, and a "${" in it is not read as a
+// variable.
+#pragma once
+
+#include <string>
+
+#include <nlohmann/json_fwd.hpp>
+
+namespace roulette::chaos {
+
+[[nodiscard]] std::string json_document(const nlohmann::json& document);
+// For a person to read and edit.
+[[nodiscard]] std::string yaml_document(const nlohmann::json& document);
+
+}  // namespace roulette::chaos

@@ -1,0 +1,250 @@
+// See outcome.h.
+#include "chaos/explore/outcome.h"
+
+#include <algorithm>
+#include <fstream>
+#include <functional>
+#include <map>
+#include <set>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/judge/system/records.h"
+#include "chaos/judge/wording.h"
+
+namespace roulette::explore {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::int64_t kNever = INT64_MAX / 2;
+constexpr std::int64_t kCloseUs = 300'000;  // an operation goes on for a moment after its broadcast
+constexpr std::int64_t kRelatedUs = 1'500'000;
+
+// The judge has read the same file, so a line that is not a record is already among its reasons.
+Status each_record(const std::string& path,
+                   const std::function<void(const json&, std::uint32_t line)>& take) {
+  std::ifstream file(path);
+  if (!file) return Error{ErrorKind::Preflight, path + " cannot be read"};
+  std::uint32_t number = 0;
+  for (std::string line; std::getline(file, line);) {
+    ++number;
+    const json record = json::parse(line, nullptr, false);
+    if (record.is_object()) take(record, number);
+  }
+  return {};
+}
+
+std::optional<std::int64_t> time_in(const json& record, const char* key) {
+  const auto found = record.find(key);
+  if (found == record.end() || !found->is_number_integer()) return std::nullopt;
+  return found->get<std::int64_t>();
+}
+
+// When a cell's first fault was injected, and when its last one was over.
+struct Window {
+  std::int64_t from_us = kNever, to_us = 0;
+  std::set<std::uint64_t> fault_ids;
+};
+
+void take_fault(const json& line, CellOutcome& cell, Window& window) {
+  const bool is_first = window.fault_ids.empty();
+  const auto id = line.value("fault_id", std::uint64_t{0});
+  window.fault_ids.insert(id);
+  Injection injection = line.value("proven", false) ? Injection::Proven : Injection::NotProven;
+  if (line.value("fired", false)) {
+    const std::int64_t sent_us = time_in(line.value("proof", json()), "sent_us").value_or(0);
+    window.from_us = std::min(window.from_us, sent_us);
+    window.to_us = std::max(window.to_us, time_in(line, "ready_us").value_or(sent_us));
+    cell.struck.push_back(line.value("victim", ""));
+  } else {
+    injection = line.value("had_turn", true) ? Injection::NotReached : Injection::NotTried;
+  }
+  if (is_first) cell.fault_id = id;
+  if (const auto due = time_in(line, "due_us"), passed = time_in(line, "passed_us"); due && passed)
+    cell.took_ms = std::max(cell.took_ms, static_cast<double>(*passed - *due) / 1000);
+  if (!is_first && cell.injection != Injection::Proven) return;
+  cell.injection = injection;
+  cell.reason = injection == Injection::Proven ? "" : line.value("why_not", "");
+}
+
+// When the operation of a finding was at work: from its first request until it took effect, and
+// when it was last requested or paid.
+struct Activity {
+  std::int64_t from_us = kNever, to_us = kNever, last_us = 0;
+};
+
+// A finding, or the first of its causes, that says which fault or operation it is about.
+const check::Finding* located(const check::Finding& finding) {
+  const auto at = finding.records.find("at");
+  if (finding.arguments.contains("order") || finding.arguments.contains("fault") ||
+      finding.arguments.contains("part") || (at != finding.records.end() && at->second.line > 0))
+    return &finding;
+  for (const check::Finding& cause : finding.causes) {
+    if (const check::Finding* found = located(cause)) return found;
+  }
+  return nullptr;
+}
+
+class Blame {
+ public:
+  Blame(std::string run_dir, RunOutcome& out, const std::vector<Window>& windows)
+      : run_dir_(std::move(run_dir)), out_(out), windows_(windows) {}
+
+  Status weigh(const std::vector<check::Finding>& findings) {
+    for (const check::Finding& reason : findings) {
+      if (const check::Finding* finding = located(reason)) locate(*finding);
+    }
+    if (Status read = read_times(); !read) return read;
+    std::vector<Activity> all;
+    for (const auto& [key, activity] : activities_) {
+      if (activity.from_us != kNever) all.push_back(activity);
+    }
+    std::ranges::sort(all, {}, &Activity::from_us);
+    for (const Activity& activity : all)
+      out_.harm_without_fault = out_.harm_without_fault || !is_hit(activity);
+    if (!all.empty()) suspect_near(all.front());
+    // A system that stops working ends the sequence, so the last fault is the default.
+    for (std::size_t i = windows_.size(); i > 0; --i) suspect(i - 1);
+    return {};
+  }
+
+ private:
+  void suspect(std::size_t cell) {
+    if (windows_[cell].from_us != kNever && std::ranges::count(out_.suspects, cell) == 0)
+      out_.suspects.push_back(cell);
+  }
+
+  void locate(const check::Finding& finding) {
+    const std::string order = finding.text_argument("order");
+    const auto at = finding.records.find("at");
+    const auto fault = finding.arguments.find("fault");
+    const auto* id =
+        fault == finding.arguments.end() ? nullptr : std::get_if<std::int64_t>(&fault->second);
+    for (std::size_t i = 0; i < windows_.size(); ++i) {
+      if (id != nullptr && windows_[i].fault_ids.contains(static_cast<std::uint64_t>(*id)))
+        suspect(i);
+    }
+    if (const std::string part = finding.text_argument("part"); !part.empty())
+      suspect_slowest_return(part);
+    if (!order.empty()) activities_[order];
+    for (const check::Finding& output : finding.causes) {
+      if (const std::string txid = output.text_argument("txid"); !txid.empty() && !order.empty())
+        payers_[txid].push_back(order);
+    }
+    if (order.empty() && at != finding.records.end() && at->second.file == "history.ndjson")
+      lines_.insert(at->second.line);
+  }
+
+  void suspect_slowest_return(const std::string& part) {
+    std::optional<std::size_t> slowest;
+    const auto length = [this](std::size_t i) { return windows_[i].to_us - windows_[i].from_us; };
+    for (std::size_t i = 0; i < windows_.size(); ++i) {
+      if (std::ranges::count(out_.cells[i].struck, part) == 0) continue;
+      if (!slowest || length(i) == 0 || length(i) > length(*slowest)) slowest = i;
+    }
+    if (slowest) suspect(*slowest);
+  }
+
+  Status read_times() {
+    Status read = each_record(run_dir_ + "/history.ndjson", [this](const json& record, auto line) {
+      const std::int64_t at_us = time_in(record, "t_us").value_or(0);
+      if (lines_.contains(line))
+        activities_["line " + std::to_string(line)] = {at_us, at_us, at_us};
+      const auto found = activities_.find(record.value("key", ""));
+      const std::string intent = record.value("intent", "");
+      if (found == activities_.end() || intent == "poll" || intent == "resolve") return;
+      found->second.from_us = std::min(found->second.from_us, at_us);
+      found->second.last_us = std::max(found->second.last_us, at_us);
+    });
+    if (!read) return read;
+    return each_record(run_dir_ + "/" + system::kTapsRecord.path, [this](const json& record, auto) {
+      const auto first_seen = payers_.extract(record.value("txid", ""));
+      if (!first_seen) return;
+      const std::int64_t at_us = time_in(record, "t_us").value_or(0);
+      for (const std::string& order : first_seen.mapped()) {
+        Activity& activity = activities_[order];
+        activity.to_us = std::min(activity.to_us, at_us);
+        activity.last_us = std::max(activity.last_us, at_us);
+      }
+    });
+  }
+
+  // Zero for a fault that was injected into the operation, and small for one that it waited for.
+  [[nodiscard]] static std::int64_t distance(const Window& window, const Activity& activity) {
+    const std::int64_t to_us = activity.to_us == kNever ? activity.last_us : activity.to_us;
+    if (window.from_us >= activity.from_us)
+      return std::max<std::int64_t>(0, window.from_us - to_us);
+    return kCloseUs + std::max<std::int64_t>(0, activity.from_us - window.to_us);
+  }
+
+  [[nodiscard]] bool is_hit(const Activity& activity) const {
+    return std::ranges::any_of(
+        windows_, [&](const Window& window) { return distance(window, activity) <= kCloseUs; });
+  }
+
+  // The harm is done either to an operation in progress, or later to an old one: by a retry, by the
+  // chain, or by a disk that forgets.
+  void suspect_near(const Activity& activity) {
+    std::vector<std::size_t> nearest;
+    std::optional<std::size_t> latest;
+    for (std::size_t i = 0; i < windows_.size(); ++i) {
+      if (windows_[i].from_us == kNever) continue;
+      nearest.push_back(i);
+      if (windows_[i].from_us <= activity.last_us) latest = i;
+    }
+    const auto distance_of = [&](std::size_t i) { return distance(windows_[i], activity); };
+    std::ranges::stable_sort(nearest, {}, distance_of);
+    if (!nearest.empty() && distance_of(nearest.front()) <= kRelatedUs) suspect(nearest.front());
+    if (latest) suspect(*latest);
+    for (const std::size_t i : nearest) suspect(i);
+  }
+
+  std::string run_dir_;
+  RunOutcome& out_;
+  const std::vector<Window>& windows_;
+  std::map<std::string, Activity> activities_;              // by order
+  std::map<std::string, std::vector<std::string>> payers_;  // txid -> the orders that it pays
+  std::set<std::uint32_t> lines_;                           // of history.ndjson
+};
+
+void summarise(const check::Verdict& verdict, RunOutcome& out) {
+  out.verdict = verdict.verdict;
+  out.summary = verdict.reasons.empty() ? verdict.summary : verdict.reasons.front();
+  out.held_ms = static_cast<std::uint32_t>(verdict.coverage.chain.held_ms);
+  out.interrupted = std::ranges::count(verdict.findings.inconclusive, std::string("interrupted"),
+                                       &check::Finding::code) > 0;
+  if (verdict.findings.fail.empty()) return;
+  const check::Finding& first = verdict.findings.fail.front();
+  out.finding.invariant = first.invariant;
+  out.finding.code = first.code;
+  out.finding.text = check::text_of(first);
+  out.finding.remedy = check::remedy_of(first);
+}
+
+}  // namespace
+
+Result<RunOutcome> read_outcome(const std::string& run_dir, const check::Verdict& verdict,
+                                const std::vector<const Cell*>& cells) {
+  RunOutcome out;
+  summarise(verdict, out);
+  out.cells.resize(cells.size());
+  std::vector<std::size_t> owners;  // of each rule
+  for (std::size_t i = 0; i < cells.size(); ++i) {
+    out.cells[i].rule = static_cast<std::uint32_t>(owners.size());
+    owners.resize(owners.size() + json::parse(cells[i]->faults).size(), i);
+  }
+  std::vector<Window> windows(cells.size());
+  Status read = each_record(run_dir + "/faults.ndjson", [&](const json& line, std::uint32_t) {
+    const std::size_t rule = line.value("rule", owners.size());
+    if (rule < owners.size()) take_fault(line, out.cells[owners[rule]], windows[owners[rule]]);
+  });
+  const check::Reasons& reasons = verdict.findings;
+  if (read && verdict.verdict != check::VerdictKind::Pass)
+    read = Blame(run_dir, out, windows)
+               .weigh(reasons.fail.empty() ? reasons.inconclusive : reasons.fail);
+  if (!read) return read.error();
+  return out;
+}
+
+}  // namespace roulette::explore

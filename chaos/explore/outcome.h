@@ -1,0 +1,46 @@
+// What one run showed about the cells that it was given, and which of them may have caused what
+// went wrong in it.
+//
+// Invariant: the order of the suspects only decides what is tried next. No cell is held or violated
+// because of it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chaos/explore/record/exploration.h"
+
+namespace roulette::explore {
+
+enum class Injection : std::uint8_t { NotTried, NotReached, NotProven, Proven };
+
+struct CellOutcome {
+  Injection injection = Injection::NotTried;
+  std::string reason;  // unless it is proven
+  std::vector<std::string> struck;
+  std::uint32_t rule = 0;
+  std::uint64_t fault_id = 0;
+  double took_ms = 0;
+};
+
+struct RunOutcome {
+  std::string folder;                         // as in RunEntry
+  std::optional<check::VerdictKind> verdict;  // nothing: the run ended with an error
+  bool interrupted = false;                   // by a signal, a stop rule or the emergency stop
+  std::string summary;                        // the first reason against a pass
+  Finding finding;                            // of a failure: its invariant, code, text and remedy
+  std::vector<CellOutcome> cells;             // in the run's order
+  std::vector<std::size_t> suspects;          // positions in `cells`, the likeliest first
+  bool harm_without_fault = false;  // an operation went wrong that no fault was injected into
+  std::uint32_t held_ms = 0;        // how long no block was mined
+};
+
+// `cells` are those of the run, in its order. Leaves `folder` empty.
+[[nodiscard]] Result<RunOutcome> read_outcome(const std::string& run_dir,
+                                              const check::Verdict& verdict,
+                                              const std::vector<const Cell*>& cells);
+
+}  // namespace roulette::explore

@@ -1,0 +1,545 @@
+// See plan.h.
+#include "chaos/explore/plan.h"
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <optional>
+#include <span>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/experiment/schedule.h"
+#include "chaos/experiment/signing_plan.h"
+#include "chaos/experiment/system_faults.h"
+#include "chaos/experiment/system_plan.h"
+#include "common/base/strings.h"
+
+namespace roulette::explore {
+namespace {
+
+using nlohmann::json;
+using Names = std::vector<std::string>;
+
+constexpr char kAnyTime[] = "(any time)";
+constexpr char kChainRow[] = "(chain)";
+constexpr char kClientRow[] = "(client)";
+
+// Cells are tried in falling order of danger. A step's distance is the number of steps between it
+// and the nearest irreversible one. Slow faults lose more with each step, because they cost more.
+constexpr std::uint32_t kAtEffect = 1000;     // a crash or a lost message at an irreversible step
+constexpr std::uint32_t kOnceEach = 950;      // faults of the chain and the client, disks, parts
+constexpr std::uint32_t kQuickFault = 960;    // as kAtEffect, elsewhere
+constexpr std::uint32_t kSlowFault = 970;     // a pause or a delay
+constexpr std::uint32_t kOtherVictim = 900;   // the receiver of a message
+constexpr std::uint32_t kSecondFault = 500;   // during a recovery
+constexpr std::uint32_t kInBackground = 400;  // at a poll or a heartbeat
+constexpr std::uint32_t kPerQuickStep = 5, kPerSlowStep = 15, kFarthest = 20, kUnknownDistance = 3;
+
+constexpr std::uint32_t kRestartAfterMs = 100;
+constexpr std::uint32_t kMarginMs = 500;        // beyond a signer's allowed outage
+constexpr std::uint32_t kEvictionMs = 1500;     // a victim stays down while its payment is evicted
+constexpr std::uint32_t kMostDelayMs = 25'000;  // bitcoind closes an idle connection after 30 s
+constexpr std::uint32_t kRestartEstimateMs = 1500;
+constexpr std::size_t kMostSecondFaults = 4;  // of one first fault
+
+bool lists(const Names& names, const std::string& name) {
+  return std::ranges::count(names, name) > 0;
+}
+
+bool is_message(const Step& step) {
+  return step.kind == StepKind::Request || step.kind == StepKind::Answer;
+}
+
+json trigger_of(const Step& step) {
+  json out = {{"point", step.point}};
+  if (!step.after.empty()) out["after"] = step.after;
+  if (step.occurrence > 1) out["occurrence"] = step.occurrence;
+  return out;
+}
+
+json merged(json rule, const json& more) {
+  rule.update(more);
+  return rule;
+}
+
+json chain_rule(const char* kind, const json& parameters) {
+  return merged({{"target", "chain"}, {"do", kind}}, parameters);
+}
+
+Cell make_cell(const std::string& row, const std::string& blow, const std::string& victims,
+               const json& rules, std::uint32_t danger) {
+  Cell cell;
+  cell.result.point = row;
+  cell.result.blow = blow;
+  cell.result.victims = victims;
+  cell.result.id = row + "/" + blow + (victims.empty() ? "" : "/" + victims);
+  cell.faults = rules.dump();
+  cell.danger = danger;
+  for (const json& rule : rules) {
+    const json recover = rule.value("recover", json::object());
+    const std::string how = recover.value("how", "");
+    cell.changes_disk = cell.changes_disk || rule.value("signal", "") == "power-loss" ||
+                        how == "rolled-back" || how == "wiped";
+    cell.cost_ms += kRestartEstimateMs + recover.value("after_ms", 0U) + rule.value("for_ms", 0U) +
+                    rule.value("delay_ms", 0U) + rule.value("hold_ms", 0U);
+  }
+  return cell;
+}
+
+// Whom a rule hits.
+struct Aim {
+  std::string column;  // "sender", "receiver", or a part
+  json keys;           // of the rule
+  Names parts;         // that it is expected to be
+};
+
+// Where a rule is injected: a step, or any time.
+struct Place {
+  std::string row;
+  const Step* step = nullptr;
+  std::uint32_t distance = 0;
+  bool background = false;
+
+  [[nodiscard]] std::uint32_t danger(std::uint32_t nearest, std::uint32_t per_step) const {
+    return background ? kInBackground : nearest - per_step * std::min(distance, kFarthest);
+  }
+};
+
+class Planner {
+ public:
+  Planner(const chaos::Experiment& explored, const chaos::ExploreScope& scope,
+          const Observation& observation)
+      : explored_(explored), scope_(scope), observation_(observation) {}
+
+  Plan first_faults() {
+    const std::vector<Place> places = observed_places();
+    for (const Place& place : places) {
+      crashes_at(place);
+      if (is_message(*place.step)) message_faults_at(place);
+      if (!place.background) slow_faults_at(place);
+    }
+    for (const std::string& part : scope_.parts) faults_of_part(part, places);
+    system_.signing ? probes(places) : chain_faults();
+    client_faults();
+    note_omissions();
+    return checked();
+  }
+
+  // Only the answers count: the request before one is the same crash without the call's effect, and
+  // the first fault has shown that already.
+  Plan second_faults(const Cell& first, const std::vector<Step>& recovery) {
+    const auto is_point = [](const Step& step) {
+      return [&step](const Step& known) { return known.point == step.point; };
+    };
+    for (const Step& step : recovery) {
+      const auto usual = std::ranges::find_if(observation_.steps, is_point(step));
+      if (step.kind != StepKind::Answer || out_.cells.size() == kMostSecondFaults ||
+          std::ranges::any_of(observation_.background, is_point(step)) ||
+          (usual != observation_.steps.end() && !usual->irreversible))
+        continue;
+      json rules = json::parse(first.faults);
+      json second = rules.front();
+      second["trigger"] = {{"point", step.point}};
+      second["during_recovery"] = true;
+      rules.push_back(std::move(second));
+      add(first.result.point, "SIGKILL twice", first.result.victims, rules, kSecondFault);
+      out_.cells.back().result.id += "/" + step.point;
+    }
+    return checked();
+  }
+
+ private:
+  // ---- places ----
+
+  [[nodiscard]] std::uint32_t distance_of(std::size_t index) const {
+    std::optional<std::size_t> nearest;
+    for (std::size_t i = 0; i < observation_.steps.size(); ++i) {
+      const std::size_t distance = std::max(i, index) - std::min(i, index);
+      if (observation_.steps[i].irreversible)
+        nearest = std::min(nearest.value_or(distance), distance);
+    }
+    return static_cast<std::uint32_t>(nearest.value_or(1));
+  }
+
+  [[nodiscard]] std::vector<Place> observed_places() const {
+    std::vector<Place> out;
+    const std::vector<Step>& steps = observation_.steps;
+    for (std::size_t i = 0; i < steps.size(); ++i) {
+      std::string row = steps[i].point;
+      if (std::ranges::count(steps, row, &Step::point) > 1)
+        row += " #" +
+               std::to_string(std::ranges::count(std::span(steps).first(i + 1), row, &Step::point));
+      out.push_back({std::move(row), &steps[i], distance_of(i), false});
+    }
+    std::map<std::string, std::size_t> seen;
+    for (const Step& step : observation_.background) {
+      std::string row = step.point + (step.some_operations ? " (at times)" : " (background)");
+      if (const std::size_t number = ++seen[row]; number > 1) row += " #" + std::to_string(number);
+      out.push_back({std::move(row), &step, step.irreversible ? 0U : kUnknownDistance,
+                     !step.irreversible && !step.some_operations});
+    }
+    return out;
+  }
+
+  // ---- victims ----
+
+  [[nodiscard]] const chaos::PartPlan& part_named(const std::string& name) const {
+    return *std::ranges::find(system_.parts, name, &chaos::PartPlan::name);
+  }
+
+  [[nodiscard]] bool is_node(const std::string& part) const {
+    const std::string& address = part_named(part).ready;
+    return !system_.signing && !address.empty() &&
+           chaos::same_address(address, chaos::address_of_url(system_.chain.rpc));
+  }
+
+  [[nodiscard]] bool is_member(const std::string& part) const {
+    return system_.signing && lists(system_.signing->quorum.parts, part);
+  }
+
+  [[nodiscard]] bool has_spare_member() const {
+    return system_.signing &&
+           system_.signing->quorum.parts.size() > system_.signing->quorum.threshold;
+  }
+
+  // Any replica may turn out to be the one, also one that the observation did not see.
+  [[nodiscard]] std::optional<Aim> party(const std::string& which, Names seen) const {
+    std::erase_if(seen, [&](const std::string& part) { return !scope_.hits(part); });
+    if (seen.empty()) return std::nullopt;
+    Names among = scope_.parts;
+    const auto member = [this](const std::string& part) { return is_member(part); };
+    if (std::ranges::all_of(seen, member)) std::erase_if(among, std::not_fn(member));
+    json keys = {{"target", which}};
+    if (among.size() < system_.parts.size()) keys["among"] = among;
+    return Aim{which, std::move(keys), std::move(seen)};
+  }
+
+  [[nodiscard]] static Aim named(const std::string& part, const Place& place) {
+    json keys = {{"target", {{"part", part}}}};
+    if (place.step != nullptr) keys["other_instance"] = true;
+    return {part, std::move(keys), {part}};
+  }
+
+  // Where the sender cannot be traced, it could be any part that is not the receiver.
+  [[nodiscard]] std::vector<Aim> senders_at(const Place& place) const {
+    const Step& step = *place.step;
+    std::vector<Aim> out;
+    if (const std::optional<Aim> aim = party("sender", step.senders)) out.push_back(*aim);
+    for (const std::string& part : scope_.parts) {
+      if (step.senders.empty() && !step.client && !lists(step.receivers, part) && !is_node(part))
+        out.push_back(named(part, place));
+    }
+    return out;
+  }
+
+  // A member stays down for longer than the allowed outage, or the run could not tell a slow
+  // failover from none.
+  [[nodiscard]] std::uint32_t down_ms(const Aim& aim) const {
+    if (!has_spare_member() ||
+        std::ranges::none_of(aim.parts, [this](const auto& part) { return is_member(part); }))
+      return kRestartAfterMs;
+    std::uint32_t out = system_.signing->objectives.outage_ms + kMarginMs;
+    for (const chaos::PartPlan& part : system_.parts) {
+      if (is_member(part.name) && part.returns_within_ms)
+        out = std::min(out, *part.returns_within_ms / 2);
+    }
+    return out;
+  }
+
+  // ---- rules ----
+
+  [[nodiscard]] std::uint32_t chain_ms() const { return std::min(scope_.pause_ms, kMostChainMs); }
+
+  [[nodiscard]] static json rule(const Place& place, const Aim& aim, const std::string& signal,
+                                 const std::string& how, std::uint32_t after_ms) {
+    json out =
+        merged(aim.keys, {{"signal", signal}, {"recover", {{"how", how}, {"after_ms", after_ms}}}});
+    if (place.step != nullptr) out["trigger"] = trigger_of(*place.step);
+    return out;
+  }
+
+  void add(const std::string& row, const std::string& blow, const std::string& victims,
+           const json& rules, std::uint32_t danger) {
+    Cell cell = make_cell(row, blow, victims, rules, danger);
+    cell.cost_ms += observation_.operation_ms;
+    out_.cells.push_back(std::move(cell));
+  }
+
+  void add_one(const std::string& kind, const std::string& row, const std::string& victims,
+               const json& one, std::uint32_t danger) {
+    if (scope_.allows(kind)) add(row, kind, victims, json::array({one}), danger);
+  }
+
+  void crash(const std::string& signal, const Place& place, const Aim& aim, std::uint32_t danger) {
+    add_one(signal, place.row, aim.column, rule(place, aim, signal, "restart", down_ms(aim)),
+            danger);
+  }
+
+  void pause(const Place& place, const Aim& aim, std::uint32_t danger) {
+    add_one("SIGSTOP", place.row, aim.column,
+            rule(place, aim, "SIGSTOP", "continue", scope_.pause_ms), danger);
+  }
+
+  // ---- cells ----
+
+  [[nodiscard]] static std::uint32_t quick_danger(const Place& place) {
+    if (!place.step->irreversible) return place.danger(kQuickFault, kPerQuickStep);
+    return kAtEffect - (place.step->kind == StepKind::Request ? kPerQuickStep : 0);
+  }
+
+  // To kill the receiver of a request is to lose that request and to kill it at any time, which
+  // are cells of their own. The node is not under test, so it is killed only where that matters.
+  void crashes_at(const Place& place) {
+    const Step& step = *place.step;
+    for (const Aim& aim : senders_at(place)) {
+      crash("SIGKILL", place, aim, quick_danger(place));
+      if (!place.background)
+        crash("SIGTERM", place, aim, place.danger(kOtherVictim, kPerQuickStep));
+      if (step.irreversible && step.kind != StepKind::Request) crash_and_evict(place, aim);
+    }
+    Names receivers = step.receivers;
+    if (!step.irreversible) std::erase_if(receivers, [this](auto& part) { return is_node(part); });
+    const std::optional<Aim> receiver = party("receiver", receivers);
+    if (receiver && step.kind == StepKind::Answer && !place.background)
+      crash("SIGKILL", place, *receiver, place.danger(kOtherVictim, kPerQuickStep));
+  }
+
+  // The service restarts, and the node has never heard of the payment that it had accepted.
+  void crash_and_evict(const Place& place, const Aim& aim) {
+    if (!scope_.allows("SIGKILL") || !scope_.allows("evict")) return;
+    const json evict = chain_rule("evict", {{"for_ms", chain_ms()}, {"during_recovery", true}});
+    const std::uint32_t down = std::min(kEvictionMs, scope_.pause_ms);
+    add(place.row, "SIGKILL+evict", aim.column,
+        json::array({rule(place, aim, "SIGKILL", "restart", down), evict}), kOtherVictim);
+  }
+
+  [[nodiscard]] static json message_rule(const Step& step, const std::string& kind) {
+    return {{"target", {{"tap", step.via}}}, {"trigger", trigger_of(step)}, {"do", kind}};
+  }
+
+  void message_faults_at(const Place& place) {
+    const Step& step = *place.step;
+    const std::string kind = step.kind == StepKind::Answer ? "lose-answer" : "lose-request";
+    if (scope_.allows(kind))
+      add(place.row, "lose", "", json::array({message_rule(step, kind)}), quick_danger(place) - 1);
+  }
+
+  // A sender that is paused at its request has sent it, so one pause for each call is enough. A
+  // delay adds the case in which the sender keeps running and gives up on a call that is carried
+  // out all the same.
+  void slow_faults_at(const Place& place) {
+    const Step& step = *place.step;
+    const std::uint32_t danger = place.danger(kSlowFault, kPerSlowStep);
+    if (step.kind == StepKind::Answer || step.kind == StepKind::AfterCall) {
+      for (const Aim& aim : senders_at(place)) pause(place, aim, danger);
+    }
+    if (!is_message(step) || (step.kind == StepKind::Answer && !step.irreversible)) return;
+    // A delay counts as an outage of a signer.
+    const std::uint32_t most_ms =
+        system_.signing ? system_.signing->objectives.outage_ms / 2 : kMostDelayMs;
+    const std::uint32_t delay_ms = std::min({scope_.pause_ms, most_ms, kMostDelayMs});
+    add_one("delay", place.row, "", merged(message_rule(step, "delay"), {{"delay_ms", delay_ms}}),
+            step.irreversible ? danger - 2 * kPerSlowStep : kSecondFault + danger / 10);
+  }
+
+  void faults_of_part(const std::string& part, const std::vector<Place>& places) {
+    const Place any_time{kAnyTime};
+    const Aim aim = named(part, any_time);
+    crash("SIGKILL", any_time, aim, is_node(part) ? kOtherVictim : kOnceEach);
+    if (is_node(part)) return;
+    pause(any_time, aim, system_.signing ? kOnceEach : kSecondFault);
+    const std::vector<const Place*> effects = first_and_last_effect(places);
+    // A part that takes no part in the irreversible call may be needed to record it.
+    if (!effects.empty() && !is_member(part)) {
+      const Step& step = *effects.back()->step;
+      if (!step.senders.empty() && !lists(step.senders, part) && !lists(step.receivers, part))
+        crash("SIGKILL", *effects.back(), named(part, *effects.back()), kOtherVictim);
+    }
+    if (part_named(part).data.disposable) disk_faults(part, effects);
+  }
+
+  [[nodiscard]] static std::vector<const Place*> first_and_last_effect(
+      const std::vector<Place>& places) {
+    std::vector<const Place*> out;
+    for (const Place& place : places) {
+      if (!place.step->irreversible) continue;
+      out.resize(std::min<std::size_t>(out.size(), 1));
+      out.push_back(&place);
+    }
+    return out;
+  }
+
+  // Each needs a run of its own, so a power loss is tried only around the irreversible call.
+  void disk_faults(const std::string& part, std::vector<const Place*> effects) {
+    const Place any_time{kAnyTime};
+    if (effects.empty()) effects = {&any_time};
+    if (system_.signing) effects = {effects.back()};
+    for (const Place* place : effects) {
+      const bool sends = place->step != nullptr && lists(place->step->senders, part);
+      const Aim as_sender{part, {{"target", "sender"}, {"among", json::array({part})}}, {part}};
+      // One of several replicas may never be the sender again.
+      const bool is_sure = sends && place->step->senders.size() == 1 && !is_member(part);
+      crash("power-loss", *place, is_sure ? as_sender : named(part, *place),
+            kOnceEach + (place == effects.back() ? kPerSlowStep : 0) + (sends ? 1 : 0));
+    }
+    const Aim aim = named(part, any_time);
+    for (const char* how : {"rolled-back", "wiped"})
+      add_one(how, kAnyTime, part, rule(any_time, aim, "SIGKILL", how, down_ms(aim)), kAtEffect);
+  }
+
+  void chain_faults() {
+    if (scope_.allows("hold-blocks")) out_.cells.push_back(hold_cell(chain_ms()));
+    const std::uint32_t depth = std::clamp(system_.chain.confirmations, 2U, 10U);
+    const json blocks = {{"depth", depth}, {"for_ms", chain_ms()}};
+    add_one("evict", kChainRow, "", chain_rule("evict", {{"for_ms", chain_ms()}}), kOnceEach);
+    add_one("reorganise", kChainRow, "", chain_rule("reorganise", blocks), kOnceEach);
+    add_one("lag", kChainRow, "", chain_rule("lag", blocks), kOnceEach);
+    add_one("orphan", kChainRow, "", chain_rule("orphan", {{"depth", 1}}), kOnceEach);
+  }
+
+  void client_faults() {
+    const json client = {{"target", "client"}};
+    add_one("duplicate", kClientRow, "", merged(client, {{"do", "duplicate"}}),
+            kAtEffect - 2 * kPerQuickStep);
+    add_one("late-retry", kClientRow, "",
+            merged(client, {{"do", "late-retry"}, {"for_ms", scope_.pause_ms}}), kOnceEach - 1);
+  }
+
+  // Probes take down other members than the one that they are about, so all must be in scope.
+  // A member is killed in the middle of a round, where the others hold the most state about it.
+  void probes(const std::vector<Place>& places) {
+    const chaos::QuorumPlan& quorum = system_.signing->quorum;
+    if (!std::ranges::all_of(quorum.parts, [this](auto& part) { return scope_.hits(part); })) {
+      out_.not_planned.emplace_back("probes: `explore.parts` does not list every member");
+      return;
+    }
+    const std::vector<const Place*> effects = first_and_last_effect(places);
+    const Place place = effects.empty() ? Place{kAnyTime} : *effects.front();
+    for (const std::string& member : quorum.parts) {
+      if (!has_spare_member() || !scope_.allows(chaos::kRejoinProbe) || !scope_.allows("SIGKILL"))
+        break;
+      const Aim aim = named(member, place);
+      add(place.row, chaos::kRejoinProbe, member,
+          json::array({rule(place, aim, "SIGKILL", "restart", down_ms(aim)),
+                       {{"probe", chaos::kRejoinProbe}, {"member", member}}}),
+          kOnceEach + 1);
+      out_.cells.back().cost_ms += down_ms(aim);
+    }
+    if (quorum.threshold == 1) return;
+    add_one(chaos::kThresholdProbe, kAnyTime, "", {{"probe", chaos::kThresholdProbe}}, kOnceEach);
+    if (!scope_.allows(chaos::kThresholdProbe))
+      out_.not_planned.emplace_back(
+          "whether too few members can sign: this goes beyond the blast radius; allow it with "
+          "`explore: {also: [threshold-enforced]}`");
+  }
+
+  void note_omissions() {
+    Names spared;
+    Names without_data;
+    for (const chaos::PartPlan& part : system_.parts) {
+      if (!scope_.hits(part.name))
+        spared.push_back(part.name);
+      else if (!part.data.disposable && !is_node(part.name))
+        without_data.push_back(part.name);
+    }
+    const auto note = [this](const char* what, const Names& names, const char* why) {
+      if (!names.empty()) out_.not_planned.push_back(what + joined(names, ", ") + why);
+    };
+    note("faults of ", spared, ": not listed under `explore.parts`");
+    note("disk faults of ", without_data, ": no `data: {dir: ..., disposable: true}`");
+    note("faults of the kinds ", scope_.skipped, ": listed under `explore.skip`");
+    if (system_.signing && system_.signing->objectives.p99_ms)
+      out_.not_planned.emplace_back("`objectives.p99_ms`: the runs consist almost only of faults");
+    note("faults at ", observation_.rare, ": seen too seldom to wait for");
+  }
+
+  // ---- what the file does not allow ----
+
+  Plan checked() {
+    std::vector<Cell> cells = std::exchange(out_.cells, {});
+    if (cells.size() > kMostCells / 2) {
+      std::ranges::stable_sort(cells, std::ranges::greater{}, &Cell::danger);
+      out_.not_planned.push_back("the " + std::to_string(cells.size() - kMostCells / 2) +
+                                 " least dangerous cells: the plan is too large");
+      cells.resize(kMostCells / 2);
+    }
+    // All at once where that works, since reading a file is slow.
+    std::vector<std::span<Cell>> pending{cells};
+    while (!pending.empty()) {
+      const std::span<Cell> some = pending.back();
+      pending.pop_back();
+      const Status valid = describe(some);
+      if (valid) {
+        out_.cells.insert(out_.cells.end(), some.begin(), some.end());
+      } else if (some.size() == 1) {
+        out_.not_planned.push_back(some.front().result.id + ": " + reason_of(valid.error()));
+      } else if (some.size() > 1) {
+        pending.push_back(some.subspan(some.size() / 2));
+        pending.push_back(some.first(some.size() / 2));
+      }
+    }
+    return std::move(out_);
+  }
+
+  // Without the name and line of a file that the user has not written.
+  [[nodiscard]] std::string reason_of(const Error& error) const {
+    const std::size_t end = error.message.find(": ", explored_.path.size());
+    return end == std::string::npos ? error.message : error.message.substr(end + 2);
+  }
+
+  // Gives each cell its sentence, unless the file refuses one of them.
+  [[nodiscard]] Status describe(std::span<Cell> cells) const {
+    json faults = json::array();
+    std::vector<Cell*> owners;
+    for (Cell& cell : cells) {
+      for (const json& one : json::parse(cell.faults)) {
+        faults.push_back(one);
+        owners.push_back(&cell);
+      }
+    }
+    const Result<chaos::Experiment> derived = chaos::derived_experiment(
+        explored_, {{"faults", faults},
+                    {"sequence", json::object()},
+                    {"workload", {{"duration_s", 86'400}, {"undisturbed_s", 1}}}});
+    if (!derived) return derived.error();
+    for (const chaos::FaultInstance& one : chaos::draw_schedule(*derived).instances) {
+      std::string& sentence = owners.at(one.rule)->sentence;
+      sentence += (sentence.empty() ? "" : ". ") + chaos::fault_sentence(one);
+    }
+    return {};
+  }
+
+  const chaos::Experiment& explored_;
+  const chaos::SystemPlan& system_ = *explored_.system;
+  const chaos::ExploreScope& scope_;
+  const Observation& observation_;
+  Plan out_;
+};
+
+}  // namespace
+
+Plan plan_cells(const chaos::Experiment& explored, const chaos::ExploreScope& scope,
+                const Observation& observation) {
+  return Planner(explored, scope, observation).first_faults();
+}
+
+bool has_second_faults(const Cell& cell) {
+  return cell.result.blow == "SIGKILL" && cell.result.victims == "sender" &&
+         cell.danger >= kAtEffect - kPerQuickStep;
+}
+
+Plan plan_second_faults(const chaos::Experiment& explored, const chaos::ExploreScope& scope,
+                        const Observation& observation, const Cell& first,
+                        const std::vector<Step>& recovery) {
+  return Planner(explored, scope, observation).second_faults(first, recovery);
+}
+
+Cell hold_cell(std::uint32_t for_ms) {
+  // Every other fault holds blocks too, so what this alone causes is blamed on it first.
+  return make_cell(kChainRow, "hold-blocks", "",
+                   json::array({chain_rule("hold-blocks", {{"for_ms", for_ms}})}), kAtEffect + 1);
+}
+
+}  // namespace roulette::explore

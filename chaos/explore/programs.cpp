@@ -1,0 +1,94 @@
+// See programs.h.
+#include "chaos/explore/programs.h"
+
+#include <algorithm>
+#include <array>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <set>
+#include <sstream>
+#include <string_view>
+#include <vector>
+
+#include <unistd.h>
+
+#include "common/base/bytes.h"
+#include "common/crypto/hash.h"
+
+namespace roulette::explore {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::size_t kMostNeighbours = 2000;  // entries of a script's folder that are looked at
+constexpr std::size_t kChunkBytes = 1 << 16;
+
+bool is_source(const fs::path& path) {
+  static constexpr std::array<std::string_view, 10> kEndings{".py",  ".js", ".mjs", ".cjs", ".ts",
+                                                             ".jar", ".rb", ".sh",  ".php", ".dll"};
+  return std::ranges::count(kEndings, path.extension().string()) > 0;
+}
+
+// A word of a command may be a script for a shell, with quotes and a variable at a path's start.
+std::vector<fs::path> paths_in(const std::string& word) {
+  std::vector<fs::path> out{word};
+  std::istringstream script(word);
+  for (std::string part; script >> part;) {
+    std::erase_if(part,
+                  [](char c) { return std::string_view("\"'{};").find(c) != std::string::npos; });
+    if (part.starts_with("$")) {
+      const std::size_t end = std::min(part.find('/'), part.size());
+      const char* value = std::getenv(part.substr(1, end - 1).c_str());
+      part.replace(0, end, value == nullptr ? "" : value);
+    }
+    out.emplace_back(part);
+  }
+  return out;
+}
+
+// Data files are named on command lines too, and change with every run.
+void add_program(const fs::path& path, std::set<fs::path>& files) {
+  std::error_code error;
+  if (!fs::is_regular_file(path, error)) return;
+  if (is_source(path) || ::access(path.c_str(), X_OK) == 0) files.insert(path);
+  if (!is_source(path)) return;
+  std::size_t seen = 0;
+  for (fs::directory_iterator i(fs::absolute(path, error).parent_path(), error), end;
+       !error && i != end && ++seen <= kMostNeighbours; i.increment(error)) {
+    if (is_source(i->path()) && fs::is_regular_file(i->path(), error)) files.insert(i->path());
+  }
+}
+
+std::vector<std::string> words_of(const chaos::PartPlan& part) {
+  std::vector<std::string> out = part.command;
+  out.insert(out.end(), part.start.begin(), part.start.end());
+  out.push_back(part.executable);
+  pid_t pid = 0;
+  if (part.pid_file.empty() || !(std::ifstream(part.pid_file) >> pid)) return out;
+  std::ifstream running("/proc/" + std::to_string(pid) + "/cmdline");
+  for (std::string word; std::getline(running, word, '\0');) out.push_back(word);
+  return out;
+}
+
+}  // namespace
+
+std::string programs_digest(const chaos::SystemPlan& system) {
+  std::set<fs::path> files;
+  for (const chaos::PartPlan& part : system.parts) {
+    for (const std::string& word : words_of(part)) {
+      for (const fs::path& path : paths_in(word)) add_program(path, files);
+    }
+  }
+  crypto::Sha256 digest;
+  std::string chunk(kChunkBytes, '\0');
+  for (const fs::path& path : files) {
+    digest.update(as_bytes(path.filename().string())).update_u8(0);
+    std::ifstream file(path, std::ios::binary);
+    while (file.read(chunk.data(), kChunkBytes), file.gcount() > 0)
+      digest.update(as_bytes(chunk).first(static_cast<std::size_t>(file.gcount())));
+  }
+  return to_hex(digest.finish());
+}
+
+}  // namespace roulette::explore

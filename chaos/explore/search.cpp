@@ -1,0 +1,279 @@
+// See search.h.
+#include "chaos/explore/search.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/experiment/prng.h"
+
+namespace roulette::explore {
+namespace {
+
+using chaos::CellStatus;
+using check::VerdictKind;
+
+constexpr std::uint32_t kMostAttempts = 3;
+constexpr std::size_t kMostCellsInRun = 200;
+constexpr std::size_t kSingleSuspects = 3;
+constexpr std::size_t kMostRunsForFinding = 16;
+
+bool is_injected(const CellOutcome& cell) {
+  return cell.injection == Injection::Proven || cell.injection == Injection::NotProven;
+}
+
+bool is_hold(const Cell& cell) {
+  return cell.result.blow == "hold-blocks";
+}
+
+// The parts and their complements, as in Zeller's delta debugging: halves first, then single cells.
+std::deque<CellList> smaller_lists(const CellList& failing) {
+  std::deque<CellList> out;
+  for (std::size_t size = (failing.size() + 1) / 2; failing.size() > 1; size = (size + 1) / 2) {
+    for (std::size_t from = 0; from < failing.size(); from += size) {
+      CellList& rest = out.emplace_back();
+      for (std::size_t i = 0; i < failing.size(); ++i) {
+        if (i < from || i >= from + size) rest.push_back(failing[i]);
+      }
+    }
+    if (size == 1) break;
+  }
+  return out;
+}
+
+}  // namespace
+
+bool is_open(const Cell& cell) {
+  const CellStatus status = cell.result.status;
+  const bool undecided = status == CellStatus::NotRun || status == CellStatus::Unreachable ||
+                         status == CellStatus::Unproven;
+  return undecided && cell.attempts < kMostAttempts;
+}
+
+void Search::add(const Plan& plan) {
+  std::vector<Cell>& cells = exploration_.cells;
+  for (const Cell& cell : plan.cells) {
+    const auto same = [&](const Cell& known) { return known.result.id == cell.result.id; };
+    if (std::ranges::any_of(cells, same)) continue;
+    cells.push_back(cell);
+    if (std::ranges::count(exploration_.rows, cell.result.point) == 0)
+      exploration_.rows.push_back(cell.result.point);
+  }
+  std::ranges::copy(plan.not_planned, std::back_inserter(exploration_.not_planned));
+}
+
+std::optional<Trial> Search::next(double load_s) const {
+  if (investigates()) {
+    const bool repeated = !exploration_.findings.back().repeated_run.empty();
+    return Trial{repeated ? Purpose::Shrink : Purpose::Repeat, candidates_.front()};
+  }
+  CellList cells = batch(load_s);
+  if (cells.empty()) return std::nullopt;
+  return Trial{Purpose::Cells, std::move(cells)};
+}
+
+// A disk fault can undo what any earlier fault caused, so it comes first, and only one in a run. A
+// cell that may have made a run inconclusive is tried without others.
+CellList Search::batch(double load_s) const {
+  const std::vector<Cell>& cells = exploration_.cells;
+  chaos::Prng prng(exploration_.seed);
+  std::vector<std::tuple<std::uint32_t, std::int64_t, std::uint64_t, std::size_t>> open;
+  for (std::size_t i = 0; i < cells.size(); ++i) {
+    const std::uint64_t tie = prng.next();
+    if (is_open(cells[i]))
+      open.emplace_back(cells[i].attempts, -std::int64_t{cells[i].danger}, tie, i);
+  }
+  std::ranges::sort(open);
+  CellList out;
+  double cost_s = 0;
+  const auto take = [&](std::size_t i) {
+    out.push_back(i);
+    cost_s += cells[i].cost_ms / 1000.0;
+  };
+  const auto shares_runs = [&](std::size_t i) {
+    return cells[i].result.status != CellStatus::Unproven;
+  };
+  for (const auto& entry : open) {
+    const std::size_t i = std::get<3>(entry);
+    if (out.empty() && cells[i].changes_disk && shares_runs(i)) take(i);
+  }
+  for (const auto& entry : open) {
+    const std::size_t i = std::get<3>(entry);
+    if (cells[i].changes_disk || !shares_runs(i)) continue;
+    const bool full = cost_s + cells[i].cost_ms / 1000.0 > load_s ||
+                      out.size() >= std::min(most_cells_, kMostCellsInRun);
+    if (full && !out.empty()) break;
+    take(i);
+  }
+  if (out.empty() && !open.empty()) take(std::get<3>(open.front()));
+  return out;
+}
+
+void Search::decide(std::size_t cell, CellStatus status, const std::string& reason,
+                    const RunOutcome& outcome, const CellOutcome& seen) {
+  Cell& decided = exploration_.cells.at(cell);
+  decided.rule = seen.rule;
+  chaos::CellResult& result = decided.result;
+  result.status = status;
+  result.reason = reason;
+  result.life = outcome.folder;
+  result.struck = seen.struck;
+  result.fault_id = seen.fault_id;
+  result.took_ms = seen.took_ms;
+}
+
+void Search::record(const Trial& trial, const RunOutcome& outcome) {
+  const bool failed = outcome.verdict == VerdictKind::Fail;
+  if (!failed && (!outcome.verdict || outcome.interrupted)) return;
+  if (trial.purpose == Purpose::Repeat || trial.purpose == Purpose::Shrink)
+    return take_repetition(trial, outcome);
+  if (failed) return take_failure(trial, outcome);
+  outcome.verdict == VerdictKind::Pass ? take_pass(trial, outcome) : take_doubt(trial, outcome);
+}
+
+void Search::take_pass(const Trial& trial, const RunOutcome& outcome) {
+  most_cells_ = std::max(most_cells_, std::min(most_cells_, kMostCellsInRun) * 2);
+  for (std::size_t i = 0; i < trial.cells.size(); ++i) {
+    const CellOutcome& seen = outcome.cells.at(i);
+    Cell& cell = exploration_.cells.at(trial.cells[i]);
+    if (!is_open(cell)) continue;
+    if (seen.injection == Injection::Proven) {
+      decide(trial.cells[i], CellStatus::Exercised, "", outcome, seen);
+    } else if (seen.injection != Injection::NotTried || i == 0) {
+      decide(trial.cells[i], CellStatus::Unreachable, seen.reason, outcome, seen);
+      ++cell.attempts;
+    }
+  }
+}
+
+// Nothing is held. The cells that may have caused the doubt are set aside, and the rest run again.
+void Search::take_doubt(const Trial& trial, const RunOutcome& outcome) {
+  bool explained = false;
+  const auto set_aside = [&](std::size_t i, CellStatus status, const std::string& reason) {
+    decide(trial.cells[i], status, reason.empty() ? outcome.summary : reason, outcome,
+           outcome.cells[i]);
+    ++exploration_.cells[trial.cells[i]].attempts;
+  };
+  for (std::size_t i = 0; i < trial.cells.size(); ++i) {
+    const CellOutcome& seen = outcome.cells.at(i);
+    if (seen.injection == Injection::NotReached) set_aside(i, CellStatus::Unreachable, seen.reason);
+    if (seen.injection != Injection::NotProven) continue;
+    set_aside(i, CellStatus::Unproven, seen.reason);
+    explained = true;
+  }
+  const bool any_tried = std::ranges::any_of(
+      outcome.cells, [](const CellOutcome& one) { return one.injection != Injection::NotTried; });
+  if (!any_tried && !trial.cells.empty()) set_aside(0, CellStatus::Unproven, "");
+  if (explained || outcome.suspects.empty()) return;
+  set_aside(outcome.suspects.front(), CellStatus::Unproven, "");
+  if (trial.cells.size() > 1) most_cells_ = std::max<std::size_t>(2, trial.cells.size() / 2);
+}
+
+void Search::take_failure(const Trial& trial, const RunOutcome& outcome) {
+  Finding& finding = exploration_.findings.emplace_back(outcome.finding);
+  finding.first_run = outcome.folder;
+  finding.after_s = exploration_.used_s;
+  suspect(trial, outcome);
+}
+
+void Search::resume(const Trial& trial, const RunOutcome& first) {
+  suspect(trial, first);
+}
+
+// The likeliest cells one by one; then slow blocks alone, since the cells of a run share one long
+// hold; then all that were injected.
+void Search::suspect(const Trial& trial, const RunOutcome& outcome) {
+  tried_.clear();
+  candidates_.clear();
+  suspects_.clear();
+  Finding& finding = exploration_.findings.back();
+  finding.cells.clear();
+  for (const std::size_t i : outcome.suspects) {
+    if (candidates_.size() < kSingleSuspects) candidates_.push_back({trial.cells[i]});
+    if (!suspects_.empty()) continue;
+    suspects_.push_back(trial.cells[i]);
+    finding.cells.push_back(exploration_.cells[trial.cells[i]].result.id);
+    decide(trial.cells[i], CellStatus::Suspected, outcome.finding.text, outcome, outcome.cells[i]);
+  }
+  CellList injected;
+  for (std::size_t i = 0; i < trial.cells.size(); ++i) {
+    if (is_injected(outcome.cells.at(i))) injected.push_back(trial.cells[i]);
+  }
+  if (injected.size() > 1 && outcome.held_ms > 0) {
+    if (const auto hold = hold_of_at_least(outcome.held_ms)) candidates_.push_back({*hold});
+  }
+  candidates_.push_back(injected);
+}
+
+// Adds the cell if the plan has only a shorter hold. Nothing if it has none at all.
+std::optional<std::size_t> Search::hold_of_at_least(std::uint32_t for_ms) {
+  std::vector<Cell>& cells = exploration_.cells;
+  const auto planned = std::ranges::find_if(cells, is_hold);
+  if (planned == cells.end()) return std::nullopt;
+  for_ms = std::min(for_ms, kMostChainMs);
+  for (std::size_t i = 0; i < cells.size(); ++i) {
+    if (is_hold(cells[i]) && nlohmann::json::parse(cells[i].faults).at(0).at("for_ms") >= for_ms)
+      return i;
+  }
+  Cell longer = hold_cell(for_ms);
+  longer.result.id += "/" + std::to_string(for_ms) + "ms";
+  longer.sentence = "Mine no block for " + std::to_string(for_ms / 1000) + " s";
+  longer.danger = 0;
+  cells.push_back(std::move(longer));
+  return cells.size() - 1;
+}
+
+void Search::take_repetition(const Trial& trial, const RunOutcome& outcome) {
+  tried_.push_back(trial.cells);
+  if (outcome.verdict == VerdictKind::Pass) take_pass(trial, outcome);
+  CellList failing;
+  for (std::size_t i = 0; i < trial.cells.size(); ++i) {
+    if (is_injected(outcome.cells.at(i))) failing.push_back(trial.cells[i]);
+  }
+  if (outcome.verdict == VerdictKind::Fail) {
+    // Earlier suspects have not been shown to do harm, and are tried again in their turn.
+    for (const std::size_t cell : suspects_) decide(cell, CellStatus::NotRun, "", {}, {});
+    suspects_ = failing;
+    Finding& finding = exploration_.findings.back();
+    const Finding before = std::exchange(finding, outcome.finding);
+    finding.first_run = before.first_run;
+    finding.repeated_run = outcome.folder;
+    finding.after_s = before.repeated_run.empty() ? exploration_.used_s : before.after_s;
+    for (std::size_t i = 0; i < trial.cells.size(); ++i) {
+      if (!is_injected(outcome.cells[i])) continue;
+      decide(trial.cells[i], CellStatus::Failed, finding.text, outcome, outcome.cells[i]);
+      finding.cells.push_back(exploration_.cells[trial.cells[i]].result.id);
+    }
+    shrink(failing, outcome);
+  } else {
+    candidates_.pop_front();
+  }
+  // A race is given a second chance, as the only injected cell or as the whole list.
+  const bool repeated = !exploration_.findings.back().repeated_run.empty();
+  std::erase_if(candidates_, [&](const CellList& one) {
+    return std::ranges::count(tried_, one) > (repeated ? 0 : 1);
+  });
+  if (tried_.size() >= kMostRunsForFinding) candidates_.clear();
+}
+
+// Without the second fault of a cell, if the first is a cell too; without some of the cells; or
+// with slow blocks alone, if the harm came to an operation that no fault had touched.
+void Search::shrink(const CellList& failing, const RunOutcome& outcome) {
+  const std::vector<Cell>& cells = exploration_.cells;
+  candidates_ = smaller_lists(failing);
+  if (failing.size() != 1) return;
+  const Cell& cell = cells[failing.front()];
+  const nlohmann::json rules = nlohmann::json::parse(cell.faults);
+  for (std::size_t i = 0; i < cells.size(); ++i) {
+    const chaos::CellResult& other = cells[i].result;
+    const bool is_first_fault = rules.size() > 1 && other.point == cell.result.point &&
+                                other.victims == cell.result.victims &&
+                                other.blow == rules.front().value("signal", "");
+    const bool is_enough = outcome.harm_without_fault && is_hold(cells[i]) && !is_hold(cell) &&
+                           cells[i].danger > 0 && rules.front().contains("recover");
+    if ((is_first_fault || is_enough) && is_open(cells[i])) candidates_.push_back({i});
+  }
+}
+
+}  // namespace roulette::explore

@@ -1,0 +1,109 @@
+// See trial_file.h.
+#include "chaos/explore/trial_file.h"
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/experiment/document_text.h"
+#include "chaos/experiment/yaml_tree.h"
+#include "common/base/strings.h"
+
+namespace roulette::explore {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::uint32_t kUndisturbedS = 2;
+constexpr std::uint32_t kWithoutFaultsS = 10;  // the load of a run that has no cell
+constexpr std::uint32_t kLeastWaitMs = 4000, kMostWaitMs = 120'000;
+constexpr double kSlackS = 60;  // for cells that take longer than estimated
+constexpr std::uint64_t kSeeds = std::uint64_t{1} << 53;
+
+// How long a fault waits for its point. A cell that was not reached gets longer the next time.
+std::uint32_t wait_ms(const Exploration& exploration, const CellList& cells) {
+  const Observation& seen = exploration.observation;
+  std::uint32_t attempts = 0;
+  for (const std::size_t i : cells) attempts = std::max(attempts, exploration.cells[i].attempts);
+  const std::uint32_t usual = kLeastWaitMs + 2 * std::max(seen.operation_ms, seen.longest_gap_ms);
+  return std::min(usual * (1 + attempts), kMostWaitMs);
+}
+
+// The user's load, for as long as the cells may need.
+Result<json> changes_for(const chaos::Experiment& explored, const Exploration& exploration,
+                         const CellList& cells, double load_s) {
+  json document;
+  if (const auto read = chaos::parse_yaml(explored.text, explored.path, document); !read)
+    return read.error();
+  json faults = json::array();
+  double cost_s = 0;
+  for (const std::size_t i : cells) {
+    for (const json& rule : json::parse(exploration.cells[i].faults)) faults.push_back(rule);
+    cost_s += exploration.cells[i].cost_ms / 1000.0;
+  }
+  json workload = document.at("extensions").at(0).at("workload");
+  workload["undisturbed_s"] = kUndisturbedS;
+  const double length_s = std::min(cells.empty() ? kWithoutFaultsS : 2 * cost_s + kSlackS, load_s);
+  workload["duration_s"] = std::max(static_cast<std::uint32_t>(length_s), 2 * kUndisturbedS);
+  json out = {{"workload", workload}};
+  if (cells.empty()) return out;
+  out["faults"] = faults;
+  out["sequence"] = {{"wait_ms", wait_ms(exploration, cells)}};
+  return out;
+}
+
+}  // namespace
+
+CellList cells_named(const Exploration& exploration, const std::vector<std::string>& ids) {
+  CellList out;
+  for (const std::string& id : ids) {
+    for (std::size_t i = 0; i < exploration.cells.size(); ++i) {
+      if (exploration.cells[i].result.id == id) out.push_back(i);
+    }
+  }
+  return out;
+}
+
+Result<chaos::Experiment> trial_experiment(const chaos::Experiment& explored,
+                                           const Exploration& exploration, const Trial& trial,
+                                           double load_s) {
+  Result<json> changes = changes_for(explored, exploration, trial.cells, load_s);
+  if (!changes) return changes.error();
+  const std::size_t number = exploration.runs.size() + 1;
+  json& keys = *changes;
+  keys["title"] = explored.title + " (exploration, run " + std::to_string(number) + ")";
+  keys["description"] = trial.purpose == Purpose::Observe
+                            ? "No fault is injected. The run records what one operation does."
+                            : "The run tries " + counted(trial.cells.size(), "cell") + ".";
+  keys["tags"] = {"explore:" + exploration.id, "explore-run:" + std::to_string(number)};
+  keys["seed"] = (exploration.seed + number) % kSeeds;
+  if (trial.purpose == Purpose::Observe) {
+    keys["observe"] = true;
+    keys["workload"].erase("duplicate_share");
+  }
+  if (!trial.cells.empty()) keys["sequence"]["optional"] = true;
+  return chaos::derived_experiment(explored, keys);
+}
+
+Result<std::string> reproduction_text(const chaos::Experiment& explored,
+                                      const Exploration& exploration, const Finding& finding) {
+  const CellList cells = cells_named(exploration, finding.cells);
+  Result<json> changes = changes_for(explored, exploration, cells, HUGE_VAL);
+  if (!changes) return changes.error();
+  const std::string steps =
+      joined(cells, ". Then: ", [&](std::size_t i) { return exploration.cells[i].sentence; });
+  json& keys = *changes;
+  keys["title"] = explored.title + ": " + finding.code;
+  keys["description"] = (steps.empty() ? "No fault is needed" : steps) +
+                        ".\nThe exploration found: " + finding.text +
+                        (finding.remedy.empty() ? "" : ".\nRemedy: " + finding.remedy);
+  const Result<chaos::Experiment> derived = chaos::derived_experiment(explored, keys);
+  if (!derived) return derived.error();
+  return "# Written by `roulette explore`. `roulette run FILE` repeats the finding; run it in the\n"
+         "# same working folder, and again after the fix.\n" +
+         chaos::yaml_document(json::parse(derived->text));
+}
+
+}  // namespace roulette::explore

@@ -1,0 +1,27 @@
+// The experiment file of each run of an exploration, and the file that reproduces a finding.
+//
+// Invariant: each is the explored file with other faults and another length of load, and is read
+// and checked like any file that a user wrote.
+#pragma once
+
+#include <string>
+
+#include "chaos/explore/search.h"
+
+namespace roulette::explore {
+
+// Of the run that follows those in `exploration.runs`. No fault becomes due after `load_s`.
+[[nodiscard]] Result<chaos::Experiment> trial_experiment(const chaos::Experiment& explored,
+                                                         const Exploration& exploration,
+                                                         const Trial& trial, double load_s);
+
+// YAML, with the explanation and the remedy in its description.
+[[nodiscard]] Result<std::string> reproduction_text(const chaos::Experiment& explored,
+                                                    const Exploration& exploration,
+                                                    const Finding& finding);
+
+// Of cells that the exploration has; others are left out.
+[[nodiscard]] CellList cells_named(const Exploration& exploration,
+                                   const std::vector<std::string>& ids);
+
+}  // namespace roulette::explore

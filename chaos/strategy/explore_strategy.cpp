@@ -1,0 +1,309 @@
+// See explore_strategy.h.
+#include "chaos/strategy/explore_strategy.h"
+
+#include <algorithm>
+#include <ctime>
+#include <iostream>
+#include <utility>
+
+#include "chaos/experiment/system_plan.h"
+#include "chaos/explore/observe/diagram.h"
+#include "chaos/explore/record/views.h"
+#include "chaos/explore/trial_file.h"
+#include "chaos/judge/run_journal.h"
+#include "chaos/strategy/explore_folder.h"
+#include "chaos/strategy/observing_script.h"
+#include "chaos/strategy/planned.h"
+#include "chaos/strategy/strategy.h"
+#include "chaos/text/shell_word.h"
+#include "common/base/strings.h"
+#include "common/runtime/clock.h"
+#include "common/runtime/durable_file.h"
+
+namespace roulette::chaos {
+namespace {
+
+namespace fs = std::filesystem;
+using explore::Purpose;
+using explore::Trial;
+
+// The cells of one run. A longer run pays less often for its start and its watch window, but shows
+// later what only the judge can see.
+constexpr double kRunLoadS = 110;
+constexpr double kStartAndEndS = 8;
+constexpr double kLeastWatchS = 10;
+
+class ExploreStrategy final : public Strategy {
+ public:
+  ExploreStrategy(const ExploreOptions& options, Experiment explored, ExploreScope scope,
+                  ExploreFolder folder)
+      : options_(options),
+        explored_(std::move(explored)),
+        scope_(std::move(scope)),
+        folder_(std::move(folder)) {}
+
+  [[nodiscard]] Status resume();
+  [[nodiscard]] std::string runs_dir() const { return folder_.path / "runs"; }
+
+  Result<std::optional<PlannedRun>> next() override;
+  Status record(const RunResult& run) override;
+  Result<int> conclude() override;
+
+ private:
+  [[nodiscard]] double spent_s() const { return runtime::monotonic_s() - began_s_; }
+  [[nodiscard]] double overhead_s() const;
+  [[nodiscard]] double cost_s(const Trial& trial) const;
+  [[nodiscard]] std::optional<Trial> choose(double left_s, bool may_exceed);
+  [[nodiscard]] std::string heading(const Trial& trial) const;
+  [[nodiscard]] Result<explore::RunOutcome> outcome_of(const std::string& run_dir,
+                                                       const check::Verdict& verdict) const;
+  [[nodiscard]] Status take(const RunEnd& end);
+  [[nodiscard]] Status plan(const std::string& run_dir);
+  [[nodiscard]] Status plan_second_faults(const explore::RunOutcome& outcome);
+  [[nodiscard]] Status write_reproduction();
+  void print_next_steps() const;
+
+  const ExploreOptions& options_;
+  const Experiment explored_;
+  const ExploreScope scope_;
+  ExploreFolder folder_;
+  explore::Exploration& state_ = folder_.exploration;
+  explore::Search search_{state_};
+  const double budget_s_ = options_.minutes.value_or(kDefaultExploreMinutes) * 60;
+  const double began_s_ = runtime::monotonic_s();
+  Trial trial_;  // in progress
+  std::optional<ObservingScript> observer_;
+  bool tried_cells_ = false;  // in this call
+};
+
+Status ExploreStrategy::resume() {
+  state_.ending.clear();
+  const explore::Finding* finding = finding_to_repeat(state_);
+  if (finding == nullptr) return {};
+  const auto run = std::ranges::find(state_.runs, finding->first_run, &explore::RunEntry::folder);
+  trial_ = {Purpose::Cells, explore::cells_named(state_, run->cells)};
+  const fs::path run_dir = folder_.path / run->folder;
+  const Result<check::Verdict> verdict = check::judge_folder(run_dir);
+  const Result<explore::RunOutcome> outcome =
+      verdict ? outcome_of(run_dir, *verdict) : verdict.error();
+  if (!outcome) return outcome.error();
+  search_.resume(trial_, *outcome);
+  return {};
+}
+
+// What a run takes besides its cells.
+double ExploreStrategy::overhead_s() const {
+  const SystemPlan& system = *explored_.system;
+  if (system.signing) return kStartAndEndS;
+  return kStartAndEndS + system.chain.hold_blocks_s +
+         std::max<double>(kLeastWatchS, system.payment.paid_within_s.value_or(0));
+}
+
+double ExploreStrategy::cost_s(const Trial& trial) const {
+  double out = 0;
+  for (const std::size_t i : trial.cells) out += state_.cells[i].cost_ms / 1000.0;
+  return out;
+}
+
+// Nothing, with the reason in `ending`. A call tries at least one cell, and repeats a finding once,
+// whatever its budget is, unless approved minutes are the limit.
+std::optional<Trial> ExploreStrategy::choose(double left_s, bool may_exceed) {
+  const auto end = [this](std::string why) {
+    state_.ending = std::move(why);
+    return std::nullopt;
+  };
+  if (!state_.ending.empty()) return std::nullopt;
+  if (state_.runs.empty() && left_s > 0) return Trial{Purpose::Observe, {}};
+  if (!search_.investigates() && !state_.findings.empty() &&
+      (!options_.keep_going || state_.findings.back().cells.empty()))
+    return end("it stopped at a finding");
+  if (options_.observe && !search_.investigates()) return end("--observe: no fault was injected");
+  std::optional<Trial> trial = search_.next(std::min(kRunLoadS, left_s - overhead_s()));
+  if (!trial && !state_.runs.empty()) return end("every cell was tried");
+  const bool is_due =
+      trial && (trial->purpose == Purpose::Cells
+                    ? !tried_cells_ && state_.runs.back().purpose != Purpose::Observe
+                    : finding_to_repeat(state_) != nullptr);
+  if (trial && ((may_exceed && is_due) || left_s >= overhead_s() + cost_s(*trial))) return trial;
+  return end(may_exceed ? formatted("the budget (--minutes %g) is used up", budget_s_ / 60)
+                        : "the approved minutes are used up");
+}
+
+std::string ExploreStrategy::heading(const Trial& trial) const {
+  const std::string run = "run " + std::to_string(state_.runs.size() + 1) + ": ";
+  if (trial.purpose == Purpose::Observe) return run + "observing, without faults";
+  const std::string cells = trial.cells.size() == 1 ? state_.cells[trial.cells.front()].sentence
+                                                    : counted(trial.cells.size(), "cell");
+  if (trial.purpose == Purpose::Repeat) return run + "repeating the finding: " + cells;
+  if (trial.purpose == Purpose::Shrink) return run + "trying the finding with less: " + cells;
+  const auto open = static_cast<std::size_t>(std::ranges::count_if(state_.cells, explore::is_open));
+  return run + cells +
+         formatted(" (%zu of %zu left; %.1f of %g minutes used)", open, state_.cells.size(),
+                   spent_s() / 60, budget_s_ / 60);
+}
+
+Result<std::optional<PlannedRun>> ExploreStrategy::next() {
+  const Result<std::optional<std::uint32_t>> approved = approved_seconds(explored_, options_);
+  if (!approved && state_.runs.empty()) return approved.error();
+  if (!approved) state_.ending = approved.error().message;
+  const bool governed = approved && approved->has_value();
+  const double approved_s = governed ? **approved : kMostExploreMinutes * 60;
+  const double left_s = std::min(budget_s_ - spent_s(), approved_s);
+  const std::optional<Trial> trial = choose(left_s, approved_s > left_s + 2 * kRunLoadS);
+  if (!trial) return std::optional<PlannedRun>();
+  trial_ = *trial;
+  const double load_s = std::max(left_s - overhead_s(), cost_s(trial_) + kStartAndEndS);
+  Result<Experiment> experiment =
+      explore::trial_experiment(explored_, state_, trial_, std::min(load_s, approved_s));
+  if (!experiment) return experiment.error();
+  PlannedRun planned{std::move(experiment).value(), heading(trial_)};
+  if (trial_.purpose == Purpose::Observe)
+    planned.script = &observer_.emplace(planned.experiment, options_);
+  explore::RunEntry& entry = state_.runs.emplace_back();
+  entry.purpose = trial_.purpose;
+  for (const std::size_t i : trial_.cells) entry.cells.push_back(state_.cells[i].result.id);
+  entry.verdict = "error";
+  entry.summary = "it has not finished";
+  entry.started_s = std::time(nullptr);
+  tried_cells_ = tried_cells_ || !trial_.cells.empty();
+  if (const Status saved = folder_.save(); !saved) return saved.error();
+  return std::optional(std::move(planned));
+}
+
+Result<explore::RunOutcome> ExploreStrategy::outcome_of(const std::string& run_dir,
+                                                        const check::Verdict& verdict) const {
+  std::vector<const explore::Cell*> cells;
+  for (const std::size_t i : trial_.cells) cells.push_back(&state_.cells[i]);
+  Result<explore::RunOutcome> outcome = explore::read_outcome(run_dir, verdict, cells);
+  if (outcome) outcome->folder = "runs" / fs::path(run_dir).filename();
+  return outcome;
+}
+
+Status ExploreStrategy::record(const RunResult& run) {
+  explore::RunEntry& entry = state_.runs.back();
+  entry.took_s = run.took_s;
+  state_.used_s += run.took_s;
+  const Status taken = run.end ? take(*run.end) : Status{};
+  if (!run.end) entry.summary = run.end.error().message;
+  if (!run.end || !taken)
+    state_.ending = "a run ended with an error: " + (taken ? entry.summary : taken.error().message);
+  if (run.stopped && state_.ending.empty()) state_.ending = "it was stopped";
+  return both(taken, folder_.save());
+}
+
+Status ExploreStrategy::take(const RunEnd& end) {
+  explore::RunEntry& entry = state_.runs.back();
+  entry.folder = "runs" / fs::path(end.run_dir).filename();
+  entry.verdict = check::verdict_name(end.verdict.verdict);
+  entry.summary = end.verdict.summary;
+  const Result<explore::RunOutcome> outcome = outcome_of(end.run_dir, end.verdict);
+  if (!outcome) return outcome.error();
+  const bool passed = end.verdict.verdict == check::VerdictKind::Pass;
+  std::cerr << entry.verdict << ": " << (passed ? entry.summary : outcome->summary) << std::endl;
+  if (outcome->interrupted) state_.ending = "a run was stopped: " + outcome->summary;
+  search_.record(trial_, *outcome);
+  if (end.verdict.verdict == check::VerdictKind::Fail) return write_reproduction();
+  if (trial_.purpose == Purpose::Observe)
+    return outcome->interrupted ? Status{} : plan(end.run_dir);
+  return passed ? plan_second_faults(*outcome) : Status{};
+}
+
+Status ExploreStrategy::plan(const std::string& run_dir) {
+  Result<explore::Observation> observation = explore::read_observation(run_dir, explored_);
+  if (!observation) return observation.error();
+  if (observation->operations == 0)
+    return Error{ErrorKind::Preflight,
+                 "no operation completed although there was no fault; `roulette explain " +
+                     shell_word(run_dir) + "` says why"};
+  state_.observation = std::move(observation).value();
+  search_.add(explore::plan_cells(explored_, scope_, state_.observation));
+  double planned_s = 0;
+  for (const explore::Cell& cell : state_.cells) planned_s += cell.cost_ms / 1000.0;
+  std::cerr << "\n"
+            << explore::diagram_text(state_.observation) << "\n"
+            << counted(state_.cells.size(), "cell")
+            << formatted(" planned; all of them take about %.0f minutes\n",
+                         planned_s * (1 + overhead_s() / kRunLoadS) / 60 + 1);
+  return {};
+}
+
+// What a system does during a recovery shows only once it has had one.
+Status ExploreStrategy::plan_second_faults(const explore::RunOutcome& outcome) {
+  for (const std::size_t i : trial_.cells) {
+    const explore::Cell first = state_.cells[i];
+    if (!explore::has_second_faults(first) || first.result.status != CellStatus::Exercised ||
+        first.result.life != outcome.folder)
+      continue;
+    const auto recovery = explore::read_recovery(folder_.path / outcome.folder, first.rule);
+    if (!recovery) return recovery.error();
+    search_.add(
+        explore::plan_second_faults(explored_, scope_, state_.observation, first, *recovery));
+  }
+  return {};
+}
+
+Status ExploreStrategy::write_reproduction() {
+  explore::Finding& finding = state_.findings.back();
+  if (finding.repeated_run.empty()) return {};
+  const Result<std::string> text = explore::reproduction_text(explored_, state_, finding);
+  if (!text) return text.error();
+  finding.reproduction = "reproduce-" + std::to_string(state_.findings.size()) + ".yaml";
+  return write_files(folder_.path, {{finding.reproduction, *text}});
+}
+
+void ExploreStrategy::print_next_steps() const {
+  const std::string program = shell_word(options_.program);
+  std::cerr << "\nreport:   " << (folder_.path / "report.html").string() << "\n"
+            << "evidence: " << program << " bundle " << shell_word(folder_.path) << "\n";
+  const auto open = static_cast<std::size_t>(std::ranges::count_if(state_.cells, explore::is_open));
+  if (finding_to_repeat(state_) != nullptr)
+    std::cerr << "next:     run the same command again to repeat the finding alone\n";
+  else if (open > 0)
+    std::cerr << "next:     run the same command "
+              << (options_.observe          ? "without --observe"
+                  : state_.findings.empty() ? "again"
+                                            : "with --keep-going")
+              << " to try the " << counted(open, "remaining cell") << "\n";
+}
+
+Result<int> ExploreStrategy::conclude() {
+  if (const Status saved = folder_.save(); !saved) return saved.error();
+  if (!options_.junit.empty()) {
+    const std::string xml = explore::exploration_junit(state_);
+    if (const Status kept = runtime::write_file_durably(options_.junit, as_bytes(xml), 0644); !kept)
+      return Error{ErrorKind::Preflight, "--junit: " + kept.error().message};
+  }
+  if (options_.json) std::cout << explore::exploration_json(state_) << std::flush;
+  std::ostream& screen = options_.json ? std::cerr : std::cout;
+  screen << "\n" << explore::grid_text(state_, folder_.path) << std::flush;
+  print_next_steps();
+  return check::verdict_exit_code(explore::verdict_of(state_));
+}
+
+}  // namespace
+
+Result<int> explore_command(const ExploreOptions& options) {
+  Result<Experiment> explored = experiment_of(options.path, options);
+  if (!explored) return explored.error();
+  Result<ExploreScope> scope = explore_scope(*explored);
+  if (!scope) return scope.error();
+  if (const auto approved = approved_seconds(*explored, options); !approved)
+    return approved.error();
+  std::error_code error;
+  if (!options.junit.empty() &&
+      !fs::is_directory(fs::absolute(options.junit, error).parent_path(), error))
+    return Error{ErrorKind::Usage, "--junit: the folder of " + options.junit + " does not exist"};
+  if (!explored->faults.empty())
+    std::cerr << "note: the `faults` of the file are not used; `explore` plans its own\n";
+  Result<ExploreFolder> folder = open_explore_folder(*explored, options);
+  if (!folder) return folder.error();
+  ExploreStrategy strategy(options, std::move(explored).value(), std::move(scope).value(),
+                           std::move(folder).value());
+  if (const Status resumed = strategy.resume(); !resumed) return resumed.error();
+  RunOptions runs = options;
+  runs.runs_dir = strategy.runs_dir();
+  runs.label = "explore";
+  return run_series(strategy, runs);
+}
+
+}  // namespace roulette::chaos
