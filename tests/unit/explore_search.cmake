@@ -1,0 +1,3 @@
+# The plan of an exploration, its search, and the files that it derives.
+roulette_test(NAME test_explore_search TIER unit SOURCES explore_search_test.cpp
+  LINK roulette_explore nlohmann_json::nlohmann_json)

@@ -1,0 +1,259 @@
+// An exploration without processes: the cells that an observation gives, and the search on a
+// made-up system whose bugs the test chooses.
+#include <algorithm>
+#include <fstream>
+#include <functional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <catch2/catch.hpp>
+#include <nlohmann/json.hpp>
+
+#include "chaos/experiment/document_text.h"
+#include "chaos/experiment/system_faults.h"
+#include "chaos/experiment/system_plan.h"
+#include "chaos/experiment/yaml_tree.h"
+#include "chaos/explore/trial_file.h"
+#include "tests/unit/runtime_fixture.h"
+
+using namespace roulette;
+using namespace roulette::explore;
+using chaos::CellStatus;
+using check::VerdictKind;
+using nlohmann::json;
+
+namespace {
+
+using Ids = std::set<std::string>;
+
+constexpr char kKill[] = "node.pay.answer.before/SIGKILL/sender";
+constexpr char kLostCommit[] = "db.commit.answer.before #2/lose";
+constexpr char kKillDatabase[] = "(any time)/SIGKILL/store";
+
+Result<chaos::Experiment> payout_file(const std::string& more = "") {
+  return chaos::parse_experiment(R"(title: Payouts
+description: d
+extensions:
+  - name: quorum-roulette
+    version: 1
+    system:
+      chain: {rpc: "http://127.0.0.1:1", cookie: c}
+      parts:
+        api: {command: [sh, -c, "exec \u0024{API}"], data: {dir: data/api, disposable: true}}
+        store: {command: [db], data: {dir: data/db, disposable: true}}
+        bitcoin: {command: [node], ready: {tcp: "127.0.0.1:1"}}
+      taps:
+        node: {listen: "127.0.0.1:2", to: "127.0.0.1:1"}
+        db: {listen: "127.0.0.1:4", to: "127.0.0.1:3"}
+      payment:
+        request: {url: "http://127.0.0.1:5/", body: {id: "{id}", to: "{address}", v: "{amount_btc}"}}
+    workload: {clients: 1, duration_s: 20}
+)" + more,
+                                 "payouts.yaml");
+}
+
+Observation one_payment() {
+  Observation out;
+  out.operations = 4;
+  for (const std::string call : {"db.commit", "node.pay", "db.commit"}) {
+    for (const StepKind kind : {StepKind::Request, StepKind::Answer}) {
+      Step& step = out.steps.emplace_back();
+      step.point = call + (kind == StepKind::Answer ? ".answer.before" : ".request.before");
+      step.kind = kind;
+      step.via = call.substr(0, call.find('.'));
+      step.senders = {"api"};
+      step.receivers = {step.via == "db" ? "store" : "bitcoin"};
+      step.irreversible = call == "node.pay";
+      if (out.steps.size() > 4) step.after = "node.pay.answer.before";
+    }
+  }
+  return out;
+}
+
+// `verdict` says what a run with these cells ends in. The suspects are deliberately in a bad order.
+struct MadeUpSystem {
+  explicit MadeUpSystem(const std::string& more = "") : explored(payout_file(more).value()) {
+    state.id = "1";
+    state.observation = one_payment();
+    search.add(plan_cells(explored, chaos::explore_scope(explored).value(), state.observation));
+  }
+
+  void explore(bool keep_going = false) {
+    while (const std::optional<Trial> trial = search.next(60)) {
+      REQUIRE(state.runs.size() < 400);
+      if (!keep_going && !state.findings.empty() && !search.investigates()) return;
+      REQUIRE(trial_experiment(explored, state, *trial, 600));
+      search.record(*trial, run(*trial));
+    }
+  }
+
+  RunOutcome run(const Trial& trial) {
+    RunEntry& entry = state.runs.emplace_back();
+    RunOutcome out;
+    entry.folder = out.folder = "runs/" + std::to_string(state.runs.size());
+    entry.purpose = trial.purpose;
+    Ids injected;
+    for (std::size_t i = 0; i < trial.cells.size(); ++i) {
+      const Cell& cell = state.cells[trial.cells[i]];
+      CHECK((i == 0 || !cell.changes_disk));
+      entry.cells.push_back(cell.result.id);
+      const bool reached = !unreachable.contains(cell.result.id);
+      out.cells.emplace_back().injection = reached ? Injection::Proven : Injection::NotReached;
+      if (reached) injected.insert(cell.result.id);
+      if (reached) out.suspects.push_back(i);
+    }
+    out.verdict = verdict(injected);
+    entry.verdict = check::verdict_name(*out.verdict);
+    out.finding.code = "paid-twice";
+    return out;
+  }
+
+  [[nodiscard]] Ids with(CellStatus status) const {
+    Ids out;
+    for (const Cell& cell : state.cells) {
+      if (cell.result.status == status) out.insert(cell.result.id);
+    }
+    return out;
+  }
+
+  chaos::Experiment explored;
+  Exploration state;
+  Search search{state};
+  Ids unreachable;
+  std::function<VerdictKind(const Ids&)> verdict = [](const Ids&) { return VerdictKind::Pass; };
+};
+
+std::function<VerdictKind(const Ids&)> when_all(const Ids& causes, VerdictKind verdict) {
+  return [=](const Ids& injected) {
+    return std::ranges::includes(injected, causes) ? verdict : VerdictKind::Pass;
+  };
+}
+
+}  // namespace
+
+TEST_CASE("an exploration passes when every cell has held, and not before") {
+  MadeUpSystem system;
+  CHECK(system.state.not_planned == std::vector<std::string>{});
+  const Trial first = system.search.next(60).value();
+  system.search.record(first, system.run(first));
+  CHECK(system.with(CellStatus::Exercised).contains(kKill));
+  CHECK(verdict_of(system.state) == VerdictKind::Inconclusive);
+  system.explore();
+  CHECK(system.with(CellStatus::Exercised).size() == system.state.cells.size());
+  CHECK(verdict_of(system.state) == VerdictKind::Pass);
+}
+
+TEST_CASE("an exploration plans nothing outside its scope") {
+  MadeUpSystem system("    explore: {parts: [api], skip: [SIGSTOP, evict]}\n");
+  system.explore();
+  CHECK(system.state.not_planned.size() == 2);
+  for (std::size_t i = 0; i < system.state.cells.size(); ++i) {
+    const auto file = trial_experiment(system.explored, system.state, {Purpose::Cells, {i}}, 600);
+    for (const chaos::FaultRule& rule : file.value().faults) {
+      CHECK((rule.fault.text() != "SIGSTOP" && !rule.fault.text().starts_with("evict")));
+      for (const std::string& part : chaos::parts_hit_by(rule, *file->system)) CHECK(part == "api");
+    }
+  }
+}
+
+TEST_CASE("a name that an exploration's scope cannot have is refused with its line") {
+  for (const std::string keys :
+       {"parts: [web]", "skip: [SIGHUP]", "also: [member-rejoins]", "skip: [lag], also: [lag]"}) {
+    const auto scope = chaos::explore_scope(payout_file("    explore: {" + keys + "}\n").value());
+    REQUIRE_FALSE(scope);
+    CHECK_THAT(scope.error().message, Catch::StartsWith("payouts.yaml:18: explore/"));
+  }
+}
+
+TEST_CASE("a finding is shrunk to the cells that cause it, whoever was suspected") {
+  const Ids causes = GENERATE(Ids{kKill}, Ids{kKill, "node.pay.request.before/lose"});
+  MadeUpSystem system;
+  system.verdict = when_all(causes, VerdictKind::Fail);
+  system.explore();
+  CHECK(system.with(CellStatus::Failed) == causes);
+  CHECK(system.with(CellStatus::Suspected).empty());
+  const Finding& finding = system.state.findings.at(0);
+  CHECK(Ids(finding.cells.begin(), finding.cells.end()) == causes);
+  const auto file = chaos::parse_experiment(
+      reproduction_text(system.explored, system.state, finding).value(), "reproduce.yaml");
+  REQUIRE(file);
+  CHECK(file->faults.size() == causes.size());
+  CHECK_FALSE(file->sequence.value().optional);
+  CHECK(file->system->parts.at(0).command.back() == "exec ${API}");
+}
+
+TEST_CASE("a failure that does not repeat still fails the exploration") {
+  MadeUpSystem system;
+  system.verdict = [&](const Ids&) {
+    return system.state.runs.size() == 1 ? VerdictKind::Fail : VerdictKind::Pass;
+  };
+  system.explore(true);
+  CHECK(system.state.findings.at(0).repeated_run.empty());
+  CHECK(system.with(CellStatus::Suspected).size() == 1);
+  CHECK(system.with(CellStatus::Failed).empty());
+  CHECK(verdict_of(system.state) == VerdictKind::Fail);
+}
+
+TEST_CASE("a cell that is never reached, or makes its runs inconclusive, prevents a pass") {
+  MadeUpSystem system;
+  system.unreachable = {kLostCommit};
+  system.verdict = when_all({kKillDatabase}, VerdictKind::Inconclusive);
+  system.explore();
+  CHECK(system.with(CellStatus::Unreachable) == Ids{kLostCommit});
+  CHECK(system.with(CellStatus::Unproven) == Ids{kKillDatabase});
+  CHECK(system.with(CellStatus::Exercised).size() == system.state.cells.size() - 2);
+  CHECK(verdict_of(system.state) == VerdictKind::Inconclusive);
+}
+
+TEST_CASE("a run that was stopped holds no cell and uses up no attempt") {
+  MadeUpSystem system;
+  const Trial trial = system.search.next(60).value();
+  RunOutcome outcome = system.run(trial);
+  outcome.verdict = VerdictKind::Inconclusive;
+  outcome.interrupted = true;
+  system.search.record(trial, outcome);
+  CHECK(system.with(CellStatus::NotRun).size() == system.state.cells.size());
+  CHECK(system.search.next(60).value().cells == trial.cells);
+}
+
+TEST_CASE("the first suspect of a double payment is the fault that hit its order") {
+  const runtime::test::TemporaryFolder folder;
+  std::filesystem::create_directory(folder.path() / "state");
+  std::ofstream faults(folder.path() / "faults.ndjson");
+  for (const int rule : {0, 1, 2})
+    faults << json{{"rule", rule},    {"fault_id", rule + 1},
+                   {"fired", true},   {"proven", true},
+                   {"victim", "api"}, {"proof", {{"sent_us", 10'000'000 * (rule + 1)}}}}
+           << "\n";
+  faults.close();
+  std::ofstream(folder.path() / "history.ndjson") << R"({"key":"a","t_us":19900000})"
+                                                  << "\n";
+  std::ofstream(folder.path() / "state/taps.ndjson") << R"({"txid":"1","t_us":19990000})"
+                                                     << "\n"
+                                                     << R"({"txid":"2","t_us":31000000})"
+                                                     << "\n";
+  check::Verdict verdict;
+  verdict.verdict = VerdictKind::Fail;
+  verdict.findings.fail = {check::Finding("paid-twice", {{"order", std::string("a")}})
+                               .because(check::Finding("output", {{"txid", std::string("1")}}))
+                               .because(check::Finding("output", {{"txid", std::string("2")}}))};
+  Cell cell;
+  cell.faults = "[{}]";
+  const RunOutcome outcome = read_outcome(folder.path(), verdict, {&cell, &cell, &cell}).value();
+  CHECK(outcome.suspects == std::vector<std::size_t>{1, 2, 0});
+  CHECK_FALSE(outcome.harm_without_fault);
+}
+
+TEST_CASE("a document that is written as YAML is read back as the same tree") {
+  const std::string wide(120, 'x');
+  const json tree = {
+      {"words", {"true", "Null", "010", "1e3", ".inf", "-", "", "a: b", "# c", "${x}", "é\n\t\""}},
+      {"nested", {{{"a", wide}, {"b", {wide, {wide, 1}}}}, json::object(), json::array(), 1.5}},
+      {"a key: with #", {{"null", nullptr}, {"yes", false}}}};
+  const std::string text = chaos::yaml_document(tree);
+  json read;
+  REQUIRE(chaos::parse_yaml(text, "tree.yaml", read));
+  CHECK(read == tree);
+  CHECK(text.find("${") == std::string::npos);
+}
