@@ -357,7 +357,9 @@ class Planner {
       if (!step.senders.empty() && !lists(step.senders, part) && !lists(step.receivers, part))
         crash("SIGKILL", *effects.back(), named(part, *effects.back()), kOtherVictim);
     }
-    if (part_named(part).data.disposable) disk_faults(part, effects);
+    if (!part_named(part).data.disposable) return;
+    power_loss_before_timed_sync(part, places);
+    disk_faults(part, effects);
   }
 
   [[nodiscard]] static std::vector<const Place*> first_and_last_effect(
@@ -369,6 +371,19 @@ class Planner {
       out.push_back(&place);
     }
     return out;
+  }
+
+  // A part that syncs on a timer would often do so while a fault at a message is being injected.
+  void power_loss_before_timed_sync(const std::string& part, const std::vector<Place>& places) {
+    const Place* chosen = nullptr;
+    for (const Place& place : places) {
+      const std::optional<chaos::CallPoint> call = chaos::parse_call_point(place.step->point);
+      if (!call || call->part != part || call->call != "fsync" || call->after) continue;
+      if (chosen == nullptr || (place.background && !chosen->background)) chosen = &place;
+    }
+    if (chosen == nullptr) return;
+    crash("power-loss", *chosen, {part, {{"target", {{"part", part}}}}, {part}},
+          kOnceEach + (chosen->background ? 2 * kPerSlowStep : kPerQuickStep));
   }
 
   // Each needs a run of its own, so a power loss is tried only around the irreversible call.
