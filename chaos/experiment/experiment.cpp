@@ -211,6 +211,7 @@ void read_extension(const json& object, Experiment& out) {
   if (const auto found = object.find("sequence"); found != object.end()) {
     read_key(*found, "wait_ms", out.sequence.emplace().wait_ms);
     read_key(*found, "optional", out.sequence->optional);
+    if (system) system->sequence = SequenceTerms{out.sequence->optional, {}};
   }
   read_workload(object.at("workload"), out.workload);
   // What must survive by default: signers n-t, coordinators all but one, ledger and etcd
@@ -232,6 +233,8 @@ void read_extension(const json& object, Experiment& out) {
     for (const json& fault : *found) {
       FaultRule& rule = out.faults.emplace_back(read_fault(fault, system.get()));
       if (system) system->other_instance |= rule.other_instance;
+      if (system && system->sequence && rule.during_recovery)
+        system->sequence->during_recovery.push_back(out.faults.size() - 1);
       rule.recover.after_ms = recovery_delay_ms(out, rule, rule.target.part);
       out.cluster.faulty_tokens |= rule.fault->applies_to(FaultTarget::Token);
       if (!system) watch_for_power_loss(rule, out.cluster);

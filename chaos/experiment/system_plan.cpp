@@ -134,6 +134,10 @@ std::string terms_json(const SystemPlan& plan) {
       out["endpoint_members"] = std::move(members);
   }
   if (plan.other_instance) out["other_instance"] = true;
+  if (const auto& sequence = plan.sequence) {
+    out["sequence"] = {{"optional", sequence->optional},
+                       {"during_recovery", sequence->during_recovery}};
+  }
   for (const PartPlan& part : plan.parts) {
     if (part.returns_within_ms)
       out["returns_within_us"][part.name] = std::int64_t{*part.returns_within_ms} * 1000;

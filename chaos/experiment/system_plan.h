@@ -6,6 +6,7 @@
 // (chaos/target/system).
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -42,6 +43,12 @@ struct LeaderPlan {
   std::map<std::string, std::string> names;  // what it says -> the part; empty: it says the part
 };
 
+// What the judge needs to know of `sequence`.
+struct SequenceTerms {
+  bool optional = false;
+  std::vector<std::size_t> during_recovery;  // indices of rules
+};
+
 struct SystemPlan {
   std::vector<PartPlan> parts;
   std::vector<TapPlan> taps;
@@ -52,6 +59,7 @@ struct SystemPlan {
   std::uint32_t most_members_down = 0;  // `blast_radius.signers`; 0: the default
   bool other_instance = false;  // some fault may hit another instance than a message's sender
   bool observed = false;        // `observe`: every sender and system call is recorded
+  std::optional<SequenceTerms> sequence;
 };
 
 // Whether it has one workload, with the keys that this needs. The pointer starts at `system`.

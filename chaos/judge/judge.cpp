@@ -10,6 +10,7 @@
 #include "chaos/experiment/desktop_files.h"
 #include "chaos/judge/checker.h"
 #include "chaos/judge/record_reader.h"
+#include "chaos/judge/sequence_rules.h"
 #include "common/base/strings.h"
 
 namespace roulette::check {
@@ -26,6 +27,7 @@ void prove_faults(const CheckerList& list, Assessment& out) {
   const Source& source = list.records->source(list.records->faults_file);
   if (!source.whole())
     out.doubt(Topic::Faults, Finding("faults-unreadable").because(source.first_defect()));
+  std::set<std::uint64_t> waived;
   for (FaultRecord& fault : list.records->faults) {
     ++verdict.faults_requested;
     verdict.faults_fired += fault.fired ? 1 : 0;
@@ -35,6 +37,8 @@ void prove_faults(const CheckerList& list, Assessment& out) {
       ++verdict.faults_by_point[fault.point];
     } else if (fault.defect) {
       out.doubt(Topic::Faults, about(fault, "fault-not-proven").because(*fault.defect));
+    } else if (is_waived(*list.records, fault)) {
+      waived.insert(fault.fault_id);
     } else {
       Finding unfired = about(fault, "fault-not-fired");
       unfired.arguments["why"] = fault.why_not;
@@ -43,6 +47,11 @@ void prove_faults(const CheckerList& list, Assessment& out) {
   }
   verdict.coverage.points_tested = verdict.faults_by_point;
   if (verdict.faults_proven == 0) verdict.coverage.limits.emplace_back("no-fault-tested");
+  if (waived.empty()) return;
+  std::vector<std::string> ids;
+  for (const std::uint64_t id : waived) ids.push_back(std::to_string(id));
+  verdict.coverage.limits.push_back(Finding("faults-not-injected", {{"faults", ids}}));
+  if (verdict.faults_proven == 0) out.doubt(Topic::Floors, {"no-fault-tested"});
 }
 
 // An interruption, the steps of the run's end that failed, and what became of the folder since.

@@ -79,7 +79,12 @@ json line_of(const StruckFault& fault, const Victim& victim, const char* trigger
       {"ready_us", nullptr},
       {"why_not", fault.why_not}};
   if (!plan.fault.parameters.empty()) line["parameters"] = plan.fault.parameters;
-  if (fault.had_turn) line["had_turn"] = *fault.had_turn;
+  if (fault.in_sequence) {
+    line["had_turn"] = fault.due.has_value();
+    line["due_us"] = fault.due ? json(fault.due->us) : json(nullptr);
+    line["passed_us"] = fault.passed ? json(fault.passed->us) : json(nullptr);
+  }
+  if (fault.anchor) line["anchor_us"] = fault.anchor->us;
   if (!fault.probe.empty()) line["probe"] = fault.probe;
   if (fault.hit)
     line["hit"] = {{"t_us", fault.hit->at.us},

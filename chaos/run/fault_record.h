@@ -28,7 +28,9 @@ struct StruckFault {
   std::optional<Sender> sender;  // of the message, where the hit is one
   std::string late_target;       // kSender or the like; then plan.victims is that part, once known
   std::string probe;             // FaultRule::probe
-  std::optional<bool> had_turn;  // in a sequence: whether it became due
+  std::optional<Instant> anchor;  // when the point of `after` was passed
+  bool in_sequence = false;
+  std::optional<Instant> due, passed;  // then: its turn, and the success that ended its cell
   std::vector<std::unique_ptr<Strike>> strikes;
   std::string why_not = "its time did not come before the load ended";
   [[nodiscard]] bool timed() const { return !plan.trigger_process.has_value(); }

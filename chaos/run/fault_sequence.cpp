@@ -1,76 +1,242 @@
 // See fault_sequence.h.
 #include "chaos/run/fault_sequence.h"
 
-#include <string>
+#include <algorithm>
+#include <utility>
+
+#include "chaos/experiment/system_faults.h"
+#include "chaos/fault/fault_kind.h"
 
 namespace roulette::chaos {
+namespace {
 
 using Stage = FaultEngine::Stage;
 
+// A service goes on working for a moment after its payment is visible. A point that is armed then
+// would be hit by the end of the old operation instead of the start of the new one.
+constexpr Duration kIdleBeforeFault = milliseconds(100);
+constexpr Duration kLongestWaitForIdle = seconds(2);
+// Between operations, while a point is armed. Payments are scarce during a hold; signatures are not.
+constexpr Duration kFirstPause = milliseconds(100);
+constexpr Duration kArmedPause = seconds(1);
+// Between operations, during and after a fault. They grow, because a service may queue them.
+constexpr Duration kPauseAfterFault = seconds(1);
+constexpr Duration kLongestPause = seconds(8);
+constexpr Duration kBeyondReturnLimit = seconds(5);
+
+std::string whole_seconds(Duration time) {
+  return std::to_string(time.us / 1'000'000) + " s";
+}
+
+// How long the fault is meant to last.
+Duration planned_length(const FaultInstance& plan) {
+  Duration out = milliseconds(plan.recover.after_ms);
+  for (const auto& [name, value] : plan.fault.parameters) {
+    if (name.ends_with("_ms")) out = out + milliseconds(value);
+  }
+  return out;
+}
+
+}  // namespace
+
 FaultSequence::FaultSequence(const Experiment& experiment, const Schedule& schedule,
-                             FaultEngine& faults, const Workload& workload, Duration limit,
-                             Instant began)
+                             FaultEngine& faults, Workload& workload, Requests requests,
+                             Duration return_limit, Instant began)
     : experiment_(experiment),
       schedule_(schedule),
       faults_(faults),
       workload_(workload),
-      limit_(limit),
-      since_(began + seconds(experiment.workload.undisturbed_s)),
-      recovered_(began) {}
+      requests_(std::move(requests)),
+      return_limit_(return_limit),
+      began_(began),
+      now_(began),
+      since_(began),
+      due_(began),
+      over_(began),
+      busy_(began),
+      next_request_(began) {}
 
 void FaultSequence::advance(Instant now) {
-  if (finished_ || now < since_) return;
-  if (pending_) await_injection(now);
-  if (!pending_) await_success(now);
+  if (finished()) return;
+  now_ = now;
+  const Outcomes outcomes = workload_.outcomes();
+  if (!outcomes.violation.empty()) return stop(outcomes.violation, true);
+  if (step_ == Step::Undisturbed && now >= began_ + seconds(experiment_.workload.undisturbed_s))
+    enter(Step::Success);
+  if (step_ == Step::Injection) await_injection(outcomes);
+  if (step_ == Step::Recovery) await_recovery();
+  if (step_ == Step::Success) await_success(outcomes);
+  if (step_ == Step::Turn) await_turn(outcomes);
 }
 
-void FaultSequence::await_injection(Instant now) {
-  if (faults_.stage(next_ - 1) == Stage::Pending) {
-    const std::uint32_t wait_ms = experiment_.sequence->wait_ms;
-    // A second fault is meant for the recovery, however long the workload is suspended.
-    const Duration spent = is_second_fault(next_ - 1) ? now - since_ : waited(now);
-    if (spent < milliseconds(wait_ms)) return;
-    faults_.give_up(next_ - 1, "it was not reached within " + std::to_string(wait_ms) + " ms");
+void FaultSequence::enter(Step step) {
+  step_ = step;
+  since_ = next_request_ = now_;
+  pause_ = step == Step::Injection ? kFirstPause : kPauseAfterFault;
+  ready_.reset();
+  workload_.pause_load(step == Step::Turn || (step == Step::Injection && next_ == first_ + 1));
+}
+
+// ---- the steps ----
+
+void FaultSequence::await_success(const Outcomes& outcomes) {
+  if (outcomes.newest_success && *outcomes.newest_success >= over_) {
+    for (std::size_t i = first_; i < next_; ++i) faults_.note_success_after(i);
+    busy_ = now_;
+    return enter(next_ == schedule_.instances.size() ? Step::Finished : Step::Turn);
   }
-  pending_ = false;
-  since_ = recovered_ = now;
-  if (faults_.stage(next_ - 1) != Stage::GivenUp) {
-    if (is_second_fault(next_)) begin_next(now);
+  const Duration limit = workload_.success_limit();
+  if (waited_since(since_) < limit) return send_when_due(kLongestPause);
+  stop("no new operation succeeded within " + whole_seconds(limit), true);
+}
+
+void FaultSequence::await_turn(const Outcomes& outcomes) {
+  // A probe of several steps is evidence only as a whole.
+  const bool continues_rule = next_ > 0 && &rule_of(next_) == &rule_of(next_ - 1);
+  if (!continues_rule && now_ >= began_ + seconds(experiment_.workload.duration_s))
+    return stop("duration_s was over", false);
+  if (!is_idle(outcomes, over_)) busy_ = now_;
+  const Duration limit = workload_.success_limit();
+  const bool in_time = waited_since(since_) < limit;
+  if (could_hide_a_loss(outcomes)) {
+    if (!in_time) stop("an accepted operation was not complete after " + whole_seconds(limit), true);
     return;
   }
-  while (is_second_fault(next_)) faults_.give_up(next_++, "the fault before it was not injected");
+  if (!outcomes.admits_fault && in_time) return;
+  if (!ready_) ready_ = now_;
+  if (now_ - busy_ < kIdleBeforeFault && now_ - *ready_ < kLongestWaitForIdle) return;
+  first_ = next_;
+  busy_ = now_ - kIdleBeforeFault;
+  make_next_due();
+  await_injection(outcomes);
 }
 
-void FaultSequence::await_success(Instant now) {
-  for (std::size_t i = next_; i > 0; --i) {
-    if (faults_.stage(i - 1) == Stage::Injected) since_ = recovered_ = now;
-    if (!is_second_fault(i - 1)) break;
-  }
-  const std::optional<Instant> success = workload_.newest_success();
-  if (success && *success >= recovered_ && recovered_ < now) {
-    finished_ = next_ == schedule_.instances.size();
-    if (!finished_ && workload_.admits_fault()) begin_next(now);
-  } else if (waited(now) >= limit_) {
-    finished_ = true;
-    const std::string why = "it was not tried, because no new operation succeeded within " +
-                            std::to_string(limit_.us / 1'000'000) + " s before its turn";
-    for (; next_ < schedule_.instances.size(); ++next_) faults_.give_up(next_, why);
-  }
+void FaultSequence::make_next_due() {
+  due_ = now_;
+  ++next_;
+  enter(Step::Injection);
+  faults_.make_due(next_ - 1);
 }
 
-void FaultSequence::begin_next(Instant now) {
-  pending_ = true;
-  since_ = now;
-  faults_.make_due(next_++);
+void FaultSequence::await_injection(const Outcomes& outcomes) {
+  const std::size_t index = next_ - 1;
+  if (faults_.stage(index) == Stage::Starting) {
+    if (cell_in_progress() && !finished()) send_when_due(kLongestPause);
+    return;
+  }
+  if (faults_.stage(index) == Stage::Pending) {
+    if (cell_in_progress()) since_ = now_;
+    if (finished()) return;
+    const std::uint32_t wait_ms = experiment_.sequence->wait_ms;
+    if (waited_since(since_) < milliseconds(wait_ms)) {
+      // A second fault is meant for the recovery, which a new operation could overtake.
+      if (index > first_ && now_ - since_ < milliseconds(wait_ms / 2)) return;
+      const bool plentiful = workload_.lifetime() == Lifetime::Immediate;
+      if (next_request_ != due_ && !is_idle(outcomes, due_)) busy_ = now_;
+      if (now_ - busy_ >= kIdleBeforeFault || now_ >= next_request_ + kLongestWaitForIdle)
+        send_when_due(plentiful ? kFirstPause : kArmedPause);
+      return;
+    }
+    faults_.give_up(index, "it was not reached within " + std::to_string(wait_ms) + " ms");
+  }
+  if (faults_.stage(index) == Stage::GivenUp) {
+    while (is_second_fault(next_)) faults_.give_up(next_++, "the fault before it was not injected");
+  } else if (is_second_fault(next_)) {
+    make_next_due();
+    return await_injection(outcomes);
+  }
+  enter(Step::Recovery);
+  // A fault at a point has an operation under way. One that ends quickly needs no other.
+  if (schedule_.instances[first_].trigger_process) next_request_ = now_ + kPauseAfterFault;
+}
+
+void FaultSequence::await_recovery() {
+  if (cell_in_progress()) {
+    if (!finished()) send_when_due(kLongestPause);
+    return;
+  }
+  const bool injected = faults_.stage(first_) != Stage::GivenUp;
+  over_ = injected ? now_ : due_;
+  if (injected) past_.push_back({now_, parts_restarted_by(first_, first_ + 1)});
+  enter(Step::Success);
+}
+
+void FaultSequence::stop(const std::string& why, bool is_problem) {
+  if (is_problem) {
+    problem_ = "the sequence stopped " +
+               (next_ == 0 ? "before its first fault" : "after fault " + std::to_string(next_)) +
+               ": " + why;
+  }
+  for (std::size_t i = first_; i < schedule_.instances.size(); ++i) {
+    if (faults_.stage(i) == Stage::Pending) faults_.give_up(i, "the sequence had stopped: " + why);
+  }
+  enter(Step::Finished);
+}
+
+// ---- what they ask ----
+
+void FaultSequence::send_when_due(Duration longest) {
+  if (now_ < next_request_ || !workload_.admit_extra()) return;
+  next_request_ = now_ + pause_;
+  pause_ = std::min(pause_ * 2, longest);
+  requests_.send();
+}
+
+bool FaultSequence::is_idle(const Outcomes& outcomes, Instant since) const {
+  return requests_.open() == 0 &&
+         std::ranges::none_of(outcomes.unfinished, [&](Instant one) { return one >= since; });
+}
+
+// Many services look for unfinished work only when they start. A restart would then complete an
+// operation that an earlier cell has lost, unless that cell has restarted the same parts itself.
+bool FaultSequence::could_hide_a_loss(const Outcomes& outcomes) const {
+  std::size_t end = next_ + 1;
+  while (is_second_fault(end)) ++end;
+  const std::set<std::string> parts = parts_restarted_by(next_, end);
+  return !parts.empty() && std::ranges::any_of(outcomes.unfinished, [&](Instant requested) {
+    // An operation from after a cell can still meet its effects, such as a broken connection.
+    const auto cell = std::ranges::upper_bound(past_, requested, {}, &PastCell::over);
+    if (cell == past_.end()) return !past_.empty();
+    return cell->restarted != parts;
+  });
+}
+
+bool FaultSequence::cell_in_progress() {
+  bool any = false;
+  for (std::size_t i = first_; i < next_ && !finished(); ++i) {
+    const Stage stage = faults_.stage(i);
+    if (stage != Stage::Starting && stage != Stage::Injected) continue;
+    any = true;
+    const Duration limit =
+        planned_length(schedule_.instances[i]) + return_limit_ + kBeyondReturnLimit;
+    // A fault of the chain may have to wait for a block.
+    const Instant from = std::max(due_, faults_.last_injection());
+    if ((stage == Stage::Starting ? waited_since(from) : now_ - from) >= limit)
+      stop("fault " + std::to_string(i + 1) + " was not over after " + whole_seconds(limit), true);
+  }
+  return any;
+}
+
+std::set<std::string> FaultSequence::parts_restarted_by(std::size_t from, std::size_t to) const {
+  std::set<std::string> out;
+  for (std::size_t i = from; i < to; ++i) {
+    if (!rule_of(i).fault->ends_victim()) continue;
+    for (std::string& part : parts_hit_by(rule_of(i), *experiment_.system))
+      out.insert(std::move(part));
+  }
+  return out;
+}
+
+const FaultRule& FaultSequence::rule_of(std::size_t index) const {
+  return experiment_.faults.at(schedule_.instances.at(index).rule);
 }
 
 bool FaultSequence::is_second_fault(std::size_t index) const {
-  return index < schedule_.instances.size() &&
-         experiment_.faults.at(schedule_.instances[index].rule).during_recovery;
+  return index < schedule_.instances.size() && rule_of(index).during_recovery;
 }
 
-Duration FaultSequence::waited(Instant now) const {
-  return (now - since_) - workload_.suspended_since(since_);
+Duration FaultSequence::waited_since(Instant since) const {
+  return (now_ - since) - workload_.suspended_since(since);
 }
 
 }  // namespace roulette::chaos

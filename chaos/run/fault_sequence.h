@@ -1,12 +1,18 @@
-// Tries the faults of a file with `sequence` one at a time, in the file's order.
+// Tries the faults of a file with `sequence` one cell at a time (docs/SEQUENCES.md). A cell is a
+// fault and the `during_recovery` faults that follow it.
 //
-// Invariant: a fault becomes due only when the one before it is over and an operation that was
-// requested after that has succeeded, so each fault meets a working system. If none succeeds, the
-// remaining faults are not tried. A fault with `during_recovery` is the exception: it is due as
-// soon as the one before it has been injected.
+// Invariant: a cell begins only when the one before it is over and an operation that was first
+// requested after that has succeeded, so each cell meets a working system. If none succeeds, or if
+// the workload sees a violation, the remaining faults are not tried and problem() says why.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
 
 #include "chaos/run/faults.h"
 #include "chaos/workload/workload.h"
@@ -15,33 +21,68 @@ namespace roulette::chaos {
 
 class FaultSequence {
  public:
-  // `limit`: how long the system has to recover from a fault and complete an operation.
+  struct Requests {
+    std::function<void()> send;           // one new operation, now
+    std::function<std::uint64_t()> open;  // operations without a final response
+  };
+  // `return_limit`: how long a part may take to come back.
   FaultSequence(const Experiment& experiment, const Schedule& schedule, FaultEngine& faults,
-                const Workload& workload, Duration limit, Instant began);
+                Workload& workload, Requests requests, Duration return_limit, Instant began);
 
-  // Call it several times a second.
+  // Call it every few milliseconds, and after each injection.
   void advance(Instant now);
   // Every fault is over or given up, and the system has had its chance to work again.
-  [[nodiscard]] bool finished() const { return finished_; }
+  [[nodiscard]] bool finished() const { return step_ == Step::Finished; }
+  // Why it stopped early, unless it only ran out of time. Such a run must not pass.
+  [[nodiscard]] const std::string& problem() const { return problem_; }
+  // How many faults have had their turn.
+  [[nodiscard]] std::size_t turns() const { return next_; }
 
  private:
-  void await_injection(Instant now);
-  void await_success(Instant now);
-  void begin_next(Instant now);
+  enum class Step : std::uint8_t { Undisturbed, Success, Turn, Injection, Recovery, Finished };
+  struct PastCell {
+    Instant over;
+    std::set<std::string> restarted;
+  };
+
+  void enter(Step step);
+  void await_success(const Outcomes& outcomes);
+  void await_turn(const Outcomes& outcomes);
+  void await_injection(const Outcomes& outcomes);
+  void await_recovery();
+  void make_next_due();
+  void stop(const std::string& why, bool is_problem);
+
+  // Sends an operation if one is due. The pause after it doubles each time, up to `longest`.
+  void send_when_due(Duration longest);
+  [[nodiscard]] bool is_idle(const Outcomes& outcomes, Instant since) const;
+  [[nodiscard]] bool could_hide_a_loss(const Outcomes& outcomes) const;
+  // Whether a fault of the cell is in progress. Stops the sequence if one takes too long.
+  [[nodiscard]] bool cell_in_progress();
+  [[nodiscard]] std::set<std::string> parts_restarted_by(std::size_t from, std::size_t to) const;
+  [[nodiscard]] const FaultRule& rule_of(std::size_t index) const;
   [[nodiscard]] bool is_second_fault(std::size_t index) const;
   // Without the time in which the workload itself kept operations from completing.
-  [[nodiscard]] Duration waited(Instant now) const;
+  [[nodiscard]] Duration waited_since(Instant since) const;
 
   const Experiment& experiment_;
   const Schedule& schedule_;
   FaultEngine& faults_;
-  const Workload& workload_;
-  Duration limit_;
-  std::size_t next_ = 0;  // the first fault that has not become due
-  bool pending_ = false;  // the one before it is due, and not injected yet
-  bool finished_ = false;
-  Instant since_;      // when the present wait began
-  Instant recovered_;  // when a fault was last seen to be in progress
+  Workload& workload_;
+  Requests requests_;
+  Duration return_limit_;
+  Instant began_, now_;
+  Step step_ = Step::Undisturbed;
+  Instant since_;                     // when the wait of this step began
+  std::size_t first_ = 0, next_ = 0;  // the present cell's faults, as far as they are due
+  Instant due_;                       // of the newest of them
+  Instant over_;                      // operations that are requested from then on end the cell
+  Instant busy_;                      // when an operation was last seen to be under way
+  std::optional<Instant> ready_;      // since when only that keeps the next cell waiting
+  Instant next_request_;
+  Duration pause_{};
+  std::vector<PastCell> past_;
+  std::string problem_;
 };
 
 }  // namespace roulette::chaos

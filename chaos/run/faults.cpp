@@ -62,6 +62,7 @@ struct FaultEngine::State {
   std::vector<std::function<void()>> when_told = {};
   std::vector<FaultInstance> unscheduled = {};
   WorkloadTargets targets = {};
+  std::function<void()> injected = [] {};
   bool ended = false;
   std::uint64_t successes = 0;
   const MemberLimit member_limit = chaos::member_limit(experiment);
@@ -122,12 +123,13 @@ struct FaultEngine::State {
     }
     instance.phase = Phase::Armed;
     instance.why_not = "the point was not passed often enough before the load ended";
-    if (instance.had_turn) instance.why_not = "the point was not passed often enough";
+    if (instance.in_sequence) instance.why_not = "the point was not passed often enough";
     if (const FaultRule* rule = rule_of(instance)) {
       if (const auto* point = std::get_if<PointTrigger>(&rule->trigger))
         instance.awaited = point->after;
     }
     if (instance.awaited.empty()) return arm(instance, instance.plan.occurrence);
+    instance.why_not = instance.awaited + ", the point of `after`, was not passed";
     points.arm(armed_at(instance), {instance.plan.id, instance.awaited, 1});
   }
 
@@ -165,7 +167,7 @@ struct FaultEngine::State {
       return true;
     }
     // A probe restarts members, which could end and so hide an outage that an earlier fault caused.
-    if (&instance == &instances.front()) return false;
+    if (instance.in_sequence || &instance == &instances.front()) return false;
     if (!instance.successes_before) instance.successes_before = successes;
     instance.why_not = "no operation succeeded after the fault before it";
     return instance.successes_before == successes;
@@ -248,7 +250,10 @@ struct FaultEngine::State {
   // A fault during recovery may hit a victim that runs again and is not ready yet.
   [[nodiscard]] bool is_starting(const Instance& instance, const Victim& victim) const {
     const FaultRule* rule = rule_of(instance);
-    return rule != nullptr && rule->during_recovery && !being_struck(victim) &&
+    const auto still_down = [](const Fault&, const Strike& one) {
+      return !one.facts.reaped_us || !one.facts.restarted_us;
+    };
+    return rule != nullptr && rule->during_recovery && !any_open(victim, still_down) &&
            victims.pid(victim).has_value();
   }
 
@@ -281,14 +286,22 @@ struct FaultEngine::State {
   void on_hit(const Victim& by, const Hit& hit) {
     Instance* instance = by_id(hit.arm_id);
     if (instance != nullptr && instance->phase == Phase::Armed && !ended) {
-      if (!std::exchange(instance->awaited, "").empty())
-        arm(*instance, instance->plan.occurrence);
+      if (!instance->awaited.empty())
+        pass_anchor(*instance, hit);
       else if (takes_hit(*instance, by))
         return strike_at(*instance, by, hit);
       else if (++instance->deferrals < kMaxDeferrals)
         arm(*instance, 1);
     }
     points.release(by, hit);
+  }
+
+  // The anchor is still held, so nothing that follows from it can pass the point uncounted.
+  void pass_anchor(Instance& instance, const Hit& hit) {
+    instance.why_not = "the point was not passed often enough after " + instance.awaited;
+    instance.awaited.clear();
+    instance.anchor = hit.at;
+    arm(instance, instance.plan.occurrence);
   }
 
   // If not, `why_not` has the reason, and the fault waits for the next pass.
@@ -342,6 +355,7 @@ struct FaultEngine::State {
       if (!plan.fault->takes_nothing_down()) one.pid = victims.pid(victim);
     }
     for (const auto& one : instance.strikes) plan.fault->inject(*one);
+    injected();
   }
 
   // ---- records ----
@@ -390,7 +404,7 @@ FaultEngine::FaultEngine(runtime::EventLoop& loop, runtime::EventLog& log, Victi
   for (const FaultInstance& plan : schedule.instances) {
     Instance& instance = state_->instances.emplace_back();
     instance.plan = plan;
-    if (experiment.sequence) instance.had_turn = false;
+    instance.in_sequence = experiment.sequence.has_value();
     if (is_found_late(plan.victims.front().name)) instance.late_target = plan.victims.front().name;
     if (const FaultRule* rule = state_->rule_of(instance)) instance.probe = rule->probe;
   }
@@ -405,7 +419,7 @@ void FaultEngine::reach(const WorkloadTargets& targets) {
 void FaultEngine::begin(Instant began) {
   state_->keep_old_records();
   for (Instance& instance : state_->instances) {
-    if (!instance.had_turn)
+    if (!instance.in_sequence)
       state_->schedule(instance, began + milliseconds(instance.plan.at_ms.value_or(0)));
   }
 }
@@ -413,20 +427,38 @@ void FaultEngine::begin(Instant began) {
 FaultEngine::Stage FaultEngine::stage(std::size_t index) const {
   const Instance& instance = state_->instances.at(index);
   if (instance.phase != Phase::Over) return Stage::Pending;
-  if (instance.strikes.empty()) return Stage::GivenUp;
+  const auto has_fired = [](const auto& one) { return one->facts.send_result == 0; };
+  if (std::ranges::none_of(instance.strikes, has_fired))
+    return instance.is_over() ? Stage::GivenUp : Stage::Starting;
   return instance.is_over() ? Stage::Recovered : Stage::Injected;
 }
 
 void FaultEngine::make_due(std::size_t index) {
   Instance& instance = state_->instances.at(index);
-  instance.had_turn = true;
+  instance.due = state_->loop.now();
   state_->due(instance);
 }
 
 void FaultEngine::give_up(std::size_t index, const std::string& why) {
   Instance& instance = state_->instances.at(index);
-  instance.why_not = instance.had_turn == true ? why + ": " + instance.why_not : why;
+  instance.why_not = instance.due ? why + ": " + instance.why_not : why;
   state_->cancel(instance);
+}
+
+void FaultEngine::note_success_after(std::size_t index) {
+  if (stage(index) == Stage::Recovered) state_->instances[index].passed = state_->loop.now();
+}
+
+Instant FaultEngine::last_injection() const {
+  Instant last{};
+  for (const Instance& instance : state_->instances) {
+    for (const auto& one : instance.strikes) last = std::max(last, Instant{one->facts.sent_us});
+  }
+  return last;
+}
+
+void FaultEngine::on_injection(std::function<void()> injected) {
+  state_->injected = std::move(injected);
 }
 
 bool FaultEngine::explains(const Victim& victim, const End& end) const {

@@ -7,6 +7,7 @@
 // with the reason. What a victim is only Victims knows, and what a fault does only its kind.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -54,12 +55,18 @@ class FaultEngine final : public VictimWatcher, public PointWatcher {
   [[nodiscard]] bool proven(std::uint32_t fault_id) const;
 
   // ---- for a sequence (fault_sequence.h), whose faults begin() leaves waiting ----
-  enum class Stage : std::uint8_t { Pending, Injected, Recovered, GivenUp };
+  // Starting: it was handed to the workload, and has not taken effect yet.
+  enum class Stage : std::uint8_t { Pending, Starting, Injected, Recovered, GivenUp };
   [[nodiscard]] Stage stage(std::size_t index) const;  // in the schedule
   // Arms it, or injects it as soon as the blast radius allows.
   void make_due(std::size_t index);
   // Of one that is pending.
   void give_up(std::size_t index, const std::string& why);
+  // An operation has succeeded that was first requested after this fault was over.
+  void note_success_after(std::size_t index);
+  [[nodiscard]] Instant last_injection() const;
+  // `injected` must not call the engine.
+  void on_injection(std::function<void()> injected);
 
   // Disarms and cancels what has not fired. Recoveries under way go on.
   void end();

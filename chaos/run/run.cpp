@@ -11,6 +11,7 @@ namespace roulette::chaos {
 namespace {
 
 constexpr Duration kTick = milliseconds(200);
+constexpr Duration kSequenceStep = milliseconds(20);
 constexpr Duration kFirstFigures = seconds(10);
 constexpr Duration kLookAtRules = milliseconds(100);  // a lever stops a run within a second
 
@@ -208,29 +209,54 @@ void Run::load_phase() {
   phase("undisturbed");
   load_->begin(began_);
   faults_->begin(began_);
-  if (e_.sequence) {
-    sequence_ = std::make_unique<FaultSequence>(e_, schedule_, *faults_, *workload_,
-                                                subject_->return_limit(), began_);
-  }
+  if (e_.sequence) begin_sequence();
   tick_ = std::make_unique<runtime::Timer>(folder_->loop(), [this] { tick(); });
   tick_->arm(began_ + kTick);
   folder_->loop().run();
+  if (!sequence_) return;
+  sequence_step_->cancel();
+  tick_->cancel();
+  if (!sequence_->problem().empty()) facts_.problems.push_back(sequence_->problem());
+}
+
+void Run::begin_sequence() {
+  runtime::EventLoop& loop = folder_->loop();
+  const auto send = [this, endpoint = std::size_t{0}]() mutable {
+    workload_->before_requests([this, at = endpoint++ % workload_->client().endpoints().size()] {
+      if (!load_over_) load_->request(at);
+    });
+  };
+  sequence_ = std::make_unique<FaultSequence>(
+      e_, schedule_, *faults_, *workload_,
+      FaultSequence::Requests{send, [this] { return load_->counts().open; }},
+      subject_->return_limit(), began_);
+  sequence_step_ = std::make_unique<runtime::Timer>(loop, [this, &loop] {
+    if (stopped_ || load_over_) return;
+    sequence_step_->arm(loop.now() + kSequenceStep);
+    note_disturbed_phase(loop.now());
+    sequence_->advance(loop.now());
+    if (sequence_->finished()) loop.stop();
+  });
+  faults_->on_injection([this, &loop] { sequence_step_->arm(loop.now()); });
+  sequence_step_->arm(began_);
+}
+
+void Run::note_disturbed_phase(Instant now) {
+  if (disturbed_ || now < began_ + seconds(e_.workload.undisturbed_s)) return;
+  disturbed_ = true;
+  phase("disturbed");
 }
 
 void Run::tick() {
   const Instant now = folder_->loop().now();
-  if (!disturbed_ && now >= began_ + seconds(e_.workload.undisturbed_s)) {
-    disturbed_ = true;
-    phase("disturbed");
-  }
+  note_disturbed_phase(now);
   show(now);
   if (const auto why = stop_rules_.broken(*load_, now)) interrupt(*why);
   if (const auto why = kpis_ ? kpis_->broken(now) : std::nullopt; why && !stopped_) interrupt(*why);
   if (!load_->broken().empty()) interrupt(load_->broken());
   stop_if_hopeless();
   faults_->count_successes(load_->counts().acknowledged);
-  if (sequence_ && !stopped_) sequence_->advance(now);
-  if (sequence_ && sequence_->finished()) return folder_->loop().stop();
+  if (sequence_) return tick_->arm(now + kTick);  // it ends the load itself
   if (!faults_->settled()) faults_pending_at_ = now;
   const bool waits = now < faults_pending_at_ + seconds(2);  // with some load after the last fault
   // A probe that began late is completed, because only the load can give it a result.
@@ -243,6 +269,7 @@ void Run::tick() {
 
 // A suspended workload admits few new operations, so that time is not taken from the load.
 Duration Run::load_time(Instant now) const {
+  if (sequence_) return now - began_;
   return (now - began_) - workload_->suspended_since(began_);
 }
 
@@ -261,6 +288,8 @@ void Run::show(Instant now) {
   facts.fired = faults_->fired();
   for (const FaultInstance& planned : schedule_.instances)
     facts.scheduled += planned.victims.size();  // a fault a victim, as fired() counts
+  if (sequence_) facts.turn = sequence_->turns();
+  facts.turns = schedule_.instances.size();
   facts.standing = subject_->standing();
   watcher_.progress(facts);
 }

@@ -71,6 +71,8 @@ struct LoadProgress {
   LoadCounts load;
   const char* accepted = "acknowledged";  // the workload's word for `load.acknowledged`
   std::size_t fired = 0, scheduled = 0;   // faults, one a victim
+  std::optional<std::size_t> turn;        // in a sequence: the fault that is being tried,
+  std::size_t turns = 0;                  // of so many
   Standing standing;
 };
 
@@ -111,6 +113,8 @@ class Run {
 
   [[nodiscard]] Status drive();
   void load_phase();
+  void begin_sequence();
+  void note_disturbed_phase(Instant now);
   void tick();
   [[nodiscard]] Duration load_time(Instant now) const;
   void report_schedule();
@@ -120,6 +124,7 @@ class Run {
   // Its end (run_end.cpp).
   void heal();
   void await_completion();
+  [[nodiscard]] bool has_seen_violation();
   [[nodiscard]] bool quorum_is_gone();
   void heal_without_quorum();
   void finish();
@@ -142,7 +147,7 @@ class Run {
   std::unique_ptr<FaultEngine> faults_;
   std::unique_ptr<FaultSequence> sequence_;  // where the file has one
   std::unique_ptr<Load> load_;
-  std::unique_ptr<runtime::Timer> tick_, rules_;
+  std::unique_ptr<runtime::Timer> tick_, rules_, sequence_step_;
   StopRules stop_rules_;
   std::vector<KpiRule> kpi_rules_;
   std::unique_ptr<KpiWatch> kpis_;  // where there are such rules, once all has started

@@ -21,8 +21,10 @@ void Run::heal() {
   if (facts_.interrupted) return;
   phase("drain");
   watcher_.say("load ended; waiting for targets to recover and for the last responses");
-  const auto over = [this] {
-    return stopped_ || (faults_->settled() && (load_->drained() || quorum_is_gone()));
+  // A sequence that has stopped has already given the system its time.
+  const bool gave_up = sequence_ && !sequence_->problem().empty();
+  const auto over = [this, gave_up] {
+    return stopped_ || (faults_->settled() && (gave_up || load_->drained() || quorum_is_gone()));
   };
   const Duration limit = subject_->return_limit();
   tick_ = std::make_unique<runtime::Timer>(folder_->loop(), [this] {
@@ -38,6 +40,15 @@ void Run::heal() {
                               " s a target had not recovered or a request had no response");
   }
   quorum_is_gone() ? heal_without_quorum() : await_completion();
+}
+
+// Waiting cannot undo it. Should the judge not find it, the run is inconclusive.
+bool Run::has_seen_violation() {
+  if (!sequence_) return false;
+  const std::string violation = workload_->outcomes().violation;
+  if (!violation.empty() && sequence_->problem().empty())
+    facts_.problems.push_back("the run ended early: " + violation);
+  return !violation.empty();
 }
 
 void Run::await_completion() {
@@ -58,6 +69,7 @@ void Run::await_completion() {
            from + bound + (folder_->paused() - paused) + workload_->suspended_since(from);
   };
   while (!question->complete && !stopped_ && !late()) {
+    if (has_seen_violation()) return;
     if (!question->asking) {
       question->asking = true;
       workload_->ask_complete([question](Result<bool> all) {

@@ -11,6 +11,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "chaos/fault/workload_targets.h"
 #include "chaos/target/subject.h"
@@ -36,6 +37,14 @@ enum class Lifetime : std::uint8_t {
   // Ends with its response, like a signature. The load keeps only a bounded number of open ones,
   // abandons them after a time, and records when it falls behind its schedule.
   Immediate,
+};
+
+// What has become of the operations so far. Each time is that of an operation's first request.
+struct Outcomes {
+  std::optional<Instant> newest_success;  // shown by more than the service's own word
+  std::vector<Instant> unfinished;        // accepted, and neither carried out nor failed
+  bool admits_fault = true;               // false: the next fault should wait
+  std::string violation;                  // that the judge is going to find; usually empty
 };
 
 class Workload {
@@ -66,21 +75,33 @@ class Workload {
   // The longest pause of a client between two attempts.
   [[nodiscard]] virtual Duration longest_retry() const { return kLongestRetry; }
   // Whether a new operation may be sent now. Retries are never held back.
-  [[nodiscard]] virtual bool admit() { return true; }
+  [[nodiscard]] virtual bool admit() { return !load_paused_; }
   // Requests are due. They are sent when `go` is called, which must be within a few milliseconds.
   virtual void before_requests(const std::function<void()>& go) { go(); }
   // How long the workload itself has kept operations from completing since then. That time counts
   // towards no limit of the run.
   [[nodiscard]] virtual Duration suspended_since(Instant /*since*/) const { return {}; }
-  // When the newest operation that has verifiably succeeded was first requested.
-  [[nodiscard]] virtual std::optional<Instant> newest_success() const { return std::nullopt; }
-  // False while the next fault of a sequence should wait.
-  [[nodiscard]] virtual bool admits_fault() const { return true; }
   // Why going on is pointless, if it is. `rejecting`: the last answer was an error that will not
   // pass by itself, or the load is over.
   [[nodiscard]] virtual std::optional<std::string> hopeless(bool /*rejecting*/) {
     return std::nullopt;
   }
+
+  // ---- only in a sequence of faults (chaos/run/fault_sequence.h) ----
+  [[nodiscard]] virtual Outcomes outcomes() { return {}; }
+  // How long a recovered system may take to complete an operation.
+  [[nodiscard]] virtual Duration success_limit() const { return answer_limit(); }
+  // As admit(), for an operation that the sequence sends itself.
+  [[nodiscard]] virtual bool admit_extra() { return true; }
+  // While it is paused, admit() says no.
+  void pause_load(bool paused) { load_paused_ = paused; }
+
+  // ---- only in a run that observes the system ----
+  // Whether the Lasting operation with this key has taken effect for good: a payment is in a block.
+  [[nodiscard]] virtual bool has_taken_effect(const std::string& /*key*/) const { return true; }
+  // The caller has watched the idle system, so ask_complete() need not wait for late work. It has
+  // no effect after a fault.
+  virtual void skip_late_watch() {}
 
   // ---- the end ----
   [[nodiscard]] virtual WorkloadLabels labels() const = 0;
@@ -93,6 +114,9 @@ class Workload {
   // The steps of Subject::finish(): see LastSteps.
   [[nodiscard]] virtual Status last_questions(const Say& /*say*/) { return {}; }
   [[nodiscard]] virtual Status export_records(const Say& /*say*/) { return {}; }
+
+ private:
+  bool load_paused_ = false;
 };
 
 // The workload may refer to the subject, so it is destroyed first.

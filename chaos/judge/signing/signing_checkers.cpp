@@ -50,8 +50,11 @@ constexpr Rule kRules[] = {
 // Those that must pass. Any other may go unexercised, but a doubt about it still prevents a pass.
 std::vector<std::string> required_invariants(const chaos::Experiment& experiment) {
   std::vector<std::string> out{"signature-valid", "quorum-continuity"};
+  // An optional probe that was injected and yielded no evidence is such a doubt.
+  const bool optional = experiment.sequence && experiment.sequence->optional;
   for (const chaos::FaultRule& rule : experiment.faults) {
-    if (!rule.probe.empty() && std::ranges::count(out, rule.probe) == 0) out.push_back(rule.probe);
+    if (!optional && !rule.probe.empty() && std::ranges::count(out, rule.probe) == 0)
+      out.push_back(rule.probe);
   }
   if (experiment.system->signing->conflicting_slots) out.emplace_back("one-signature-per-slot");
   return out;
@@ -140,6 +143,8 @@ void check_signing(const SigningHistory& history, Assessment& out) {
   count_digests(judged);
   apply_rules(judged);
   for (const Finding& doubt : point_doubts(history)) out.doubt(Topic::Faults, doubt);
+  const auto signed_from = [&](std::int64_t t_us) { return history.next_signature_us(t_us); };
+  if (const auto doubt = separation_doubt(history, signed_from)) out.doubt(Topic::Faults, *doubt);
   check_latency_objective(judged);
   check_load(judged);
   note_unwatched_return(judged);

@@ -11,6 +11,7 @@
 
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/record_reader.h"
+#include "common/base/time.h"
 
 namespace roulette::check {
 namespace {
@@ -156,7 +157,7 @@ std::vector<system::Absence> absences_of(const RunRecords& records) {
     const chaos::PartPlan* part = part_named(records, fault.victim);
     std::optional<std::int64_t> within_us;
     if (part != nullptr && part->returns_within_ms && !pauses_victim(fault))
-      within_us = std::int64_t{*part->returns_within_ms} * 1000;
+      within_us = return_allowance_us(records, fault, milliseconds(*part->returns_within_ms).us);
     out.push_back({fault.victim, fault.sent_us, fault.ready_us, within_us, fault.stays_away});
   }
   return out;
@@ -178,7 +179,8 @@ std::vector<Finding> return_doubts(const RunRecords& records, const FirstSuccess
     const std::int64_t objective_ms = *part->returns_within_ms;
     // From then on, no request can have been served by the process that the fault hit.
     const auto success_us = first_success(fault.reaped_us.value_or(fault.sent_us));
-    if (success_us && *success_us - fault.sent_us <= objective_ms * 1000) continue;
+    const std::int64_t allowed_us = return_allowance_us(records, fault, objective_ms * 1000);
+    if (success_us && *success_us - fault.sent_us <= allowed_us) continue;
     Finding doubt("return-not-shown", {{"part", part->name}, {"objective_ms", objective_ms}});
     if (success_us) doubt.arguments["accepted_ms"] = (*success_us - fault.sent_us) / 1000;
     out.push_back(std::move(doubt));
@@ -223,12 +225,13 @@ std::vector<Finding> point_doubts(const RunRecords& records) {
   std::set<std::string> reported;
   for (const FaultRecord& fault : records.faults) {
     const auto point = chaos::parse_tap_point(fault.point);
-    if (fault.fired || !point || !reported.insert(fault.point).second) continue;
+    if (fault.fired || is_waived(records, fault) || !point || !reported.insert(fault.point).second)
+      continue;
     const auto found = observed.find(fault.point);
     if (found == observed.end()) {
       const std::vector<std::string> names = points_to_name(observed, point->tap, records.rules);
       out.push_back(Finding("point-never-occurred", {{"point", fault.point}, {"observed", names}}));
-    } else if (!fault.has_hit) {
+    } else if (!fault.has_hit && !records.experiment.sequence) {
       out.push_back(Finding("point-too-rare", {{"point", fault.point},
                                                {"count", found->second},
                                                {"fault", fault.fault_id},

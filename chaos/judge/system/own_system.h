@@ -17,6 +17,7 @@
 #include "chaos/experiment/system_plan.h"
 #include "chaos/judge/checker.h"
 #include "chaos/judge/client_record.h"
+#include "chaos/judge/sequence_rules.h"
 #include "chaos/judge/system/records.h"
 #include "chaos/judge/system/who_was_paid.h"
 
@@ -41,8 +42,6 @@ void read_part_records(const std::string& run_dir, RunRecords& records);
 [[nodiscard]] std::vector<system::Absence> absences_of(const RunRecords& records);
 // By more than an open port.
 [[nodiscard]] bool return_is_proven(const RunRecords& records, const FaultRecord& fault);
-// When the first operation succeeded that was sent at this time or later.
-using FirstSuccess = std::function<std::optional<std::int64_t>(std::int64_t)>;
 // A proxy may hold a port open. Then only a success shows that `returns_within_ms` was met.
 [[nodiscard]] std::vector<Finding> return_doubts(const RunRecords& records,
                                                  const FirstSuccess& first_success);

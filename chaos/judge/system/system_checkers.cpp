@@ -119,6 +119,12 @@ void check_payments(SystemHistory& history, Assessment& out) {
   take_faults(history);
   Judgement judged = judge_payments(history.payments, system_terms(history));
   for (Finding& doubt : coverage_doubts(history)) judged.doubts.push_back(std::move(doubt));
+  // No record says when a payment entered the mempool, only that it was not before its request.
+  const auto first_paid = [&](std::int64_t from_us) {
+    const auto first = judged.paid_requested_us.lower_bound(from_us);
+    return first == judged.paid_requested_us.end() ? std::nullopt : std::optional(*first);
+  };
+  if (const auto doubt = separation_doubt(history, first_paid)) judged.doubts.push_back(*doubt);
   Verdict& verdict = out.verdict;
   for (const Breach& breach : kBreaches) {
     if (verdict.invariants.empty() || verdict.invariants.back().id != breach.invariant)

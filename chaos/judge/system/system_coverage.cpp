@@ -95,6 +95,7 @@ void weigh_holds(const SystemHistory& history, const Payments& payments,
       continue;
     doubts.push_back(Finding(
         "hold-missing", {{"fault", fault.fault_id}, {"hold_blocks_s", hold_blocks_s(history)}}));
+    if (history.experiment.sequence) return;  // its faults share their holds
   }
 }
 

@@ -127,8 +127,10 @@ void read_system(const std::string& run_dir, SystemHistory& history) {
 }
 
 void take_faults(SystemHistory& history) {
-  for (const FaultRecord& fault : history.faults)
-    history.payments.faults.push_back({why_not(fault), fault.sent_us});
+  for (const FaultRecord& fault : history.faults) {
+    if (!is_waived(history, fault))
+      history.payments.faults.push_back({why_not(fault), fault.sent_us});
+  }
   history.payments.absences = absences_of(history);
 }
 

@@ -237,6 +237,7 @@ class Judge {
                    {{"order", order.id}, {"depth", depth}, {"wanted", terms_.confirmations}});
     }
     ++out_.paid;
+    if (word.first_sent_us) out_.paid_requested_us.insert(*word.first_sent_us);
     status_speaks_ = status_speaks_ || word.told_either();
     if (word.first_sent_us && *word.first_sent_us > last_fault_us_) ++out_.paid_after_faults;
   }

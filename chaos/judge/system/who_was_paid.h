@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -135,6 +136,7 @@ struct Judgement {
   std::vector<check::Finding> doubts;  // each makes it inconclusive where nothing was found
   std::uint64_t orders = 0, paid = 0, refused = 0, failed = 0, unresolved = 0;
   std::uint64_t paid_after_faults = 0;
+  std::set<std::int64_t> paid_requested_us;  // when each paid order was first sent
 };
 
 [[nodiscard]] Judgement judge_payments(const Payments& payments, const Terms& terms);

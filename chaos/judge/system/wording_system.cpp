@@ -122,6 +122,10 @@ std::span<const Wording> system_wording() {
        "{point} occurred {count#time} in the run; fault {fault} waited for occurrence "
        "{occurrence}, counted from its start",
        "Use a longer `duration_s` or a smaller `occurrence`."},
+      {"cell-not-separated",
+       "no new operation succeeded between the end of fault {fault} and the next fault or the end "
+       "of the run",
+       "Read the service's log to see why it did not work after that fault."},
       {"victim-not-paused", "its target did not pause and resume"},
       {"victim-not-gone", "its target was not seen to exit"},
       {"victim-gone-before", "its target exited before the signal was sent"},
@@ -149,6 +153,8 @@ std::span<const Wording> system_wording() {
       {"tap-not-described", "{file} lacks the addresses of the tap {tap}"},
 
       // ---- limits of a verdict
+      {"faults-not-injected", "these optional faults were not injected: {faults}",
+       "`why_not` in faults.ndjson has the reason for each."},
       {"retries-not-observed",
        "later retries were not observed: without `status` the run cannot tell whether the service "
        "still has open orders",

@@ -71,6 +71,11 @@ bool PartVictims::is_recovering() const {
       members_, [](const auto& one) { return !one.second.up && !one.second.left_down; });
 }
 
+bool PartVictims::runs(const std::string& name) const {
+  const Member& member = members_.at(name);
+  return member.up || (system_.plan.sequence && member.awaited);
+}
+
 Duration PartVictims::return_limit() const {
   Duration longest = kReturnLimit;
   for (const chaos::PartPlan& part : system_.plan.parts)
@@ -165,6 +170,7 @@ int PartVictims::pause(const std::string& name) {
   if (!found || (!own && !taps_.can_guard())) return -ESRCH;
   member.up = false;
   member.dying = member.killed = true;
+  member.awaited = false;  // Part waits for one thing at a time; resume() asks again
   member.paused = found->pid;
   own ? on_guarded(found->pid) : taps_.guard(*found);
   changed_();
@@ -195,7 +201,9 @@ Status PartVictims::resume(const Victim& victim) {
   Status resumed = member.part.go_on();
   const pid_t paused = std::exchange(member.paused, 0);
   if (!member.part.belongs_to_run()) taps_.unguard(paused);
-  member.up = resumed.ok();
+  const bool was_starting = member.struck;
+  member.up = resumed.ok() && !was_starting;
+  if (resumed && was_starting) system_.check(wait_for(victim.name, false));
   changed_();
   system_.observer->recovered();
   system_.check(resumed);
@@ -242,6 +250,7 @@ Status PartVictims::wait_for(const std::string& name, bool start) {
   Status waits = member.part.bring_back(return_limit_of(member.part.plan()), back, start);
   member.awaited = waits.ok();
   if (start && waits) member.started = true;
+  changed_();
   return waits;
 }
 

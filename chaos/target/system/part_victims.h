@@ -93,6 +93,8 @@ class PartVictims final : public chaos::Victims {
 
   [[nodiscard]] Status start(const chaos::Say& say, const std::function<bool()>& cancelled);
   [[nodiscard]] const std::map<std::string, Member>& members() const { return members_; }
+  // It is up or, in a sequence, on its way back: a second fault may wait for its recovery code.
+  [[nodiscard]] bool runs(const std::string& name) const;
   [[nodiscard]] Duration return_limit() const;
   // Whether a part is down that is expected back, or a fault of the chain or of a client lasts.
   [[nodiscard]] bool is_recovering() const;

@@ -35,6 +35,8 @@ class BlockHold {
   void begin();
   // Whether a new order may be sent now. A `true` uses up one of those that the hold allows.
   [[nodiscard]] bool admit_order();
+  // The hold admits at least so many more orders, the first one now.
+  void allow_orders(std::uint32_t least);
   // The time from `since` until now during which blocks were held.
   [[nodiscard]] Duration held_since(Instant since) const;
   // Ends a hold that is still active, and returns all of them.
@@ -43,7 +45,6 @@ class BlockHold {
  private:
   void look();
   void release();
-  void allow_orders(std::uint32_t least);
 
   runtime::EventLoop& loop_;
   Duration after_recovery_, longest_absence_;

@@ -57,6 +57,19 @@ bool OpenOrders::heard(const StatusAnswer& answer) {
   return std::exchange(known->second, answer.told) != answer.told || first;
 }
 
+bool OpenOrders::is_reported_failed(const Order& order) const {
+  const auto known = told_.find(order.id);
+  return known != told_.end() && known->second == Told::Failed;
+}
+
+Duration OpenOrders::undisturbed_since(Instant since) const {
+  return running_since(std::max(since, last_recovery_.value_or(since)));
+}
+
+Duration OpenOrders::success_limit() const {
+  return (paid_within_ ? *paid_within_ + kLastBlocks : wait_for_open_) + block_interval_;
+}
+
 std::vector<Order> OpenOrders::recent() const {
   const std::vector<Order>& accepted = view_.accepted();
   std::vector<Order> out;
@@ -99,7 +112,8 @@ OpenOrders::Look OpenOrders::look() {
   none_open_ = out.open.empty();
   if (last_recovery_ && running_since(*last_recovery_) < watch_after_recovery()) return out;
   if (none_open_) {
-    out.over = !has_status_ || running_since(last_closed_.value_or(now)) >= kLateWork;
+    const bool watches = has_status_ && (watches_late_ || last_recovery_);
+    out.over = !watches || running_since(last_closed_.value_or(now)) >= kLateWork;
     return out;
   }
   // An order that is unpaid after its deadline is lost: waiting longer would hide that.

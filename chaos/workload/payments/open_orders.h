@@ -31,8 +31,16 @@ class OpenOrders {
 
   // A part is back, or a message was lost.
   void recovered() { last_recovery_ = view_.now(); }
+  // Without a fault, the run may then end as soon as no order is open.
+  void skip_late_watch() { watches_late_ = false; }
   // True when the answer differs from the last one for its order, and so should be recorded.
   [[nodiscard]] bool heard(const StatusAnswer& answer);
+
+  [[nodiscard]] bool is_reported_failed(const Order& order) const;
+  // The time since then, or since the last recovery if that is later, without holds.
+  [[nodiscard]] Duration undisturbed_since(Instant since) const;
+  // How long a new order may take to reach a block.
+  [[nodiscard]] Duration success_limit() const;
 
   // The newest accepted orders that the service has not reported as paid or failed.
   [[nodiscard]] std::vector<Order> recent() const;
@@ -65,7 +73,7 @@ class OpenOrders {
   Duration wait_for_open_, block_interval_;
   std::map<std::string, Told> told_;
   std::optional<Instant> began_, first_accepted_, first_look_, last_recovery_, last_closed_;
-  bool paid_ = false, none_open_ = false;
+  bool paid_ = false, none_open_ = false, watches_late_ = true;
 };
 
 }  // namespace roulette::system

@@ -53,7 +53,10 @@ Result<std::unique_ptr<ServicePayer>> ServicePayer::create(runtime::EventLoop& l
 void ServicePayer::submit(std::size_t endpoint, const chaos::Operation& operation, Answered done) {
   const chaos::Order wanted = chaos::order_of(operation);
   const Order order{wanted.key, wanted.address, wanted.amount_sat};
-  if (listed_.emplace(order.id, asked_.size()).second) asked_.push_back(order);
+  if (listed_.emplace(order.id, asked_.size()).second) {
+    asked_.push_back(order);
+    requested_.push_back(loop_.now());
+  }
   service_->submit(endpoint, call_for(order),
                    [this, order, done = std::move(done)](const Result<Reply>& reply) {
                      if (!reply) return done(reply.error());

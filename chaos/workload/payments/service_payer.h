@@ -34,6 +34,11 @@ class ServicePayer final : public chaos::Client {
   // What was asked for, and what of it was accepted, each once.
   [[nodiscard]] const std::vector<Order>& asked() const { return asked_; }
   [[nodiscard]] const std::vector<Order>& accepted() const { return accepted_; }
+  // Of an order in asked().
+  [[nodiscard]] Instant first_requested(const Order& order) const {
+    return requested_.at(listed_.at(order.id));
+  }
+  [[nodiscard]] bool is_accepted(const Order& order) const { return taken_.contains(order.id); }
   // Asks for the state of these payments, a few at a time, and at each status URL until one
   // reports it. `told` gets each state, and `done` the end.
   void ask_states(std::vector<Order> orders, std::function<void(const StatusAnswer&)> told,
@@ -57,6 +62,7 @@ class ServicePayer final : public chaos::Client {
   std::unique_ptr<ServiceClient> service_;  // its callbacks end with it
   std::vector<std::string> endpoints_;
   std::vector<Order> asked_, accepted_;
+  std::vector<Instant> requested_;               // of each of `asked_`
   std::map<std::string, std::size_t> listed_;    // id -> its place in `asked_`
   std::set<std::string> taken_;                  // the ids of `accepted_`
   std::map<std::string, std::string> no_state_;  // id -> why

@@ -15,6 +15,7 @@
 #include "chaos/text/secret_text.h"
 #include "chaos/workload/payments/block_hold.h"
 #include "chaos/workload/payments/open_orders.h"
+#include "chaos/workload/payments/order_outcomes.h"
 #include "chaos/workload/payments/recorder.h"
 #include "chaos/workload/payments/regtest_chain.h"
 #include "chaos/workload/payments/service_payer.h"
@@ -27,6 +28,7 @@ namespace {
 constexpr Duration kStatesLimit = seconds(60);
 constexpr Duration kChainLimit = seconds(60);
 constexpr Duration kOrderLook = milliseconds(100);
+constexpr Duration kSequenceLook = milliseconds(30);   // at the node; each cell waits for that
 constexpr Duration kAskAgain = seconds(1);             // about orders that are still open
 constexpr Duration kLongestPause = milliseconds(250);  // the resolution of a measured outage
 constexpr Duration kSeenLimit = seconds(8);            // for the node to report what it holds
@@ -48,19 +50,27 @@ class SystemPayments final : public chaos::Workload, public FaultObserver {
   // ---- Workload
   Status start(const chaos::Say& say) override;
   void begin() override {
-    chain_->mine_steadily();
+    chain_->mine_steadily(experiment_.sequence ? kSequenceLook : kOrderLook);
     gate_.arm(loop_.now() + kOrderLook);
   }
   chaos::Generator& generator() override { return *generator_; }
   chaos::Client& client() override { return *payer_; }
   std::uint64_t seed() const override { return seed_; }
   Duration longest_retry() const override { return kLongestPause; }
-  bool admit() override { return hold_->admit_order(); }
+  bool admit() override;
   Duration suspended_since(Instant since) const override { return hold_->held_since(since); }
   std::optional<std::string> hopeless(bool rejecting) override {
     if (payer_->service().broken()) return payer_->service().problem();
     return orders_->hopeless(rejecting);
   }
+  chaos::Outcomes outcomes() override;
+  Duration success_limit() const override { return orders_->success_limit(); }
+  bool admit_extra() override;
+  bool has_taken_effect(const std::string& key) const override {
+    const auto order = std::ranges::find(payer_->asked(), key, &Order::id);
+    return order != payer_->asked().end() && is_in_block(*order);
+  }
+  void skip_late_watch() override { orders_->skip_late_watch(); }
   chaos::WorkloadLabels labels() const override { return chaos::kPaymentLabels; }
   void ask_complete(std::function<void(Result<bool>)> done) override;
   Duration completion_limit() const override { return orders_->longest_wait() + kPartEndLimit; }
@@ -79,7 +89,7 @@ class SystemPayments final : public chaos::Workload, public FaultObserver {
   void before_fault() override;
   void before_witness_ends(const std::string& part) override;
   void after_signal() override { chain_->mine_on(); }
-  void recovered() override { orders_->recovered(); }
+  void recovered() override;
   void record(const TapMessage& message) override { recorder_->message(message); }
   void delivered(const TapMessage& message) override { delivered_.insert(message.txid); }
   void while_held(const TapMessage& message, const std::function<void()>& handle) override;
@@ -100,17 +110,18 @@ class SystemPayments final : public chaos::Workload, public FaultObserver {
   const std::string driver_log_;
   const std::function<void()> renew_taps_ = [this] { system_.renew_taps(); };
   std::unique_ptr<Recorder> recorder_;
-  std::unique_ptr<RegtestChain> chain_;  // these five exist once it has started
+  std::unique_ptr<RegtestChain> chain_;  // these six exist once it has started
   std::unique_ptr<ServicePayer> payer_;
   std::optional<chaos::PaymentGenerator> generator_;
   std::optional<BlockHold> hold_;
   std::optional<OpenOrders> orders_;
+  std::optional<OrderOutcomes> outcomes_;
   std::set<std::string> delivered_;  // transactions that the service has heard of
   std::uint64_t faults_ = 0;
   runtime::Timer gate_{loop_, [this] { look_for_payment(); }};
   runtime::Timer recent_{loop_, [this] { follow_recent_orders(); }};
-  Instant next_question_;
-  bool asking_ = false, asked_all_ = false, recorded_ = false;
+  Instant next_question_, no_questions_until_;
+  bool faults_allowed_ = false, asking_ = false, asked_all_ = false, recorded_ = false;
 };
 
 Status SystemPayments::start(const chaos::Say& say) {
@@ -144,12 +155,52 @@ void SystemPayments::watch_orders() {
                               [this]() -> const std::vector<Order>& { return payer_->asked(); },
                               [this]() -> const std::vector<Order>& { return payer_->accepted(); },
                               [this](const Order& order) { return is_in_block(order); }});
+  const auto state_of = [this](const Order& order) {
+    return OrderOutcomes::State{payer_->first_requested(order), payer_->is_accepted(order),
+                                orders_->is_reported_failed(order), is_in_block(order),
+                                chain_->offered(order.address)};
+  };
+  const auto undisturbed_since = [this](Instant since) {
+    return system_.is_disturbed() ? Duration{} : orders_->undisturbed_since(since);
+  };
+  outcomes_.emplace(plan_, OrderOutcomes::View{
+                               [this] { return loop_.now(); },
+                               [this]() -> const std::vector<Order>& { return payer_->asked(); },
+                               state_of, undisturbed_since});
+}
+
+// The orders that a hold has room for are left to a sequence.
+bool SystemPayments::admit() {
+  if (experiment_.sequence && (hold_->active() || !outcomes_->has_room())) return false;
+  return Workload::admit() && hold_->admit_order();
+}
+
+// A question about an older order could pass a point that is armed for this one.
+bool SystemPayments::admit_extra() {
+  if (!outcomes_->has_room() || (!hold_->active() && !hold_->admit_order())) return false;
+  no_questions_until_ = loop_.now() + kOrderLook;
+  return true;
+}
+
+chaos::Outcomes SystemPayments::outcomes() {
+  chaos::Outcomes out = outcomes_->look();
+  out.admits_fault = out.admits_fault && faults_allowed_;
+  return out;
+}
+
+void SystemPayments::recovered() {
+  orders_->recovered();
+  // The next fault may come before the next round of questions.
+  if (experiment_.sequence && recent_.armed()) {
+    next_question_ = no_questions_until_ = loop_.now();
+    recent_.arm(loop_.now());
+  }
 }
 
 void SystemPayments::look_for_payment() {
-  if (std::ranges::any_of(payer_->accepted(),
-                          [this](const Order& one) { return is_in_block(one); }))
-    return system_.allow_faults();
+  faults_allowed_ = std::ranges::any_of(payer_->accepted(),
+                                        [this](const Order& one) { return is_in_block(one); });
+  if (faults_allowed_) return system_.allow_faults();
   gate_.arm(loop_.now() + kOrderLook);
 }
 
@@ -200,7 +251,7 @@ bool SystemPayments::is_worth_a_fault(const TapMessage& message) {
 
 // A service may report an order as failed for a while after a crash, and pay it all the same.
 void SystemPayments::follow_recent_orders() {
-  ask_open(orders_->recent());
+  if (loop_.now() >= no_questions_until_) ask_open(orders_->recent());
   recent_.arm(loop_.now() + kOrderLook);
 }
 

@@ -73,13 +73,15 @@ void SigningWorkload::submit(std::size_t endpoint, const chaos::Operation& opera
   const Instant sent = loop_.now();
   if (!unsigned_since_) unsigned_since_ = sent;
   if (conflicts_ && request.slot) conflicts_->note_sent(*request.slot);
+  if (setup_.in_sequence) first_sent_.emplace(request.digest, sent);
   signer().submit(endpoint, operation,
-                  [this, endpoint, sent, slot = request.slot,
+                  [this, endpoint, sent, slot = request.slot, digest = request.digest,
                    done = std::move(done)](const Result<Answer>& answer) {
                     const bool is_signed = answer.ok() && answer->told == chaos::Told::Accepted;
                     if (is_signed && slot) digests_.note_signed(*slot);
                     if (conflicts_ && slot) conflicts_->note_answer(endpoint, *slot, sent, answer);
                     if (is_signed) note_signature(sent);
+                    if (is_signed) verify(digest, *answer);
                     done(answer);
                   });
 }
@@ -95,6 +97,25 @@ void SigningWorkload::note_signature(Instant sent) {
   if (!changed_at_ || sent <= *changed_at_) return;
   changed_at_.reset();
   if (conflicts_) conflicts_->note_resumed(!is_disturbed());
+}
+
+void SigningWorkload::verify(const Hash32& digest, const Answer& answer) {
+  const auto first = first_sent_.extract(digest);
+  const auto hex = answer.result.find("signature");
+  if (!first || hex == answer.result.end()) return;
+  const Bytes bytes = from_hex(std::get<std::string>(hex->second)).value_or(Bytes{});
+  signature::Signature found{};
+  std::copy_n(bytes.begin(), std::min(bytes.size(), found.size()), found.begin());
+  if (setup_.key.verifies(digest, found))
+    outcomes_.newest_success = std::max(outcomes_.newest_success.value_or(Instant{}), first.mapped());
+  else if (extra_ != nullptr)
+    outcomes_.violation = "the signer returned an invalid signature";
+}
+
+// The slots that the last fault may have lost are requested before the next one.
+chaos::Outcomes SigningWorkload::outcomes() {
+  outcomes_.admits_fault = !conflicts_ || conflicts_->idle();
+  return outcomes_;
 }
 
 // ---- faults and outages ----

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -27,6 +28,7 @@ struct SigningSetup {
   std::optional<std::int64_t> first_slot;  // nothing: requests have no slot
   double conflict_share = 0;
   std::uint64_t seed = 0;
+  bool in_sequence = false;  // outcomes() is needed
 };
 
 class SigningWorkload : public chaos::Workload, private chaos::Client {
@@ -43,6 +45,7 @@ class SigningWorkload : public chaos::Workload, private chaos::Client {
   std::uint64_t seed() const override { return setup_.seed; }
   Duration longest_retry() const override;
   void before_requests(const std::function<void()>& go) override;
+  chaos::Outcomes outcomes() override;
   chaos::WorkloadLabels labels() const override;
   void ask_complete(std::function<void(Result<bool>)> done) override;
   Duration completion_limit() const override;
@@ -65,6 +68,7 @@ class SigningWorkload : public chaos::Workload, private chaos::Client {
              Answered done) override;
 
   void note_signature(Instant sent);
+  void verify(const Hash32& digest, const chaos::Answer& answer);
   void tick();
   [[nodiscard]] bool needs_heartbeat() const;
   void send_heartbeat(std::size_t tried);
@@ -77,6 +81,8 @@ class SigningWorkload : public chaos::Workload, private chaos::Client {
   std::optional<Instant> changed_at_;      // until a request that was sent later is signed
   std::optional<Instant> unsigned_since_;  // the first request after the latest signature
   std::optional<Instant> ending_since_;
+  std::map<Hash32, Instant> first_sent_;  // in a sequence: of each digest, until it is signed
+  chaos::Outcomes outcomes_;
   Duration fastest_{};  // of all signatures
   std::uint64_t digests_seen_ = 0;
   Instant last_fresh_{};

@@ -97,7 +97,8 @@ signing::SigningSetup setup_of(const chaos::Experiment& experiment, signature::P
           run_id,
           first_slot,
           experiment.workload.conflict_share,
-          std::hash<std::string>()(run_id)};
+          std::hash<std::string>()(run_id),
+          experiment.sequence.has_value()};
 }
 
 Checked check_signing(runtime::EventLoop& /*loop*/, const chaos::SystemPlan& plan) {

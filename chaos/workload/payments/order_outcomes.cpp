@@ -1,0 +1,68 @@
+// See order_outcomes.h.
+#include "chaos/workload/payments/order_outcomes.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace roulette::system {
+namespace {
+
+// Bitcoin Core accepts 25 unconfirmed ancestors (-limitancestorcount). The rest is left for orders
+// that have no response yet, and for those that a fault sends itself.
+constexpr std::size_t kMostUnconfirmed = 20;
+constexpr std::size_t kOrdersOfOneCell = 3;
+constexpr Duration kBetweenFullLooks = milliseconds(250);
+constexpr Duration kBeyondDeadline = seconds(5);  // the judge's clock starts a little later
+
+}  // namespace
+
+OrderOutcomes::OrderOutcomes(const chaos::SystemPlan& plan, View view) : view_(std::move(view)) {
+  if (const auto& within_s = plan.payment.paid_within_s)
+    lost_after_ = seconds(*within_s) + kBeyondDeadline;
+}
+
+chaos::Outcomes OrderOutcomes::look() {
+  const Instant now = view_.now();
+  const bool full = now >= next_full_look_;
+  if (full) next_full_look_ = now + kBetweenFullLooks;
+  const std::vector<Order>& orders = view_.asked();
+  followed_.resize(orders.size());
+  asked_ = orders.size();
+  unconfirmed_ = 0;
+  chaos::Outcomes out;
+  for (std::size_t i = 0; i < orders.size(); ++i) {
+    Followed& followed = followed_[i];
+    if (followed.settled && !full) continue;
+    const State state = view_.state(orders[i]);
+    const bool paid = state.offered_sat > 0;
+    const bool owed = state.accepted && !state.reported_failed && !paid;
+    followed.owed_since = owed ? std::optional(followed.owed_since.value_or(now)) : std::nullopt;
+    followed.settled = state.in_block || (state.reported_failed && !paid);
+    if (paid) newest_success_ = std::max(newest_success_.value_or(Instant{}), state.requested);
+    if (owed) out.unfinished.push_back(state.requested);
+    if (owed || (paid && !state.in_block)) ++unconfirmed_;
+    if (violation_.empty()) check(orders[i], state, followed);
+  }
+  out.newest_success = newest_success_;
+  out.admits_fault = unconfirmed_ + kOrdersOfOneCell <= kMostUnconfirmed;
+  out.violation = violation_;
+  return out;
+}
+
+void OrderOutcomes::check(const Order& order, const State& state, const Followed& followed) {
+  const std::string name = "order " + order.id;
+  if (state.offered_sat > order.amount_sat) {
+    violation_ = name + " was paid more than its amount";
+  } else if (state.offered_sat > 0 && state.reported_failed) {
+    violation_ = name + " was paid, and reported as failed";
+  } else if (followed.owed_since && lost_after_ &&
+             view_.undisturbed_since(*followed.owed_since) >= *lost_after_) {
+    violation_ = name + " was accepted, and not paid within paid_within_s";
+  }
+}
+
+bool OrderOutcomes::has_room() const {
+  return unconfirmed_ + (view_.asked().size() - asked_) < kMostUnconfirmed;
+}
+
+}  // namespace roulette::system

@@ -1,0 +1,56 @@
+// What has become of the orders of a run so far, for a sequence of faults.
+//
+// Invariant: an order has succeeded only if the node shows its payment, in the mempool or a block.
+// A violation that is reported here only ends the run early: the judge decides from the records.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chaos/experiment/system_plan.h"
+#include "chaos/judge/system/who_was_paid.h"
+#include "chaos/workload/workload.h"
+
+namespace roulette::system {
+
+class OrderOutcomes {
+ public:
+  struct State {
+    Instant requested{};
+    bool accepted = false, reported_failed = false, in_block = false;
+    std::int64_t offered_sat = 0;  // in blocks and in the mempool
+  };
+  struct View {
+    std::function<Instant()> now;
+    std::function<const std::vector<Order>&()> asked;
+    std::function<State(const Order&)> state;
+    // How long the system has worked since then: not before its last recovery, and without holds.
+    std::function<Duration(Instant)> undisturbed_since;
+  };
+  OrderOutcomes(const chaos::SystemPlan& plan, View view);
+
+  [[nodiscard]] chaos::Outcomes look();
+  // As of the last look(): whether a wallet with a single coin could pay one more order.
+  [[nodiscard]] bool has_room() const;
+
+ private:
+  struct Followed {
+    std::optional<Instant> owed_since;  // accepted and unpaid; again, if its payment disappears
+    bool settled = false;               // in a block, or reported as failed
+  };
+  void check(const Order& order, const State& state, const Followed& followed);
+
+  View view_;
+  std::optional<Duration> lost_after_;
+  std::vector<Followed> followed_;  // in the order of View::asked
+  std::size_t unconfirmed_ = 0, asked_ = 0;
+  std::optional<Instant> newest_success_;
+  Instant next_full_look_{};
+  std::string violation_;
+};
+
+}  // namespace roulette::system
