@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 #include "common/base/time.h"
 
@@ -27,9 +28,13 @@ class ChainControl {
   ~ChainControl() = default;
 };
 
+// Whether the kind of fault with this name makes the chain one block longer.
+[[nodiscard]] bool adds_a_block(std::string_view name);
+
 // The payments that the fault hit, and their orders.
 inline constexpr char kSeenTransactions[] = "transactions";
 inline constexpr char kSeenOrders[] = "orders";
+inline constexpr char kSeenProblem[] = "problem";  // only if the node could not be changed
 // The node is asked three times. A name is one of the next three, followed by one of the last four.
 inline constexpr char kSeenBefore[] = "before_";  // the fault
 inline constexpr char kSeenDuring[] = "during_";  // as soon as it has taken effect

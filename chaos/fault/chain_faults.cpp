@@ -41,7 +41,7 @@ bool shows_effect(const ChainFault& fault, const std::vector<std::string>& payme
                   const NodeAnswers& before, const NodeAnswers& during, const NodeAnswers& after) {
   const bool same_tip = during.tip == before.tip, back = after.tip == before.tip;
   const bool unmined = before.mined == payments && during.mined.empty();
-  const bool replaced = unmined && !same_tip && during.height > before.height &&
+  const bool replaced = unmined && !same_tip && during.height - before.height == 1 &&
                         after.tip == during.tip && after.mined.empty();
   switch (fault.action) {
     case ChainAction::HoldBlocks:
@@ -72,6 +72,8 @@ class ChainFaultKind final : public FaultKind {
   [[nodiscard]] std::optional<ProofDefect> defect(const FaultFacts& facts,
                                                   const ProofTerms& /*terms*/) const override {
     const Seen& seen = facts.seen;
+    if (seen.texts.contains(kSeenProblem))
+      return ProofDefect{"chain-fault-failed", seen.texts.at(kSeenProblem)};
     if (seen.list(kSeenTransactions).empty() || seen.list(kSeenOrders).empty())
       return ProofDefect{"chain-no-payment"};
     const ChainFault fault = described_by(facts.parameters);
@@ -114,6 +116,10 @@ void add_chain_fault(FaultTable& table, ChainAction action, const ChainFaultWord
 }
 
 }  // namespace
+
+bool adds_a_block(std::string_view name) {
+  return name == "reorganise" || name == "orphan";
+}
 
 void register_chain_faults(FaultTable& table) {
   const FaultParameter length{kForMs, 1, kMostChainFaultMs}, depth{kDepth, 1, kMostDepth};

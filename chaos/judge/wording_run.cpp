@@ -29,6 +29,7 @@ std::span<const Wording> run_wording() {
       {"power-loss-in-doubt", "{doubt}"},
       {"power-loss-unwatched", "no write or sync of its target was observed"},
       {"power-loss-not-logged", "the tool's log has no matching data loss when its target exited"},
+      {"chain-fault-failed", "{doubt}"},
       {"chain-no-payment", "it affected no payment of this run"},
       {"chain-not-changed", "the node's answers do not show its effect on the payments"},
       // judge.cpp, schedule_check.cpp and the cluster's checkers

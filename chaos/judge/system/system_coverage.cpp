@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "chaos/fault/chain_control.h"
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/system/own_system.h"
 #include "chaos/judge/system/system_records.h"
@@ -79,11 +80,20 @@ std::uint32_t hold_blocks_s(const SystemHistory& history) {
   return history.recorded_under == kFirstRules ? 0 : history.plan().chain.hold_blocks_s;
 }
 
+// A reorganisation needs a longer branch. Its proof shows that this branch confirms no payment.
+std::int64_t blocks_added_by_faults(const SystemHistory& history, const Hold& hold) {
+  return std::ranges::count_if(history.faults, [&](const FaultRecord& fault) {
+    return fault.counts() && hold.from_us <= fault.sent_us && fault.sent_us <= hold.until_us &&
+           chaos::adds_a_block(fault.signal);
+  });
+}
+
 void weigh_holds(const SystemHistory& history, const Payments& payments,
                  std::vector<Finding>& doubts) {
   const std::vector<Hold>& holds = payments.chain.holds;
   std::int64_t mined = 0;
-  for (const Hold& hold : holds) mined += std::abs(hold.until_height - hold.from_height);
+  for (const Hold& hold : holds)
+    mined += std::abs(hold.until_height - hold.from_height - blocks_added_by_faults(history, hold));
   if (mined > 0) doubts.push_back(Finding("mined-during-hold", {{"count", mined}}));
   const std::int64_t after_us = std::int64_t{hold_blocks_s(history)} * 1'000'000;
   for (const FaultRecord& fault : history.faults) {

@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "chaos/fault/chain_control.h"
 #include "chaos/judge/system/records.h"
 #include "chaos/judge/system/system_records.h"
 #include "chaos/judge/verdict_summary.h"
@@ -104,12 +105,14 @@ class Teller {
     }
   }
 
-  // Of one part, or of every part while this payment was in flight.
+  // Of one part; or those while this payment was in flight, and those that name its order.
   void add_faults(const std::string& part) {
     const std::int64_t from = from_us_.value_or(0), to = to_us_;
     for (const FaultRecord& fault : history_.faults) {
       const bool meanwhile = fault.sent_us >= from && fault.sent_us <= to;
-      if (!fault.fired || (part.empty() ? !meanwhile : fault.victim != part)) continue;
+      const bool names_it =
+          std::ranges::count(fault.seen.list(chaos::kSeenOrders), finding_.order) > 0;
+      if (!fault.fired || (part.empty() ? !meanwhile && !names_it : fault.victim != part)) continue;
       add_fault_steps(fault, history_.where(fault.at), steps_);
     }
   }

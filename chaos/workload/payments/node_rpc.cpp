@@ -51,17 +51,54 @@ NodeRpc::NodeRpc(runtime::EventLoop& loop, const chaos::ChainPlan& chain) : http
   request_.tls = chain.tls;
 }
 
-Result<json> NodeRpc::ask(const std::string& method, const json& params) {
+Result<runtime::HttpResponse> NodeRpc::post(const json& body, std::vector<std::string>& secrets) {
   Result<FilledRequest> filled = render(request_, {});
   if (!filled) return filled.error();
+  secrets = filled->secrets;
   CurlRequest& call = filled->request;
-  call.body = json{{"jsonrpc", "1.0"}, {"id", 1}, {"method", method}, {"params", params}}.dump();
+  call.body = body.dump();
   call.timeout = kCallLimit;
   call.max_response_bytes = kMaxNodeResponseBytes;
-  const Result<runtime::HttpResponse> response = http_.call_and_wait(std::move(call));
-  Result<json> result = response ? result_of(*response, filled->secrets) : response.error();
+  return http_.call_and_wait(std::move(call));
+}
+
+Result<json> NodeRpc::ask(const std::string& method, const json& params) {
+  std::vector<std::string> secrets;
+  const Result<runtime::HttpResponse> response =
+      post({{"jsonrpc", "1.0"}, {"id", 1}, {"method", method}, {"params", params}}, secrets);
+  if (!response && secrets.empty()) return response.error();  // the cookie could not be read
+  Result<json> result = response ? result_of(*response, secrets) : response.error();
   if (!result) return result.error().with_context(method);
   return result;
+}
+
+Result<std::vector<Result<json>>> NodeRpc::ask_all(json calls) {
+  for (std::size_t i = 0; i < calls.size(); ++i) calls[i]["id"] = i;
+  std::vector<std::string> secrets;
+  Result<runtime::HttpResponse> response = post(calls, secrets);
+  if (!response) return response.error();
+  const json answers = json::parse(response->body, nullptr, false);
+  if (!answers.is_array() || answers.size() != calls.size()) {
+    const Result<json> whole = result_of(*response, secrets);
+    const Error error = whole ? Error{ErrorKind::Network, "no array of results"} : whole.error();
+    return error.with_context("a batch of calls");
+  }
+  std::vector<Result<json>> out;
+  for (std::size_t i = 0; i < calls.size(); ++i) {
+    response->body = answers[i].dump();
+    Result<json> result = result_of(*response, secrets);
+    if (!result) result = result.error().with_context(calls[i].value("method", ""));
+    out.push_back(std::move(result));
+  }
+  return out;
+}
+
+std::set<std::string> texts_in(const json& array) {
+  std::set<std::string> out;
+  for (const json& one : array) {
+    if (one.is_string()) out.insert(one.get<std::string>());
+  }
+  return out;
 }
 
 }  // namespace roulette::system

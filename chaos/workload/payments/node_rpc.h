@@ -4,7 +4,9 @@
 // writes a new cookie at each start. No error quotes it.
 #pragma once
 
+#include <set>
 #include <string>
+#include <vector>
 
 #include <nlohmann/json_fwd.hpp>
 
@@ -20,10 +22,19 @@ class NodeRpc {
   NodeRpc(runtime::EventLoop& loop, const chaos::ChainPlan& chain);
   // Runs the loop until the answer is there. Refused: the node's own error, with its code.
   [[nodiscard]] Result<nlohmann::json> ask(const std::string& method, const nlohmann::json& params);
+  // One request with an array of {"method", "params"}. The node makes these calls in order, also
+  // after one has failed, and also if this process ends meanwhile.
+  [[nodiscard]] Result<std::vector<Result<nlohmann::json>>> ask_all(nlohmann::json calls);
 
  private:
+  [[nodiscard]] Result<runtime::HttpResponse> post(const nlohmann::json& body,
+                                                   std::vector<std::string>& secrets);
+
   CurlClient http_;
   chaos::RequestTemplate request_;
 };
+
+// The strings of an array, such as the result of getrawmempool.
+[[nodiscard]] std::set<std::string> texts_in(const nlohmann::json& array);
 
 }  // namespace roulette::system

@@ -14,11 +14,14 @@
 #include <vector>
 
 #include "chaos/experiment/system_plan.h"
+#include "chaos/fault/chain_control.h"
 #include "chaos/judge/system/who_was_paid.h"
 #include "common/base/result.h"
 #include "common/base/time.h"
 
 namespace roulette::system {
+
+class NodeFault;
 
 class RegtestChain {
  public:
@@ -45,6 +48,9 @@ class RegtestChain {
   // `meanwhile` ten times a second; empty if it does not.
   [[nodiscard]] std::vector<Bytes> scripts_paid_by(const std::string& txid, Duration limit,
                                                    const std::function<void()>& meanwhile);
+  // Hands a chain fault to the chain's thread. The one before it must be over. finish() and the
+  // destructor restore the node from one that is not.
+  [[nodiscard]] std::shared_ptr<NodeFault> begin_fault(const chaos::ChainFault& fault);
   // No block is mined until resume(). Waits up to `limit` for one that is being mined, calling
   // `meanwhile` ten times a second.
   void hold(Duration limit, const std::function<void()>& meanwhile);

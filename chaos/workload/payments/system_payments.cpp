@@ -14,6 +14,7 @@
 #include "chaos/text/quoted_output.h"
 #include "chaos/text/secret_text.h"
 #include "chaos/workload/payments/block_hold.h"
+#include "chaos/workload/payments/chain_fault_queue.h"
 #include "chaos/workload/payments/open_orders.h"
 #include "chaos/workload/payments/order_outcomes.h"
 #include "chaos/workload/payments/recorder.h"
@@ -55,6 +56,7 @@ class SystemPayments final : public chaos::Workload, public FaultObserver {
   }
   chaos::Generator& generator() override { return *generator_; }
   chaos::Client& client() override { return *payer_; }
+  chaos::ChainControl* chain() override { return &*chain_faults_; }
   std::uint64_t seed() const override { return seed_; }
   Duration longest_retry() const override { return kLongestPause; }
   bool admit() override;
@@ -110,12 +112,13 @@ class SystemPayments final : public chaos::Workload, public FaultObserver {
   const std::string driver_log_;
   const std::function<void()> renew_taps_ = [this] { system_.renew_taps(); };
   std::unique_ptr<Recorder> recorder_;
-  std::unique_ptr<RegtestChain> chain_;  // these six exist once it has started
+  std::unique_ptr<RegtestChain> chain_;  // these seven exist once it has started
   std::unique_ptr<ServicePayer> payer_;
   std::optional<chaos::PaymentGenerator> generator_;
   std::optional<BlockHold> hold_;
   std::optional<OpenOrders> orders_;
   std::optional<OrderOutcomes> outcomes_;
+  std::optional<ChainFaultQueue> chain_faults_;
   std::set<std::string> delivered_;  // transactions that the service has heard of
   std::uint64_t faults_ = 0;
   runtime::Timer gate_{loop_, [this] { look_for_payment(); }};
@@ -137,6 +140,13 @@ Status SystemPayments::start(const chaos::Say& say) {
   payer_ = std::move(payer).value();
   generator_.emplace(experiment_.workload, seed_, std::vector<std::string>{kDoor});
   watch_orders();
+  chain_faults_.emplace(
+      loop_, *chain_, plan_,
+      ChainFaultQueue::View{[this]() -> const std::vector<Order>& { return payer_->asked(); },
+                            [this](Instant since) { return hold_->held_since(since); },
+                            [this] { return system_.is_disturbed(); },
+                            [this] { return faults_allowed_; },
+                            [this] { hold_->allow_orders(1); }});
   return {};
 }
 
@@ -171,12 +181,14 @@ void SystemPayments::watch_orders() {
 
 // The orders that a hold has room for are left to a sequence.
 bool SystemPayments::admit() {
+  if (chain_faults_->pauses_orders()) return false;
   if (experiment_.sequence && (hold_->active() || !outcomes_->has_room())) return false;
   return Workload::admit() && hold_->admit_order();
 }
 
 // A question about an older order could pass a point that is armed for this one.
 bool SystemPayments::admit_extra() {
+  if (chain_faults_->pauses_orders()) return false;
   if (!outcomes_->has_room() || (!hold_->active() && !hold_->admit_order())) return false;
   no_questions_until_ = loop_.now() + kOrderLook;
   return true;

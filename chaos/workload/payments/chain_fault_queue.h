@@ -1,0 +1,62 @@
+// Runs the chain faults of a run one after another, on the run's loop (docs/CHAIN_FAULTS.md).
+//
+// Invariant: a fault counts as injected, and blocks are held for it, only once it has found a
+// payment of this run to hit. One that finds none within a limit is given up.
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "chaos/experiment/system_plan.h"
+#include "chaos/fault/chain_control.h"
+#include "chaos/workload/payments/regtest_chain.h"
+#include "common/runtime/event_loop.h"
+
+namespace roulette::system {
+
+class ChainFaultQueue final : public chaos::ChainControl {
+ public:
+  struct View {
+    std::function<const std::vector<Order>&()> asked;
+    std::function<Duration(Instant since)> held_since;
+    std::function<bool()> is_disturbed;    // by another fault
+    std::function<bool()> faults_allowed;  // a first payment is in a block
+    std::function<void()> allow_order;     // one more, if blocks are held
+  };
+  ChainFaultQueue(runtime::EventLoop& loop, RegtestChain& chain, const chaos::SystemPlan& plan,
+                  View view);
+
+  void inject(const chaos::ChainFault& fault, chaos::Injection& run) override;
+  // True for a moment before the node is changed. A wallet that builds a transaction on coins that
+  // vanish meanwhile does not broadcast it for many hours, and reports no error.
+  [[nodiscard]] bool pauses_orders() const;
+
+ private:
+  struct Turn {
+    chaos::ChainFault fault;
+    chaos::Injection* run = nullptr;
+    std::shared_ptr<NodeFault> at_node = {};
+    std::size_t orders = 0;  // that `at_node` knows
+    Instant began = {}, next_order = {};
+    std::optional<Instant> aimed = {}, in_effect = {};
+    bool injected = false;
+  };
+
+  void look();
+  void search(Turn& turn);
+  void begin_when_due(Turn& turn);
+  void end_turn();
+
+  runtime::EventLoop& loop_;
+  RegtestChain& chain_;
+  View view_;
+  Duration search_limit_;
+  std::deque<Turn> turns_;
+  runtime::Timer timer_{loop_, [this] { look(); }};
+};
+
+}  // namespace roulette::system

@@ -1,0 +1,218 @@
+// See node_fault.h.
+#include "chaos/workload/payments/node_fault.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+namespace roulette::system {
+namespace {
+
+using chaos::ChainAction;
+using nlohmann::json;
+
+constexpr std::size_t kMostPaymentsInProof = 100;
+constexpr std::size_t kMostOrdersInProof = 1000;
+
+std::vector<std::string> first_of(const Txids& all, std::size_t most) {
+  return {all.begin(),
+          std::next(all.begin(), static_cast<std::ptrdiff_t>(std::min(all.size(), most)))};
+}
+
+std::vector<std::string> those_in(const std::vector<std::string>& txids, const Txids& place) {
+  std::vector<std::string> out;
+  std::ranges::set_intersection(txids, place, std::back_inserter(out));
+  return out;
+}
+
+void add_transactions(const KeptBlock& kept, Txids& out) {
+  for (std::size_t i = 1; i < kept.block.txids.size(); ++i)  // without the coinbase
+    out.insert(bitcoin::txid_to_hex(kept.block.txids[i]));
+}
+
+}  // namespace
+
+void NodeFault::add_order(const Bytes& script, const std::string& id) {
+  const std::lock_guard lock(orders_mutex_);
+  orders_[script] = id;
+}
+
+Txids NodeFault::orders_paid_by(const Txids& txids) const {
+  const std::lock_guard lock(orders_mutex_);
+  Txids out;
+  for (const std::string& txid : txids) {
+    for (const Bytes& script : kept_.scripts_of(txid)) {
+      if (orders_.contains(script)) out.insert(orders_.at(script));
+    }
+  }
+  return out;
+}
+
+Txids NodeFault::payments_among(const Txids& txids) const {
+  Txids out = txids;
+  std::erase_if(out, [this](const std::string& txid) { return orders_paid_by({txid}).empty(); });
+  return out;
+}
+
+Txids NodeFault::in_last_blocks(std::size_t count) const {
+  Txids out;
+  const std::vector<KeptBlock>& blocks = kept_.blocks();
+  for (std::size_t i = blocks.size() - count; i < blocks.size(); ++i)
+    add_transactions(blocks[i], out);
+  return out;
+}
+
+// A service is most likely to be watching a payment that has just had its first confirmation.
+bool NodeFault::aim(const Txids& mempool) {
+  const bool any_block = old_blocks_;
+  if (kept_.blocks().size() < fault_.depth) return false;
+  if (changes_blocks() && !any_block && kept_.height() <= first_height_) return false;
+  const Txids candidates =
+      changes_blocks() ? in_last_blocks(any_block ? fault_.depth : 1) : mempool;
+  return !payments_among(candidates).empty() && advance(Stage::Searching, Stage::Aimed);
+}
+
+bool NodeFault::wants_block(const Txids& mempool) const {
+  return changes_blocks() &&
+         (kept_.blocks().size() < fault_.depth || !payments_among(mempool).empty());
+}
+
+Status NodeFault::step() {
+  switch (stage()) {
+    case Stage::Injecting: {
+      const Status injected = inject();
+      if (!injected) problem_ = injected.error().message;
+      stage_ = injected ? Stage::InEffect : Stage::Ending;
+      return injected;
+    }
+    case Stage::Ending: {
+      Status restored = restore();
+      if (restored) stage_ = Stage::Over;
+      return restored;
+    }
+    default:
+      return watch();
+  }
+}
+
+Status NodeFault::ask_node(std::optional<Answers>& out) {
+  const Result<json> info = node_.ask("getblockchaininfo", json::array());
+  Result<Txids> mempool = info ? kept_.read_mempool() : info.error();
+  if (!mempool) return mempool.error();
+  Answers answers{info->value("bestblockhash", ""), info->value("blocks", std::int64_t{0}),
+                  std::move(mempool).value(), Txids{}};
+  const std::vector<KeptBlock>& blocks = kept_.blocks();
+  for (std::size_t i = fork_; i < blocks.size(); ++i) {
+    const Result<json> header = node_.ask("getblockheader", json::array({blocks[i].hash}));
+    if (!header) return header.error();
+    if (header->value("confirmations", 0) > 0) add_transactions(blocks[i], answers.mined);
+  }
+  out = std::move(answers);
+  return {};
+}
+
+Status NodeFault::inject() {
+  if (Status followed = kept_.follow(); !followed) return followed;
+  fork_ = kept_.blocks().size() - fault_.depth;
+  std::optional<Answers> before, during;
+  if (Status asked = ask_node(before); !asked) return asked;
+  before_ = before.value_or(Answers{});
+  hit_ = payments_among(changes_blocks() ? before_->mined : before_->mempool);
+  affected_ = before_->mined;
+  const bool drops =
+      fault_.action != ChainAction::HoldBlocks && fault_.action != ChainAction::Reorganise;
+  if (fault_.action != ChainAction::Reorganise) affected_.merge(Txids(before_->mempool));
+
+  NodeControls::Mempools mempools{before_->mempool, {}};
+  const Status changed = change_node(mempools);
+  if (drops) affected_.merge(Txids(mempools.before));
+  mempools.before.merge(Txids(affected_));
+  // Also after an error: whatever the node has lost must come back.
+  Status marked = kept_.mark_dropped(mempools.before);
+  if (!changed) return changed;
+  if (fault_.action == ChainAction::Orphan)
+    kept_.forget(affected_);
+  else if (!marked)
+    return marked;
+
+  if (Status asked = ask_node(during); !asked) return asked;
+  during_ = during.value_or(Answers{});
+  if (!drops) return {};
+  // The answer within the same request: a service may broadcast again at once.
+  during_->mempool = mempools.after;
+  std::erase_if(hit_, [&](const std::string& txid) { return mempools.after.contains(txid); });
+  return {};
+}
+
+Status NodeFault::change_node(NodeControls::Mempools& mempools) {
+  switch (fault_.action) {
+    case ChainAction::HoldBlocks:
+      break;
+    case ChainAction::Evict:
+      return controls_.empty_mempool(mempools);
+    case ChainAction::Reorganise:
+      return replace_blocks();
+    case ChainAction::Orphan:
+      if (Status replaced = replace_blocks(); !replaced) return replaced;
+      return controls_.empty_mempool(mempools);
+    case ChainAction::Lag:
+      return controls_.hide_blocks(kept_.blocks().at(fork_).hash, mempools);
+  }
+  return {};
+}
+
+Status NodeFault::replace_blocks() {
+  replacing_ = true;
+  const std::string parent = bitcoin::txid_to_hex(kept_.blocks().at(fork_).block.prev);
+  if (Status sent = controls_.submit_branch(parent, fault_.depth + 1); !sent) return sent;
+  Status followed = kept_.follow(true);
+  replacing_ = !followed;
+  return followed;
+}
+
+// Keeps what the service sends meanwhile. A node that lags is not given its blocks back.
+Status NodeFault::watch() {
+  const bool in_effect = during_.has_value();
+  if (!in_effect || fault_.action != ChainAction::Lag) {
+    if (Status followed = kept_.follow(); !followed) return followed;
+  }
+  Result<Txids> mempool = kept_.read_mempool();
+  if (!mempool) return mempool.error();
+  if (in_effect && fault_.action == ChainAction::HoldBlocks) affected_.merge(Txids(*mempool));
+  const bool withholds = fault_.action == ChainAction::Evict || fault_.action == ChainAction::Lag;
+  if (!in_effect || !withholds) kept_.give_back(*mempool);
+  return {};
+}
+
+Status NodeFault::restore() {
+  if (Status shown = controls_.show_blocks(); !shown) return shown;
+  if (Status followed = kept_.follow(replacing_); !followed) return followed;
+  Result<Txids> mempool = kept_.read_mempool();
+  if (!mempool) return mempool.error();
+  kept_.give_back(*mempool);
+  return ask_node(after_);
+}
+
+chaos::Seen NodeFault::seen() const {
+  chaos::Seen out;
+  const std::vector<std::string> payments = first_of(hit_, kMostPaymentsInProof);
+  out.lists[chaos::kSeenTransactions] = payments;
+  out.lists[chaos::kSeenOrders] = first_of(orders_paid_by(affected_), kMostOrdersInProof);
+  if (!problem_.empty()) out.texts[chaos::kSeenProblem] = problem_;
+  const auto add = [&](const std::string& moment, const std::optional<Answers>& answers) {
+    if (!answers) return;
+    out.texts[moment + chaos::kSeenTip] = answers->tip;
+    out.numbers[moment + chaos::kSeenHeight] = answers->height;
+    out.lists[moment + chaos::kSeenMempool] = those_in(payments, answers->mempool);
+    out.lists[moment + chaos::kSeenMined] = those_in(payments, answers->mined);
+  };
+  add(chaos::kSeenBefore, before_);
+  add(chaos::kSeenDuring, during_);
+  add(chaos::kSeenAfter, after_);
+  return out;
+}
+
+}  // namespace roulette::system
