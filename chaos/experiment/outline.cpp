@@ -6,6 +6,7 @@
 #include "chaos/experiment/signing_plan.h"
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
+#include "chaos/text/secret_text.h"
 
 namespace roulette::chaos {
 namespace {
@@ -23,6 +24,7 @@ Outline outline_of_system(const SystemPlan& plan) {
   for (const PartPlan& part : plan.parts) out.locations[part.name] = location_of(part);
   for (const TapPlan& tap : plan.taps)
     out.locations[tap.name] = "messages from " + tap.listen + " to " + tap.to;
+  if (!plan.signing) out.locations[kChain] = "regtest node at " + without_secrets(plan.chain.rpc);
   if (plan.signing) {
     const QuorumPlan& quorum = plan.signing->quorum;
     out.operation = "signature";

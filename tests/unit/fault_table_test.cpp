@@ -107,3 +107,46 @@ TEST_CASE("no fault is proven by a record in which nothing happened") {
     }
   }
 }
+
+TEST_CASE("a chain fault is proven only by answers of the node that show its effect") {
+  using Txids = std::vector<std::string>;
+  const Txids paid{"aa"}, none;
+  struct Answers {
+    std::string tip;
+    std::int64_t height;
+    Txids mempool, mined;
+  };
+  const Answers waiting{"old", 7, paid, none}, dropped{"old", 7, none, none},
+      confirmed{"old", 7, none, paid}, unconfirmed{"new", 8, paid, none},
+      forgotten{"new", 8, none, none}, behind{"older", 5, none, none};
+  const auto is_proven = [&](const std::string& name, const std::vector<Answers>& answers,
+                             std::int64_t ready_us = 1000) {
+    FaultFacts facts;
+    facts.parameters = {{"depth", 2}, {"for_ms", 1}};
+    facts.ready_us = ready_us;
+    facts.seen.lists = {{"transactions", paid}, {"orders", Txids{"first"}}};
+    const std::vector<std::string> moments{"before_", "during_", "after_"};
+    for (std::size_t i = 0; i < answers.size(); ++i) {
+      facts.seen.texts[moments[i] + "tip"] = answers[i].tip;
+      facts.seen.numbers[moments[i] + "height"] = answers[i].height;
+      facts.seen.lists[moments[i] + "mempool"] = answers[i].mempool;
+      facts.seen.lists[moments[i] + "mined"] = answers[i].mined;
+    }
+    return !find_fault(name)->defect(facts, {false, "(chain)", false}).has_value();
+  };
+  CHECK(is_proven("hold-blocks", {waiting, waiting, waiting}));
+  CHECK_FALSE(is_proven("hold-blocks", {waiting, waiting, waiting}, 999));
+  CHECK_FALSE(is_proven("hold-blocks", {waiting, waiting, unconfirmed}));
+  CHECK_FALSE(is_proven("hold-blocks", {dropped, dropped, dropped}));
+  CHECK(is_proven("evict", {waiting, dropped, waiting}));
+  CHECK_FALSE(is_proven("evict", {waiting, dropped}));
+  CHECK_FALSE(is_proven("evict", {waiting, waiting, waiting}));
+  CHECK(is_proven("reorganise", {confirmed, unconfirmed, unconfirmed}));
+  CHECK_FALSE(is_proven("reorganise", {confirmed, confirmed, confirmed}));
+  CHECK_FALSE(is_proven("reorganise", {waiting, unconfirmed, unconfirmed}));
+  CHECK(is_proven("orphan", {confirmed, forgotten, forgotten}));
+  CHECK_FALSE(is_proven("orphan", {confirmed, unconfirmed, unconfirmed}));
+  CHECK(is_proven("lag", {confirmed, behind, confirmed}));
+  CHECK_FALSE(is_proven("lag", {confirmed, behind, behind}));
+  CHECK_FALSE(is_proven("lag", {confirmed, dropped, confirmed}));
+}

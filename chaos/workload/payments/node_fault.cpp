@@ -117,9 +117,7 @@ Status NodeFault::ask_node(std::optional<Answers>& out) {
 Status NodeFault::inject() {
   if (Status followed = kept_.follow(); !followed) return followed;
   fork_ = kept_.blocks().size() - fault_.depth;
-  std::optional<Answers> before, during;
-  if (Status asked = ask_node(before); !asked) return asked;
-  before_ = before.value_or(Answers{});
+  if (Status asked = ask_node(before_); !asked) return asked;
   hit_ = payments_among(changes_blocks() ? before_->mined : before_->mempool);
   affected_ = before_->mined;
   const bool drops =
@@ -138,8 +136,7 @@ Status NodeFault::inject() {
   else if (!marked)
     return marked;
 
-  if (Status asked = ask_node(during); !asked) return asked;
-  during_ = during.value_or(Answers{});
+  if (Status asked = ask_node(during_); !asked) return asked;
   if (!drops) return {};
   // The answer within the same request: a service may broadcast again at once.
   during_->mempool = mempools.after;

@@ -1,0 +1,142 @@
+"""The chain faults against payout services that watch their transactions.
+
+  chain_faults_test.py CASE                                          the test
+  chain_faults_test.py careful|careless <payout_service.py's flags>  the service
+
+Both services act when a transaction has left the node or has lost its confirmation. The careful
+one broadcasts it again. The careless one pays again from other coins.
+"""
+import json
+import shutil
+import signal
+import subprocess
+import sys
+import threading
+import time
+
+if sys.argv[1] in ("careful", "careless"):
+    import payout_service
+
+    class Watching(payout_service.Payouts):
+        FINAL = 4  # confirmations
+
+        def __init__(self, *given):
+            super().__init__(*given)
+            self.watched = {}
+            threading.Thread(target=self.watch, daemon=True).start()
+
+        def pay(self, payout, address, btc):
+            txid = super().pay(payout, address, btc)
+            self.watched.setdefault(txid, (address, btc, 0))
+            return txid
+
+        def watch(self):
+            while True:
+                time.sleep(0.25)
+                for txid in list(self.watched):
+                    try:
+                        with self.lock:
+                            self.check(txid)
+                    except (OSError, RuntimeError) as error:
+                        print(error, flush=True)
+
+        def check(self, txid):
+            address, btc, before = self.watched[txid]
+            in_mempool = txid in self.node.call("getrawmempool")
+            found = self.node.call("gettransaction", txid)
+            now = found["confirmations"]
+            self.watched[txid] = (address, btc, now)
+            missing = now == 0 and (before > 0 or not in_mempool)
+            if missing:
+                self.send(found["hex"] if self.careful else self.signed(address, btc))
+            if now >= self.FINAL or missing and not self.careful:
+                del self.watched[txid]
+
+    payout_service.Payouts = Watching
+    sys.exit(payout_service.main())
+
+from hidden_bugs_test import NO_STATUS, Service  # noqa: E402
+from run_tool import PATIENCE, TOOL, main, records, wait_for  # noqa: E402
+from system_test import PYTHON  # noqa: E402
+
+QUICK = [NO_STATUS, ("confirmations: 1", "confirmations: 1, hold_blocks_s: 1"),
+         ("paid_within_s: 10", "paid_within_s: 9"), ("undisturbed_s: 3", "undisturbed_s: 1")]
+SEQUENCE = ("duration_s: 10, undisturbed_s: 1, think_ms: 300}",
+            "duration_s: 600, undisturbed_s: 1, think_ms: 300}\n    sequence: {}")
+
+
+def chain(do, **more):
+    return {"target": "chain", "do": do, **more}
+
+
+class ChainFaults(Service):
+    def words(self, kind):
+        shutil.copy(__file__, self.folder)
+        return [PYTHON, "chain_faults_test.py", kind, "--books", "books.sqlite"]
+
+    def check_node_is_restored(self):
+        """It has no invalid block, and stamps a new transaction with the real time."""
+        self.assertNotIn("invalid", [tip["status"] for tip in self.node.call("getchaintips")])
+        txid = self.node.call("sendtoaddress", self.node.call("getnewaddress"), 0.01)
+        self.assertLessEqual(self.node.call("getmempoolentry", txid)["time"], time.time() + 3600)
+
+    def test_careful_passes(self):
+        self.split_coin(50)
+        faults = [chain("hold-blocks", for_ms=100), chain("evict", for_ms=500),
+                  chain("reorganise", depth=2, for_ms=500), chain("lag", depth=2, for_ms=500),
+                  chain("orphan", depth=1)]
+        _, verdict = self.passes("careful", [*QUICK, SEQUENCE], faults)
+        self.assertEqual(verdict["faults"]["proven"], len(faults))
+        seen = {one["signal"]: one["proof"]["seen"]
+                for one in records(self.run_dir / "faults.ndjson") if "fault_id" in one}
+        for do, is_kept in (("reorganise", False), ("orphan", False), ("lag", True)):
+            header = self.node.call("getblockheader", seen[do]["before_tip"])
+            self.assertEqual(header["confirmations"] > 0, is_kept, do)
+        self.check_node_is_restored()
+
+    def test_careless_pays_twice(self):
+        """Each of the faults is enough. The first payment is mined only because the run gives it
+        back to the node."""
+        self.split_coin(50)
+        faults = [chain("evict", for_ms=2000), chain("lag", depth=1, for_ms=2000),
+                  chain("reorganise", depth=1, for_ms=2000)]
+        done, verdict = self.verdict_of(self.prepare("careless", [*QUICK, SEQUENCE], faults))
+        self.check_paid_twice(done, verdict)
+        self.assertRegex(done.stderr, r"\(chain\) +ends the fault \((evict|lag|reorganise)\)")
+
+    def test_interrupted_lag(self):
+        self.split_coin(50)
+        lag = chain("lag", depth=2, for_ms=40000, trigger={"at_ms": 1000})
+        path = self.prepare("careful", [*QUICK, ("duration_s: 10", "duration_s: 600")], [lag])
+        with open(self.folder / "tool.log", "w") as log:
+            run = subprocess.Popen([TOOL, "run", path, "--runs", "runs"], cwd=self.folder,
+                                   stdout=log, stderr=log, stdin=subprocess.DEVNULL)
+        self.addCleanup(run.kill)
+
+        def hidden():
+            self.assertIsNone(run.poll(), (self.folder / "tool.log").read_text())
+            return [tip for tip in self.node.call("getchaintips") if tip["status"] == "invalid"]
+        (tip,) = wait_for(hidden, 60, "the node lags")
+        run.send_signal(signal.SIGINT)
+        self.assertEqual(run.wait(90 * PATIENCE), 2, (self.folder / "tool.log").read_text())
+        self.assertGreater(self.node.call("getblockheader", tip["hash"])["confirmations"], 0)
+        self.check_node_is_restored()
+        self.check_refusals()
+
+    def check_refusals(self):
+        at = {"trigger": {"at_ms": 1000}}
+        point = {"trigger": {"point": "node-rpc.sendrawtransaction.answer.before"}}
+        for fault, remedy in (
+                (chain("evict", **at), "evict needs `for_ms`, from 1 to 40000"),
+                (chain("lag", depth=11, for_ms=1, **at), "lag needs `depth`, from 1 to 10"),
+                (chain("evict", for_ms=1, **point), "write `at_ms`"),
+                (chain("lose-answer", **at), "write `do: hold-blocks` or"),
+                (chain("orphan", depth=1, target={"part": "payout"}, **at), "`target: chain`")):
+            with self.subTest(json.dumps(fault)):
+                done = self.tool("run", self.experiment("careful", [fault]), "--dry-run")
+                self.assertEqual(done.returncode, 64, done.stderr)
+                self.assertIn(remedy, done.stderr)
+
+
+if __name__ == "__main__":
+    main()
