@@ -19,6 +19,12 @@ std::int64_t amount_for(const std::map<Bytes, std::int64_t>& amounts, const Byte
   return found == amounts.end() ? 0 : found->second;
 }
 
+bool spends_any(const bitcoin::Transaction& transaction, const std::set<bitcoin::OutPoint>& coins) {
+  return std::ranges::any_of(transaction.inputs, [&](const bitcoin::TxIn& input) {
+    return coins.contains(input.outpoint);
+  });
+}
+
 }  // namespace
 
 // The number of kept blocks up to this one; nothing for one that is not kept.
@@ -56,15 +62,22 @@ void KeptChain::count(const KeptBlock& kept, bool there) {
     there ? static_cast<void>(mined_.insert(txid)) : static_cast<void>(mined_.erase(txid));
     for (const bitcoin::TxOut& output : kept.block.transactions[i].outputs)
       arrived_[output.script] += there ? output.amount_sat : -output.amount_sat;
+    for (const bitcoin::TxIn& input : kept.block.transactions[i].inputs) {
+      if (there)
+        spent_in_blocks_.insert(input.outpoint);
+      else
+        spent_in_blocks_.erase(input.outpoint);
+    }
     keep_scripts(txid, kept.block.transactions[i]);
   }
 }
 
+// A node that lags can accept a replacement of a transaction that is mined already.
 void KeptChain::count_mempool(const Txids& txids) {
   const std::lock_guard lock(shared_);
   in_mempool_.clear();
   for (const std::string& txid : txids) {
-    if (mined_.contains(txid) || !known_.contains(txid)) continue;
+    if (!known_.contains(txid) || spends_any(known_.at(txid), spent_in_blocks_)) continue;
     for (const bitcoin::TxOut& output : known_.at(txid).outputs)
       in_mempool_[output.script] += output.amount_sat;
   }
@@ -155,14 +168,12 @@ std::vector<KeptChain::Payment*> KeptChain::still_dropped(const Txids& mempool) 
     if (!known_.contains(txid)) continue;
     for (const bitcoin::TxIn& input : known_.at(txid).inputs) spent.insert(input.outpoint);
   }
-  const auto is_spent = [&](const bitcoin::TxIn& input) { return spent.contains(input.outpoint); };
   std::vector<Payment*> out;
   for (Payment& payment : payments_) {
     if (!payment.dropped) continue;
     const bool back = mempool.contains(payment.txid) || mined_.contains(payment.txid);
     // The node would let it replace a conflicting transaction that pays a lower fee.
-    if (!back && std::ranges::any_of(known_.at(payment.txid).inputs, is_spent))
-      payment.given = kMaxGiven;
+    if (!back && spends_any(known_.at(payment.txid), spent)) payment.given = kMaxGiven;
     payment.dropped = !back && payment.given < kMaxGiven;
     if (payment.dropped) out.push_back(&payment);
   }

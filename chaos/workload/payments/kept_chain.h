@@ -80,7 +80,8 @@ class KeptChain {
   std::vector<KeptBlock> blocks_;
   std::vector<Payment> payments_;                      // in the order in which they were seen
   std::map<std::string, bitcoin::Transaction> known_;  // each of `payments_`
-  std::optional<std::int64_t> dropped_given_at_;       // a height
+  std::set<bitcoin::OutPoint> spent_in_blocks_;
+  std::optional<std::int64_t> dropped_given_at_;  // a height
   std::atomic<bool> lost_blocks_ = false;
 
   mutable std::mutex shared_;  // for changes of the rest, and for reading it on another thread

@@ -132,7 +132,7 @@ Status NodeFault::inject() {
   Status marked = kept_.mark_dropped(mempools.before);
   if (!changed) return changed;
   if (fault_.action == ChainAction::Orphan)
-    kept_.forget(affected_);
+    kept_.forget(payments_among(affected_));
   else if (!marked)
     return marked;
 
