@@ -8,9 +8,8 @@ target_compile_definitions(roulette_one_run PRIVATE ROULETTE_VERSION="${PROJECT_
 set_target_properties(roulette_one_run PROPERTIES ROULETTE_CLUSTER_ONLY TRUE)
 
 add_library(roulette_chaos_strategy STATIC cell_grid.cpp compare_strategy.cpp
-  dry_run.cpp escalate_strategy.cpp explore_folder.cpp explore_strategy.cpp
-  matrix_sim.cpp matrix_strategy.cpp planned.cpp
-  repeat_strategy.cpp strategy.cpp)
+  dry_run.cpp escalate_strategy.cpp explore_folder.cpp explore_strategy.cpp matrix_sim.cpp
+  matrix_strategy.cpp observing_script.cpp planned.cpp repeat_strategy.cpp strategy.cpp)
 target_link_libraries(roulette_chaos_strategy PUBLIC roulette_one_run roulette_chaos_escalation
   roulette_chaos_matrix roulette_explore
   PRIVATE roulette_chaos_comparison roulette_chaos_evidence

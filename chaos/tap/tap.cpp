@@ -5,6 +5,7 @@
 #include <cerrno>
 #include <cstring>
 #include <list>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -20,6 +21,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/process/held_process.h"
+#include "chaos/tap/link_watch.h"
 #include "chaos/tap/record_budget.h"
 #include "chaos/tap/tap_address.h"
 #include "chaos/tap/tap_link.h"
@@ -119,6 +121,7 @@ struct Tap::State final : TapGate {
   std::vector<Point> points;
   std::vector<chaos::OwnPoint> own;  // of the holder's file
   RecordBudget budget;
+  std::optional<LinkWatch> observed;  // if the holder has asked for it
   std::vector<HeldProcess> paused;  // or about to be
   bool stopped = false;
 
@@ -179,6 +182,10 @@ struct Tap::State final : TapGate {
     if (budget.admits(message, monotonic_us())) return tell("message", message, nullptr);
     if (reported.insert("sampled").second) say(*holder, {{"told", "sampled"}});
   }
+  void seen(const TapLink& link, const TapMessage& message, const MessageNames& names) override {
+    if (!observed) return;
+    if (const json line = observed->seen(link, message, names); !line.is_null()) say(*holder, line);
+  }
   void unread(const std::string& what) override {
     report("unread", what, "passed unread, so it has only raw TCP points: " + what);
   }
@@ -214,11 +221,10 @@ struct Tap::State final : TapGate {
               {"fate", message.fate}};
     if (!message.transactions.empty()) line["transactions"] = message.transactions;
     if (message.transactions_omitted) line["transactions_omitted"] = true;
+    if (message.failed) line["failed"] = true;
     if (of != nullptr) {
-      const int client = of->holds->client(), server = of->holds->server();
       line["point"] = of->id;
-      line["route"] = {remote_address(client), local_address(client), local_address(server),
-                       remote_address(server)};
+      line["route"] = addresses_of(*of->holds);
     }
     say(*holder, line);
   }
@@ -280,6 +286,7 @@ struct Tap::State final : TapGate {
     reported.clear();
     own.clear();
     budget = {};
+    observed.reset();
     let_go_on();
     // Without points nothing that is released can be held again.
     std::vector<Point> left = std::exchange(points, {});
@@ -294,6 +301,7 @@ struct Tap::State final : TapGate {
     if (what == "status") {
       say(speaker, {{"told", "status"},
                     {"protocol", kTapProtocol},
+                    {"observes", true},
                     {"listen", place.listen},
                     {"to", place.to},
                     {"pid", ::getpid()},
@@ -312,6 +320,11 @@ struct Tap::State final : TapGate {
     holder = &speaker;
     lease_until = monotonic_us() + kTapLease.us;
     if (what == "lease") return "";
+    if (what == "observe" || what == "traced") {
+      if (!observed) observed.emplace();
+      observed->traced(order.value("link", std::int64_t{0}));
+      return "";
+    }
     if (what == "define") return define(order);
     if (what == "guard") return guard(speaker, order);
     if (what == "unguard") {
@@ -394,10 +407,25 @@ struct Tap::State final : TapGate {
     if (socket) speakers.push_back({std::move(socket), "", ""});
   }
 
+  // Of a connection that waits while the holder looks for its processes.
+  [[nodiscard]] std::optional<std::int64_t> traced_by_us(const TapLink& link,
+                                                         std::int64_t now_us) const {
+    return observed && !lapsed() ? observed->waits_until_us(link, now_us) : std::nullopt;
+  }
+
+  void on_link(TapLink& link, const pollfd& socket) {
+    if (observed && (socket.revents & POLLIN) != 0 && observed->is_new(link, socket.fd))
+      say(*holder, observed->report(link, monotonic_us()));
+    else
+      link.ready(socket.fd, socket.revents);
+  }
+
   [[nodiscard]] int wait_ms(std::int64_t now_us) const {
     std::int64_t due_us = lapsed() ? now_us + 1'000'000 : lease_until;
-    for (const TapLink& link : links)
-      due_us = std::min(due_us, link.deadline_us().value_or(due_us));
+    for (const TapLink& link : links) {
+      due_us = std::min({due_us, link.deadline_us().value_or(due_us),
+                         traced_by_us(link, now_us).value_or(due_us)});
+    }
     return static_cast<int>(std::clamp<std::int64_t>((due_us - now_us + 999) / 1000, 0, 1000));
   }
 
@@ -420,17 +448,18 @@ struct Tap::State final : TapGate {
     for (const Speaker& speaker : speakers)
       watch(speaker.socket.get(),
             static_cast<short>(speaker.out.empty() ? POLLIN : POLLIN | POLLOUT), nullptr);
+    const std::int64_t polled_us = monotonic_us();
     for (TapLink& link : links) {
+      if (traced_by_us(link, polled_us)) continue;
       watch(link.client(), link.wants(link.client()), &link);
       watch(link.server(), link.wants(link.server()), &link);
     }
-    const std::int64_t polled_us = monotonic_us();
     if (::poll(sockets.data(), sockets.size(), wait_ms(polled_us)) < 0) return;
     for (std::size_t i = 0; i < sockets.size(); ++i) {
       const pollfd& socket = sockets[i];
       if (socket.revents == 0) continue;
       if (of_link[i] != nullptr)
-        of_link[i]->ready(socket.fd, socket.revents);
+        on_link(*of_link[i], socket);
       else if (std::ranges::count(listeners, socket.fd, &Descriptor::get) > 0)
         accept_link(socket.fd);
       else if (socket.fd == control.get())
@@ -448,7 +477,11 @@ struct Tap::State final : TapGate {
     }
     const std::int64_t now = monotonic_us();
     if (lapsed() && keeps_somebody()) end_lease();
-    links.remove_if([now](TapLink& link) { return link.can_be_closed(now); });
+    links.remove_if([this, now](TapLink& link) {
+      const bool closes = link.can_be_closed(now);
+      if (closes && observed) observed->forget(link);
+      return closes;
+    });
   }
 
   void on_speaker(const pollfd& socket) {

@@ -35,7 +35,8 @@ TapMessage message_of(const json& told, const std::string& tap) {
           told.at("txid").get<std::string>(),
           "",
           told.value("transactions", std::vector<std::string>{}),
-          told.value("transactions_omitted", false)};
+          told.value("transactions_omitted", false),
+          told.value("failed", false)};
 }
 
 }  // namespace
@@ -44,6 +45,7 @@ struct TapHolder::State : std::enable_shared_from_this<TapHolder::State> {
   runtime::EventLoop& loop;
   std::string name;
   Hooks hooks;
+  std::optional<Observer> observer;
   runtime::Descriptor socket;
   std::string in;
   std::optional<runtime::ReadWatch> watch;
@@ -51,6 +53,7 @@ struct TapHolder::State : std::enable_shared_from_this<TapHolder::State> {
   TapRoute route;
   std::set<std::string> unread;
   bool lost = false, saw_message = false, outdated = false, sampled = false;
+  bool observes = false;  // the tap can
 
   State(runtime::EventLoop& l, std::string n, Hooks h, runtime::Descriptor s)
       : loop(l), name(std::move(n)), hooks(std::move(h)), socket(std::move(s)) {}
@@ -90,15 +93,32 @@ struct TapHolder::State : std::enable_shared_from_this<TapHolder::State> {
     if (in.size() > kMaxToldBytes) lose_it("it sent a control message that is too long");
   }
 
+  static TapRoute route_in(const json& told) {
+    const auto ends = told.value("route", std::array<std::string, 4>{});
+    return {ends[0], ends[1], ends[2], ends[3]};
+  }
+
+  void hear_observed(const std::string& what, const json& told) {
+    if (what == "seen") observer->on_message(told);
+    if (what == "seen-enough") observer->on_limit();
+    if (what == "link") {
+      observer->on_link(told.at("link").get<std::int64_t>(), route_in(told));
+      order({{"do", "traced"}, {"link", told.at("link")}});
+    }
+    if (what == "refused" && !observes)
+      lose_it(
+          "it was started by an older version, which cannot record for `observe`: stop it with "
+          "`roulette tap stop` and start it again");
+  }
+
   void hear(const std::string& line) {
     try {
       const json told = json::parse(line);
       const std::string what = told.at("told").get<std::string>();
       if (what == "message" || what == "hit") saw_message = true;
-      if (what == "hit") {
-        const auto ends = told.value("route", std::array<std::string, 4>{});
-        route = {ends[0], ends[1], ends[2], ends[3]};
-      }
+      if (what == "hit") route = route_in(told);
+      if (what == "status") observes = told.value("observes", false);
+      if (observer) hear_observed(what, told);
       if (what == "message")
         hooks.on_message(message_of(told, name));
       else if (what == "hit")
@@ -186,6 +206,11 @@ void TapHolder::define(const std::vector<chaos::OwnPoint>& points) {
                    {"max_bytes", point.max_bytes},
                    {"contains", contains}});
   }
+}
+
+void TapHolder::observe(Observer observer) {
+  state_->observer = std::move(observer);
+  state_->order({{"do", "observe"}});
 }
 
 void TapHolder::arm(std::int64_t point, const std::string& method, bool answer,

@@ -11,6 +11,8 @@
 #include <string>
 #include <vector>
 
+#include <nlohmann/json_fwd.hpp>
+
 #include "chaos/experiment/tap_plan.h"
 #include "chaos/judge/system/records.h"
 #include "chaos/process/held_process.h"
@@ -30,6 +32,13 @@ class TapHolder {
     std::function<void(pid_t)> on_guarded = nullptr;  // may be paused from now on
     // The tap has met a limit that its clients can notice.
     std::function<void(const std::string& what)> on_interference = nullptr;
+  };
+  // See link_watch.h.
+  struct Observer {
+    // The connection waits until this returns.
+    std::function<void(std::int64_t link, const TapRoute&)> on_link;
+    std::function<void(const nlohmann::json&)> on_message;
+    std::function<void()> on_limit;  // no further message is reported
   };
   // Preflight where no tap answers there, or another run holds it.
   [[nodiscard]] static Result<std::unique_ptr<TapHolder>> hold(runtime::EventLoop& loop,
@@ -51,6 +60,8 @@ class TapHolder {
 
   // The file's own points, which last as long as the lease. Call it before arm().
   void define(const std::vector<chaos::OwnPoint>& points);
+  // Until the lease ends. A tap of an older version cannot do it, and is reported as lost.
+  void observe(Observer observer);
   // Holds the `occurrence`-th message from now on that has the name `method`: a request, or an
   // answer that reports success. Once.
   void arm(std::int64_t point, const std::string& method, bool answer, std::int64_t occurrence);

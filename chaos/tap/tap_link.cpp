@@ -202,6 +202,8 @@ void TapLink::end_burst(Pipe& pipe) {
   MessageNames names = burst_names(pipe, burst);
   add_own_names(gate_.own_points(), burst.bytes, burst.message.bytes, !protocol_, names);
   burst.message.method = names.recorded;
+  burst.message.at_us = burst.began_us;
+  gate_.seen(*this, burst.message, names);
   if (burst.withheld) offer_burst(pipe, burst, std::move(names));
   if (!burst.was_held && !burst.message.method.empty()) gate_.passed(burst.message);
   if (burst.withheld) take(pipe, burst.bytes);
@@ -246,9 +248,12 @@ void TapLink::act_on(Pipe& pipe, Framed framed) {
     // A failed answer has no built-in point, and so none of the file's own.
     add_own_names(gate_.own_points(), framed.payload, message->bytes, !framed.names.points.empty(),
                   framed.names);
-    message->method = std::move(framed.names.recorded);
     message->answer = &pipe == &down_;
     message->fate = "passed";
+    message->failed = message->answer && framed.names.points.empty();
+    message->at_us = runtime::monotonic_us();
+    gate_.seen(*this, *message, framed.names);
+    message->method = std::move(framed.names.recorded);
     pipe.held = pipe.withholds && gate_.holds(*this, *message, framed.names.points);
     if (!pipe.held) {
       gate_.passed(*message);

@@ -62,6 +62,7 @@ void write_tap_message(RecordWriter& taps, const TapMessage& message) {
   if (message.fate == "held") fields["sender"] = message.sender;
   if (!message.transactions.empty()) fields["transactions"] = message.transactions;
   if (message.transactions_omitted) fields["transactions_omitted"] = true;
+  if (message.failed) fields["failed"] = true;
   taps.write("message", message.at_us, std::move(fields));
 }
 

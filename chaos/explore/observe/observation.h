@@ -4,6 +4,7 @@
 // Invariant: it follows from the run's records alone, and knows no method of any service by name.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -14,6 +15,9 @@
 #include "common/base/result.h"
 
 namespace roulette::explore {
+
+inline constexpr std::size_t kMostSteps = 150;
+inline constexpr std::size_t kMostBackground = 80;
 
 enum class StepKind : std::uint8_t { Request, Answer, BeforeCall, AfterCall };
 

@@ -1,6 +1,7 @@
 // See call_traps.h.
 #include "chaos/fault/power/call_traps.h"
 
+#include <chrono>
 #include <csignal>
 #include <utility>
 
@@ -34,6 +35,25 @@ void CallTraps::disarm(std::uint32_t id) {
 void CallTraps::set_enabled(bool enabled) {
   const std::lock_guard lock(mutex_);
   enabled_ = enabled;
+}
+
+void CallTraps::note_calls(std::size_t most) {
+  const std::lock_guard lock(mutex_);
+  notes_left_ = most;
+}
+
+std::vector<NotedCall> CallTraps::take_noted() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(noted_, {});
+}
+
+void CallTraps::note(const Call& call, const NamedCall& named) {
+  const auto now = std::chrono::duration_cast<std::chrono::microseconds>(
+      std::chrono::steady_clock::now().time_since_epoch());
+  const std::lock_guard lock(mutex_);
+  if (notes_left_ == 0) return;
+  --notes_left_;
+  noted_.push_back({named, call.thread(), now.count()});
 }
 
 std::optional<HeldCall> CallTraps::take_held() {
@@ -76,7 +96,7 @@ void CallTraps::close() {
 bool CallTraps::is_watching(pid_t thread, bool& repeats) {
   const std::lock_guard lock(mutex_);
   repeats = repeating_.erase(thread) > 0;
-  return enabled_ && !traps_.empty();
+  return notes_left_ > 0 || (enabled_ && !traps_.empty());
 }
 
 // Returns the trap that is to hold this call. A trap that is due while another one has a call waits
@@ -84,6 +104,7 @@ bool CallTraps::is_watching(pid_t thread, bool& repeats) {
 std::optional<std::uint32_t> CallTraps::count(const NamedCall& call, bool after) {
   const std::lock_guard lock(mutex_);
   std::optional<std::uint32_t> due;
+  if (!enabled_) return due;
   for (auto& [id, trap] : traps_) {
     if (trap.after != after || trap.call != call.name || !call.matches(trap.filter)) continue;
     if (trap.passes > 1) {
@@ -119,6 +140,7 @@ CallAnswer CallTraps::answer(Call& call, const CallListener::Handler& next) {
   bool repeats = false;
   const auto named = is_watching(call.thread(), repeats) ? name_call(call, callers_) : std::nullopt;
   if (!named) return proceed();
+  if (!repeats) note(call, *named);
   if (const auto trap = repeats ? std::nullopt : count(*named, false)) {
     if (hold(call, {*trap, *named})) return kRestartCall;
     if (!call.is_waiting()) return std::nullopt;  // killed: the call must not happen now

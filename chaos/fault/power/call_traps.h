@@ -12,6 +12,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "chaos/fault/power/named_call.h"
 
@@ -28,6 +29,12 @@ struct HeldCall {
   NamedCall call;
 };
 
+struct NotedCall {
+  NamedCall call;
+  pid_t thread = 0;
+  std::int64_t at_us = 0;  // before it was made, on the monotonic clock
+};
+
 class CallTraps {
  public:
   CallTraps();
@@ -37,6 +44,10 @@ class CallTraps {
   void disarm(std::uint32_t id);
   // Calls are counted and held only while this is on. It is off at first.
   void set_enabled(bool enabled);
+
+  // Keeps the next `most` calls for take_noted(), whether or not traps are enabled.
+  void note_calls(std::size_t most);
+  [[nodiscard]] std::vector<NotedCall> take_noted();
 
   // Readable when take_held() has something.
   [[nodiscard]] int fd() const { return announced_.get(); }
@@ -56,6 +67,7 @@ class CallTraps {
  private:
   enum class Stage : std::uint8_t { Free, Chosen, Held, Released, Paused };
   [[nodiscard]] bool is_watching(pid_t thread, bool& repeats);
+  void note(const Call& call, const NamedCall& named);
   [[nodiscard]] std::optional<std::uint32_t> count(const NamedCall& call, bool after);
   // Returns whether the call was released into a pause.
   bool hold(Call& call, const HeldCall& held);
@@ -67,6 +79,8 @@ class CallTraps {
   std::condition_variable released_;
   std::map<std::uint32_t, CallTrap> traps_;
   bool enabled_ = false;
+  std::size_t notes_left_ = 0;
+  std::vector<NotedCall> noted_;
   Stage stage_ = Stage::Free;
   std::optional<HeldCall> untaken_;
   CallTrap sprung_;  // the trap of the held call

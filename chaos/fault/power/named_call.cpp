@@ -9,6 +9,7 @@
 
 #include <fcntl.h>
 #include <fnmatch.h>
+#include <linux/tcp.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <sys/fsuid.h>
@@ -97,6 +98,10 @@ std::optional<NamedCall> name_send(const Call& call, Callers& callers) {
     const std::optional<Sending> sending = read_sending(call);
     peer = sending ? read_destination(call, *sending, out.peer) : 0;
   }
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  if (getsockopt(socket.get(), IPPROTO_TCP, TCP_INFO, &info, &size) == 0)
+    out.bytes_received = info.tcpi_bytes_received;
   const int family = out.local.ss_family;
   const bool network = (family == AF_INET || family == AF_INET6) && peer > 0;
   const bool has_path = family == AF_UNIX && std::max(local, peer) > sizeof(sa_family_t);

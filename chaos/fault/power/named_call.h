@@ -20,6 +20,9 @@ struct NamedCall {
   std::string name;                // "fsync", "rename" or "send"
   std::vector<std::string> paths;  // the synced file; the old and the new name
   sockaddr_storage local{}, peer{};
+  // Of a send over TCP: what its socket had received by then. If that has not changed since the
+  // send before it, the peer has not responded in between.
+  std::optional<std::uint64_t> bytes_received = {};
 
   // `filter`: for a send, the port of either end; else a pattern for the end of a path, as in
   // fnmatch(3). An empty one matches every call.

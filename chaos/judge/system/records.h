@@ -36,6 +36,7 @@ struct TapMessage {
   // Of a request: the transactions that it broadcasts, in lower-case hex. They may be malformed.
   std::vector<std::string> transactions = {};
   bool transactions_omitted = false;  // it broadcasts more than fit into a record
+  bool failed = false;                // an answer that reports an error, and so is not a point
 };
 
 }  // namespace roulette::system

@@ -1,7 +1,8 @@
 # A user's own system as the system under test.
 add_library(roulette_chaos_system STATIC call_watch.cpp command_keeper.cpp container_keeper.cpp
   data_copy.cpp data_directory.cpp keeper.cpp kill_hazard.cpp leader.cpp left_parts.cpp
-  local_keeper.cpp part.cpp part_disk.cpp part_victims.cpp pid_file_keeper.cpp readiness.cpp
+  local_keeper.cpp part.cpp part_disk.cpp part_victims.cpp pid_file_keeper.cpp
+  point_recorder.cpp readiness.cpp
   restarter.cpp sender.cpp system_check.cpp system_points.cpp system_subject.cpp tap_points.cpp
   unit_keeper.cpp)
 target_link_libraries(roulette_chaos_system PUBLIC roulette_chaos_experiment roulette_chaos_http

@@ -65,13 +65,21 @@ CallWatch::~CallWatch() {
 
 // While a send is held, the part's other threads must not write either.
 chaos::WatchedCalls CallWatch::watched_calls() const {
-  return {.writes = needs_.power_loss || needs_.send_points,
+  const bool sends = needs_.send_points || needs_.observed;
+  return {.writes = needs_.power_loss || sends,
           .mappings = needs_.power_loss,
           .renames = true,
-          .sends = needs_.send_points};
+          .sends = sends};
+}
+
+bool CallWatch::give_up(const std::string& why) {
+  if (needs_.intercepts_calls() || !why_unwatched_.empty()) return false;
+  why_unwatched_ = why;
+  return true;
 }
 
 Status CallWatch::check() const {
+  if (!needs_.intercepts_calls()) return {};
   const bool has_points = needs_.file_points || needs_.send_points;
   const std::string fault = has_points ? "a point at a system call" : "power-loss";
   if (const std::string why = why_calls_are_hidden(watched_calls()); !why.empty())
@@ -88,6 +96,13 @@ Status CallWatch::check() const {
 Result<pid_t> CallWatch::start(std::vector<std::string> words, const std::string& log,
                                Lineage lineage) {
   forget_ended(0);
+  if (!std::exchange(started_, true) && !needs_.intercepts_calls()) {
+    if (const std::string why = why_calls_are_hidden(watched_calls()); !why.empty())
+      why_unwatched_ = "intercepting them is not allowed here (" + why + ")";
+    else if (!chaos::can_hold_calls())
+      why_unwatched_ = "holding them needs Linux 5.19 or later";
+  }
+  if (!why_unwatched_.empty()) return start_apart(std::move(words), log, lineage);
   if (needs_.power_loss && !power_) {
     allow_descriptors_for_data();
     power_ = std::make_unique<chaos::PowerWatch>(

@@ -31,6 +31,12 @@ class CallWatch {
                                     Lineage lineage);
   [[nodiscard]] chaos::CallTraps& traps() { return traps_; }
 
+  // A part that is only observed runs without interception where that is not possible.
+  // Empty: its calls are intercepted.
+  [[nodiscard]] const std::string& why_unwatched() const { return why_unwatched_; }
+  // From the next start on. False: a fault needs the interception, or it has ended already.
+  [[nodiscard]] bool give_up(const std::string& why);
+
   // The part has ended. Drops what it had not synced.
   [[nodiscard]] chaos::PowerLoss lose_power();
   // The part has ended. What its data directory holds now counts as synced.
@@ -45,7 +51,8 @@ class CallWatch {
   void forget_ended(int wait_ms);
 
   chaos::PartNeeds needs_;
-  std::string data_dir_;
+  std::string data_dir_, why_unwatched_;
+  bool started_ = false;
   chaos::CallTraps traps_;
   std::unique_ptr<chaos::PowerWatch> power_;  // from the first start on
   std::vector<Life> lives_;                   // of which a process may still run

@@ -17,7 +17,9 @@ class CommandKeeper final : public LocalKeeper {
  public:
   CommandKeeper(const chaos::PartPlan& part, const std::string& log)
       : LocalKeeper(part, part.command, log, new_lineage()),
-        watch_(part.needs.intercepts_calls() ? std::make_unique<CallWatch>(part) : nullptr) {}
+        watch_(part.needs.intercepts_calls() || part.needs.observed
+                   ? std::make_unique<CallWatch>(part)
+                   : nullptr) {}
   CallWatch* call_watch() override { return watch_.get(); }
   bool belongs_to_run() const override { return true; }
   bool has_exited() const override { return exited_.has_value(); }

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "chaos/process/program_answer.h"
+#include "chaos/target/system/call_watch.h"
 
 namespace roulette::system {
 namespace {
@@ -16,6 +17,13 @@ constexpr Duration kLookForReady = milliseconds(20);
 constexpr Duration kLookAtStart = milliseconds(100);
 constexpr Duration kDeathLimit = seconds(30);     // a process in the middle of a disk write
 constexpr Duration kStaysUp = milliseconds(500);  // a `command` that detaches has exited by then
+
+// Under interception, `sudo` gains no privileges and io_uring does not exist.
+bool restart_unobserved(Part& part) {
+  CallWatch* watch = part.call_watch();
+  return watch != nullptr && watch->give_up("it exited when it was started with interception") &&
+         part.ensure_started();
+}
 
 }  // namespace
 
@@ -192,7 +200,8 @@ Status start_all(runtime::EventLoop& loop, const std::vector<Part*>& parts, Dura
       const bool started = part->belongs_to_run();
       if (!started && serving.contains(part)) continue;
       const Result<Incarnation> now = part->keeper_->find();
-      if (!now && part->keeper_->has_exited()) return part->named(now.error());
+      if (!now && part->keeper_->has_exited() && !restart_unobserved(*part))
+        return part->named(now.error());
       if (now && !serving.contains(part) && part->is_ready(*now)) serving.insert(part);
       const bool serves = now && serving.contains(part);
       if (!serves && loop.now() - began >= limit)

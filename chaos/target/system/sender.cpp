@@ -88,6 +88,12 @@ std::string SenderTrace::receiver() {
   return behind.size() == 1 ? *behind.begin() : "";
 }
 
+bool SenderTrace::is_from_client() const {
+  return !untraced_ && std::ranges::all_of(origins_, [this](pid_t pid) {
+    return part_of(pid).empty() && machine_.descends_from(pid, ::getpid());
+  });
+}
+
 std::string SenderTrace::described() {
   if (!part_.empty()) return "part " + part_;
   const auto named = [this](pid_t pid) {

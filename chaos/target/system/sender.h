@@ -34,6 +34,10 @@ class SenderTrace {
 
   // Empty: the sender is no part, or is not known.
   [[nodiscard]] const std::string& part() const { return part_; }
+  // The part that serves the connection. Empty: it is no part, or is not known.
+  [[nodiscard]] std::string receiver();
+  // Whether the run's own clients sent it, or their driver.
+  [[nodiscard]] bool is_from_client() const;
   // Never OtherInstanceIntended, which depends on the fault.
   [[nodiscard]] chaos::Sender relative_to(const std::string& victim);
 
@@ -43,7 +47,6 @@ class SenderTrace {
   [[nodiscard]] std::string described();
   const ProgramIdentity& program(pid_t pid);
   pid_t server();
-  std::string receiver();
   bool is_other_instance(pid_t pid, const RunningPart& victim);
   std::set<pid_t> callers_of(pid_t origin, const RunningPart& victim);
   bool has_replica_part(const RunningPart& victim);

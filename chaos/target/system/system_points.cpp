@@ -18,7 +18,12 @@ namespace {
 
 using chaos::Victim;
 
-// "127.0.0.1:8080"; empty for a Unix socket.
+std::string subject_of(const chaos::NamedCall& call) {
+  return call.paths.empty() ? address_text(call.peer) : call.paths.back();
+}
+
+}  // namespace
+
 std::string address_text(const sockaddr_storage& address) {
   sockaddr_in four{};
   sockaddr_in6 six{};
@@ -28,12 +33,6 @@ std::string address_text(const sockaddr_storage& address) {
   if (address.ss_family == AF_INET) return tcp_end(AF_INET, &four.sin_addr, port).text();
   return address.ss_family == AF_INET6 ? tcp_end(AF_INET6, &six.sin6_addr, port).text() : "";
 }
-
-std::string subject_of(const chaos::NamedCall& call) {
-  return call.paths.empty() ? address_text(call.peer) : call.paths.back();
-}
-
-}  // namespace
 
 SystemPoints::SystemPoints(SystemState& system, PartVictims& parts, TapPoints& taps)
     : system_(system), parts_(parts), taps_(taps) {

@@ -18,6 +18,9 @@
 
 namespace roulette::system {
 
+// "127.0.0.1:8080"; empty for a Unix socket.
+[[nodiscard]] std::string address_text(const sockaddr_storage& address);
+
 class SystemPoints final : public chaos::Points, public chaos::Senders {
  public:
   SystemPoints(SystemState& system, PartVictims& parts, TapPoints& taps);
@@ -33,6 +36,8 @@ class SystemPoints final : public chaos::Points, public chaos::Senders {
 
   // Faults are allowed now.
   void allow();
+  // The part that `target: receiver` finds at a send. Empty: none.
+  [[nodiscard]] std::string receiver(const chaos::NamedCall& call) const;
 
  private:
   struct Held {
@@ -41,7 +46,6 @@ class SystemPoints final : public chaos::Points, public chaos::Senders {
   };
   void on_held(const std::string& part);
   void on_parts_changed();
-  [[nodiscard]] std::string receiver(const chaos::NamedCall& call) const;
 
   SystemState& system_;
   PartVictims& parts_;

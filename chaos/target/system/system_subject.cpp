@@ -31,6 +31,11 @@ Status SystemSubject::start(const chaos::Say& say) {
   return parts_.start(say, [this] { return cancelled_; });
 }
 
+void SystemSubject::begin() {
+  if (system_.plan.observed)
+    recorder_ = std::make_unique<PointRecorder>(system_, parts_, taps_, points_);
+}
+
 void SystemSubject::allow_faults() {
   system_.faults_allowed = true;
   points_.allow();
@@ -91,6 +96,7 @@ void SystemSubject::abandon() {
 
 Status SystemSubject::finish(const chaos::LastSteps& steps, const chaos::Say& say) {
   if (!system_.faults_allowed) trouble(system_.observer->why_no_faults());
+  if (recorder_) recorder_->end();
   taps_.report_blind_spots(say);
   parts_.restore_all();
   system_.check(steps.last_questions());

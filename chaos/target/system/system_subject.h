@@ -5,9 +5,11 @@
 // succeed and calls allow_faults(): the file may describe another system than the one that answers.
 #pragma once
 
+#include <memory>
 #include <string>
 
 #include "chaos/target/subject.h"
+#include "chaos/target/system/point_recorder.h"
 #include "chaos/target/system/system_points.h"
 
 namespace roulette::system {
@@ -22,6 +24,7 @@ class SystemSubject final : public chaos::Subject {
   void watch(chaos::VictimWatcher* victims, chaos::PointWatcher* points) override;
   [[nodiscard]] Status start(const chaos::Say& say) override;
   void cancel_start() override { cancelled_ = true; }
+  void begin() override;
   [[nodiscard]] chaos::Victims& victims() override { return parts_; }
   [[nodiscard]] chaos::Points& points() override { return points_; }
   [[nodiscard]] chaos::Standing standing() const override;
@@ -31,6 +34,9 @@ class SystemSubject final : public chaos::Subject {
   [[nodiscard]] Status finish(const chaos::LastSteps& steps, const chaos::Say& say) override;
   void abandon() override;
   [[nodiscard]] std::string environment_json() const override;
+
+  // With `observe: true`, after begin().
+  [[nodiscard]] PointRecorder& recorder() { return *recorder_; }
 
   // ---- for the workload ----
   void observe(FaultObserver& observer) { system_.observer = &observer; }  // before start()
@@ -46,6 +52,7 @@ class SystemSubject final : public chaos::Subject {
   PartVictims parts_{system_, taps_};
   TapPoints taps_{system_, parts_};
   SystemPoints points_{system_, parts_, taps_};
+  std::unique_ptr<PointRecorder> recorder_;
   bool cancelled_ = false;
 };
 

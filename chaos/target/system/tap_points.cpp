@@ -149,7 +149,8 @@ void TapPoints::disarm(const chaos::Victim& by, std::uint32_t arm_id) {
 }
 
 void TapPoints::on_hit(std::int64_t number, TapMessage message) {
-  trace_sender(message);
+  trace_ = trace_of(taps_.at(message.tap)->route());
+  message.sender = trace_->part();
   system_.observer->record(message);
   const chaos::Victim tap = victim_named(message.tap);
   const auto armed = armed_.extract(number);
@@ -164,7 +165,7 @@ void TapPoints::on_hit(std::int64_t number, TapMessage message) {
 }
 
 // Reading /proc keeps the loop from running, for long on a busy machine.
-void TapPoints::trace_sender(TapMessage& message) {
+std::unique_ptr<SenderTrace> TapPoints::trace_of(const TapRoute& route) {
   renew();
   std::vector<RunningPart> running;
   for (const auto& [name, member] : parts_.members()) {
@@ -176,10 +177,18 @@ void TapPoints::trace_sender(TapMessage& message) {
     else
       untraceable_.insert(name);
   }
-  trace_ = std::make_unique<SenderTrace>(taps_.at(message.tap)->route(), std::move(running),
-                                         [this] { renew(); });
-  message.sender = trace_->part();
+  auto found = std::make_unique<SenderTrace>(route, std::move(running), [this] { renew(); });
   renew();
+  return found;
+}
+
+TapPoints::Ends TapPoints::trace(const TapRoute& route) {
+  Ends ends;
+  with_leases(taps_, [&] {
+    const std::unique_ptr<SenderTrace> found = trace_of(route);
+    ends = {found->part(), found->receiver(), found->is_from_client()};
+  });
+  return ends;
 }
 
 chaos::Sender TapPoints::sender(const std::string& victim) const {

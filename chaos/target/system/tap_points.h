@@ -9,6 +9,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "chaos/tap/tap_holder.h"
@@ -47,6 +48,16 @@ class TapPoints final : public chaos::Points, public chaos::Senders {
   void guard(const ProcessFacts& process) { taps_.begin()->second->guard(process); }
   void unguard(pid_t pid);
 
+  // The parts that `target: sender` and `target: receiver` find on a connection.
+  struct Ends {
+    std::string sender, receiver;
+    bool client = false;  // the sender is the run's own client
+  };
+  [[nodiscard]] Ends trace(const TapRoute& route);
+  void observe(const std::string& tap, TapHolder::Observer observer) {
+    taps_.at(tap)->observe(std::move(observer));
+  }
+
   void report_blind_spots(const chaos::Say& say) const;
   void end_leases() { taps_.clear(); }
   // Stops the taps that this run started in front of parts that it started.
@@ -69,7 +80,7 @@ class TapPoints final : public chaos::Points, public chaos::Senders {
   [[nodiscard]] Status start_guard(const std::string& program);
   void send(std::int64_t number);
   void on_hit(std::int64_t number, TapMessage message);
-  void trace_sender(TapMessage& message);
+  [[nodiscard]] std::unique_ptr<SenderTrace> trace_of(const TapRoute& route);
   [[nodiscard]] bool kills_server_of(const std::string& tap) const;
 
   SystemState& system_;

@@ -1,0 +1,243 @@
+// From the records of an observing run to its Observation: see observation.h.
+#include "chaos/explore/observe/observation.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "chaos/experiment/system_plan.h"
+#include "chaos/explore/observe/irreversible.h"
+#include "chaos/explore/observe/point_names.h"
+#include "chaos/explore/observe/selection.h"
+#include "common/base/strings.h"
+
+namespace roulette::explore {
+namespace {
+
+using Indexes = std::vector<std::size_t>;
+using Timed = std::multimap<std::int64_t, Step>;  // by microseconds since the request
+
+constexpr std::size_t kLeastOperations = 2;
+constexpr std::size_t kMostNamed = 5;  // points in one sentence
+
+std::uint32_t in_ms(std::int64_t us) {
+  return static_cast<std::uint32_t>((us + 500) / 1000);
+}
+
+Step step_of(const Recording& recording, const Indexes& passes) {
+  const Pass& first = recording.passes[passes.front()];
+  Step step;
+  step.point = first.point;
+  step.kind = first.kind;
+  step.via = first.via;
+  std::set<std::string> senders;
+  std::set<std::string> receivers;
+  for (const std::size_t index : passes) {
+    const Pass& pass = recording.passes[index];
+    if (!pass.sender.empty()) senders.insert(pass.sender);
+    if (!pass.receiver.empty()) receivers.insert(pass.receiver);
+    step.client = step.client || pass.client;
+  }
+  step.senders.assign(senders.begin(), senders.end());
+  step.receivers.assign(receivers.begin(), receivers.end());
+  return step;
+}
+
+// A system call has a second point.
+void add_step(Timed& steps, std::int64_t at_us, Step step, std::uint32_t last_occurrence) {
+  steps.emplace(at_us, step);
+  if (step.kind != StepKind::BeforeCall) return;
+  step.kind = StepKind::AfterCall;
+  step.point = step.point.substr(0, step.point.rfind('.')) + ".after";
+  step.occurrence = last_occurrence;
+  steps.emplace(at_us, std::move(step));
+}
+
+std::string listed(const std::vector<std::string>& points) {
+  const std::size_t shown = std::min(points.size(), kMostNamed);
+  const std::vector<std::string> first(points.begin(),
+                                       points.begin() + static_cast<std::ptrdiff_t>(shown));
+  return joined(first, ", ") +
+         (shown == points.size() ? "" : " and " + std::to_string(points.size() - shown) + " more");
+}
+
+// Keeps those that are nearest to an irreversible step.
+std::vector<Step> at_most(const Timed& timed, std::size_t most, const std::string& what,
+                          std::vector<std::string>& blind_spots) {
+  std::vector<Step> steps;
+  for (const auto& [at_us, step] : timed) steps.push_back(step);
+  if (steps.size() <= most) return steps;
+  std::vector<std::ptrdiff_t> marked;
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    if (steps[i].irreversible) marked.push_back(static_cast<std::ptrdiff_t>(i));
+  }
+  std::multimap<std::ptrdiff_t, std::size_t> by_distance;
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    std::ptrdiff_t distance = std::ssize(steps);
+    for (const std::ptrdiff_t one : marked)
+      distance = std::min(distance, std::abs(one - static_cast<std::ptrdiff_t>(i)));
+    by_distance.emplace(distance, i);
+  }
+  std::set<std::size_t> nearest;
+  for (auto one = by_distance.begin(); nearest.size() < most; ++one) nearest.insert(one->second);
+  std::vector<Step> kept;
+  for (const std::size_t i : nearest) kept.push_back(steps[i]);
+  blind_spots.push_back("only " + std::to_string(most) + " of " + std::to_string(steps.size()) +
+                        " " + what + " are kept: those nearest to an irreversible step");
+  return kept;
+}
+
+class Reader {
+ public:
+  Reader(const Recording& recording, bool signing)
+      : recording_(recording), traffic_(sort_traffic(recording)), signing_(signing) {
+    for (const Period& period : recording.periods) {
+      if (period.idle) continue;
+      ++out_.operations;
+      out_.operation_ms = std::max(out_.operation_ms, in_ms(period.answered_us - period.from_us));
+    }
+  }
+
+  Observation read() {
+    std::vector<std::string> of_status;
+    for (const auto& [point, traffic] : traffic_) {
+      const bool is_step = add_steps(point, traffic);
+      Indexes passes;
+      for (const Indexes& some : traffic.named)
+        passes.insert(passes.end(), some.begin(), some.end());
+      if (passes.empty())
+        of_status.push_back(point);
+      else if ((traffic.background || !is_step) && recurs(passes))
+        add_background(passes);
+      else if (!is_step)
+        out_.rare.push_back(point);
+    }
+    out_.blind_spots = recording_.blind_spots;
+    out_.not_intercepted = recording_.not_intercepted;
+    if (!of_status.empty())
+      out_.blind_spots.push_back("passed only when the tool asks for `status`, so not a step: " +
+                                 listed(of_status));
+    out_.steps = at_most(steps_, kMostSteps, "steps", out_.blind_spots);
+    out_.background = at_most(background_, kMostBackground, "background points", out_.blind_spots);
+    return out_;
+  }
+
+ private:
+  bool add_steps(const std::string& point, const PointTraffic& traffic) {
+    Indexes operations;
+    for (std::size_t period = 0; period < traffic.caused.size(); ++period) {
+      if (!traffic.caused[period].empty()) operations.push_back(period);
+    }
+    if (operations.size() < kLeastOperations) return false;
+    const bool by_all = operations.size() == out_.operations;
+    bool added = false;
+    for (const Selection& one : select_passes(recording_, traffic_, point, operations)) {
+      // A poll follows some operations promptly by chance.
+      if (!by_all && traffic.background && !has_partial_anchor(one)) continue;
+      Step step = step_of(recording_, one.passes);
+      const std::int64_t at_us = typical_us(recording_, one.passes);
+      step.after = one.after;
+      step.occurrence = one.occurrence;
+      step.irreversible = is_irreversible(one.passes);
+      step.at_ms = in_ms(at_us);
+      step.some_operations = !by_all;
+      add_step(by_all ? steps_ : background_, at_us, std::move(step), one.last_occurrence);
+      note_times(one.passes, by_all);
+      added = true;
+    }
+    return added;
+  }
+
+  [[nodiscard]] bool has_partial_anchor(const Selection& selection) const {
+    if (selection.after.empty()) return false;
+    const PassLists& passes = traffic_.at(selection.after).counted;
+    return std::ranges::count(passes, false, &Indexes::empty) < std::ptrdiff_t{out_.operations};
+  }
+
+  // A broadcast is the same call in every operation that shows one. The last messages of a
+  // signature race with each other.
+  [[nodiscard]] bool is_irreversible(const Indexes& passes) const {
+    std::size_t marked = 0;
+    std::size_t with_marks = 0;
+    for (const std::size_t index : passes) {
+      const Pass& pass = recording_.passes[index];
+      const Period& period = recording_.periods[pass.period];
+      marked += pass.irreversible ? 1 : 0;
+      for (std::size_t i = period.begin; i < period.end; ++i) {
+        if (!recording_.passes[i].irreversible) continue;
+        ++with_marks;
+        break;
+      }
+    }
+    return marked > 0 && (signing_ ? 2 * marked : marked) >= with_marks;
+  }
+
+  void note_times(const Indexes& passes, bool by_all) {
+    for (const std::size_t index : passes) {
+      const Pass& pass = recording_.passes[index];
+      const std::int64_t since_us = pass.at_us - recording_.periods[pass.period].from_us;
+      out_.operation_ms = std::max(out_.operation_ms, in_ms(since_us));
+    }
+    if (!by_all) out_.longest_gap_ms = std::max(out_.longest_gap_ms, in_ms(longest_gap_us(passes)));
+  }
+
+  [[nodiscard]] std::int64_t longest_gap_us(const Indexes& passes) const {
+    std::int64_t longest = 0;
+    for (std::size_t i = 1; i < passes.size(); ++i) {
+      longest = std::max(
+          longest, recording_.passes[passes[i]].at_us - recording_.passes[passes[i - 1]].at_us);
+    }
+    return longest;
+  }
+
+  // Seen in several periods, and not only at first.
+  [[nodiscard]] bool recurs(const Indexes& passes) const {
+    const Pass& last = recording_.passes[passes.back()];
+    if (recording_.passes[passes.front()].period == last.period) return false;
+    const auto last_operation = std::ranges::find(recording_.periods.rbegin(),
+                                                  recording_.periods.rend(), false, &Period::idle);
+    return last_operation->from_us - last.at_us <= 2 * longest_gap_us(passes);
+  }
+
+  void add_background(const Indexes& passes) {
+    const Step step = step_of(recording_, passes);
+    out_.longest_gap_ms = std::max(out_.longest_gap_ms, in_ms(longest_gap_us(passes)));
+    // After the steps of some operations, in the order in which a poll passes them.
+    add_step(background_, recording_.passes[passes.front()].at_us, step, 1);
+  }
+
+  const Recording& recording_;
+  const std::map<std::string, PointTraffic> traffic_;
+  bool signing_;
+  Observation out_;
+  Timed steps_, background_;
+};
+
+}  // namespace
+
+Result<Observation> read_observation(const std::string& run_dir,
+                                     const chaos::Experiment& experiment) {
+  if (!experiment.system) return Error{ErrorKind::Usage, "only a file with `system` is observed"};
+  const chaos::SystemPlan& plan = *experiment.system;
+  Result<Recording> recording = read_recording(run_dir, plan);
+  if (!recording) return recording.error();
+  const auto operations =
+      static_cast<std::size_t>(std::ranges::count(recording->periods, false, &Period::idle));
+  if (operations < kLeastOperations)
+    return Error{ErrorKind::Preflight, "the run " + run_dir + " observed " +
+                                           counted(operations, "operation") +
+                                           ", which is too few: see its verdict"};
+  name_passes(recording->passes, plan.taps);
+  mark_irreversible(*recording, plan);
+  Observation observation = Reader(*recording, plan.signing != nullptr).read();
+  for (const chaos::PartPlan& part : plan.parts) {
+    if (part.command.empty())
+      observation.blind_spots.push_back("the system calls of " + part.name +
+                                        " were not observed: it has no `command`");
+  }
+  return observation;
+}
+
+}  // namespace roulette::explore

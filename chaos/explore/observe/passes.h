@@ -1,0 +1,79 @@
+// The messages and system calls that a run recorded, and the periods in which they happened.
+//
+// Invariant: passes are in the order of time. Reading interprets nothing; the fields under "worked
+// out later" are set by the functions that name them.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <nlohmann/json_fwd.hpp>
+
+#include "chaos/explore/observe/observation.h"
+
+namespace roulette::explore {
+
+// One message at a tap, or one system call.
+struct Pass {
+  std::int64_t at_us = 0;
+  StepKind kind = StepKind::Request;  // never AfterCall
+  std::string via, sender, receiver;
+  bool client = false;
+  std::size_t period = 0;  // index in Recording::periods
+  bool in_status = false;  // the tool was asking for a payment's status
+
+  // ---- a message
+  std::vector<std::string> names, aliases;
+  std::int64_t link = 0;
+  std::string txid;
+  bool broadcasts = false;
+
+  // ---- a system call
+  std::string call;
+  std::vector<std::string> paths;
+  std::int64_t thread = 0;
+  std::uint16_t port = 0;            // of a send: the one that does not change, if any
+  std::vector<std::uint16_t> ports;  // both ends
+  bool serves = false, tapped = false;
+  std::optional<std::uint64_t> received;
+
+  // ---- worked out later
+  std::string point;             // name_passes(): its own; empty if another pass shows it
+  std::set<std::string> counts;  // name_passes(): every point of the run that counts it
+  bool continues = false;        // name_passes(): a further send of the message before it
+  std::size_t last = 0;          // name_passes(): index of the last send of its message
+  bool irreversible = false;     // mark_irreversible()
+
+  [[nodiscard]] bool is_call() const { return kind == StepKind::BeforeCall; }
+};
+
+// An operation, or a time without one.
+struct Period {
+  bool idle = false;
+  std::int64_t from_us = 0, until_us = 0;
+  std::int64_t answered_us = 0;
+  // When its transaction was last absent from the node's mempool, and first present; 0: unknown.
+  std::int64_t absent_us = 0, seen_us = 0;
+  std::size_t begin = 0, end = 0;  // its passes
+};
+
+struct Recording {
+  std::vector<Pass> passes;  // only those within a period
+  std::vector<Period> periods;
+  std::vector<std::string> blind_spots, not_intercepted;
+};
+
+// Of state/observed.ndjson. Messages of the tool to its node are left out.
+[[nodiscard]] Result<Recording> read_recording(const std::string& run_dir,
+                                               const chaos::SystemPlan& plan);
+
+// Calls `take` for each line of an NDJSON file. A line that `take` cannot read is an error.
+[[nodiscard]] Status for_each_line(const std::string& path,
+                                   const std::function<void(const nlohmann::json&)>& take);
+
+}  // namespace roulette::explore

@@ -1,0 +1,31 @@
+// Separates the passes that an operation causes from those of polls, timers and the tool's own
+// questions.
+//
+// Invariant: in doubt a pass belongs to its operation. One that does not will differ between
+// operations, or costs a harmless cell; one that is missed may hide a bug.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "chaos/explore/observe/passes.h"
+
+namespace roulette::explore {
+
+// Indexes of passes, in their order, for each period.
+using PassLists = std::vector<std::vector<std::size_t>>;
+
+struct PointTraffic {
+  PassLists counted;        // what a trigger at this point counts, without the tool's questions
+  PassLists named;          // the messages and calls that have this point as their own
+  PassLists caused;         // those of `named` that belong to the operation
+  bool background = false;  // it is also passed without an operation
+  bool in_status = false;   // it is also passed when the tool asks for a payment's status
+};
+
+// By point. The passes have their names and marks.
+[[nodiscard]] std::map<std::string, PointTraffic> sort_traffic(const Recording& recording);
+
+}  // namespace roulette::explore
