@@ -1,0 +1,374 @@
+// The steps of an operation, worked out from records that are written by hand here.
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <catch2/catch.hpp>
+#include <nlohmann/json.hpp>
+
+#include "chaos/explore/observe/diagram.h"
+#include "chaos/explore/observe/point_names.h"
+#include "chaos/text/words.h"
+#include "tests/unit/runtime_fixture.h"
+
+namespace roulette::explore {
+namespace {
+
+using Catch::Matchers::Contains;
+using nlohmann::json;
+using Lines = std::vector<std::string>;
+
+constexpr const char* kFile = R"(
+title: Payouts
+description: A test.
+extensions:
+  - name: quorum-roulette
+    version: 1
+    system:
+      chain: {rpc: "http://127.0.0.1:18443", cookie: cookie}
+      parts:
+        api: {command: [api]}
+      taps:
+        node: {listen: "127.0.0.1:18500", to: "127.0.0.1:18443"}
+        db: {listen: "127.0.0.1:5433", to: "127.0.0.1:5432", points: {claim: {contains: SKIP}}}
+      payment:
+        request: {url: "http://127.0.0.1:8080/", body: {id: "{id}", to: "{address}", btc: "{amount_btc}"}}
+    workload: {clients: 1, rate_per_s: 0}
+)";
+
+// The records of a run. Each pass takes a millisecond.
+class ObservedRun {
+ public:
+  ObservedRun() { std::filesystem::create_directory(folder_ / "state"); }
+
+  void wait(int ms) { now_us += ms * 1000; }
+  void add(const char* record, json fields) {
+    wait(1);
+    fields.update({{"record", record}, {"t_us", now_us}});
+    lines_.push_back(fields.dump());
+  }
+  void message(const std::string& tap, const std::string& names, bool answer,
+               const json& more = json::object()) {
+    json fields{{"tap", tap},          {"names", chaos::split_at(names, ',')},
+                {"answer", answer},    {"aliases", json::array()},
+                {"link", 1},           {"txid", ""},
+                {"broadcasts", false}, {"sender", "api"}};
+    fields.update(more);
+    add("message", fields);
+  }
+  void exchange(const std::string& tap, const std::string& names,
+                const json& more = json::object()) {
+    message(tap, names, false, more);
+    message(tap, names, true, more);
+  }
+  void broadcast() {
+    message("node", "submit", false, {{"broadcasts", true}});
+    message("node", "submit", true);
+  }
+  void fsync(const std::string& path, const std::string& part = "api") {
+    add("call", {{"part", part}, {"call", "fsync"}, {"thread", 1}, {"paths", {path}}});
+  }
+  void send(int port, int received, bool tapped = false) {
+    add("call", {{"part", "api"},
+                 {"call", "send"},
+                 {"thread", 1},
+                 {"port", port},
+                 {"ports", {port, 40000}},
+                 {"serves", port == 8080},
+                 {"client", port == 8080},
+                 {"tapped", tapped},
+                 {"received", received}});
+  }
+  void period(const char* record, const std::function<void()>& body) {
+    const std::int64_t from_us = now_us;
+    wait(1);
+    body();
+    json fields = std::exchange(marks, json::object());
+    fields["from_us"] = from_us;
+    add(record, fields);
+  }
+
+  // Four operations between two idle periods, in which `poll` runs ten times.
+  Result<Observation> observe(
+      const std::function<void(int)>& operation, const std::function<void()>& poll = [] {}) {
+    const auto idle = [&] {
+      for (int i = 0; i < 10; ++i) {
+        poll();
+        wait(200);
+      }
+    };
+    period("idle", idle);
+    for (int n = 0; n < 4; ++n) period("operation", [&] { operation(n); });
+    period("idle", idle);
+    add("end", json::object());
+    lines_.insert(lines_.begin(), R"({"format":"roulette-observed","version":1})");
+    write("state/observed.ndjson", lines_);
+    return read_observation(folder_.path(), chaos::parse_experiment(kFile, "file").value());
+  }
+  void write(const std::string& name, const Lines& lines) const {
+    std::ofstream file(folder_ / name);
+    for (const std::string& line : lines) file << line << "\n";
+  }
+  [[nodiscard]] std::string path() const { return folder_.path(); }
+
+  std::int64_t now_us = 1'000'000;
+  json marks = json::object();  // of the present period
+
+ private:
+  runtime::test::TemporaryFolder folder_;
+  Lines lines_;
+};
+
+// "POINT #OCCURRENCE after ANCHOR !", for the points that contain `part`.
+Lines described(const std::vector<Step>& steps, const std::string& part = "") {
+  Lines lines;
+  for (const Step& step : steps) {
+    if (step.point.find(part) == std::string::npos) continue;
+    lines.push_back(
+        step.point + (step.occurrence > 1 ? " #" + std::to_string(step.occurrence) : "") +
+        (step.after.empty() ? "" : " after " + step.after) + (step.irreversible ? " !" : ""));
+  }
+  return lines;
+}
+
+TEST_CASE("a repeated step is selected by the nearest step that an operation passes once") {
+  ObservedRun run;
+  const auto seen = run.observe([&](int) {
+    run.exchange("db", "commit");
+    run.fsync("/data/books.sqlite3-wal");
+    run.exchange("db", "commit");
+    run.exchange("db", "commit");
+    run.send(18500, 0, true);
+    run.broadcast();
+  });
+  const std::string sync = "api.fsync(books.sqlite3-wal)";
+  CHECK(described(seen.value().steps) ==
+        Lines{"db.commit.request.before", "db.commit.answer.before", sync + ".before",
+              sync + ".after", "db.commit.request.before after " + sync + ".before",
+              "db.commit.answer.before after " + sync + ".before",
+              "db.commit.request.before #2 after " + sync + ".before",
+              "db.commit.answer.before #2 after " + sync + ".before",
+              "node.submit.request.before !", "node.submit.answer.before !"});
+  CHECK(seen->background.empty());
+}
+
+TEST_CASE("a commit of an operation is a step although a polling worker commits too") {
+  ObservedRun run;
+  const auto poll = [&] {
+    run.exchange("db", "select.jobs");
+    run.exchange("db", "commit");
+  };
+  const auto seen = run.observe(
+      [&](int n) {
+        for (int i = 0; i <= n; ++i) {
+          run.wait(200);
+          poll();
+        }
+        run.broadcast();
+        run.exchange("db", "update.jobs");
+        run.wait(n == 2 ? 120 : 0);  // the machine stalls
+        run.exchange("db", "commit");
+      },
+      poll);
+  CHECK(described(seen.value().steps, ".answer") ==
+        Lines{"node.submit.answer.before !", "db.update.jobs.answer.before",
+              "db.commit.answer.before after db.update.jobs.answer.before"});
+  CHECK(described(seen->background, ".answer") ==
+        Lines{"db.select.jobs.answer.before", "db.commit.answer.before"});
+  CHECK(seen->longest_gap_ms >= 200);
+}
+
+TEST_CASE("a confirmation poll keeps its first passes, and the write after it") {
+  ObservedRun run;
+  const auto seen = run.observe([&](int n) {
+    run.broadcast();
+    for (int i = 0; i < 5 + n; ++i) {
+      run.wait(100);
+      run.exchange("node", "look");
+      run.exchange("db", "commit");
+    }
+    run.exchange("db", "update.jobs");
+    run.exchange("db", "commit");
+  });
+  const std::string after = " after node.submit.answer.before";
+  CHECK(described(seen.value().steps, "commit.answer") ==
+        Lines{"db.commit.answer.before" + after, "db.commit.answer.before #2" + after,
+              "db.commit.answer.before after db.update.jobs.answer.before"});
+}
+
+TEST_CASE("a step that races with a possible anchor is kept, with an earlier anchor") {
+  ObservedRun run;
+  const auto seen = run.observe([&](int n) {
+    run.exchange("db", "insert.jobs");
+    run.exchange("db", "commit");
+    if (n % 2 == 0) run.broadcast();
+    run.exchange("db", "commit");
+    if (n % 2 == 1) run.broadcast();
+  });
+  CHECK(described(seen.value().steps, "commit.answer") ==
+        Lines{"db.commit.answer.before after db.insert.jobs.answer.before",
+              "db.commit.answer.before #2 after db.insert.jobs.answer.before"});
+}
+
+TEST_CASE("what the tool's own status questions cause is not a step") {
+  ObservedRun run;
+  const auto seen = run.observe([&](int) {
+    run.broadcast();
+    run.send(8080, 10);  // headers
+    run.send(8080, 10);  // body
+    run.period("status", [&] {
+      run.exchange("db", "select.jobs");
+      run.send(8080, 20);
+    });
+  });
+  const std::string after = " after node.submit.answer.before";
+  CHECK(described(seen.value().steps) ==
+        Lines{"node.submit.request.before !", "node.submit.answer.before !",
+              "api.send(8080).before" + after, "api.send(8080).after #2" + after});
+  CHECK(seen->background.empty());
+  CHECK_THAT(seen->blind_spots.at(0), Contains("db.select.jobs.answer.before"));
+}
+
+TEST_CASE("without a tap, the broadcast is the send after which the node had the transaction") {
+  ObservedRun run;
+  int received = 0;
+  const auto ask_node = [&] { run.send(18443, ++received); };
+  const auto seen = run.observe(
+      [&](int) {
+        run.wait(300);
+        ask_node();
+        run.wait(10);
+        ask_node();
+        run.wait(10);
+        run.marks = {{"absent_us", run.now_us - 5000}, {"seen_us", run.now_us}};
+        ask_node();
+      },
+      ask_node);
+  CHECK(described(seen.value().steps, ".before") == Lines{"api.send(18443).before",
+                                                          "api.send(18443).before #2 !",
+                                                          "api.send(18443).before #3"});
+}
+
+TEST_CASE("a message has the user's name, or else its most specific name that recurs") {
+  ObservedRun run;
+  const auto seen = run.observe([&](int n) {
+    run.message("db", "select.jobs,claim", false);
+    run.message("db", "insert.jobs,autocommit", true);
+    run.message("node", "get,GET /tx/" + std::string(1, static_cast<char>('a' + n)), false);
+    if (n == 1) run.message("db", "vacuum", false, {{"aliases", {"sql"}}});
+  });
+  CHECK(described(seen.value().steps) == Lines{"db.claim.request.before",
+                                               "db.insert.jobs.answer.before",
+                                               "node.get.request.before"});
+  CHECK(seen->rare == Lines{"db.vacuum.request.before"});
+}
+
+TEST_CASE("a file pattern has no segment number and no random part") {
+  CHECK(file_pattern("/db/pg_wal/000000010000000000000001") == "pg_wal/*");
+  CHECK(file_pattern("/r/appendonly.aof.12.incr.aof") == "appendonly.aof.*.incr.aof");
+  CHECK(file_pattern("/data/a (1)[x].json") == "a*x*.json");
+  ObservedRun run;
+  const Lines names{"tmpqwerty", "tmpasdfgh", "tmp12zz7k", "tmpzxcvbn"};
+  const auto seen = run.observe(
+      [&](int n) { run.fsync("/state/" + names.at(static_cast<std::size_t>(n)) + ".new"); });
+  CHECK(described(seen.value().steps, ".before") == Lines{"api.fsync(state/*.new).before"});
+}
+
+TEST_CASE("replicas are collected, and a call that only some operations make is background") {
+  ObservedRun run;
+  const auto seen = run.observe([&](int n) {
+    const std::string replica = n % 2 == 0 ? "a" : "b";
+    run.message("db", "insert.jobs", false, {{"sender", replica}, {"receiver", "postgres"}});
+    run.fsync("/data/journal", replica);
+  });
+  REQUIRE(seen.value().steps.size() == 1);
+  CHECK(seen->steps[0].senders == Lines{"a", "b"});
+  CHECK(seen->steps[0].receivers == Lines{"postgres"});
+  CHECK(described(seen->background, ".before") ==
+        Lines{"a.fsync(journal).before", "b.fsync(journal).before"});
+  CHECK(std::ranges::all_of(seen->background, &Step::some_operations));
+}
+
+TEST_CASE("beyond the limit of steps, those nearest to the broadcast are kept, and it says so") {
+  ObservedRun run;
+  const auto seen = run.observe([&](int) {
+    for (std::size_t i = 0; i < kMostSteps; ++i) run.exchange("db", "commit");
+    run.broadcast();
+  });
+  REQUIRE(seen.value().steps.size() == kMostSteps);
+  CHECK(seen->steps.back().irreversible);
+  CHECK_THAT(seen->blind_spots.at(0), Contains("only 150 of 302 steps"));
+}
+
+TEST_CASE("a recording that was cut short, or is malformed, gives no observation") {
+  ObservedRun cut;
+  CHECK_FALSE(cut.observe([&](int n) { cut.add(n == 3 ? "limit" : "other", json::object()); }));
+  ObservedRun malformed;
+  const auto seen = malformed.observe([&](int) { malformed.add("message", json::object()); });
+  REQUIRE_FALSE(seen);
+  CHECK_THAT(seen.error().message, Contains("observed.ndjson:3"));
+}
+
+TEST_CASE("a recovery has each point once, from the restart to the next new operation") {
+  const ObservedRun run;
+  const auto at = [](int t_us, const char* method, bool answer, bool failed = false) {
+    return json{{"record", "message"}, {"t_us", t_us},     {"tap", "node"},
+                {"method", method},    {"answer", answer}, {"failed", failed}}
+        .dump();
+  };
+  run.write("experiment.yaml", {kFile});
+  run.write("faults.ndjson", {R"({"rule":0,"restarted_us":null,"ready_us":null})",
+                              R"({"rule":1,"restarted_us":100,"ready_us":200})"});
+  run.write("history.ndjson", {R"({"intent":"new","t_us":150})", R"({"intent":"retry","t_us":210})",
+                               R"({"intent":"new","t_us":300})"});
+  run.write("state/taps.ndjson",
+            {at(90, "early", false), at(110, "look", false), at(120, "look", true, true),
+             at(220, "look", false), at(230, "submit", true), at(310, "late", false)});
+  CHECK(described(read_recovery(run.path(), 1).value()) ==
+        Lines{"node.look.request.before", "node.submit.answer.before"});
+  CHECK(read_recovery(run.path(), 0).value().empty());
+}
+
+TEST_CASE("an observation is drawn, and survives its JSON form") {
+  ObservedRun run;
+  const Observation seen = run.observe([&](int) {
+                                run.fsync("/data/journal");
+                                run.broadcast();
+                                run.send(8080, 1);
+                              })
+                               .value();
+  CHECK(diagram_text(seen) ==
+        "          (client)    api         node\n"
+        "    2 ms  |           *           |  api.fsync(journal)\n"
+        "    3 ms  |           |==========>|  node.submit.request IRREVERSIBLE\n"
+        "    4 ms  |           |<==========|  node.submit.answer IRREVERSIBLE\n"
+        "    5 ms  |<----------|           |  api.send(8080)\n");
+  CHECK_THAT(diagram_svg(seen), Contains(">node.submit.answer IRREVERSIBLE</text>"));
+  json stored = observation_json(seen);
+  CHECK(parse_observation(stored).value() == seen);
+  stored["steps"][0]["occurrence"] = -1;
+  CHECK_FALSE(parse_observation(stored));
+}
+
+TEST_CASE("names stay text in a diagram, which is never wider than 100 columns") {
+  const std::string name = "<b>\x1b[2J\n" + std::string(200, 'x');
+  Observation seen;
+  seen.blind_spots = {name + " " + name};
+  for (int i = 0; i < 30; ++i) {
+    Step& step = seen.steps.emplace_back();
+    step.point = name + ".request.before";
+    step.via = std::to_string(i) + name;
+    step.irreversible = true;
+  }
+  const std::string text = diagram_text(seen);
+  CHECK(text.find('\x1b') == std::string::npos);
+  for (const std::string& line : chaos::split_at(text, '\n')) CHECK(line.size() <= 100);
+  CHECK_THAT(diagram_svg(seen), !Contains("<b>") && Contains("&lt;b"));
+}
+
+}  // namespace
+}  // namespace roulette::explore
