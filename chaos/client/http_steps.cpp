@@ -38,6 +38,7 @@ struct Attempt {
   RequestValues values;          // the workload's, and the saved ones
   Progress* progress = nullptr;  // null where repeating is harmless
   bool sent = false;             // one of its requests may have arrived
+  bool own_connection = false;
   Instant deadline;              // of the step, with all its polls
   std::optional<runtime::Timer> poll;
   ServiceClient::Replied done;
@@ -197,6 +198,7 @@ void HttpSteps::submit(std::size_t endpoint, const Call& call, Replied done) {
   auto attempt = std::make_unique<Attempt>();
   attempt->endpoint = endpoint;
   attempt->values = values_of(call);
+  attempt->own_connection = call.own_connection;
   if (!plan_.operation.harmless_to_repeat) {
     Progress& progress = progress_[call.key];
     if (const std::string why = why_not_again(progress); !why.empty())
@@ -227,7 +229,7 @@ void HttpSteps::send(Attempt& attempt) {
   }
   if (attempt.poll) filled->request.timeout = attempt.deadline - loop_.now();
   // A request that cannot be repeated must not meet a connection that the server is closing.
-  filled->request.own_connection = !can_repeat_[attempt.step];
+  filled->request.own_connection = attempt.own_connection || !can_repeat_[attempt.step];
   operations_.call(std::move(filled->request),
                    [this, &attempt, sent = std::move(filled->secrets)](Result<HttpResponse> got) {
                      Result<HttpResponse> response = with_valid_status(std::move(got));

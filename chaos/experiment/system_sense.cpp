@@ -58,7 +58,7 @@ std::string faults_of(FaultTarget target) {
 
 // For a rule whose target or kind is the chain's or a client's. Pointers from here on start at the
 // rule.
-Found workload_target_defect(const FaultRule& rule) {
+Found workload_target_defect(const FaultRule& rule, const SystemPlan& system) {
   const std::string& name = rule.fault->name;
   if (rule.fault->effect != FaultEffect::Workload) {
     const bool chain = rule.target.workload == kChain;
@@ -74,13 +74,18 @@ Found workload_target_defect(const FaultRule& rule) {
     return PlanDefect{"/trigger", name +
                                       " cannot wait for a point: write `at_ms` or `every_ms`, or "
                                       "no trigger in a `sequence`"};
+  if (rule.target.workload == kClient && !system.signing && !system.payment.can_duplicate())
+    return PlanDefect{"/do",
+                      "the service could not recognise a repeated request, and would rightly pay "
+                      "it: add {id} to the request or `idempotent: true` to the driver, or remove "
+                      "this fault"};
   return kind_defect(rule);
 }
 
 // Whether this kind of fault applies to its target.
 Found target_defect(const FaultRule& rule, const SystemPlan& system) {
   if (!rule.target.workload.empty() || rule.fault->effect == FaultEffect::Workload)
-    return workload_target_defect(rule);
+    return workload_target_defect(rule, system);
   const std::string& tap = rule.target.tap;
   if (tap.empty() && !rule.fault->applies_to(FaultTarget::Part))
     return PlanDefect{"/do",

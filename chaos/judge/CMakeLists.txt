@@ -4,7 +4,7 @@ add_library(roulette_chaos_judge STATIC fault_proof.cpp findings.cpp judge.cpp l
   record_reader.cpp registry.cpp run_journal.cpp run_records.cpp schedule_check.cpp
   sequence_rules.cpp
   stated_verdict.cpp verdict.cpp verdict_json.cpp verdict_summary.cpp wording.cpp wording_run.cpp
-  client_record.cpp payments/payment_record.cpp payments/payment_figures.cpp
+  client_proof.cpp client_record.cpp payments/payment_record.cpp payments/payment_figures.cpp
   cluster/books.cpp cluster/checkers.cpp cluster/cluster_checkers.cpp cluster/cluster_display.cpp
   cluster/continuity.cpp cluster/history.cpp cluster/history_base.cpp cluster/history_events.cpp
   cluster/history_state.cpp cluster/journal_chain.cpp cluster/keys.cpp cluster/latencies.cpp

@@ -32,6 +32,13 @@ std::span<const Wording> run_wording() {
       {"chain-fault-failed", "{doubt}"},
       {"chain-no-payment", "it affected no payment of this run"},
       {"chain-not-changed", "the node's answers do not show its effect on the payments"},
+      {"client-sent-nothing", "the client sent no request for it"},
+      {"copies-not-answered",
+       "the history has no two overlapping copies of a request that were both answered, and of "
+       "which one was accepted"},
+      {"late-retry-not-answered",
+       "the history has no retry that was sent `for_ms` after its acceptance and answered by the "
+       "service"},
       // judge.cpp, schedule_check.cpp and the cluster's checkers
       {"no-shutdown-started", "the process logged no shutdown_started event"},
       {"no-clean-exit", "the process was not seen to exit with 0"},

@@ -1,6 +1,7 @@
 // Start and load of a run: see run.h.
 #include "chaos/run/run.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <functional>
 
@@ -149,7 +150,10 @@ Status Run::start() {
       Load::create(folder_->loop(), e_.workload, *workload_, folder_->path() + "/history.ndjson");
   if (!load) return load.error();
   load_ = std::move(load).value();
-  faults_->reach({.chain = workload_->chain()});
+  const auto hits_client = [](const FaultRule& rule) { return rule.target.workload == kClient; };
+  if (std::ranges::any_of(e_.faults, hits_client))
+    faulty_client_ = std::make_unique<FaultyClient>(*load_, [this] { return faults_->fired(); });
+  faults_->reach({.chain = workload_->chain(), .client = faulty_client_.get()});
   return look_at_kpis();
 }
 

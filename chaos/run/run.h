@@ -22,6 +22,7 @@
 #include "chaos/run/kpi_watch.h"
 #include "chaos/run/stop_rules.h"
 #include "chaos/run/subjects.h"
+#include "chaos/workload/faulty_client.h"
 #include "chaos/workload/load.h"
 #include "common/runtime/process.h"
 
@@ -147,6 +148,7 @@ class Run {
   std::unique_ptr<FaultEngine> faults_;
   std::unique_ptr<FaultSequence> sequence_;  // where the file has one
   std::unique_ptr<Load> load_;
+  std::unique_ptr<FaultyClient> faulty_client_;  // where the file has a fault of the client
   std::unique_ptr<runtime::Timer> tick_, rules_, sequence_step_;
   StopRules stop_rules_;
   std::vector<KpiRule> kpi_rules_;

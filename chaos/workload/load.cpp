@@ -2,28 +2,19 @@
 #include "chaos/workload/load.h"
 
 #include <algorithm>
-#include <cstring>
 #include <deque>
 #include <map>
 #include <optional>
-#include <set>
 #include <utility>
 
-#include <fcntl.h>
-#include <unistd.h>
-#include <nlohmann/json.hpp>
-
 #include "chaos/stats/quantile.h"
+#include "chaos/workload/history_writer.h"
 #include "chaos/workload/open_loop.h"
 #include "common/base/assert.h"
 #include "common/base/bytes.h"
-#include "common/base/json_text.h"
-#include "common/runtime/descriptor.h"
 
 namespace roulette::chaos {
 namespace {
-
-using nlohmann::json;
 
 constexpr Duration kFirstRetry = milliseconds(10);  // at the next endpoint
 // Those who wait together ask again 50 times a second at most, once each waited for a while: a
@@ -55,6 +46,7 @@ struct Tracked {
   std::size_t in_flight = 0;
   bool polling = false;
   bool overtaken = false;
+  bool raced = false, own_connections = false;  // by Load::request_copies()
   std::uint64_t pause = 0;  // its place in State::paused
   std::string state;
   int status = 0;  // of the last answer to a create
@@ -69,19 +61,6 @@ std::ptrdiff_t rank_of(std::span<const std::string_view> states, std::string_vie
   return found == states.end() ? -1 : found - states.begin();
 }
 
-json with_fields(json line, const RecordFields& fields) {
-  for (const auto& [name, value] : fields) {
-    ROULETTE_ASSERT(!line.contains(name));
-    std::visit([&place = line[name]](const auto& one) { place = one; }, value);
-  }
-  return line;
-}
-
-const char* told_word(Told told) {
-  if (told == Told::Unknown) return "unknown";
-  return told == Told::Accepted ? "accepted" : "refused";
-}
-
 }  // namespace
 
 struct Load::State {
@@ -94,10 +73,9 @@ struct Load::State {
   const Duration longest_retry = workload.longest_retry();
   const bool immediate = workload.lifetime() == Lifetime::Immediate;
   Prng prng{workload.seed() ^ 0x6c6f6164ULL};
-  runtime::Descriptor history;
-  std::string history_path, broken;
+  HistoryWriter history;
   std::map<std::size_t, Tracked> operations;  // by number; of Immediate ones only the open
-  std::size_t next_number = 0, keys = 0;
+  std::size_t next_number = 0;
   std::deque<std::function<void()>> ready;   // retries and turns of clients that are due
   std::map<std::uint64_t, Tracked*> paused;  // Immediate ones before a retry, longest wait first
   std::uint64_t pauses = 0;
@@ -106,33 +84,20 @@ struct Load::State {
   std::unique_ptr<runtime::Timer> open_timer;
   std::optional<OpenLoop> turns;
   std::optional<Instant> drained_at;  // of Immediate operations, once the load has stopped
-  std::uint64_t next_op = 0;
-  std::set<std::uint64_t> open_ops;  // sent, without an outcome so far
-  bool stopping = false;
+  bool stop_ordered = false;
   bool closed = false;
   LoadCounts counts;
   std::deque<double> latencies_ms;
   std::deque<std::pair<Instant, bool>> recent;  // answers of the last second; true = error
   std::size_t resolving = 0;
   std::function<void()> resolved;
+  std::function<void(const AcceptedOperation&)> on_accepted;
 
   State(runtime::EventLoop& l, const WorkloadPlan& p, Workload& w)
       : loop(l), plan(p), workload(w) {}
 
-  // One line, one write(2), before what it tells of is done.
-  void record(const json& line) {
-    const std::string text = json_line(line) + "\n";
-    if (!history) return;
-    errno = 0;
-    const ssize_t written = write(history.get(), text.data(), text.size());
-    if (written == static_cast<ssize_t>(text.size())) return;
-    // A client record with holes would make every later judgement void: nothing is written behind
-    // the hole, so the record has no end, and nothing new is asked.
-    broken = history_path + " cannot be written: " +
-             (written >= 0 ? "only a part of a line was written" : strerror(errno));
-    history = runtime::Descriptor();
-    stopping = true;
-  }
+  // Nothing new is requested once the history cannot be written.
+  bool stopping() const { return stop_ordered || !history.broken().empty(); }
 
   // ---- making operations ----
 
@@ -147,13 +112,6 @@ struct Load::State {
     return w;
   }
 
-  void record_key(const Tracked& w, const Tracked* instead_of) {
-    ++keys;
-    json line{{"type", "key"}, {"t_us", loop.now().us}, {"key", w.key}, {"client", w.client}};
-    if (instead_of != nullptr) line["replaces"] = instead_of->key;
-    record(with_fields(std::move(line), w.payload));
-  }
-
   Tracked& make(int client, Instant intended, const Tracked* instead_of = nullptr) {
     Tracked& w = track(client, intended);
     ++counts.requested;
@@ -164,7 +122,8 @@ struct Load::State {
       w.payload = generator.repeated(counts.requested, instead_of->payload);
       w.attempts = instead_of->attempts;
     }
-    record_key(w, instead_of);
+    const std::string replaces = instead_of != nullptr ? instead_of->key : "";
+    history.key(loop.now(), {w.key, w.payload}, client, replaces);
     return w;
   }
 
@@ -192,6 +151,24 @@ struct Load::State {
     if (endpoints == 1) send(w, 0, "duplicate");
   }
 
+  // All copies are handed to the client in one turn of the loop, so it sends them together.
+  void start_copies(const Copies& copies) {
+    Tracked& w = make(kOpenLoop, loop.now());
+    w.raced = true;
+    w.own_connections = copies.own_connections;
+    copies.sent(w.key);
+    for (std::size_t i = 0; i < copies.count; ++i) {
+      const std::size_t endpoint = (w.number + i) % endpoints;
+      w.attempts = 1;  // copies do not lengthen the pause before a retry
+      submit(w, endpoint, i == 0 ? "new" : "duplicate", w.payload,
+             [this, &w, endpoint, done = copies.answered](const Result<Answer>& answer) {
+               if (w.in_flight == 0) done();
+               w.endpoint = endpoint;
+               on_create(w, answer);
+             });
+    }
+  }
+
   // ---- sending ----
 
   void send(Tracked& w, std::size_t endpoint, const char* intent) {
@@ -203,35 +180,27 @@ struct Load::State {
 
   void submit(Tracked& w, std::size_t endpoint, const char* intent, const RecordFields& payload,
               Client::Answered done) {
-    record(with_fields(invocation(w, endpoint, intent, w.intended), payload));
-    service.submit(endpoint, {w.key, payload}, answered(w, std::move(done)));
+    const std::uint64_t op = invoke(w, endpoint, intent, w.intended, payload);
+    service.submit(endpoint, {w.key, payload, w.own_connections}, answered(w, op, std::move(done)));
   }
 
   void ask(Tracked& w, std::size_t endpoint, const char* intent, Client::Answered done) {
-    record(invocation(w, endpoint, intent, loop.now()));
-    service.query(endpoint, w.key, w.id, answered(w, std::move(done)));
+    const std::uint64_t op = invoke(w, endpoint, intent, loop.now(), {});
+    service.query(endpoint, w.key, w.id, answered(w, op, std::move(done)));
   }
 
-  json invocation(const Tracked& w, std::size_t endpoint, const char* intent, Instant intended) {
-    return {{"type", "invoke"},
-            {"t_us", loop.now().us},
-            {"op", ++next_op},
-            {"key", w.key},
-            {"coordinator", service.endpoints()[endpoint]},
-            {"attempt", w.attempts},
-            {"intent", intent},
-            {"intended_us", intended.us}};
+  std::uint64_t invoke(const Tracked& w, std::size_t endpoint, const char* intent, Instant intended,
+                       const RecordFields& payload) {
+    return history.invoke(
+        loop.now(), {w.key, service.endpoints()[endpoint], intent, w.attempts, intended}, payload);
   }
 
-  // Notes the answer to the operation that was recorded last, then goes on.
-  Client::Answered answered(Tracked& w, Client::Answered done) {
-    const std::uint64_t op = next_op;
+  // Notes the answer to request `op`, then goes on.
+  Client::Answered answered(Tracked& w, std::uint64_t op, Client::Answered done) {
     ++w.in_flight;
-    open_ops.insert(op);
     return [this, &w, op, done = std::move(done)](const Result<Answer>& answer) {
       --w.in_flight;
       if (closed) return;
-      open_ops.erase(op);
       note_answer(op, answer);
       done(answer);
       forget_if_done(w);
@@ -246,21 +215,8 @@ struct Load::State {
     while (recent.front().first < now - seconds(1)) recent.pop_front();
     if (error) ++counts.errors;
     counts.last_status = answer.ok() ? answer->status : 0;
-    if (!answer.ok()) {
-      record(
-          {{"type", "no_answer"}, {"t_us", now.us}, {"op", op}, {"error", answer.error().message}});
-      return;
-    }
-    ++counts.answers;
-    record(with_fields({{"type", "answer"},
-                        {"t_us", now.us},
-                        {"op", op},
-                        {"status", answer->status},
-                        {"told", told_word(answer->told)},
-                        {"id", answer->id},
-                        {"state", answer->state},
-                        {"problem", answer->problem}},
-                       answer->result));
+    if (answer.ok()) ++counts.answers;
+    history.outcome(now, op, answer);
   }
 
   std::size_t other_than(std::size_t endpoint) const { return (endpoint + 1) % endpoints; }
@@ -272,6 +228,7 @@ struct Load::State {
     w.status = answer.ok() ? answer->status : 0;
     w.problem = answer.ok() ? answer->problem : "";
     if (answer.ok() && answer->told == Told::Accepted) return acknowledged(w, *answer);
+    if (w.raced && w.in_flight > 0) return;  // the service may refuse all copies but one
     w.overtaken = answer.ok() && generator.is_overtaken(w.payload, *answer);
     if (!answer.ok() || answer->told == Told::Unknown || w.overtaken) return retry_later(w);
     w.final_answer = true;  // a business refusal, or a bug that the checkers will see
@@ -286,11 +243,12 @@ struct Load::State {
     w.state = answer.state;
     --counts.open;
     ++counts.acknowledged;
+    if (on_accepted) on_accepted({{w.key, w.payload}, w.endpoint, loop.now()});
     latencies_ms.push_back(static_cast<double>((loop.now() - w.intended).us) / 1000.0);
     if (latencies_ms.size() > kLatencyWindow) latencies_ms.pop_front();
     if (immediate)
       release_retries();
-    else if (!stopping)
+    else if (!stopping())
       follow_up(w);
     next_of_client(w.client);
   }
@@ -365,7 +323,7 @@ struct Load::State {
   // ---- loops ----
 
   void next_of_client(int client) {
-    if (client == kOpenLoop || stopping) return;
+    if (client == kOpenLoop || stopping()) return;
     const std::int64_t think_us = std::int64_t{plan.think_ms} * 1000;
     const Instant intended =
         loop.now() + microseconds(prng.between(think_us / 2, think_us * 3 / 2));
@@ -376,10 +334,10 @@ struct Load::State {
     auto& timer = client_timers[static_cast<std::size_t>(client)];
     // Waiting for admission is the run's doing, and no part of the operation's latency.
     timer = std::make_unique<runtime::Timer>(loop, [this, client, due = intended]() mutable {
-      if (stopping) return;
+      if (stopping()) return;
       if (workload.admit()) {
         ready.emplace_back([this, client, due] {
-          if (!stopping) start_operation(client, due);
+          if (!stopping()) start_operation(client, due);
         });
         return send_soon();
       }
@@ -389,9 +347,9 @@ struct Load::State {
     timer->arm(intended);
   }
 
-  bool has_room() const { return !immediate || open_ops.size() < kMostInFlight; }
+  bool has_room() const { return !immediate || history.open_requests() < kMostInFlight; }
   bool has_room_for_new() const { return !immediate || (has_room() && counts.open < kMostOpen); }
-  bool is_turn_due() const { return turns && !stopping && turns->next_due() <= loop.now(); }
+  bool is_turn_due() const { return turns && !stopping() && turns->next_due() <= loop.now(); }
 
   // Called whenever a request may have become due, or possible.
   void send_soon() {
@@ -420,7 +378,7 @@ struct Load::State {
   }
 
   void watch_schedule() {
-    if (!turns || stopping) return;
+    if (!turns || stopping()) return;
     const Instant now = loop.now();
     const bool blocked = is_turn_due() && !has_room_for_new();
     if (blocked) turns->block();
@@ -436,21 +394,13 @@ struct Load::State {
   void record_late(const std::optional<LateTurns>& late) {
     if (!late) return;
     counts.late += late->turns;
-    record({{"type", "behind"},
-            {"t_us", loop.now().us},
-            {"turns", late->turns},
-            {"longest_us", late->longest.us},
-            {"cause", late->blocked ? "in-flight" : "generator"}});
+    history.late(loop.now(), *late);
   }
 
   void record_skipped(const SkippedTurns& skipped) {
     if (skipped.turns == 0) return;
     counts.skipped += skipped.turns;
-    record({{"type", "skipped"},
-            {"t_us", loop.now().us},
-            {"turns", skipped.turns},
-            {"first_intended_us", skipped.first.us},
-            {"last_intended_us", skipped.last.us}});
+    history.skipped(loop.now(), skipped);
   }
 
   // Turns of the last moments are not missing: the load may as well have ended before them.
@@ -486,13 +436,8 @@ Load::~Load() = default;
 Result<std::unique_ptr<Load>> Load::create(runtime::EventLoop& loop, const WorkloadPlan& plan,
                                            Workload& workload, const std::string& history_path) {
   auto state = std::make_unique<State>(loop, plan, workload);
-  state->history_path = history_path;
-  state->history = runtime::Descriptor(
-      open(history_path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_APPEND | O_CLOEXEC, 0600));
-  if (!state->history) return Error{ErrorKind::Io, history_path + ": " + strerror(errno)};
-  state->record({{"format", "roulette-history"}, {"version", 2}});
-  if (const RecordFields identity = state->service.identity(); !identity.empty())
-    state->record(with_fields({{"type", "client"}}, identity));
+  if (const Status made = state->history.create(history_path, state->service.identity()); !made)
+    return made.error();
   return std::unique_ptr<Load>(new Load(std::move(state)));
 }
 
@@ -513,7 +458,7 @@ void Load::begin(Instant began) {
 
 void Load::stop() {
   State& s = *state_;
-  s.stopping = true;
+  s.stop_ordered = true;
   s.open_timer.reset();
   if (!s.immediate || s.drained_at) return;
   s.drained_at = s.loop.now() + std::min(s.workload.answer_limit(), kRetryLimit);
@@ -533,29 +478,19 @@ void Load::close() {
   if (s.closed) return;
   s.closed = true;
   for (auto& [number, w] : s.operations) w.retry.reset();
-  for (const std::uint64_t op : s.open_ops) {
-    s.record({{"type", "no_answer"},
-              {"t_us", s.loop.now().us},
-              {"op", op},
-              {"error", "the run ended before an answer came"}});
-  }
-  s.open_ops.clear();
-  s.record({{"type", "end"},
-            {"t_us", s.loop.now().us},
-            {"keys", s.keys},
-            {"ops", s.next_op}});
+  s.history.end(s.loop.now());
 }
 
 std::string Load::send_once(std::size_t endpoint, Operation operation, Client::Answered done) {
   State& s = *state_;
-  if (s.closed || !s.broken.empty()) return {};
+  if (s.closed || !s.history.broken().empty()) return {};
   Tracked& w = s.track(kOpenLoop, s.loop.now());
   w.payload = std::move(operation.payload);
   w.attempts = 1;
   w.final_answer = true;
   const bool is_new = operation.key.empty();
   if (is_new)
-    s.record_key(w, nullptr);
+    s.history.key(s.loop.now(), {w.key, w.payload}, kOpenLoop, "");
   else
     w.key = operation.key;
   s.submit(w, endpoint, is_new ? "new" : "retry", w.payload,
@@ -571,6 +506,26 @@ std::size_t Load::request(std::size_t endpoint) {
   const std::size_t number = s.next_number;
   s.start_operation(kOpenLoop, s.loop.now(), endpoint);
   return number;
+}
+
+void Load::request_copies(Copies copies) {
+  State& s = *state_;
+  s.ready.emplace_back([&s, copies = std::move(copies)] {
+    if (!s.stopping()) s.start_copies(copies);
+  });
+  s.send_soon();
+}
+
+void Load::watch_accepted(std::function<void(const AcceptedOperation&)> accepted) {
+  state_->on_accepted = std::move(accepted);
+}
+
+std::size_t Load::endpoints() const {
+  return state_->endpoints;
+}
+
+bool Load::stopped() const {
+  return state_->stopping();
 }
 
 void Load::poll(std::size_t number, std::size_t endpoint) {
@@ -610,7 +565,7 @@ void Load::resolve(std::function<void()> done) {
 }
 
 const std::string& Load::broken() const {
-  return state_->broken;
+  return state_->history.broken();
 }
 
 LoadCounts Load::counts() const {

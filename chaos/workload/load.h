@@ -45,6 +45,20 @@ struct LoadCounts {
   double p99_ms = 0;               // of the last acknowledgements, from the intended start
 };
 
+struct AcceptedOperation {
+  Operation operation;
+  std::size_t endpoint = 0;
+  Instant at{};  // not before the time of the answer in the history
+};
+
+// One new operation that is sent `count` times at once, to the endpoints in turn.
+struct Copies {
+  std::size_t count = 2;
+  bool own_connections = false;
+  std::function<void(const std::string& key)> sent;
+  std::function<void()> answered;  // no copy is open any more
+};
+
 // Limits for Immediate operations. Further turns of the open loop wait until there is room.
 inline constexpr std::size_t kMostInFlight = 512;
 inline constexpr std::size_t kMostOpen = 50'000;
@@ -83,6 +97,13 @@ class Load final : public ExtraOperations {
   void poll(std::size_t number, std::size_t endpoint);
   [[nodiscard]] OperationSeen seen(std::size_t number) const;
 
+  // The operation is then retried and counted like any other. Not sent once the load has stopped.
+  void request_copies(Copies copies);
+  // Reports the first acceptance of each operation, except those of send_once().
+  void watch_accepted(std::function<void(const AcceptedOperation&)> accepted);
+
+  [[nodiscard]] std::size_t endpoints() const;
+  [[nodiscard]] bool stopped() const;
   [[nodiscard]] LoadCounts counts() const;
   // Errors / requests of the last second, for stop conditions.
   [[nodiscard]] double error_rate() const;

@@ -25,6 +25,7 @@ using RecordFields = std::map<std::string, std::variant<std::string, std::int64_
 struct Operation {
   std::string key;  // the idempotency key: the same for all attempts
   RecordFields payload;
+  bool own_connection = false;  // a request for it must open a new connection
 };
 
 // What an answer means to the client. Unknown: the operation may have been carried out; ask again.

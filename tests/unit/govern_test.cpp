@@ -475,6 +475,13 @@ TEST_CASE("an approved exploration allows only its parts, its kinds of fault and
   CHECK(plan.allows(plan.run(at_turn(rule))));
   rule["delay_ms"] = 4001;
   check_refused(plan.folder, plan.run(at_turn(rule)), "delay for at most 4000 ms");
+
+  rule = {{"target", "chain"}, {"do", "hold-blocks"}, {"for_ms", 30'000}};
+  CHECK(plan.allows(plan.run(at_turn(rule))));
+  rule["do"] = "evict";
+  check_refused(plan.folder, plan.run(at_turn(rule)), "evict for at most 4000 ms");
+  rule.update({{"target", "client"}, {"do", "late-retry"}});
+  CHECK(plan.allows(plan.run(at_turn(rule))));
 }
 
 TEST_CASE("an approved exploration allows no other file and no heavier load") {

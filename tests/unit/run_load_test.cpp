@@ -7,6 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/judge/client_proof.h"
 #include "chaos/run/stop_rules.h"
 #include "chaos/workload/load.h"
 #include "chaos/workload/payments/payer.h"
@@ -154,4 +155,76 @@ TEST_CASE(
         std::string::npos);
   clients.finish();
   CHECK_FALSE(rules.broken(*clients.load, at(60)));  // it is answered, and nothing is open any more
+}
+
+TEST_CASE("an operation counts as accepted if any of its copies is, and is retried if in doubt") {
+  const Answer refused{Told::Refused, 409, "", "", "", {}};
+  const Answer accepted{Told::Accepted, 200, "", "", "", {}};
+  const bool lost = GENERATE(false, true);
+  Clients clients({accepted, refused, lost ? std::nullopt : std::optional(accepted), accepted});
+  int answered = 0;
+  clients.load->request_copies(
+      {.count = 2, .sent = [](const std::string&) {}, .answered = [&] { ++answered; }});
+  REQUIRE(clients.service.asked.size() == 3);  // before the loop has run
+  CHECK(clients.service.asked[1].door != clients.service.asked[2].door);
+  clients.finish();
+  CHECK(answered == 1);
+  CHECK(clients.service.asked.size() == (lost ? 4 : 3));
+  CHECK(clients.load->counts().acknowledged == 2);
+  CHECK(clients.load->counts().rejected == 0);
+}
+
+namespace {
+
+check::ClientRequest answered(const char* intent, std::int64_t from_ms, std::int64_t until_ms,
+                              const char* told, int status) {
+  check::ClientRequest out;
+  out.key = "k";
+  out.intent = intent;
+  out.invoked_us = from_ms * 1000;
+  out.answered_us = until_ms * 1000;
+  out.answered = true;
+  out.told = told;
+  out.status = status;
+  return out;
+}
+
+// Of a client's fault that lasted from 5 s to 6 s, and names the key "k".
+bool proves(const char* name, const check::ClientRequest& first,
+            const check::ClientRequest& second) {
+  check::FaultRecord fault;
+  fault.signal = name;
+  fault.sent_us = 5'000'000;
+  fault.ready_us = 6'000'000;
+  fault.parameters["for_ms"] = 4000;
+  fault.seen.lists["keys"] = {"k"};
+  return !check::client_fault_defect(fault, [&] { return std::vector{&first, &second}; });
+}
+
+}  // namespace
+
+TEST_CASE("a duplicate is proven only by overlapping copies that the service answered") {
+  const auto first = answered("new", 5000, 5010, "accepted", 200);
+  auto copy = answered("duplicate", 5001, 5002, "unknown", 409);
+  CHECK(proves("duplicate", first, copy));
+  CHECK_FALSE(proves("duplicate", first, answered("duplicate", 5011, 5012, "refused", 409)));
+  CHECK_FALSE(proves("duplicate", answered("new", 5000, 5010, "unknown", 503), copy));
+  CHECK_FALSE(proves("duplicate", answered("new", 4999, 5010, "accepted", 200), copy));
+  copy.answered = false;
+  CHECK_FALSE(proves("duplicate", first, copy));
+  copy.answered = true;
+  copy.key = "other";
+  CHECK_FALSE(proves("duplicate", first, copy));
+}
+
+TEST_CASE("a late retry is proven only if it was late enough and reached the service") {
+  const auto first = answered("new", 900, 1000, "accepted", 200);
+  const auto retry = answered("retry", 5000, 5010, "unknown", 409);
+  CHECK(proves("late-retry", first, retry));
+  CHECK(proves("late-retry", first, answered("retry", 5000, 5010, "refused", 0)));
+  CHECK_FALSE(proves("late-retry", answered("new", 900, 1001, "accepted", 200), retry));
+  CHECK_FALSE(proves("late-retry", answered("new", 900, 1000, "unknown", 500), retry));
+  CHECK_FALSE(proves("late-retry", first, answered("retry", 5000, 5010, "unknown", 503)));
+  CHECK_FALSE(proves("late-retry", first, answered("retry", 5000, 5010, "unknown", 0)));
+  CHECK_FALSE(proves("late-retry", first, answered("retry", 6001, 6010, "accepted", 200)));
 }

@@ -215,3 +215,17 @@ TEST_CASE("an escalation on a quorum draws members, and leaves its probes out") 
   CHECK(step->faults.size() == 4);
   for (const FaultRule& rule : step->faults) CHECK(rule.target.parts == Names{"m1", "m2", "m3"});
 }
+
+TEST_CASE("a fault of the client needs a service that can recognise a repeated request") {
+  json file = group(1, 1, R"({"target": "client", "do": "duplicate", "trigger": {"at_ms": 3000}})");
+  CHECK(parsed(file).ok());
+  json& system = file["system"];
+  system.erase("signing");
+  system["chain"] = {{"rpc", "http://127.0.0.1:18443"}, {"cookie", ".cookie"}};
+  system["payment"] = json::parse(
+      R"({"request": {"url": "http://127.0.0.1:7000/", "body": {"to": "{address}"}},
+          "accepted": [200]})");
+  CHECK_THAT(parsed(file).error().message, Catch::Contains("could not recognise a repeated"));
+  system["payment"]["request"]["body"]["id"] = "{id}";
+  CHECK(parsed(file).ok());
+}

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "chaos/judge/client_proof.h"
 #include "chaos/judge/signing/signing_rules.h"
 #include "chaos/judge/system/own_system.h"
 #include "common/base/strings.h"
@@ -170,6 +171,7 @@ CheckerList signing_checkers(const chaos::Experiment& experiment) {
       history, {[history](const std::string& run_dir) { read_signing_run(run_dir, *history); },
                 [history](Assessment& out) { check_signing(*history, out); },
                 [history](Details& details) { describe_signing(*history, details); }});
+  prove_client_faults(list, history->requests);
   list.required = required_invariants(experiment);
   list.format = {.floor_code = "floor-signed"};
   list.labels = signing_labels(*experiment.system);

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "chaos/judge/client_proof.h"
 #include "chaos/judge/system/own_system.h"
 #include "chaos/judge/system/system_records.h"
 #include "common/base/strings.h"
@@ -157,6 +158,7 @@ CheckerList system_checkers(const chaos::Experiment& experiment) {
       history, {[history](const std::string& run_dir) { read_system(run_dir, *history); },
                 [history](Assessment& out) { check_payments(*history, out); },
                 [history](Details& details) { describe_system(*history, details); }});
+  prove_client_faults(list, history->operations);
   list.format = {.floor_code = "floor-paid", .every_violation = true, .own_fault_doubts = true};
   list.labels = system_labels(history->plan());
   return list;

@@ -57,7 +57,9 @@ void ServicePayer::submit(std::size_t endpoint, const chaos::Operation& operatio
     asked_.push_back(order);
     requested_.push_back(loop_.now());
   }
-  service_->submit(endpoint, call_for(order),
+  Call call = call_for(order);
+  call.own_connection = operation.own_connection;
+  service_->submit(endpoint, call,
                    [this, order, done = std::move(done)](const Result<Reply>& reply) {
                      if (!reply) return done(reply.error());
                      if (reply->told == chaos::Told::Accepted && taken_.insert(order.id).second)

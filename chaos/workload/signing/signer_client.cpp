@@ -98,8 +98,10 @@ SignerClient::SignerClient(std::unique_ptr<system::ServiceClient> service,
 
 void SignerClient::submit(std::size_t endpoint, const chaos::Operation& operation, Answered done) {
   const SigningRequest request = request_of(operation.payload);
+  system::Call call = call_of(operation.key, request);
+  call.own_connection = operation.own_connection;
   service_->submit(
-      endpoint, call_of(operation.key, request),
+      endpoint, call,
       [this, digest = request.digest, done = std::move(done)](const Result<system::Reply>& reply) {
         if (!reply) return done(reply.error());
         done(answer_of(*reply, digest));

@@ -1,0 +1,53 @@
+// How the faults of a client reach the load, and how the client's history proves them.
+//
+// Invariant: the fault's own record only names operations. What was sent for them, when, and what
+// the service answered is read from history.ndjson.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chaos/fault/fault_facts.h"
+#include "common/base/time.h"
+
+namespace roulette::chaos {
+
+class Injection;
+
+inline constexpr const char* kSeenKeys = "keys";  // of the operations that the fault sent
+
+// Each function carries a fault out to its end (workload_targets.h).
+class ClientControl {
+ public:
+  // Sends a few new operations, each of them several times at once.
+  virtual void duplicate(Injection& run) = 0;
+  // Sends operations again that were accepted at least `age` ago. Waits until there is one.
+  virtual void retry_late(Duration age, Injection& run) = 0;
+
+ protected:
+  ~ClientControl() = default;
+};
+
+// One request for an operation, as the history has it.
+struct SentRequest {
+  std::string intent;
+  std::int64_t invoked_us = 0, ended_us = 0;
+  bool answered = false;
+  int status = 0;    // HTTP; 0 from a driver
+  std::string told;  // "accepted", "refused" or "unknown"
+};
+using RequestsByKey = std::map<std::string, std::vector<SentRequest>>;
+
+// Whether the service itself answered: a proxy or a rate limiter may have sent any other response.
+// `understood`: the client read it as an acceptance or a refusal.
+[[nodiscard]] bool is_from_service(bool understood, int status);
+
+// Nothing if the requests prove the client fault `name`, for one of the operations that it names.
+[[nodiscard]] std::optional<ProofDefect> history_defect(const std::string& name,
+                                                        const FaultFacts& facts,
+                                                        const RequestsByKey& requests);
+
+}  // namespace roulette::chaos
