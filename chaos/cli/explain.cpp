@@ -1,5 +1,5 @@
 // `roulette explain RUN`: why a run has its verdict, and the first violation as a story across
-// processes.
+// processes. Of an exploration: its grid and findings, then the story of the first finding.
 //
 // Judges nothing: the verdict is the checkers', the story stands in the records (run_story.h).
 #include <cstdio>
@@ -10,6 +10,8 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/cli/command.h"
+#include "chaos/explore/record/grid.h"
+#include "chaos/explore/record/views.h"
 #include "chaos/judge/run_journal.h"
 #include "chaos/judge/verdict_summary.h"
 #include "chaos/judge/wording.h"
@@ -89,6 +91,64 @@ void print_text(const check::Verdict& verdict, const std::string& run_dir,
     std::printf("\nTo fix it: %s\n", verdict.stories.front().remedy.c_str());
 }
 
+json explanation_json(const check::Verdict& verdict, const std::string& run_dir) {
+  json out{{"verdict", check::verdict_name(verdict.verdict)},
+           {"rules", verdict.rules},
+           {"summary", verdict.summary},
+           {"headline", verdict.headline},
+           {"reasons", json::array()},
+           {"violation", programme::first_violation(verdict)},
+           {"story", json::array()}};
+  for (std::size_t i = 0; i < verdict.reasons.size(); ++i) {
+    const check::Finding& finding = finding_of_reason(verdict, i);
+    out["reasons"].push_back({{"text", verdict.reasons[i]},
+                              {"code", finding.code},
+                              {"remedy", check::remedy_of(finding)}});
+  }
+  std::vector<Moment> records = programme::records_of(run_dir, verdict);
+  if (records.empty()) records = programme::story_of(run_dir, verdict);
+  for (const Moment& m : records)
+    out["story"].push_back(
+        {{"t_us", m.t_us == 0 ? json(nullptr) : json(m.t_us)},
+         {"process", m.process}, {"text", m.text}, {"record", m.where}});
+  return out;
+}
+
+Result<int> explain_run(const std::string& run_dir, bool as_json) {
+  const Result<check::Verdict> verdict = check::judge_finished(run_dir);
+  if (!verdict) return verdict.error();
+  if (as_json)
+    std::cout << json_document(explanation_json(*verdict, run_dir)) << std::flush;
+  else
+    print_text(*verdict, run_dir, programme::first_violation(*verdict),
+               programme::story_of(run_dir, *verdict));
+  return kExitPass;
+}
+
+Result<int> explain_exploration(const fs::path& folder, bool as_json) {
+  const Result<explore::Exploration> read = explore::read_exploration(folder);
+  if (!read) return read.error();
+  if (!as_json) {
+    std::cout << grid_text(*read, folder) << std::flush;
+    if (read->findings.empty() || run_of(read->findings.front()).empty()) return kExitPass;
+    std::cout << "\nThe run of finding 1:" << std::endl;
+    return explain_run((folder / run_of(read->findings.front())).string(), false);
+  }
+  json out{{"verdict", check::verdict_name(verdict_of(*read))},
+           {"summary", summary_of(*read)},
+           {"headline", effort_of(*read)},
+           {"reasons", json::array()}};
+  for (const explore::Finding& finding : read->findings)
+    out["reasons"].push_back({{"text", finding.text},
+                              {"code", finding.code},
+                              {"remedy", finding.remedy},
+                              {"cells", finding.cells},
+                              {"run", run_of(finding)},
+                              {"reproduction", finding.reproduction}});
+  std::cout << json_document(out) << std::flush;
+  return kExitPass;
+}
+
 Result<int> explain_command(const ExplainOptions& options) {
   if (options.findings == !options.run_dir.empty() || (options.findings && options.json))
     return Error{ErrorKind::Usage, "name a run folder (RUN), or give --findings alone"};
@@ -96,35 +156,9 @@ Result<int> explain_command(const ExplainOptions& options) {
     std::cout << programme::findings_markdown();
     return kExitPass;
   }
-  const std::string run_dir = fs::path(options.run_dir).lexically_normal().string();
-  const Result<check::Verdict> verdict = check::judge_finished(run_dir);
-  if (!verdict) return verdict.error();
-  const std::string violation = programme::first_violation(*verdict);
-  const std::vector<Moment> story = programme::story_of(run_dir, *verdict);
-  if (!options.json) {
-    print_text(*verdict, run_dir, violation, story);
-    return kExitPass;
-  }
-  json out{{"verdict", check::verdict_name(verdict->verdict)},
-           {"rules", verdict->rules},
-           {"summary", verdict->summary},
-           {"headline", verdict->headline},
-           {"reasons", json::array()},
-           {"violation", violation},
-           {"story", json::array()}};
-  for (std::size_t i = 0; i < verdict->reasons.size(); ++i) {
-    const check::Finding& finding = finding_of_reason(*verdict, i);
-    out["reasons"].push_back({{"text", verdict->reasons[i]},
-                              {"code", finding.code},
-                              {"remedy", check::remedy_of(finding)}});
-  }
-  const std::vector<Moment> records = programme::records_of(run_dir, *verdict);
-  for (const Moment& m : records.empty() ? story : records)
-    out["story"].push_back(
-        {{"t_us", m.t_us == 0 ? json(nullptr) : json(m.t_us)},
-         {"process", m.process}, {"text", m.text}, {"record", m.where}});
-  std::cout << json_document(out) << std::flush;
-  return kExitPass;
+  const fs::path folder = fs::path(options.run_dir).lexically_normal();
+  return explore::is_exploration(folder) ? explain_exploration(folder, options.json)
+                                         : explain_run(folder.string(), options.json);
 }
 
 const Registration kExplainCommand(Task::Results, "explain", [](Command& c) {
@@ -132,7 +166,7 @@ const Registration kExplainCommand(Task::Results, "explain", [](Command& c) {
   c.example = "roulette explain runs/RUN";
   c.exit_codes = "0: the run was explained, whatever its verdict.";
   auto& o = c.runs(explain_command);
-  c.text("RUN", o.run_dir, "Run folder; required without --findings");
+  c.text("RUN", o.run_dir, "Folder of a run or of an exploration; required without --findings");
   c.toggle("--json", o.json, "Print the result as JSON");
   c.toggle("--findings", o.findings, "Print the reference of all finding codes, as Markdown");
 });

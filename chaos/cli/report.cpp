@@ -1,7 +1,7 @@
 // `roulette report`: one HTML page of a finished run.
 //
 // The page is made by chaos/evidence/web/render.mjs (Node.js, ECharts) of report.json, which is
-// made here from the records.
+// made here from the records. The page of an exploration is made of its explore.json.
 #include <array>
 #include <filesystem>
 #include <iostream>
@@ -10,6 +10,7 @@
 #include "chaos/cli/report.h"
 #include "chaos/evidence/attached.h"
 #include "chaos/evidence/bundle_files.h"
+#include "chaos/explore/record/views.h"
 #include "chaos/process/own_files.h"
 #include "chaos/process/program_answer.h"
 #include "common/runtime/durable_file.h"
@@ -88,6 +89,9 @@ Status attach(const ReportOptions& options) {
   std::array<std::string, 3> texts;
   for (std::size_t i = 0; i < wanted.size(); ++i) {
     if (wanted[i].first->empty()) continue;
+    if (explore::is_exploration(options.run_dir))
+      return Error{ErrorKind::Usage, "--matrix, --mutants and --compare need the folder of a run, "
+                                     "but " + options.run_dir + " is an exploration"};
     const auto content = runtime::read_whole_file(*wanted[i].first, kMaxAttached);
     if (!content) return Error{ErrorKind::Usage, content.error().message};
     texts[i].assign(content->begin(), content->end());
@@ -133,12 +137,13 @@ Result<int> report_command(const ReportOptions& options) {
 }
 
 const Registration kReportCommand(Task::Results, "report", [](Command& c) {
-  c.summary = "Write a finished run as one HTML page";
+  c.summary = "Write a finished run or an exploration as one HTML page";
   c.details =
-      "Needs Node.js. Attached files are copied to RUN/attached/, shown on the page and bundled.";
+      "The page of a run needs Node.js. Attached files are copied to RUN/attached/, shown on the "
+      "page and bundled.";
   c.example = "roulette report runs/RUN --pdf";
   auto& o = c.runs(report_command);
-  c.text("RUN", o.run_dir, "Run folder").required();
+  c.text("RUN", o.run_dir, "Folder of a run or of an exploration").required();
   c.text("--out FILE", o.out_file, "Write the page here").by_default("RUN/report.html");
   c.toggle("--pdf", o.pdf, "Also print it to an A4 PDF with Chromium");
   c.text("--matrix FILE", o.matrix, "Attach this matrix.json");
@@ -153,6 +158,11 @@ const Registration kReportCommand(Task::Results, "report", [](Command& c) {
 
 Status make_report(const std::string& run_dir, const std::string& page,
                    const std::string& web_dir) {
+  if (explore::is_exploration(run_dir)) {
+    const Result<explore::Exploration> exploration = explore::read_exploration(run_dir);
+    if (!exploration) return exploration.error();
+    return runtime::write_file_durably(page, as_bytes(exploration_html(*exploration)), 0644);
+  }
   const Result<fs::path> web = web_folder(web_dir);
   if (!web) return web.error();
   const Result<std::string> model = report_model(run_dir);

@@ -1,4 +1,4 @@
-// The HTML page of a run, for `roulette report` and `roulette bundle`.
+// The HTML page of a run or an exploration, for `roulette report` and `roulette bundle`.
 #pragma once
 
 #include <string>

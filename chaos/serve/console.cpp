@@ -42,6 +42,7 @@ Console::Console(runtime::EventLoop& loop, ConsoleOptions options)
     : loop_(loop),
       options_(std::move(options)),
       runs_(options_.runs_dir),
+      explorations_(options_.runs_dir),
       experiments_(options_.shipped_experiments, options_.own_experiments) {}
 
 Result<std::unique_ptr<Console>> Console::open(runtime::EventLoop& loop, ConsoleOptions options) {

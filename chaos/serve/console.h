@@ -17,6 +17,7 @@
 
 #include "chaos/serve/door.h"
 #include "chaos/serve/experiment_list.h"
+#include "chaos/serve/exploration_list.h"
 #include "chaos/serve/routes.h"
 #include "chaos/serve/rules.h"
 #include "chaos/serve/run_list.h"
@@ -72,6 +73,8 @@ class Console {
   void enter(const Request& request, const Responder& respond);
   [[nodiscard]] bool serve_page(const Request& request, const Responder& respond) const;
   void operate(const Found& found, const Request& request, const Responder& respond);
+  void operate_on_exploration(const Found& found, const Responder& respond);
+  [[nodiscard]] std::optional<std::filesystem::path> find_run(const std::string& id);
   void operate_on_run(const Found& found, const Request& request, const Responder& respond);
   void watch(const std::filesystem::path& run_dir, const Request& request,
              const Responder& respond);
@@ -102,6 +105,7 @@ class Console {
   std::uint16_t port_ = 0;
   std::map<std::string, PageFile> page_;  // by path
   RunList runs_;
+  ExplorationList explorations_;
   ExperimentList experiments_;
   std::optional<Rules> rules_;
   std::unique_ptr<Work> work_;

@@ -52,6 +52,7 @@ std::string Console::refusal(Operation operation, const govern::Person* who) {
     case Operation::MakeReport:
     case Operation::GetBundle:
     case Operation::GetReport:
+    case Operation::GetExplorationReport:
     case Operation::GetExplanation:
     case Operation::GetLog:
       if (who != nullptr && who->role != govern::Role::Viewer) return "";

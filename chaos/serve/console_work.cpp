@@ -1,6 +1,7 @@
 // What the live page's server does for whoever came in: see console.h.
 #include <fstream>
 
+#include "chaos/explore/record/views.h"
 #include "chaos/serve/answers.h"
 #include "chaos/serve/console.h"
 #include "chaos/serve/limits.h"
@@ -16,6 +17,8 @@ using Json = nlohmann::ordered_json;
 using runtime::HttpRequest;
 using runtime::HttpResponder;
 using runtime::HttpResponse;
+
+constexpr char kHtmlType[] = "text/html; charset=utf-8";
 
 // RFC 8187: of any name.
 std::string percent_encoded(std::string_view text) {
@@ -54,6 +57,18 @@ Result<RunOrder> order_of(const ExperimentFile& file, const Json& wanted) {
 
 HttpResponse busy(const Error& error) {
   return problem(503, "busy", "The server is busy", error.message);
+}
+
+HttpResponse runs_unreadable(const Error& error) {
+  return problem(500, "runs-unreadable", "The runs cannot be listed", error.message);
+}
+
+HttpResponse attachment(const std::string& name, const char* type) {
+  HttpResponse out;
+  out.content_type = type;
+  out.headers.emplace_back("Content-Disposition",
+                           "attachment; filename*=UTF-8''" + percent_encoded(name));
+  return out;
 }
 
 HttpResponse no_verdict(int status) {
@@ -97,10 +112,13 @@ void Console::operate(const Found& found, const HttpRequest& request,
   switch (found.operation) {
     case Operation::ListRuns: {
       if (const Status listed = runs_.refresh(); !listed)
-        return respond(
-            problem(500, "runs-unreadable", "The runs cannot be listed", listed.error().message));
+        return respond(runs_unreadable(listed.error()));
       return respond(json_text_answer(runs_.as_text()));
     }
+    case Operation::ListExplorations:
+    case Operation::GetExploration:
+    case Operation::GetExplorationReport:
+      return operate_on_exploration(found, respond);
     case Operation::ListExperiments:
       return respond(json_answer(experiments_.as_json()));
     case Operation::PreviewExperiment:
@@ -126,10 +144,36 @@ void Console::operate(const Found& found, const HttpRequest& request,
   }
 }
 
+void Console::operate_on_exploration(const Found& found, const HttpResponder& respond) {
+  if (const Status listed = explorations_.refresh(); !listed)
+    return respond(runs_unreadable(listed.error()));
+  if (found.operation == Operation::ListExplorations)
+    return respond(json_answer(explorations_.as_json()));
+  const ListedExploration* listed = explorations_.find(found.argument);
+  if (listed == nullptr)
+    return respond(problem(404, "no-such-exploration", "No such exploration",
+                           "/v1/explorations lists their ids"));
+  if (found.operation == Operation::GetExploration)
+    return respond(json_answer(exploration_page(*listed)));
+  if (!listed->record)
+    return respond(problem(409, "exploration-unreadable", "The exploration cannot be read",
+                           listed->record.error().message));
+  HttpResponse report = attachment(found.argument + ".html", kHtmlType);
+  report.body = explore::exploration_html(*listed->record);
+  respond(guarded(std::move(report)));
+}
+
+// In the folder of runs, or in an exploration there.
+std::optional<fs::path> Console::find_run(const std::string& id) {
+  if (auto known = runs_.find(id)) return known;
+  if (auto known = explorations_.find_run(id)) return known;
+  if (runs_.refresh() && runs_.find(id)) return runs_.find(id);
+  return explorations_.refresh() ? explorations_.find_run(id) : std::nullopt;
+}
+
 void Console::operate_on_run(const Found& found, const HttpRequest& request,
                              const HttpResponder& respond) {
-  auto run_dir = runs_.find(found.argument);
-  if (!run_dir && runs_.refresh()) run_dir = runs_.find(found.argument);
+  const std::optional<fs::path> run_dir = find_run(found.argument);
   if (!run_dir)
     return respond(problem(404, "no-such-run", "No such run", "/v1/runs lists their ids"));
   switch (found.operation) {
@@ -208,11 +252,9 @@ void Console::download(Made what, const std::string& run_id, const HttpRequest& 
   const auto size = fs::file_size(path, failed);
   if (!download->file || failed)
     return respond(problem(404, "not-made", "No such file yet", "POST to this path first"));
-  HttpResponse head;
-  head.content_type = what == Made::Bundle ? "application/x-tar" : "text/html; charset=utf-8";
+  HttpResponse head =
+      attachment(path.filename().string(), what == Made::Bundle ? "application/x-tar" : kHtmlType);
   head.headers.emplace_back("Content-Length", std::to_string(size));
-  head.headers.emplace_back("Content-Disposition", "attachment; filename*=UTF-8''" +
-                                                       percent_encoded(path.filename().string()));
   download->stream = server_->stream(request.id, guarded(std::move(head)));
   if (download->stream) download->stream->on_taken([download] { Download::go_on(download); });
 }

@@ -50,6 +50,11 @@ inline constexpr std::size_t kMaxViewers = 64;
 inline constexpr Duration kNewsInterval = milliseconds(500);  // sooner where somebody dies
 inline constexpr Duration kWholeInterval = seconds(60);       // all of it again, against any drift
 
+// Explorations.
+inline constexpr std::size_t kMaxExplorationsListed = 50;  // the most recently changed
+// One that has not ended counts as live for so long after its last run.
+inline constexpr std::int64_t kBetweenRunsS = 30;
+
 // The page.
 inline constexpr std::size_t kMaxPageFiles = 64;
 inline constexpr std::size_t kMaxPageFileBytes = 2 << 20;

@@ -42,6 +42,8 @@ Json path_parameter(std::string_view path) {
   if (path.starts_with("/v1/jobs/")) return parameter("number", "integer", "The number of the job");
   if (path.starts_with("/v1/runs/"))
     return parameter("id", "string", "A run's id, as /v1/runs lists it");
+  if (path.starts_with("/v1/explorations/"))
+    return parameter("id", "string", "An exploration's id, as /v1/explorations lists it");
   return parameter("id", "string",
                    "An experiment's id, as /v1/experiments lists it, with %2F for its slashes");
 }

@@ -17,6 +17,9 @@ include(hidden_bugs_tests.cmake)
 include(signer_examples.cmake)
 include(any_client_tests.cmake)
 include(signer_targets.cmake)
+include(chain_faults_tests.cmake)
+include(client_faults.cmake)
+include(observe_tests.cmake)
 
 # For `tools/test --quick`: a run of the cluster, a bug found in a user's service, old bundles.
 set_property(TEST "live: a short run under kills ends pass"

@@ -97,8 +97,8 @@ const stopConfirmed = (name) => confirmed(
     "Stop the run");
 
 // How a run stands, in a word that its colour only repeats.
-function badge(run) {
-  const {level, word} = outcomeOf(run);
+function badge(run, outcome = outcomeOf) {
+  const {level, word} = outcome(run);
   return element("span", {class: `badge ${level}`}, word);
 }
 

@@ -4,7 +4,7 @@
 import {ask, badge, button, confirmed, element, failure, notify, pathOf, post, quiet, runAddress,
         slowly, stopConfirmed, table, wallTime} from "./dom.js";
 import {number, span} from "./moment.js";
-import {nameOf, whyOf} from "./outcomes.js";
+import {explorationOutcome, nameOf, whyOf} from "./outcomes.js";
 import {governed, may} from "./rules.js";
 import {act} from "./signing.js";
 
@@ -12,10 +12,12 @@ const AGAIN_MS = 2000;
 
 // A page that asks again and again, and says when it could not.
 class Polled {
-  constructor(main, heading) {
+  constructor(main, heading, subject = null) {
+    this.subject = subject;  // for refresh(), which runs before a subclass's constructor does
+    this.heading = element("h1", {}, heading);
     this.notice = element("p", {class: "notice bad", role: "status", hidden: true});
     this.body = element("div", {});
-    main.replaceChildren(element("h1", {}, heading), this.notice, this.body);
+    main.replaceChildren(this.heading, this.notice, this.body);
     this.heard = Date.now();
     this.again();
   }
@@ -47,14 +49,29 @@ class Polled {
 
 const linkTo = (run) => element("a", {href: runAddress(run.id)}, nameOf(run));
 
+function explorationTable({explorations, left_out}) {
+  if (explorations.length === 0) return [];
+  const rows = explorations.map((one) => [
+    element("a", {href: `#/exploration/${encodeURIComponent(one.id)}`}, one.title || one.id),
+    badge(one, explorationOutcome), wallTime(one.changed_s * 1000), one.summary
+  ]);
+  return [
+    table("Explorations", ["Exploration", "Result", "Updated", "Summary"], rows),
+    left_out > 0 ? element("p", {}, `${left_out} older explorations are not shown.`) : ""
+  ];
+}
+
 class RunsView extends Polled {
   constructor(main) { super(main, "Runs"); }
 
   async refresh() {
     const {runs, left_out} = await ask("/v1/runs");
-    if (!this.changed(runs)) return;
+    const explored = await ask("/v1/explorations");
+    if (!this.changed([runs, explored])) return;
+    this.body.replaceChildren(...explorationTable(explored));
     if (runs.length === 0) {
-      this.body.replaceChildren(element(
+      if (explored.explorations.length > 0) return;
+      this.body.append(element(
           "p", {}, "There are no runs yet. ", element("a", {href: "#/work"}, "Start one"), "."));
       return;
     }
@@ -63,7 +80,7 @@ class RunsView extends Polled {
             [linkTo(run), badge(run), wallTime(run.began), number(run.settled),
              run.verdict ? `${run.faults_proven} of ${run.faults_requested}` : "–",
              span(run.p99_ms_disturbed), whyOf(run)]);
-    this.body.replaceChildren(
+    this.body.append(
         table(
             "Newest first",
             ["Run", "Result", "Started", "Completed", "Faults confirmed", "p99 with faults",

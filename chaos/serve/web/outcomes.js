@@ -26,6 +26,14 @@ function kindOf(run) {
 const nameOf = (run) => run.title || run.label;
 const outcomeOf = (run) => OUTCOMES[kindOf(run)];
 
+// Of an exploration. A violation counts at once; a pass counts only when the exploration has ended.
+function explorationOutcome({state, verdict}) {
+  if (state === "unreadable") return OUTCOMES.broken;
+  if (verdict === "fail") return OUTCOMES.fail;
+  if (state === "live") return {...OUTCOMES.live, level: "idle"};
+  return state === "finished" ? outcomeOf({state, verdict}) : OUTCOMES.stopped;
+}
+
 function shortened(text) {
   const words = shortHashes(text);
   if (words.length <= MOST_WORDS) return words;
@@ -101,4 +109,4 @@ function resultOf(run, verdict, explained) {
   };
 }
 
-export {nameOf, outcomeOf, resultOf, tally, whyOf};
+export {explorationOutcome, nameOf, outcomeOf, resultOf, tally, whyOf};

@@ -2,6 +2,7 @@
 //
 // Invariant: one view at a time; the one that goes stops its timers and its connection.
 import {CompareView} from "./compare.js";
+import {ExplorationView} from "./exploration.js";
 import {RunsView, WorkView} from "./lists.js";
 import {KeyView, known as rulesKnown, RulesView} from "./rules.js";
 import {RunView} from "./run.js";
@@ -10,6 +11,7 @@ import {TrendsView} from "./trends.js";
 const VIEWS = {
   runs: (main) => new RunsView(main),
   run: (main, [id]) => new RunView(main, id),
+  exploration: (main, [id]) => new ExplorationView(main, id),
   work: (main) => new WorkView(main),
   compare: (main, ids) => new CompareView(main, ids),
   trends: (main, words) => new TrendsView(main, words),

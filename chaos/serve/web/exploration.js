@@ -1,0 +1,142 @@
+// One exploration: its result, its findings, the grid of points and faults, and its runs.
+//
+// Invariant: the sentences and the grid are the server's, which the terminal and the report share.
+// The page follows explore.json, which changes after each run.
+import {ask, badge, button, element, list, pathOf, quiet, runAddress, say, table} from "./dom.js";
+import {Polled} from "./lists.js";
+import {capital, shortHashes, span} from "./moment.js";
+import {explorationOutcome} from "./outcomes.js";
+import {maySee} from "./rules.js";
+
+const LOOKS = {
+  "held": {level: "good", sign: "✓"},
+  "not tried": {level: "idle", sign: "–"},
+  "not reached": {level: "care", sign: "○"},
+  "not proven": {level: "care", sign: "?"},
+  "not repeated": {level: "bad", sign: "!"},
+  "violated": {level: "bad", sign: "✕"}
+};
+
+const runLink = (id, words) => id ? element("a", {href: runAddress(id)}, words) : null;
+
+// Shortens hashes, and sets `this` as code.
+const prose = (text) => shortHashes(text).split(/`([^`]+)`/)
+                            .map((part, i) => i % 2 === 0 ? part : element("code", {}, part));
+
+function resultTile(exploration) {
+  const {level, word} = explorationOutcome(exploration);
+  const {state, summary, effort, current_run} = exploration;
+  const stopped = state === "broken" ? " It is not running. `roulette explore` continues it." : "";
+  return element(
+      "section", {class: `tile result ${level}`}, element("h2", {}, capital(word)),
+      element("p", {}, element("strong", {}, summary)),
+      element(
+          "span", {class: "detail"}, prose(`${effort ?? ""}${stopped} `),
+          runLink(current_run, "Watch the current run")));
+}
+
+function findingCard({name, text, cause, faults, remedy, command, run}, index) {
+  return element(
+      "section", {class: "card finding"}, element("h3", {}, `Finding ${index + 1}: ${name}`),
+      element("p", {}, prose(text)), element("p", {}, cause), list(faults.map(prose)),
+      remedy ? element("p", {}, element("b", {}, "To fix it: "), prose(remedy)) : null,
+      command ? element("pre", {tabindex: "0"}, command) : null,
+      element("p", {}, runLink(run, "Open its run and timeline")));
+}
+
+function showCells(heading, cells) {
+  const lines = cells.map(({sentence, status, reason, run}) => element(
+      "p", {}, element("span", {class: `badge ${LOOKS[status].level}`}, status), " ",
+      prose(sentence), element("br"), element("span", {class: "quiet"}, prose(reason)), " ",
+      runLink(run, "Open its run")));
+  const dialog = element(
+      "dialog", {"aria-label": heading}, element("h2", {}, heading), lines,
+      element("form", {method: "dialog"}, element("button", {autofocus: true}, "Close")));
+  const remove = () => dialog.remove();
+  dialog.addEventListener("close", remove);
+  window.addEventListener("hashchange", remove, {once: true});
+  document.body.append(dialog);
+  dialog.showModal();
+}
+
+function squareButton({cells}, point, square) {
+  if (square === undefined) return null;
+  const {level, sign} = LOOKS[square.status], place = `${point}, ${square.column}`;
+  const label = `${place}: ${square.status}`;
+  return button(sign, () => showCells(place, square.cells.map((i) => cells[i])),
+                {class: `square ${level}`, title: label, "aria-label": label});
+}
+
+function gridTable(exploration) {
+  const {columns, rows} = exploration;
+  if (rows.length === 0) return [];
+  const heads = columns.map((column) => element("span", {}, column));
+  const line = ({point, squares}) => [
+    point.split(/(?<=\.)/).flatMap((part) => [part, element("wbr")]),
+    ...columns.map(
+        (column) => squareButton(exploration, point, squares.find((one) => one.column === column)))
+  ];
+  const grid = table("Points and faults", ["Point", ...heads], rows.map(line));
+  grid.classList.add("grid");
+  return [grid];
+}
+
+function gridElements(exploration) {
+  if (exploration.cells.length === 0) return [];
+  const squares = (items) =>
+      element("ul", {class: "squares"}, items.map((item) => element("li", {}, item)));
+  const legend = exploration.legend.filter(({cells}) => cells > 0).map(
+      ({status, meaning, cells}) => [
+        element("span", {class: `square ${LOOKS[status].level}`}, LOOKS[status].sign),
+        element("span", {}, element("b", {}, `${cells} ${status}`), `: ${meaning}`)
+      ]);
+  return [
+    element("h2", {}, "What was tried"),
+    quiet("A cell is one fault at one point. Select a square to see its cells and their runs."),
+    squares(legend), ...gridTable(exploration),
+    ...exploration.without_point.flatMap((row) => [
+      element("h3", {}, row.point),
+      squares(row.squares.map((one) => [squareButton(exploration, row.point, one), one.column]))
+    ])
+  ];
+}
+
+function runsTable({runs}) {
+  const rows = runs.map(({id, purpose, cells, verdict, summary, took_s}, i) => [
+    runLink(id, `Run ${i + 1}`) ?? `Run ${i + 1}`,
+    badge({state: verdict === "error" ? "broken" : "finished", verdict}), purpose, String(cells),
+    span(took_s * 1000), prose(summary)
+  ]);
+  return rows.length === 0 ?
+      [] :
+      [table("Runs, in order", ["Run", "Result", "Purpose", "Cells", "Duration", "Summary"], rows)];
+}
+
+function detailsOf(exploration) {
+  const {id, findings, not_covered} = exploration;
+  const report = element("a", {href: pathOf("explorations", id, "report")}, "Download the report");
+  return [
+    ...findings.map(findingCard), ...gridElements(exploration),
+    ...(not_covered.length === 0 ?
+            [] :
+            [element("h2", {}, "What was not covered"), list(not_covered.map(prose))]),
+    ...runsTable(exploration), maySee() ? element("p", {}, report) : ""
+  ];
+}
+
+class ExplorationView extends Polled {
+  constructor(main, id) {
+    super(main, id, id);
+  }
+
+  async refresh() {
+    const exploration = await ask(pathOf("explorations", this.subject));
+    if (!this.changed(exploration)) return;
+    say(this.heading, exploration.title || exploration.id);
+    this.body.replaceChildren(
+        resultTile(exploration),
+        ...(exploration.state === "unreadable" ? [] : detailsOf(exploration)));
+  }
+}
+
+export {ExplorationView};
