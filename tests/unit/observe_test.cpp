@@ -36,7 +36,9 @@ extensions:
         node: {listen: "127.0.0.1:18500", to: "127.0.0.1:18443"}
         db: {listen: "127.0.0.1:5433", to: "127.0.0.1:5432", points: {claim: {contains: SKIP}}}
       payment:
-        request: {url: "http://127.0.0.1:8080/", body: {id: "{id}", to: "{address}", btc: "{amount_btc}"}}
+        request:
+          url: "http://127.0.0.1:8080/"
+          body: {id: "{id}", to: "{address}", btc: "{amount_btc}"}
     workload: {clients: 1, rate_per_s: 0}
 )";
 

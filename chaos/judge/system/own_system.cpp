@@ -117,6 +117,9 @@ void read_taps(const std::string& run_dir, RunRecords& records) {
     keep(fields, records.taps, std::move(seen));
   };
   read_counted_file(run_dir, system::kTapsRecord, records, take);
+  // An exploration plans from this file. No verdict rests on what it says.
+  if (records.experiment.system->observed)
+    read_counted_file(run_dir, system::kObservedRecord, records, [](auto&&...) {});
 }
 
 // Its lines only ever prove faults, so a missing file or line cannot lead to a pass.

@@ -81,7 +81,7 @@ void SystemPoints::on_held(const std::string& part) {
   if (!held) return;
   if (const auto found = armed_.find(held->trap); found != armed_.end()) {
     const chaos::Arm point = found->second;
-    if (parts_.members().at(part).up) {
+    if (parts_.runs(part)) {
       const chaos::Hit hit{point.id, point.point, point.passes, ++last_sequence_,
                            system_.loop.now()};
       system_.record("call", part,
@@ -105,7 +105,7 @@ void SystemPoints::on_held(const std::string& part) {
 void SystemPoints::on_parts_changed() {
   const auto& members = parts_.members();
   for (const auto& [part, traps] : traps_)
-    traps->set_enabled(system_.faults_allowed && members.at(part).up);
+    traps->set_enabled(system_.faults_allowed && parts_.runs(part));
   const bool in_progress = std::ranges::any_of(
       members, [](const auto& one) { return one.second.dying && one.second.killed; });
   std::erase_if(waiting_, [&](const std::string& part) {
