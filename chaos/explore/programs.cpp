@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <set>
@@ -15,6 +14,7 @@
 
 #include "common/base/bytes.h"
 #include "common/crypto/hash.h"
+#include "common/runtime/environment.h"
 
 namespace roulette::explore {
 namespace {
@@ -39,8 +39,7 @@ std::vector<fs::path> paths_in(const std::string& word) {
                   [](char c) { return std::string_view("\"'{};").find(c) != std::string::npos; });
     if (part.starts_with("$")) {
       const std::size_t end = std::min(part.find('/'), part.size());
-      const char* value = std::getenv(part.substr(1, end - 1).c_str());
-      part.replace(0, end, value == nullptr ? "" : value);
+      part.replace(0, end, runtime::environment_value(part.substr(1, end - 1)).value_or(""));
     }
     out.emplace_back(part);
   }

@@ -295,6 +295,7 @@ Result<int> explore_command(const ExploreOptions& options) {
     return Error{ErrorKind::Usage, "--junit: the folder of " + options.junit + " does not exist"};
   if (!explored->faults.empty())
     std::cerr << "note: the `faults` of the file are not used; `explore` plans its own\n";
+  set_environment();
   Result<ExploreFolder> folder = open_explore_folder(*explored, options);
   if (!folder) return folder.error();
   ExploreStrategy strategy(options, std::move(explored).value(), std::move(scope).value(),

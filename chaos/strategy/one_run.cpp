@@ -32,15 +32,6 @@ void print_operator_key() {
   }
 }
 
-// What the commands of a system's parts can name, wherever a copy of their file lies: this program,
-// and the experiments that are shipped with it.
-void set_environment() {
-  std::error_code error;
-  ::setenv("ROULETTE", fs::read_symlink("/proc/self/exe", error).c_str(), 1);
-  if (const auto folder = shipped(Shipped::Experiments))
-    ::setenv("ROULETTE_EXPERIMENTS", folder->c_str(), 1);
-}
-
 // Approvers sign an experiment's file, so one that was built in code runs only without governance.
 Result<std::optional<govern::Seat>> seat_of(const Experiment& experiment,
                                             const RunOptions& options) {
@@ -54,6 +45,13 @@ Result<std::optional<govern::Seat>> seat_of(const Experiment& experiment,
 }
 
 }  // namespace
+
+void set_environment() {
+  std::error_code error;
+  ::setenv("ROULETTE", fs::read_symlink("/proc/self/exe", error).c_str(), 1);
+  if (const auto folder = shipped(Shipped::Experiments))
+    ::setenv("ROULETTE_EXPERIMENTS", folder->c_str(), 1);
+}
 
 Result<Experiment> experiment_of(const std::string& path, const RunOptions& options) {
   const Result<Variables> variables = parse_variables(options.variables);

@@ -36,6 +36,10 @@ struct RunOptions : RunSettings {
 [[nodiscard]] Result<Experiment> complete_experiment(const std::string& path,
                                                      const RunOptions& options);
 
+// Sets what the commands of a system's parts can name, wherever a copy of their file lies: this
+// program, and the experiments that are shipped with it. run_once() calls it.
+void set_environment();
+
 struct RunResult {
   Result<RunEnd> end;    // an error: there is no verdict
   bool stopped = false;  // by a signal or by the emergency stop: no further run may start

@@ -47,7 +47,7 @@ extensions:
         node: {listen: "127.0.0.1:2", to: "127.0.0.1:1"}
         db: {listen: "127.0.0.1:4", to: "127.0.0.1:3"}
       payment:
-        request: {url: "http://127.0.0.1:5/", body: {id: "{id}", to: "{address}", v: "{amount_btc}"}}
+        request: {url: "http://127.0.0.1:5/", body: ["{id}", "{address}", "{amount_btc}"]}
     workload: {clients: 1, duration_s: 20}
 )" + more,
                                  "payouts.yaml");
