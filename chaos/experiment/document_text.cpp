@@ -3,7 +3,9 @@
 
 #include <algorithm>
 #include <array>
+#include <sstream>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <nlohmann/json.hpp>
@@ -57,9 +59,33 @@ std::string one_line(const json& value) {
   return "{" + joined(keys_of(value), ", ", pair) + "}";
 }
 
+// Printable ASCII with single blanks between words, which survives folding. Escapes do not work
+// there.
+bool is_prose(const json& value) {
+  if (!value.is_string()) return false;
+  const auto& text = value.get_ref<const std::string&>();
+  return std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~' && c != '$'; }) &&
+         (" " + text + " ").find("  ") == std::string::npos;
+}
+
+std::string folded(const std::string& text, const std::string& margin) {
+  std::string out;
+  std::string line;
+  std::istringstream words(text);
+  for (std::string word; words >> word; line += (line.empty() ? margin : " ") + word) {
+    if (!line.empty() && line.size() + 1 + word.size() > kColumns)
+      out += std::exchange(line, "") + "\n";
+  }
+  return out + line + "\n";
+}
+
 // `head` is the line so far: the indentation, then "key:" or "-".
 void write(const json& value, const std::string& head, std::size_t indent, std::string& out) {
   const std::string line = head + " " + one_line(value);
+  if (line.size() > kColumns && is_prose(value)) {
+    out += head + " >-\n" + folded(value, std::string(indent, ' '));
+    return;
+  }
   if (line.size() <= kColumns || !value.is_structured() || value.empty()) {
     out += line + "\n";
     return;

@@ -218,7 +218,8 @@ void summarise(const check::Verdict& verdict, RunOutcome& out) {
   const check::Finding& first = verdict.findings.fail.front();
   out.finding.invariant = first.invariant;
   out.finding.code = first.code;
-  out.finding.text = check::text_of(first);
+  out.summary = verdict.summary;
+  out.finding.text = verdict.summary + ". " + check::text_of(first);
   out.finding.remedy = check::remedy_of(first);
 }
 

@@ -7,6 +7,7 @@
 #include <optional>
 #include <span>
 #include <utility>
+#include <variant>
 
 #include <nlohmann/json.hpp>
 
@@ -504,6 +505,29 @@ class Planner {
     return end == std::string::npos ? error.message : error.message.substr(end + 2);
   }
 
+  [[nodiscard]] std::string sentence_of(const chaos::FaultInstance& one,
+                                        const chaos::FaultRule& written) const {
+    std::string out = chaos::fault_action(one);
+    const auto* trigger = std::get_if<chaos::PointTrigger>(&written.trigger);
+    if (trigger != nullptr) {
+      out += " at " + trigger->point;
+      if (trigger->occurrence > 1) out += ", pass " + std::to_string(trigger->occurrence);
+      if (!trigger->after.empty()) out += ", after " + trigger->after;
+    }
+    if (written.during_recovery) return out + ", during the recovery";
+    if (trigger == nullptr || !chaos::is_found_late(written.target.part)) return out;
+    const bool is_sender = written.target.part == chaos::kSender;
+    for (const std::vector<Step>* steps : {&observation_.steps, &observation_.background}) {
+      for (const Step& step : *steps) {
+        if (step.point == trigger->point && step.after == trigger->after &&
+            step.occurrence == trigger->occurrence)
+          return out + (is_sender ? "; the sender is " : "; the receiver is ") +
+                 joined(is_sender ? step.senders : step.receivers, " or ");
+      }
+    }
+    return out;
+  }
+
   // Gives each cell its sentence, unless the file refuses one of them.
   [[nodiscard]] Status describe(std::span<Cell> cells) const {
     json faults = json::array();
@@ -521,7 +545,7 @@ class Planner {
     if (!derived) return derived.error();
     for (const chaos::FaultInstance& one : chaos::draw_schedule(*derived).instances) {
       std::string& sentence = owners.at(one.rule)->sentence;
-      sentence += (sentence.empty() ? "" : ". ") + chaos::fault_sentence(one);
+      sentence += (sentence.empty() ? "" : ". ") + sentence_of(one, derived->faults[one.rule]);
     }
     return {};
   }

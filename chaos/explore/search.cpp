@@ -27,6 +27,13 @@ bool is_hold(const Cell& cell) {
   return cell.result.blow == "hold-blocks";
 }
 
+// Whether `other` kills too, at the same point, and does more: to a disk, or with a second fault.
+bool is_plain_kill_for(const Cell& cell, const Cell& other) {
+  const bool does_more = other.changes_disk || nlohmann::json::parse(other.faults).size() > 1;
+  return does_more && cell.result.blow == "SIGKILL" && cell.result.point == other.result.point &&
+         (cell.result.victims == other.result.victims || cell.result.victims == "sender");
+}
+
 // The parts and their complements, as in Zeller's delta debugging: halves first, then single cells.
 std::deque<CellList> smaller_lists(const CellList& failing) {
   std::deque<CellList> out;
@@ -255,24 +262,26 @@ void Search::take_repetition(const Trial& trial, const RunOutcome& outcome) {
     return std::ranges::count(tried_, one) > (repeated ? 0 : 1);
   });
   if (tried_.size() >= kMostRunsForFinding) candidates_.clear();
+  std::vector<Cell>& cells = exploration_.cells;
+  const CellList longer_hold{cells.size() - 1};
+  if (!investigates() && cells.back().danger == 0 && std::ranges::count(tried_, longer_hold) == 0 &&
+      cells.back().result.status == CellStatus::NotRun && cells.back().attempts == 0)
+    cells.pop_back();  // it was added for this finding, and not needed
 }
 
-// Without the second fault of a cell, if the first is a cell too; without some of the cells; or
-// with slow blocks alone, if the harm came to an operation that no fault had touched.
+// Without some of the cells; or with a weaker fault at the same point; or with slow blocks alone,
+// if the harm came to an operation that no fault had touched.
 void Search::shrink(const CellList& failing, const RunOutcome& outcome) {
   const std::vector<Cell>& cells = exploration_.cells;
   candidates_ = smaller_lists(failing);
   if (failing.size() != 1) return;
   const Cell& cell = cells[failing.front()];
-  const nlohmann::json rules = nlohmann::json::parse(cell.faults);
+  const bool hits_part = nlohmann::json::parse(cell.faults).front().contains("signal");
   for (std::size_t i = 0; i < cells.size(); ++i) {
-    const chaos::CellResult& other = cells[i].result;
-    const bool is_first_fault = rules.size() > 1 && other.point == cell.result.point &&
-                                other.victims == cell.result.victims &&
-                                other.blow == rules.front().value("signal", "");
-    const bool is_enough = outcome.harm_without_fault && is_hold(cells[i]) && !is_hold(cell) &&
-                           cells[i].danger > 0 && rules.front().contains("recover");
-    if ((is_first_fault || is_enough) && is_open(cells[i])) candidates_.push_back({i});
+    const bool only_holds = is_hold(cells[i]) && cells[i].danger > 0;
+    if (is_open(cells[i]) && (is_plain_kill_for(cells[i], cell) ||
+                              (only_holds && hits_part && outcome.harm_without_fault)))
+      candidates_.push_back({i});
   }
 }
 

@@ -95,10 +95,10 @@ Result<std::string> reproduction_text(const chaos::Experiment& explored,
   const std::string steps =
       joined(cells, ". Then: ", [&](std::size_t i) { return exploration.cells[i].sentence; });
   json& keys = *changes;
-  keys["title"] = explored.title + ": " + finding.code;
+  keys["title"] = explored.title + " (reproduces " + finding.code + ")";
   keys["description"] = (steps.empty() ? "No fault is needed" : steps) +
-                        ".\nThe exploration found: " + finding.text +
-                        (finding.remedy.empty() ? "" : ".\nRemedy: " + finding.remedy);
+                        ". The exploration found: " + finding.text +
+                        (finding.remedy.empty() ? "" : ". Remedy: " + finding.remedy);
   const Result<chaos::Experiment> derived = chaos::derived_experiment(explored, keys);
   if (!derived) return derived.error();
   return "# Written by `roulette explore`. `roulette run FILE` repeats the finding; run it in the\n"

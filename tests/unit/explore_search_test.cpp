@@ -249,6 +249,7 @@ TEST_CASE("a document that is written as YAML is read back as the same tree") {
   const std::string wide(120, 'x');
   const json tree = {
       {"words", {"true", "Null", "010", "1e3", ".inf", "-", "", "a: b", "# c", "${x}", "é\n\t\""}},
+      {"prose", {"# " + wide + " - a: b", wide + "  x", " " + wide, wide + " ${x}"}},
       {"nested", {{{"a", wide}, {"b", {wide, {wide, 1}}}}, json::object(), json::array(), 1.5}},
       {"a key: with #", {{"null", nullptr}, {"yes", false}}}};
   const std::string text = chaos::yaml_document(tree);
