@@ -53,6 +53,18 @@ bool is_message(const Step& step) {
   return step.kind == StepKind::Request || step.kind == StepKind::Answer;
 }
 
+bool is_after_sync(const Step& step) {
+  const std::optional<chaos::CallPoint> call = chaos::parse_call_point(step.point);
+  return call && call->call == "fsync" && call->after;
+}
+
+// A killed process leaves the same files before and after a sync, so of several syncs in a row only
+// the last is tried on both sides.
+bool repeats_crash_window(const std::vector<Step>& steps, std::size_t i) {
+  return is_after_sync(steps[i]) && !steps[i].irreversible && i + 2 < steps.size() &&
+         is_after_sync(steps[i + 2]) && steps[i + 2].via == steps[i].via;
+}
+
 json trigger_of(const Step& step) {
   json out = {{"point", step.point}};
   if (!step.after.empty()) out["after"] = step.after;
@@ -168,6 +180,7 @@ class Planner {
     std::vector<Place> out;
     const std::vector<Step>& steps = observation_.steps;
     for (std::size_t i = 0; i < steps.size(); ++i) {
+      if (repeats_crash_window(steps, i)) continue;
       std::string row = steps[i].point;
       if (std::ranges::count(steps, row, &Step::point) > 1)
         row += " #" +
@@ -176,6 +189,7 @@ class Planner {
     }
     std::map<std::string, std::size_t> seen;
     for (const Step& step : observation_.background) {
+      if (is_after_sync(step) && !step.irreversible) continue;
       std::string row = step.point + (step.some_operations ? " (at times)" : " (background)");
       if (const std::size_t number = ++seen[row]; number > 1) row += " #" + std::to_string(number);
       out.push_back({std::move(row), &step, step.irreversible ? 0U : kUnknownDistance,

@@ -17,7 +17,7 @@ using check::VerdictKind;
 constexpr std::uint32_t kMostAttempts = 3;
 constexpr std::size_t kMostCellsInRun = 200;
 constexpr std::size_t kSingleSuspects = 3;
-constexpr std::size_t kMostRunsForFinding = 16;
+constexpr std::size_t kMostRunsForFinding = 32;
 
 bool is_injected(const CellOutcome& cell) {
   return cell.injection == Injection::Proven || cell.injection == Injection::NotProven;
