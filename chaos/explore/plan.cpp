@@ -34,7 +34,8 @@ constexpr std::uint32_t kOnceEach = 950;      // faults of the chain and the cli
 constexpr std::uint32_t kQuickFault = 960;    // as kAtEffect, elsewhere
 constexpr std::uint32_t kSlowFault = 970;     // a pause or a delay
 constexpr std::uint32_t kOtherVictim = 900;   // the receiver of a message
-constexpr std::uint32_t kSecondFault = 500;   // during a recovery
+constexpr std::uint32_t kSecondFault = 945;   // during a recovery
+constexpr std::uint32_t kUnlikely = 500;      // what other cells cover nearly as well
 constexpr std::uint32_t kInBackground = 400;  // at a poll or a heartbeat
 constexpr std::uint32_t kPerQuickStep = 5, kPerSlowStep = 15, kFarthest = 20, kUnknownDistance = 3;
 
@@ -43,7 +44,7 @@ constexpr std::uint32_t kMarginMs = 500;        // beyond a signer's allowed out
 constexpr std::uint32_t kEvictionMs = 1500;     // a victim stays down while its payment is evicted
 constexpr std::uint32_t kMostDelayMs = 25'000;  // bitcoind closes an idle connection after 30 s
 constexpr std::uint32_t kRestartEstimateMs = 1500;
-constexpr std::size_t kMostSecondFaults = 4;  // of one first fault
+constexpr std::size_t kMostSecondFaults = 8;  // of one first fault
 
 bool lists(const Names& names, const std::string& name) {
   return std::ranges::count(names, name) > 0;
@@ -140,18 +141,19 @@ class Planner {
     return checked();
   }
 
-  // Only the answers count: the request before one is the same crash without the call's effect, and
-  // the first fault has shown that already.
-  Plan second_faults(const Cell& first, const std::vector<Step>& recovery) {
-    const auto is_point = [](const Step& step) {
-      return [&step](const Step& known) { return known.point == step.point; };
+  // A kill at an answer leaves the most undone. The calls that only a recovery makes come first.
+  Plan second_faults(const Cell& first, std::vector<Step> recovery) {
+    const auto is_in = [](const std::vector<Step>& steps, const Step& step) {
+      return std::ranges::count(steps, step.point, &Step::point) > 0;
     };
+    std::erase_if(recovery, [&](const Step& step) {
+      return step.kind != StepKind::Answer ||
+             (is_in(observation_.background, step) && !is_in(observation_.steps, step));
+    });
+    std::ranges::stable_partition(
+        recovery, [&](const Step& step) { return !is_in(observation_.steps, step); });
+    recovery.resize(std::min(recovery.size(), kMostSecondFaults));
     for (const Step& step : recovery) {
-      const auto usual = std::ranges::find_if(observation_.steps, is_point(step));
-      if (step.kind != StepKind::Answer || out_.cells.size() == kMostSecondFaults ||
-          std::ranges::any_of(observation_.background, is_point(step)) ||
-          (usual != observation_.steps.end() && !usual->irreversible))
-        continue;
       json rules = json::parse(first.faults);
       json second = rules.front();
       second["trigger"] = {{"point", step.point}};
@@ -356,7 +358,7 @@ class Planner {
         system_.signing ? system_.signing->objectives.outage_ms / 2 : kMostDelayMs;
     const std::uint32_t delay_ms = std::min({scope_.pause_ms, most_ms, kMostDelayMs});
     add_one("delay", place.row, "", merged(message_rule(step, "delay"), {{"delay_ms", delay_ms}}),
-            step.irreversible ? danger - 2 * kPerSlowStep : kSecondFault + danger / 10);
+            step.irreversible ? danger - 2 * kPerSlowStep : kUnlikely + danger / 10);
   }
 
   void faults_of_part(const std::string& part, const std::vector<Place>& places) {
@@ -364,7 +366,7 @@ class Planner {
     const Aim aim = named(part, any_time);
     crash("SIGKILL", any_time, aim, is_node(part) ? kOtherVictim : kOnceEach);
     if (is_node(part)) return;
-    pause(any_time, aim, system_.signing ? kOnceEach : kSecondFault);
+    pause(any_time, aim, system_.signing ? kOnceEach : kUnlikely);
     const std::vector<const Place*> effects = first_and_last_effect(places);
     // A part that takes no part in the irreversible call may be needed to record it.
     if (!effects.empty() && !is_member(part)) {

@@ -2,7 +2,9 @@
 #include "chaos/explore/search.h"
 
 #include <algorithm>
+#include <span>
 #include <tuple>
+#include <utility>
 
 #include <nlohmann/json.hpp>
 
@@ -16,6 +18,7 @@ using check::VerdictKind;
 
 constexpr std::uint32_t kMostAttempts = 3;
 constexpr std::size_t kMostCellsInRun = 200;
+constexpr std::size_t kCellsInHold = 8;  // about so many
 constexpr std::size_t kSingleSuspects = 3;
 constexpr std::size_t kMostRunsForFinding = 32;
 
@@ -32,6 +35,25 @@ bool is_plain_kill_for(const Cell& cell, const Cell& other) {
   const bool does_more = other.changes_disk || nlohmann::json::parse(other.faults).size() > 1;
   return does_more && cell.result.blow == "SIGKILL" && cell.result.point == other.result.point &&
          (cell.result.victims == other.result.victims || cell.result.victims == "sender");
+}
+
+// Before a restart, a sequence waits for the orders of other kinds of cells, which may take the
+// rest of a hold. So among cells that share a hold, those that restart the same part stay together.
+// A late retry repeats orders from around every earlier fault, and therefore comes last.
+void arrange(const std::vector<Cell>& cells, CellList& batch) {
+  const auto group = [&](std::size_t i) {
+    const Cell& cell = cells[i];
+    const bool restarts = cell.result.blow.starts_with("SIGKILL") || cell.result.blow == "SIGTERM";
+    const int rank = cell.changes_disk ? 0 : is_hold(cell) ? 1 : restarts ? 2 : 3;
+    return std::tuple(rank, restarts && cell.result.victims != "sender",
+                      restarts ? cell.result.victims : "");
+  };
+  for (std::size_t from = 0; from < batch.size(); from += kCellsInHold) {
+    const std::size_t count = std::min(kCellsInHold, batch.size() - from);
+    std::ranges::stable_sort(std::span(batch).subspan(from, count), {}, group);
+  }
+  std::ranges::stable_partition(batch,
+                                [&](auto i) { return cells[i].result.blow != "late-retry"; });
 }
 
 // The parts and their complements, as in Zeller's delta debugging: halves first, then single cells.
@@ -114,6 +136,7 @@ CellList Search::batch(double load_s) const {
     take(i);
   }
   if (out.empty() && !open.empty()) take(std::get<3>(open.front()));
+  arrange(cells, out);
   return out;
 }
 
@@ -188,8 +211,8 @@ void Search::resume(const Trial& trial, const RunOutcome& first) {
   suspect(trial, first);
 }
 
-// The likeliest cells one by one; then slow blocks alone, since the cells of a run share one long
-// hold; then all that were injected.
+// The likeliest cells, alone and as a pair; then slow blocks alone, since the cells of a run share
+// one long hold; then all that were injected.
 void Search::suspect(const Trial& trial, const RunOutcome& outcome) {
   tried_.clear();
   candidates_.clear();
@@ -202,6 +225,10 @@ void Search::suspect(const Trial& trial, const RunOutcome& outcome) {
     suspects_.push_back(trial.cells[i]);
     finding.cells.push_back(exploration_.cells[trial.cells[i]].result.id);
     decide(trial.cells[i], CellStatus::Suspected, outcome.finding.text, outcome, outcome.cells[i]);
+  }
+  if (outcome.suspects.size() > 2) {
+    const auto [first, second] = std::minmax(outcome.suspects[0], outcome.suspects[1]);
+    candidates_.insert(candidates_.begin() + 2, CellList{trial.cells[first], trial.cells[second]});
   }
   CellList injected;
   for (std::size_t i = 0; i < trial.cells.size(); ++i) {

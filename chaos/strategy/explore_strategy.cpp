@@ -32,6 +32,7 @@ using explore::Trial;
 constexpr double kRunLoadS = 110;
 constexpr double kStartAndEndS = 8;
 constexpr double kLeastWatchS = 10;
+constexpr char kApprovalUsedUp[] = "the approved minutes are used up";
 
 class ExploreStrategy final : public Strategy {
  public:
@@ -125,8 +126,9 @@ std::optional<Trial> ExploreStrategy::choose(double left_s, bool may_exceed) {
                     ? !tried_cells_ && state_.runs.back().purpose != Purpose::Observe
                     : finding_to_repeat(state_) != nullptr);
   if (trial && ((may_exceed && is_due) || left_s >= overhead_s() + cost_s(*trial))) return trial;
-  return end(may_exceed ? formatted("the budget (--minutes %g) is used up", budget_s_ / 60)
-                        : "the approved minutes are used up");
+  return end(left_s >= budget_s_ - spent_s()
+                 ? formatted("the budget (--minutes %g) is used up", budget_s_ / 60)
+                 : kApprovalUsedUp);
 }
 
 std::string ExploreStrategy::heading(const Trial& trial) const {
@@ -152,7 +154,10 @@ Result<std::optional<PlannedRun>> ExploreStrategy::next() {
   const std::optional<Trial> trial = choose(left_s, approved_s > left_s + 2 * kRunLoadS);
   if (!trial) return std::optional<PlannedRun>();
   trial_ = *trial;
-  const double load_s = std::max(left_s - overhead_s(), cost_s(trial_) + kStartAndEndS);
+  double longest_s = 0;  // a cell that has begun is completed
+  for (const std::size_t i : trial_.cells)
+    longest_s = std::max(longest_s, state_.cells[i].cost_ms / 1000.0);
+  const double load_s = std::max(left_s - overhead_s() - longest_s, longest_s + kStartAndEndS);
   Result<Experiment> experiment =
       explore::trial_experiment(explored_, state_, trial_, std::min(load_s, approved_s));
   if (!experiment) return experiment.error();
@@ -256,14 +261,17 @@ void ExploreStrategy::print_next_steps() const {
   std::cerr << "\nreport:   " << (folder_.path / "report.html").string() << "\n"
             << "evidence: " << program << " bundle " << shell_word(folder_.path) << "\n";
   const auto open = static_cast<std::size_t>(std::ranges::count_if(state_.cells, explore::is_open));
-  if (finding_to_repeat(state_) != nullptr)
-    std::cerr << "next:     run the same command again to repeat the finding alone\n";
-  else if (open > 0)
-    std::cerr << "next:     run the same command "
-              << (options_.observe          ? "without --observe"
-                  : state_.findings.empty() ? "again"
-                                            : "with --keep-going")
-              << " to try the " << counted(open, "remaining cell") << "\n";
+  if (open == 0 && finding_to_repeat(state_) == nullptr) return;
+  std::cerr << "next:     ";
+  if (state_.ending == kApprovalUsedUp)
+    std::cerr << "have more minutes approved (`govern plan --explore`), then ";
+  if (finding_to_repeat(state_) != nullptr) {
+    std::cerr << "run the same command again to repeat the finding alone\n";
+    return;
+  }
+  const char* how = state_.findings.empty() ? "again" : "with --keep-going";
+  std::cerr << "run the same command " << (options_.observe ? "without --observe" : how)
+            << " to try the " << counted(open, "remaining cell") << "\n";
 }
 
 Result<int> ExploreStrategy::conclude() {
