@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <functional>
-#include <map>
 #include <optional>
 #include <span>
 #include <utility>
@@ -15,6 +14,7 @@
 #include "chaos/experiment/signing_plan.h"
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
+#include "chaos/explore/places.h"
 #include "common/base/strings.h"
 
 namespace roulette::explore {
@@ -27,17 +27,19 @@ constexpr char kAnyTime[] = "(any time)";
 constexpr char kChainRow[] = "(chain)";
 constexpr char kClientRow[] = "(client)";
 
-// Cells are tried in falling order of danger. A step's distance is the number of steps between it
-// and the nearest irreversible one. Slow faults lose more with each step, because they cost more.
+// Cells are tried in falling order of danger. It falls with each call between a step and the
+// nearest effect (places.h), and faster for slow faults, because they cost more.
 constexpr std::uint32_t kAtEffect = 1000;     // a crash or a lost message at an irreversible step
-constexpr std::uint32_t kOnceEach = 950;      // faults of the chain and the client, disks, parts
-constexpr std::uint32_t kQuickFault = 960;    // as kAtEffect, elsewhere
+constexpr std::uint32_t kQuickFault = 985;    // the same elsewhere
 constexpr std::uint32_t kSlowFault = 970;     // a pause or a delay
-constexpr std::uint32_t kOtherVictim = 900;   // the receiver of a message
+constexpr std::uint32_t kOnceEach = 950;      // faults of the chain and the client, disks, parts
 constexpr std::uint32_t kSecondFault = 945;   // during a recovery
+constexpr std::uint32_t kOtherVictim = 920;   // the receiver of a message
 constexpr std::uint32_t kUnlikely = 500;      // what other cells cover nearly as well
 constexpr std::uint32_t kInBackground = 400;  // at a poll or a heartbeat
-constexpr std::uint32_t kPerQuickStep = 5, kPerSlowStep = 15, kFarthest = 20, kUnknownDistance = 3;
+constexpr std::uint32_t kPerQuickStep = 5, kPerSlowStep = 15, kFarthest = 20;
+// Before a call has had its effect, less can go wrong than before its result is known.
+constexpr std::uint32_t kBeforeEffect = 50;
 
 constexpr std::uint32_t kRestartAfterMs = 100;
 constexpr std::uint32_t kMarginMs = 500;        // beyond a signer's allowed outage
@@ -48,22 +50,6 @@ constexpr std::size_t kMostSecondFaults = 8;  // of one first fault
 
 bool lists(const Names& names, const std::string& name) {
   return std::ranges::count(names, name) > 0;
-}
-
-bool is_message(const Step& step) {
-  return step.kind == StepKind::Request || step.kind == StepKind::Answer;
-}
-
-bool is_after_sync(const Step& step) {
-  const std::optional<chaos::CallPoint> call = chaos::parse_call_point(step.point);
-  return call && call->call == "fsync" && call->after;
-}
-
-// A killed process leaves the same files before and after a sync, so of several syncs in a row only
-// the last is tried on both sides.
-bool repeats_crash_window(const std::vector<Step>& steps, std::size_t i) {
-  return is_after_sync(steps[i]) && !steps[i].irreversible && i + 2 < steps.size() &&
-         is_after_sync(steps[i + 2]) && steps[i + 2].via == steps[i].via;
 }
 
 json trigger_of(const Step& step) {
@@ -109,17 +95,10 @@ struct Aim {
   Names parts;         // that it is expected to be
 };
 
-// Where a rule is injected: a step, or any time.
-struct Place {
-  std::string row;
-  const Step* step = nullptr;
-  std::uint32_t distance = 0;
-  bool background = false;
-
-  [[nodiscard]] std::uint32_t danger(std::uint32_t nearest, std::uint32_t per_step) const {
-    return background ? kInBackground : nearest - per_step * std::min(distance, kFarthest);
-  }
-};
+std::uint32_t danger_at(const Place& place, std::uint32_t nearest, std::uint32_t per_call) {
+  return place.background ? kInBackground
+                          : nearest - per_call * std::min(place.distance, kFarthest);
+}
 
 class Planner {
  public:
@@ -128,11 +107,11 @@ class Planner {
       : explored_(explored), scope_(scope), observation_(observation) {}
 
   Plan first_faults() {
-    const std::vector<Place> places = observed_places();
+    const std::vector<Place> places = places_of(observation_);
     for (const Place& place : places) {
       crashes_at(place);
       if (is_message(*place.step)) message_faults_at(place);
-      if (!place.background) slow_faults_at(place);
+      if (!place.background && !place.polled) slow_faults_at(place);
     }
     for (const std::string& part : scope_.parts) faults_of_part(part, places);
     system_.signing ? probes(places) : chain_faults();
@@ -166,40 +145,6 @@ class Planner {
   }
 
  private:
-  // ---- places ----
-
-  [[nodiscard]] std::uint32_t distance_of(std::size_t index) const {
-    std::optional<std::size_t> nearest;
-    for (std::size_t i = 0; i < observation_.steps.size(); ++i) {
-      const std::size_t distance = std::max(i, index) - std::min(i, index);
-      if (observation_.steps[i].irreversible)
-        nearest = std::min(nearest.value_or(distance), distance);
-    }
-    return static_cast<std::uint32_t>(nearest.value_or(1));
-  }
-
-  [[nodiscard]] std::vector<Place> observed_places() const {
-    std::vector<Place> out;
-    const std::vector<Step>& steps = observation_.steps;
-    for (std::size_t i = 0; i < steps.size(); ++i) {
-      if (repeats_crash_window(steps, i)) continue;
-      std::string row = steps[i].point;
-      if (std::ranges::count(steps, row, &Step::point) > 1)
-        row += " #" +
-               std::to_string(std::ranges::count(std::span(steps).first(i + 1), row, &Step::point));
-      out.push_back({std::move(row), &steps[i], distance_of(i), false});
-    }
-    std::map<std::string, std::size_t> seen;
-    for (const Step& step : observation_.background) {
-      if (is_after_sync(step) && !step.irreversible) continue;
-      std::string row = step.point + (step.some_operations ? " (at times)" : " (background)");
-      if (const std::size_t number = ++seen[row]; number > 1) row += " #" + std::to_string(number);
-      out.push_back({std::move(row), &step, step.irreversible ? 0U : kUnknownDistance,
-                     !step.irreversible && !step.some_operations});
-    }
-    return out;
-  }
-
   // ---- victims ----
 
   [[nodiscard]] const chaos::PartPlan& part_named(const std::string& name) const {
@@ -280,7 +225,7 @@ class Planner {
   void add(const std::string& row, const std::string& blow, const std::string& victims,
            const json& rules, std::uint32_t danger) {
     Cell cell = make_cell(row, blow, victims, rules, danger);
-    cell.cost_ms += observation_.operation_ms;
+    cell.cost_ms += observation_.operation_ms / 2;
     out_.cells.push_back(std::move(cell));
   }
 
@@ -302,8 +247,9 @@ class Planner {
   // ---- cells ----
 
   [[nodiscard]] static std::uint32_t quick_danger(const Place& place) {
-    if (!place.step->irreversible) return place.danger(kQuickFault, kPerQuickStep);
-    return kAtEffect - (place.step->kind == StepKind::Request ? kPerQuickStep : 0);
+    const bool before = place.step->kind == StepKind::Request;
+    if (place.step->irreversible) return kAtEffect - (before ? kPerQuickStep : 0);
+    return danger_at(place, kQuickFault, kPerQuickStep) - (before ? kBeforeEffect : 0);
   }
 
   // To kill the receiver of a request is to lose that request and to kill it at any time, which
@@ -313,14 +259,14 @@ class Planner {
     for (const Aim& aim : senders_at(place)) {
       crash("SIGKILL", place, aim, quick_danger(place));
       if (!place.background)
-        crash("SIGTERM", place, aim, place.danger(kOtherVictim, kPerQuickStep));
+        crash("SIGTERM", place, aim, danger_at(place, kOtherVictim, kPerQuickStep));
       if (step.irreversible && step.kind != StepKind::Request) crash_and_evict(place, aim);
     }
     Names receivers = step.receivers;
     if (!step.irreversible) std::erase_if(receivers, [this](auto& part) { return is_node(part); });
     const std::optional<Aim> receiver = party("receiver", receivers);
-    if (receiver && step.kind == StepKind::Answer && !place.background)
-      crash("SIGKILL", place, *receiver, place.danger(kOtherVictim, kPerQuickStep));
+    if (receiver && step.kind == StepKind::Answer && !place.background && !place.polled)
+      crash("SIGKILL", place, *receiver, danger_at(place, kOtherVictim, kPerQuickStep));
   }
 
   // The service restarts, and the node has never heard of the payment that it had accepted.
@@ -348,7 +294,7 @@ class Planner {
   // out all the same.
   void slow_faults_at(const Place& place) {
     const Step& step = *place.step;
-    const std::uint32_t danger = place.danger(kSlowFault, kPerSlowStep);
+    const std::uint32_t danger = danger_at(place, kSlowFault, kPerSlowStep);
     if (step.kind == StepKind::Answer || step.kind == StepKind::AfterCall) {
       for (const Aim& aim : senders_at(place)) pause(place, aim, danger);
     }
@@ -400,7 +346,7 @@ class Planner {
     }
     if (chosen == nullptr) return;
     crash("power-loss", *chosen, {part, {{"target", {{"part", part}}}}, {part}},
-          kOnceEach + (chosen->background ? 2 * kPerSlowStep : kPerQuickStep));
+          kOnceEach + 2 * kPerQuickStep);
   }
 
   // Each needs a run of its own, so a power loss is tried only around the irreversible call.

@@ -44,7 +44,11 @@ void arrange(const std::vector<Cell>& cells, CellList& batch) {
   const auto group = [&](std::size_t i) {
     const Cell& cell = cells[i];
     const bool restarts = cell.result.blow.starts_with("SIGKILL") || cell.result.blow == "SIGTERM";
-    const int rank = cell.changes_disk ? 0 : is_hold(cell) ? 1 : restarts ? 2 : 3;
+    const int rank = cell.changes_disk                  ? 0
+                     : is_hold(cell)                    ? 1
+                     : restarts                         ? 2
+                     : cell.result.blow == "late-retry" ? 4
+                                                        : 3;
     return std::tuple(rank, restarts && cell.result.victims != "sender",
                       restarts ? cell.result.victims : "");
   };
@@ -52,8 +56,6 @@ void arrange(const std::vector<Cell>& cells, CellList& batch) {
     const std::size_t count = std::min(kCellsInHold, batch.size() - from);
     std::ranges::stable_sort(std::span(batch).subspan(from, count), {}, group);
   }
-  std::ranges::stable_partition(batch,
-                                [&](auto i) { return cells[i].result.blow != "late-retry"; });
 }
 
 // The parts and their complements, as in Zeller's delta debugging: halves first, then single cells.
@@ -212,29 +214,34 @@ void Search::resume(const Trial& trial, const RunOutcome& first) {
 }
 
 // The likeliest cells, alone and as a pair; then slow blocks alone, since the cells of a run share
-// one long hold; then all that were injected.
+// one long hold; then all that were injected. A hold does not explain harm to an operation that a
+// fault has hit.
 void Search::suspect(const Trial& trial, const RunOutcome& outcome) {
   tried_.clear();
   candidates_.clear();
   suspects_.clear();
+  std::vector<std::size_t> ranked = outcome.suspects;
+  if (!outcome.harm_without_fault && ranked.size() > 1)
+    std::erase_if(ranked,
+                  [&](std::size_t i) { return is_hold(exploration_.cells[trial.cells[i]]); });
   Finding& finding = exploration_.findings.back();
   finding.cells.clear();
-  for (const std::size_t i : outcome.suspects) {
+  for (const std::size_t i : ranked) {
     if (candidates_.size() < kSingleSuspects) candidates_.push_back({trial.cells[i]});
     if (!suspects_.empty()) continue;
     suspects_.push_back(trial.cells[i]);
     finding.cells.push_back(exploration_.cells[trial.cells[i]].result.id);
     decide(trial.cells[i], CellStatus::Suspected, outcome.finding.text, outcome, outcome.cells[i]);
   }
-  if (outcome.suspects.size() > 2) {
-    const auto [first, second] = std::minmax(outcome.suspects[0], outcome.suspects[1]);
+  if (ranked.size() > 2) {
+    const auto [first, second] = std::minmax(ranked[0], ranked[1]);
     candidates_.insert(candidates_.begin() + 2, CellList{trial.cells[first], trial.cells[second]});
   }
   CellList injected;
   for (std::size_t i = 0; i < trial.cells.size(); ++i) {
     if (is_injected(outcome.cells.at(i))) injected.push_back(trial.cells[i]);
   }
-  if (injected.size() > 1 && outcome.held_ms > 0) {
+  if (injected.size() > 1 && outcome.held_ms > 0 && outcome.harm_without_fault) {
     if (const auto hold = hold_of_at_least(outcome.held_ms)) candidates_.push_back({*hold});
   }
   candidates_.push_back(injected);

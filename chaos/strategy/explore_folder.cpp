@@ -43,7 +43,7 @@ std::string why_not_continued(const Exploration& old, const Exploration& wanted,
   if (old.seed != wanted.seed) return "it has another seed";
   if (old.programs_sha256 != wanted.programs_sha256) return "a part's program has changed";
   if (finding_to_repeat(old) != nullptr) return "";
-  if (!old.findings.empty() && !options.keep_going)
+  if (has_reproduction(old) && !options.keep_going)
     return "it ended with a finding, and --keep-going was not given";
   if (old.cells.empty()) return "it did not get as far as a plan";
   if (options.observe) return "--observe was given";
@@ -94,6 +94,11 @@ const explore::Finding* finding_to_repeat(const Exploration& exploration) {
   if (first == exploration.runs.end() || std::any_of(first, exploration.runs.end(), is_repeat))
     return nullptr;
   return &newest;
+}
+
+bool has_reproduction(const Exploration& exploration) {
+  return std::ranges::any_of(exploration.findings,
+                             [](const auto& finding) { return !finding.repeated_run.empty(); });
 }
 
 Status ExploreFolder::save() const {

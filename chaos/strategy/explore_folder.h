@@ -27,6 +27,7 @@ struct ExploreFolder {
 [[nodiscard]] Result<ExploreFolder> open_explore_folder(const Experiment& explored,
                                                         const ExploreOptions& options);
 
+[[nodiscard]] bool has_reproduction(const explore::Exploration& exploration);
 // The newest finding, if no run has tried to repeat it yet. Null otherwise.
 [[nodiscard]] const explore::Finding* finding_to_repeat(const explore::Exploration& exploration);
 

@@ -30,6 +30,8 @@ using explore::Trial;
 // The cells of one run. A longer run pays less often for its start and its watch window, but shows
 // later what only the judge can see.
 constexpr double kRunLoadS = 110;
+// Costs are estimates, so a run gets more cells than should fit. Its `duration_s` ends it.
+constexpr double kSpareCells = 2;
 constexpr double kStartAndEndS = 8;
 constexpr double kLeastWatchS = 10;
 constexpr char kApprovalUsedUp[] = "the approved minutes are used up";
@@ -53,7 +55,7 @@ class ExploreStrategy final : public Strategy {
  private:
   [[nodiscard]] double spent_s() const { return runtime::monotonic_s() - began_s_; }
   [[nodiscard]] double overhead_s() const;
-  [[nodiscard]] double cost_s(const Trial& trial) const;
+  [[nodiscard]] double least_load_s(const Trial& trial) const;
   [[nodiscard]] std::optional<Trial> choose(double left_s, bool may_exceed);
   [[nodiscard]] std::string heading(const Trial& trial) const;
   [[nodiscard]] Result<explore::RunOutcome> outcome_of(const std::string& run_dir,
@@ -100,9 +102,13 @@ double ExploreStrategy::overhead_s() const {
          std::max<double>(kLeastWatchS, system.payment.paid_within_s.value_or(0));
 }
 
-double ExploreStrategy::cost_s(const Trial& trial) const {
+// A repetition needs all its cells. Other runs are worth their start with the first one.
+double ExploreStrategy::least_load_s(const Trial& trial) const {
   double out = 0;
-  for (const std::size_t i : trial.cells) out += state_.cells[i].cost_ms / 1000.0;
+  for (const std::size_t i : trial.cells) {
+    out += state_.cells[i].cost_ms / 1000.0;
+    if (trial.purpose == Purpose::Cells) break;
+  }
   return out;
 }
 
@@ -115,17 +121,20 @@ std::optional<Trial> ExploreStrategy::choose(double left_s, bool may_exceed) {
   };
   if (!state_.ending.empty()) return std::nullopt;
   if (state_.runs.empty() && left_s > 0) return Trial{Purpose::Observe, {}};
-  if (!search_.investigates() && !state_.findings.empty() &&
-      (!options_.keep_going || state_.findings.back().cells.empty()))
+  const bool fails_without_faults = !state_.findings.empty() && state_.cells.empty();
+  if (!search_.investigates() &&
+      (fails_without_faults || (!options_.keep_going && has_reproduction(state_))))
     return end("it stopped at a finding");
   if (options_.observe && !search_.investigates()) return end("--observe: no fault was injected");
-  std::optional<Trial> trial = search_.next(std::min(kRunLoadS, left_s - overhead_s()));
+  std::optional<Trial> trial =
+      search_.next(kSpareCells * std::min(kRunLoadS, left_s - overhead_s()));
   if (!trial && !state_.runs.empty()) return end("every cell was tried");
   const bool is_due =
       trial && (trial->purpose == Purpose::Cells
                     ? !tried_cells_ && state_.runs.back().purpose != Purpose::Observe
                     : finding_to_repeat(state_) != nullptr);
-  if (trial && ((may_exceed && is_due) || left_s >= overhead_s() + cost_s(*trial))) return trial;
+  if (trial && ((may_exceed && is_due) || left_s >= overhead_s() + least_load_s(*trial)))
+    return trial;
   return end(left_s >= budget_s_ - spent_s()
                  ? formatted("the budget (--minutes %g) is used up", budget_s_ / 60)
                  : kApprovalUsedUp);
@@ -139,7 +148,7 @@ std::string ExploreStrategy::heading(const Trial& trial) const {
   if (trial.purpose == Purpose::Repeat) return run + "repeating the finding: " + cells;
   if (trial.purpose == Purpose::Shrink) return run + "trying the finding with less: " + cells;
   const auto open = static_cast<std::size_t>(std::ranges::count_if(state_.cells, explore::is_open));
-  return run + cells +
+  return run + (trial.cells.size() == 1 ? "" : "up to ") + cells +
          formatted(" (%zu of %zu left; %.1f of %g minutes used)", open, state_.cells.size(),
                    spent_s() / 60, budget_s_ / 60);
 }
@@ -157,7 +166,9 @@ Result<std::optional<PlannedRun>> ExploreStrategy::next() {
   double longest_s = 0;  // a cell that has begun is completed
   for (const std::size_t i : trial_.cells)
     longest_s = std::max(longest_s, state_.cells[i].cost_ms / 1000.0);
-  const double load_s = std::max(left_s - overhead_s() - longest_s, longest_s + kStartAndEndS);
+  const double fits_s = std::min(left_s - overhead_s() - longest_s,
+                                 trial_.purpose == Purpose::Cells ? kRunLoadS : left_s);
+  const double load_s = std::max(fits_s, std::max(longest_s, least_load_s(trial_)) + kStartAndEndS);
   Result<Experiment> experiment =
       explore::trial_experiment(explored_, state_, trial_, std::min(load_s, approved_s));
   if (!experiment) return experiment.error();
@@ -234,17 +245,24 @@ Status ExploreStrategy::plan(const std::string& run_dir) {
 
 // What a system does during a recovery shows only once it has had one.
 Status ExploreStrategy::plan_second_faults(const explore::RunOutcome& outcome) {
+  Status failed;
   for (const std::size_t i : trial_.cells) {
     const explore::Cell first = state_.cells[i];
     if (!explore::has_second_faults(first) || first.result.status != CellStatus::Exercised ||
         first.result.life != outcome.folder)
       continue;
     const auto recovery = explore::read_recovery(folder_.path / outcome.folder, first.rule);
-    if (!recovery) return recovery.error();
+    if (!recovery) {
+      state_.cells[i].result.status =
+          CellStatus::Unproven;  // the plan is not complete without them
+      state_.cells[i].result.reason = recovery.error().message;
+      failed = recovery.error();
+      continue;
+    }
     search_.add(
         explore::plan_second_faults(explored_, scope_, state_.observation, first, *recovery));
   }
-  return {};
+  return failed;
 }
 
 Status ExploreStrategy::write_reproduction() {
@@ -269,7 +287,7 @@ void ExploreStrategy::print_next_steps() const {
     std::cerr << "run the same command again to repeat the finding alone\n";
     return;
   }
-  const char* how = state_.findings.empty() ? "again" : "with --keep-going";
+  const char* how = has_reproduction(state_) ? "with --keep-going" : "again";
   std::cerr << "run the same command " << (options_.observe ? "without --observe" : how)
             << " to try the " << counted(open, "remaining cell") << "\n";
 }

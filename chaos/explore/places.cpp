@@ -1,0 +1,133 @@
+// See places.h.
+#include "chaos/explore/places.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "chaos/experiment/part_plan.h"
+
+namespace roulette::explore {
+namespace {
+
+constexpr std::uint32_t kUnknownDistance = 3;
+constexpr std::uint32_t kPollDistance = 6;  // added for a point that an idle system passes too
+
+bool is_after_sync(const Step& step) {
+  const std::optional<chaos::CallPoint> call = chaos::parse_call_point(step.point);
+  return call && call->call == "fsync" && call->after;
+}
+
+// A killed process leaves the same files before and after a sync, so of several syncs in a row only
+// the last is tried on both sides.
+bool repeats_crash_window(const std::vector<Step>& steps, std::size_t i) {
+  return is_after_sync(steps[i]) && !steps[i].irreversible && i + 2 < steps.size() &&
+         is_after_sync(steps[i + 2]) && steps[i + 2].via == steps[i].via;
+}
+
+class Places {
+ public:
+  explicit Places(const Observation& observation) : observation_(observation) {
+    for (const std::vector<Step>* steps : {&observation.steps, &observation.background}) {
+      for (const Step& step : *steps) {
+        if (is_message(step) && !step.client)
+          servers_.insert(step.receivers.begin(), step.receivers.end());
+      }
+    }
+    for (const Step& step : observation.steps) {
+      if (!is_message(step)) continue;
+      for (const std::string& sender : step.senders) servers_.erase(sender);
+    }
+  }
+
+  std::vector<Place> all() {
+    const std::vector<Step>& steps = observation_.steps;
+    const std::vector<std::uint32_t> distances = distances_of_steps();
+    for (std::size_t i = 0; i < steps.size(); ++i) {
+      if (repeats_crash_window(steps, i)) continue;
+      const bool polled = is_polled(steps[i]);
+      add("", {"", &steps[i], distances[i] + (polled ? kPollDistance : 0), false, polled});
+    }
+    for (const Step& step : observation_.background) {
+      const bool idle = !step.irreversible && !step.some_operations;
+      if (idle && is_after_sync(step)) continue;
+      add(step.some_operations ? " (at times)" : " (background)",
+          {"", &step, step.irreversible ? 0U : kUnknownDistance, idle, false});
+    }
+    std::map<std::string, std::size_t> seen;
+    for (Place& place : out_) {
+      if (rows_[place.row] > 1) place.row += " #" + std::to_string(++seen[place.row]);
+    }
+    return std::move(out_);
+  }
+
+ private:
+  [[nodiscard]] bool is_polled(const Step& step) const {
+    return !step.irreversible && std::ranges::any_of(observation_.background, [&](const Step& one) {
+      return one.point == step.point && !one.some_operations;
+    });
+  }
+
+  // Of a database or another part that only answers. Its messages are the points that matter.
+  [[nodiscard]] bool is_servers_call(const Step& step) const {
+    return !is_message(step) && !step.irreversible && servers_.contains(step.via);
+  }
+
+  void add(const std::string& suffix, Place place) {
+    const Step& step = *place.step;
+    if (is_servers_call(step)) {
+      if (step.kind == StepKind::AfterCall || !servers_calls_.insert(step.point).second) return;
+      place.polled = true;
+      place.distance += kPollDistance;
+    }
+    place.row = step.point + suffix;
+    ++rows_[place.row];
+    out_.push_back(std::move(place));
+  }
+
+  [[nodiscard]] std::vector<std::uint32_t> distances_of_steps() const {
+    std::vector<std::uint32_t> calls;  // how many have begun at each step
+    std::vector<std::uint32_t> effects;
+    std::optional<std::uint32_t> promise;
+    std::uint32_t count = 0;
+    for (const Step& step : observation_.steps) {
+      const bool begins = step.kind == StepKind::Request || step.kind == StepKind::BeforeCall;
+      const bool counts = begins && !is_polled(step) && !is_servers_call(step);
+      calls.push_back(count += counts ? 1 : 0);
+      if (step.irreversible) effects.push_back(count);
+      if (counts && !step.client && step.at_ms <= accepted_ms()) promise = count;
+    }
+    if (promise) effects.push_back(*promise);
+    for (std::uint32_t& call : calls) {
+      std::uint32_t nearest = effects.empty() ? 1 : UINT32_MAX;
+      for (const std::uint32_t effect : effects)
+        nearest = std::min(nearest, std::max(call, effect) - std::min(call, effect));
+      call = nearest;
+    }
+    return calls;
+  }
+
+  [[nodiscard]] std::uint32_t accepted_ms() const {
+    for (const std::vector<Step>* steps : {&observation_.steps, &observation_.background}) {
+      for (const Step& step : *steps) {
+        if (step.client && step.kind != StepKind::Request) return step.at_ms;
+      }
+    }
+    return 0;
+  }
+
+  const Observation& observation_;
+  std::set<std::string> servers_, servers_calls_;
+  std::map<std::string, std::size_t> rows_;
+  std::vector<Place> out_;
+};
+
+}  // namespace
+
+std::vector<Place> places_of(const Observation& observation) {
+  return Places(observation).all();
+}
+
+}  // namespace roulette::explore

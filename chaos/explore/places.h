@@ -1,0 +1,30 @@
+// The steps of an observation that are worth a fault, and how far each is from an effect.
+//
+// An effect is an irreversible call, or the last call before the service accepts the operation,
+// where it makes its promise. Invariant: the rows of the places differ from each other.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "chaos/explore/observe/observation.h"
+
+namespace roulette::explore {
+
+struct Place {
+  std::string row;             // of the grid
+  const Step* step = nullptr;  // null: any time
+  std::uint32_t distance = 0;  // in calls
+  bool background = false;     // it has nothing to do with an operation
+  bool polled = false;         // operations pass it, and so does an idle system
+};
+
+[[nodiscard]] inline bool is_message(const Step& step) {
+  return step.kind == StepKind::Request || step.kind == StepKind::Answer;
+}
+
+// They point into `observation`.
+[[nodiscard]] std::vector<Place> places_of(const Observation& observation);
+
+}  // namespace roulette::explore
