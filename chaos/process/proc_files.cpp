@@ -6,10 +6,14 @@
 #include <charconv>
 #include <fstream>
 #include <sstream>
+#include <string_view>
 
 #include <arpa/inet.h>
+#include <fcntl.h>
+#include <unistd.h>
 
 #include "common/base/whole_number.h"
+#include "common/runtime/descriptor.h"
 
 namespace roulette::system {
 namespace {
@@ -17,6 +21,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::size_t kHexWord = 8;
+constexpr std::size_t kMostStatBytes = 1024;  // enough for the first 23 fields
 
 // "0100007F:1F90": the address in 32-bit words, each in this machine's byte order, and the port.
 std::optional<TcpEnd> table_end(const std::string& text) {
@@ -60,16 +65,31 @@ std::string proc_link(const fs::path& link) {
 }
 
 std::optional<ProcStat> proc_stat(pid_t pid) {
+  // Each kill reads this file of every process several times, so it does without streams.
+  const std::string path = "/proc/" + std::to_string(pid) + "/stat";
+  const runtime::Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  std::array<char, kMostStatBytes> buffer{};
+  const ssize_t size = file ? ::read(file.get(), buffer.data(), buffer.size()) : -1;
+  const std::string_view text(buffer.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
   // The name is in parentheses and may contain anything, parentheses too.
-  const std::vector<std::string> pieces = proc_lines(proc_folder(pid) / "stat", ')');
-  if (pieces.size() < 2) return std::nullopt;
-  std::istringstream rest(pieces.back());
-  ProcStat out;
-  std::string skip;
-  rest >> out.state >> out.parent >> skip >> skip >> skip >> skip >> out.flags;  // fields 3 to 9
-  rest >> skip >> skip >> skip >> skip >> out.user_ticks >> out.system_ticks;    // to 15
-  rest >> skip >> skip >> skip >> skip >> skip >> skip >> out.start_ticks;       // to 22
-  return rest.fail() ? std::nullopt : std::optional(out);
+  std::size_t space = text.rfind(')');
+  if (space == std::string_view::npos) return std::nullopt;
+  std::array<std::string_view, 23> fields{};  // numbered as in proc(5)
+  ++space;
+  for (std::size_t i = 3; i < fields.size(); ++i) {
+    const std::size_t start = space + 1;
+    space = text.find(' ', start);
+    if (space == std::string_view::npos || space == start) return std::nullopt;
+    fields[i] = text.substr(start, space - start);
+  }
+  const auto take = [&](std::size_t field, auto& number) {
+    const std::string_view digits = fields[field];
+    return std::from_chars(digits.data(), digits.data() + digits.size(), number).ec == std::errc();
+  };
+  ProcStat out{fields[3].front()};
+  const bool complete = take(4, out.parent) && take(9, out.flags) && take(14, out.user_ticks) &&
+                        take(15, out.system_ticks) && take(22, out.start_ticks);
+  return complete ? std::optional(out) : std::nullopt;
 }
 
 TcpEnd tcp_end(int family, const void* address, std::uint16_t port) {

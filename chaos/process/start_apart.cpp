@@ -11,6 +11,7 @@
 #include <set>
 
 #include <fcntl.h>
+#include <sys/resource.h>
 
 #include "chaos/process/proc_files.h"
 #include "chaos/text/quoted_output.h"
@@ -21,6 +22,9 @@ namespace roulette::system {
 namespace {
 
 bool is_of(Lineage lineage, pid_t pid) {
+  // The call is much cheaper than the file, but is refused for processes of other users.
+  if (rlimit limit{}; ::prlimit(pid, RLIMIT_LOCKS, nullptr, &limit) == 0)
+    return limit.rlim_cur == static_cast<std::uint64_t>(lineage);
   const std::string number = " " + std::to_string(static_cast<std::uint64_t>(lineage)) + " ";
   for (const std::string& line : proc_lines(proc_folder(pid) / "limits")) {
     if (line.starts_with("Max file locks")) return line.find(number) != std::string::npos;

@@ -16,16 +16,21 @@ using Stage = FaultEngine::Stage;
 // would be hit by the end of the old operation instead of the start of the new one.
 constexpr Duration kIdleBeforeFault = milliseconds(100);
 constexpr Duration kLongestWaitForIdle = seconds(2);
-// Between operations, while a point is armed. Payments are scarce during a hold; signatures are not.
+// Between operations, while a point is armed. A hold has room for few payments.
 constexpr Duration kFirstPause = milliseconds(100);
 constexpr Duration kArmedPause = seconds(1);
 // Between operations, during and after a fault. They grow, because a service may queue them.
 constexpr Duration kPauseAfterFault = seconds(1);
 constexpr Duration kLongestPause = seconds(8);
+constexpr Duration kRetryWatch = seconds(3);  // after the hold
 constexpr Duration kBeyondReturnLimit = seconds(5);
 
 std::string whole_seconds(Duration time) {
   return std::to_string(time.us / 1'000'000) + " s";
+}
+
+std::string aim_of(const FaultInstance& plan) {
+  return plan.victims.front().name + (plan.trigger_process ? plan.trigger_process->name : "");
 }
 
 // How long the fault is meant to last.
@@ -63,6 +68,7 @@ void FaultSequence::advance(Instant now) {
   if (!outcomes.violation.empty()) return stop(outcomes.violation, true);
   if (step_ == Step::Undisturbed && now >= began_ + seconds(experiment_.workload.undisturbed_s))
     enter(Step::Success);
+  if (step_ == Step::Success || step_ == Step::Turn) follow_backlog(outcomes);
   if (step_ == Step::Injection) await_injection(outcomes);
   if (step_ == Step::Recovery) await_recovery();
   if (step_ == Step::Success) await_success(outcomes);
@@ -74,7 +80,16 @@ void FaultSequence::enter(Step step) {
   since_ = next_request_ = now_;
   pause_ = step == Step::Injection ? kFirstPause : kPauseAfterFault;
   ready_.reset();
+  backlog_ = 0;
   workload_.pause_load(step == Step::Turn || (step == Step::Injection && next_ == first_ + 1));
+}
+
+// A service that is working off older operations is slow, not stuck, so its time starts anew.
+void FaultSequence::follow_backlog(const Outcomes& outcomes) {
+  const Instant before = step_ == Step::Turn ? now_ : over_;
+  const auto left =
+      std::ranges::count_if(outcomes.unfinished, [&](Instant one) { return one < before; });
+  if (left < std::exchange(backlog_, left)) since_ = now_;
 }
 
 // ---- the steps ----
@@ -99,10 +114,11 @@ void FaultSequence::await_turn(const Outcomes& outcomes) {
   const Duration limit = workload_.success_limit();
   const bool in_time = waited_since(since_) < limit;
   if (could_hide_a_loss(outcomes)) {
-    if (!in_time) stop("an accepted operation was not complete after " + whole_seconds(limit), true);
+    if (!in_time)
+      stop("an accepted operation was not complete after " + whole_seconds(limit), true);
     return;
   }
-  if (!outcomes.admits_fault && in_time) return;
+  if (in_time && (!outcomes.admits_fault || could_hide_a_retry(outcomes))) return;
   if (!ready_) ready_ = now_;
   if (now_ - busy_ < kIdleBeforeFault && now_ - *ready_ < kLongestWaitForIdle) return;
   first_ = next_;
@@ -132,7 +148,8 @@ void FaultSequence::await_injection(const Outcomes& outcomes) {
       // A second fault is meant for the recovery, which a new operation could overtake.
       if (index > first_ && now_ - since_ < milliseconds(wait_ms / 2)) return;
       const bool plentiful = workload_.lifetime() == Lifetime::Immediate;
-      if (next_request_ != due_ && !is_idle(outcomes, due_)) busy_ = now_;
+      const bool has_sent = next_request_ != due_;
+      if (has_sent && !is_idle(outcomes, due_)) busy_ = now_;
       if (now_ - busy_ >= kIdleBeforeFault || now_ >= next_request_ + kLongestWaitForIdle)
         send_when_due(plentiful ? kFirstPause : kArmedPause);
       return;
@@ -157,7 +174,7 @@ void FaultSequence::await_recovery() {
   }
   const bool injected = faults_.stage(first_) != Stage::GivenUp;
   over_ = injected ? now_ : due_;
-  if (injected) past_.push_back({now_, parts_restarted_by(first_, first_ + 1)});
+  if (injected) remember_cell();
   enter(Step::Success);
 }
 
@@ -190,15 +207,29 @@ bool FaultSequence::is_idle(const Outcomes& outcomes, Instant since) const {
 // Many services look for unfinished work only when they start. A restart would then complete an
 // operation that an earlier cell has lost, unless that cell has restarted the same parts itself.
 bool FaultSequence::could_hide_a_loss(const Outcomes& outcomes) const {
-  std::size_t end = next_ + 1;
-  while (is_second_fault(end)) ++end;
-  const std::set<std::string> parts = parts_restarted_by(next_, end);
+  const Parts parts = restarted_by_next_cell();
   return !parts.empty() && std::ranges::any_of(outcomes.unfinished, [&](Instant requested) {
     // An operation from after a cell can still meet its effects, such as a broken connection.
-    const auto cell = std::ranges::upper_bound(past_, requested, {}, &PastCell::over);
-    if (cell == past_.end()) return !past_.empty();
-    return cell->restarted != parts;
+    const PastCell* cell = cell_that_met(requested);
+    return cell == nullptr ? !past_.empty() : cell->restarted != parts;
   });
+}
+
+// Likewise, it would cancel a retry that the service has planned in memory, and that pays again.
+bool FaultSequence::could_hide_a_retry(const Outcomes& outcomes) const {
+  const Parts parts = restarted_by_next_cell();
+  const auto is_at_risk = [&](const PastCell* cell) {
+    return cell != nullptr && cell->restarted != parts && waited_since(cell->over) < kRetryWatch;
+  };
+  if (parts.empty() || past_.empty() || workload_.lifetime() == Lifetime::Immediate) return false;
+  return (requests_.open() > 0 && is_at_risk(&past_.back())) ||
+         std::ranges::any_of(outcomes.unreported,
+                             [&](Instant one) { return is_at_risk(cell_that_met(one)); });
+}
+
+const FaultSequence::PastCell* FaultSequence::cell_that_met(Instant requested) const {
+  const auto cell = std::ranges::upper_bound(past_, requested, {}, &PastCell::over);
+  return cell == past_.end() ? nullptr : &*cell;
 }
 
 bool FaultSequence::cell_in_progress() {
@@ -217,14 +248,32 @@ bool FaultSequence::cell_in_progress() {
   return any;
 }
 
-std::set<std::string> FaultSequence::parts_restarted_by(std::size_t from, std::size_t to) const {
-  std::set<std::string> out;
-  for (std::size_t i = from; i < to; ++i) {
+// A sender or a receiver is expected to be what it was before at the same tap.
+FaultSequence::Parts FaultSequence::restarted_by_next_cell() const {
+  Parts out;
+  for (std::size_t i = next_; i == next_ || is_second_fault(i); ++i) {
     if (!rule_of(i).fault->ends_victim()) continue;
-    for (std::string& part : parts_hit_by(rule_of(i), *experiment_.system))
-      out.insert(std::move(part));
+    const auto known = victims_seen_.find(aim_of(schedule_.instances[i]));
+    const std::vector<std::string> possible = parts_hit_by(rule_of(i), *experiment_.system);
+    for (const std::string& part : possible) {
+      if (possible.size() == 1 || known == victims_seen_.end() || known->second.contains(part))
+        out.insert(part);
+    }
+    if (out.empty()) out.insert(possible.begin(), possible.end());
   }
   return out;
+}
+
+void FaultSequence::remember_cell() {
+  PastCell& cell = past_.emplace_back(PastCell{now_, {}});
+  for (std::size_t i = first_; i < next_; ++i) {
+    if (faults_.stage(i) != Stage::Recovered || !rule_of(i).fault->ends_victim()) continue;
+    for (const Victim& victim : faults_.victims(i)) {
+      cell.restarted.insert(victim.name);
+      if (is_found_late(rule_of(i).target.part))
+        victims_seen_[aim_of(schedule_.instances[i])].insert(victim.name);
+    }
+  }
 }
 
 const FaultRule& FaultSequence::rule_of(std::size_t index) const {

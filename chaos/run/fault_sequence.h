@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -40,26 +41,32 @@ class FaultSequence {
 
  private:
   enum class Step : std::uint8_t { Undisturbed, Success, Turn, Injection, Recovery, Finished };
+  using Parts = std::set<std::string>;
   struct PastCell {
     Instant over;
-    std::set<std::string> restarted;
+    Parts restarted;
   };
 
   void enter(Step step);
+  void follow_backlog(const Outcomes& outcomes);
   void await_success(const Outcomes& outcomes);
   void await_turn(const Outcomes& outcomes);
   void await_injection(const Outcomes& outcomes);
   void await_recovery();
   void make_next_due();
+  void remember_cell();
   void stop(const std::string& why, bool is_problem);
 
   // Sends an operation if one is due. The pause after it doubles each time, up to `longest`.
   void send_when_due(Duration longest);
   [[nodiscard]] bool is_idle(const Outcomes& outcomes, Instant since) const;
   [[nodiscard]] bool could_hide_a_loss(const Outcomes& outcomes) const;
+  [[nodiscard]] bool could_hide_a_retry(const Outcomes& outcomes) const;
+  // The first one that was not over when an operation was requested; null if there is none.
+  [[nodiscard]] const PastCell* cell_that_met(Instant requested) const;
   // Whether a fault of the cell is in progress. Stops the sequence if one takes too long.
   [[nodiscard]] bool cell_in_progress();
-  [[nodiscard]] std::set<std::string> parts_restarted_by(std::size_t from, std::size_t to) const;
+  [[nodiscard]] Parts restarted_by_next_cell() const;
   [[nodiscard]] const FaultRule& rule_of(std::size_t index) const;
   [[nodiscard]] bool is_second_fault(std::size_t index) const;
   // Without the time in which the workload itself kept operations from completing.
@@ -81,7 +88,9 @@ class FaultSequence {
   std::optional<Instant> ready_;      // since when only that keeps the next cell waiting
   Instant next_request_;
   Duration pause_{};
+  std::ptrdiff_t backlog_ = 0;
   std::vector<PastCell> past_;
+  std::map<std::string, Parts> victims_seen_;  // by target and tap
   std::string problem_;
 };
 

@@ -257,7 +257,7 @@ struct FaultEngine::State {
            victims.pid(victim).has_value();
   }
 
-  // A blow of an earlier fault is under way: whose its end is could not be told.
+  // An earlier fault is still taking effect, so an exit could not be attributed to either.
   bool being_struck(const Victim& victim) const {
     return any_open(victim, [](const Fault& fault, const Strike& strike) {
       return !fault->applies_to(FaultTarget::Token) && !strike.facts.reaped_us;
@@ -334,7 +334,7 @@ struct FaultEngine::State {
     if (instance.sender && misses_sender(*instance.sender) && instance.why_not.empty())
       instance.why_not = why_sender_is_missed(*instance.sender, instance.plan.victims.front().name);
     if (strikes(instance.plan, by) && effect == FaultEffect::Kills) return;  // never released
-    // A victim elsewhere is dead, or stopped, before who passed the point moves on: its blow came
+    // A victim elsewhere is dead, or stopped, before who passed the point moves on: its signal came
     // first, and SIGKILL and SIGSTOP take effect before the victim runs another instruction of its
     // own.
     points.release(by, hit);
@@ -431,6 +431,10 @@ FaultEngine::Stage FaultEngine::stage(std::size_t index) const {
   if (std::ranges::none_of(instance.strikes, has_fired))
     return instance.is_over() ? Stage::GivenUp : Stage::Starting;
   return instance.is_over() ? Stage::Recovered : Stage::Injected;
+}
+
+const std::vector<Victim>& FaultEngine::victims(std::size_t index) const {
+  return state_->instances.at(index).plan.victims;
 }
 
 void FaultEngine::make_due(std::size_t index) {

@@ -11,6 +11,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/serve/limits.h"
+#include "chaos/experiment/sequence_text.h"
 #include "chaos/serve/watched_run.h"
 
 namespace roulette::serve {
@@ -153,7 +154,7 @@ Json WatchedRun::schedule_json(std::int64_t now_us) const {
     const std::pair distance(due_ms < ms(now_us), std::abs(due_ms - ms(now_us)));
     if (picture_.injected().contains(fault.id) || (nearest && *nearest <= distance)) continue;
     nearest = distance;
-    next = {{"text", fault_sentence(fault)}, {"due_ms", due_ms}};
+    next = {{"text", fault_sentence(*plan_, fault)}, {"due_ms", due_ms}};
   }
   return {{"faults", schedule_->instances.size()},
           {"injected", picture_.injected().size()},

@@ -15,6 +15,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/experiment/sequence_text.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/govern/audit_log.h"
 #include "chaos/govern/chosen_plan.h"
@@ -194,12 +195,15 @@ void print_schedule(const Experiment& experiment) {
   const Schedule schedule = draw_schedule(experiment);
   // People get sentences. Scripts get the lines that the schedule's hash is made of.
   const bool for_people = ::isatty(STDOUT_FILENO) == 1;
-  for (const FaultInstance& one : schedule.instances)
-    print_line(for_people ? std::to_string(one.id) + ". " + fault_sentence(one) : describe(one));
+  if (for_people && experiment.sequence) print_line(sequence_sentence(experiment));
+  for (const FaultInstance& one : schedule.instances) {
+    print_line(for_people ? std::to_string(one.id) + ". " + fault_sentence(experiment, one)
+                          : describe(one));
+  }
   for (const FaultInstance& instance : schedule.instances) {
     const std::string& probe = experiment.faults.at(instance.rule).probe;
     if (probe.empty()) continue;
-    print_line("probe " + probe + ": " + fault_sentence(instance) + ", for " +
+    print_line("probe " + probe + ": " + fault_sentence(experiment, instance) + ", for " +
                std::to_string(instance.recover.after_ms) + " ms");
   }
   print_line("schedule_hash " + to_hex(schedule.hash));

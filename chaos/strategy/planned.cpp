@@ -5,6 +5,7 @@
 #include <ctime>
 
 #include "chaos/experiment/schedule.h"
+#include "chaos/experiment/sequence_text.h"
 #include "chaos/govern/audit_log.h"
 #include "chaos/govern/chosen_plan.h"
 #include "chaos/govern/exploration_plan.h"
@@ -119,8 +120,9 @@ Result<std::string> checked_plan(const fs::path& folder, const json& plan) {
       out += "  " + step.at("disturbance").get<std::string>() + "\n";
     return out;
   }
+  if (experiment->sequence) out += "  " + sequence_sentence(*experiment) + "\n";
   for (const FaultInstance& one : draw_schedule(*experiment).instances)
-    out += "  " + fault_sentence(one) + "\n";
+    out += "  " + fault_sentence(*experiment, one) + "\n";
   return out;
 }
 

@@ -136,12 +136,15 @@ void Progress::progress(const LoadProgress& facts) {
   last_shown_s_ = facts.elapsed_s;
   last_acknowledged_ = facts.load.acknowledged;
   const Standing& standing = facts.standing;
+  const std::string faults = facts.turn ? formatted("fault %zu of %zu", *facts.turn, facts.turns)
+                                        : formatted("faults %zu/%zu", facts.fired, facts.scheduled);
   line_.progress(formatted("%6s  %5.1f/s  %s %" PRIu64 " (%" PRIu64 " open)  "
-                           "faults %zu/%zu  %s up %u/%u (quorum %u)  p99 %s  %s left",
+                           "%s  %s up %u/%u (quorum %u)  p99 %s  %s%s left",
                            duration_text(facts.elapsed_s).c_str(), rate, facts.accepted,
-                           facts.load.acknowledged, facts.load.open, facts.fired, facts.scheduled,
+                           facts.load.acknowledged, facts.load.open, faults.c_str(),
                            standing.who.c_str(), standing.up, standing.all, standing.needed,
                            milliseconds_text(facts.load.p99_ms).c_str(),
+                           facts.turn ? "at most " : "",
                            duration_text(duration_s_ - facts.elapsed_s).c_str()));
 }
 

@@ -43,6 +43,7 @@ enum class Lifetime : std::uint8_t {
 struct Outcomes {
   std::optional<Instant> newest_success;  // shown by more than the service's own word
   std::vector<Instant> unfinished;        // accepted, and neither carried out nor failed
+  std::vector<Instant> unreported;        // carried out, and still open by the service's own word
   bool admits_fault = true;               // false: the next fault should wait
   std::string violation;                  // that the judge is going to find; usually empty
 };

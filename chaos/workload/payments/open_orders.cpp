@@ -57,9 +57,9 @@ bool OpenOrders::heard(const StatusAnswer& answer) {
   return std::exchange(known->second, answer.told) != answer.told || first;
 }
 
-bool OpenOrders::is_reported_failed(const Order& order) const {
+std::optional<Told> OpenOrders::told(const Order& order) const {
   const auto known = told_.find(order.id);
-  return known != told_.end() && known->second == Told::Failed;
+  return known == told_.end() ? std::nullopt : std::optional(known->second);
 }
 
 Duration OpenOrders::undisturbed_since(Instant since) const {

@@ -36,7 +36,7 @@ class OpenOrders {
   // True when the answer differs from the last one for its order, and so should be recorded.
   [[nodiscard]] bool heard(const StatusAnswer& answer);
 
-  [[nodiscard]] bool is_reported_failed(const Order& order) const;
+  [[nodiscard]] std::optional<Told> told(const Order& order) const;  // the newest answer
   // The time since then, or since the last recovery if that is later, without holds.
   [[nodiscard]] Duration undisturbed_since(Instant since) const;
   // How long a new order may take to reach a block.

@@ -12,11 +12,14 @@ namespace {
 constexpr std::size_t kMostUnconfirmed = 20;
 constexpr std::size_t kOrdersOfOneCell = 3;
 constexpr Duration kBetweenFullLooks = milliseconds(250);
-constexpr Duration kBeyondDeadline = seconds(5);  // the judge's clock starts a little later
+constexpr std::size_t kBacklog = 4;
+constexpr Duration kLatePayment = seconds(2);
+constexpr Duration kBeyondDeadline = seconds(10);
 
 }  // namespace
 
-OrderOutcomes::OrderOutcomes(const chaos::SystemPlan& plan, View view) : view_(std::move(view)) {
+OrderOutcomes::OrderOutcomes(const chaos::SystemPlan& plan, View view)
+    : view_(std::move(view)), has_status_(plan.payment.status.has_value()) {
   if (const auto& within_s = plan.payment.paid_within_s)
     lost_after_ = seconds(*within_s) + kBeyondDeadline;
 }
@@ -35,14 +38,20 @@ chaos::Outcomes OrderOutcomes::look() {
     if (followed.settled && !full) continue;
     const State state = view_.state(orders[i]);
     const bool paid = state.offered_sat > 0;
-    const bool owed = state.accepted && !state.reported_failed && !paid;
+    const bool failed = state.told == Told::Failed;
+    const bool owed = state.accepted && !failed && !paid;
+    const bool unreported = has_status_ && state.accepted && paid && state.told != Told::Paid;
+    if (paid && followed.owed_since && now - *followed.owed_since >= kLatePayment)
+      late_payment_ = now;
     followed.owed_since = owed ? std::optional(followed.owed_since.value_or(now)) : std::nullopt;
-    followed.settled = state.in_block || (state.reported_failed && !paid);
+    followed.settled = (state.in_block && !unreported) || (failed && !paid);
     if (paid) newest_success_ = std::max(newest_success_.value_or(Instant{}), state.requested);
     if (owed) out.unfinished.push_back(state.requested);
+    if (unreported) out.unreported.push_back(state.requested);
     if (owed || (paid && !state.in_block)) ++unconfirmed_;
     if (violation_.empty()) check(orders[i], state, followed);
   }
+  owed_ = out.unfinished.size();
   out.newest_success = newest_success_;
   out.admits_fault = unconfirmed_ + kOrdersOfOneCell <= kMostUnconfirmed;
   out.violation = violation_;
@@ -53,12 +62,17 @@ void OrderOutcomes::check(const Order& order, const State& state, const Followed
   const std::string name = "order " + order.id;
   if (state.offered_sat > order.amount_sat) {
     violation_ = name + " was paid more than its amount";
-  } else if (state.offered_sat > 0 && state.reported_failed) {
+  } else if (state.offered_sat > 0 && state.told == Told::Failed) {
     violation_ = name + " was paid, and reported as failed";
   } else if (followed.owed_since && lost_after_ &&
-             view_.undisturbed_since(*followed.owed_since) >= *lost_after_) {
+             view_.undisturbed_since(std::max(*followed.owed_since, late_payment_)) >=
+                 *lost_after_) {
     violation_ = name + " was accepted, and not paid within paid_within_s";
   }
+}
+
+bool OrderOutcomes::has_backlog() const {
+  return owed_ + (view_.asked().size() - asked_) >= kBacklog;
 }
 
 bool OrderOutcomes::has_room() const {

@@ -21,8 +21,9 @@ class OrderOutcomes {
  public:
   struct State {
     Instant requested{};
-    bool accepted = false, reported_failed = false, in_block = false;
-    std::int64_t offered_sat = 0;  // in blocks and in the mempool
+    bool accepted = false, in_block = false;
+    std::optional<Told> told = {};  // the newest answer of `status`
+    std::int64_t offered_sat = 0;   // in blocks and in the mempool
   };
   struct View {
     std::function<Instant()> now;
@@ -36,20 +37,24 @@ class OrderOutcomes {
   [[nodiscard]] chaos::Outcomes look();
   // As of the last look(): whether a wallet with a single coin could pay one more order.
   [[nodiscard]] bool has_room() const;
+  // Likewise: whether the service is behind. A sequence would have to wait for all of its backlog.
+  [[nodiscard]] bool has_backlog() const;
 
  private:
   struct Followed {
     std::optional<Instant> owed_since;  // accepted and unpaid; again, if its payment disappears
-    bool settled = false;               // in a block, or reported as failed
+    bool settled = false;               // only a full look asks about it again
   };
   void check(const Order& order, const State& state, const Followed& followed);
 
   View view_;
+  bool has_status_;
   std::optional<Duration> lost_after_;
   std::vector<Followed> followed_;  // in the order of View::asked
-  std::size_t unconfirmed_ = 0, asked_ = 0;
+  std::size_t unconfirmed_ = 0, owed_ = 0, asked_ = 0;
   std::optional<Instant> newest_success_;
   Instant next_full_look_{};
+  Instant late_payment_{};  // the newest one that shows a backlog being worked off
   std::string violation_;
 };
 

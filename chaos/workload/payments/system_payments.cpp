@@ -167,7 +167,7 @@ void SystemPayments::watch_orders() {
                               [this](const Order& order) { return is_in_block(order); }});
   const auto state_of = [this](const Order& order) {
     return OrderOutcomes::State{payer_->first_requested(order), payer_->is_accepted(order),
-                                orders_->is_reported_failed(order), is_in_block(order),
+                                is_in_block(order), orders_->told(order),
                                 chain_->offered(order.address)};
   };
   const auto undisturbed_since = [this](Instant since) {
@@ -182,7 +182,9 @@ void SystemPayments::watch_orders() {
 // The orders that a hold has room for are left to a sequence.
 bool SystemPayments::admit() {
   if (chain_faults_->pauses_orders()) return false;
-  if (experiment_.sequence && (hold_->active() || !outcomes_->has_room())) return false;
+  if (experiment_.sequence &&
+      (hold_->active() || !outcomes_->has_room() || outcomes_->has_backlog()))
+    return false;
   return Workload::admit() && hold_->admit_order();
 }
 

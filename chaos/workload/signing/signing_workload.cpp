@@ -106,8 +106,9 @@ void SigningWorkload::verify(const Hash32& digest, const Answer& answer) {
   const Bytes bytes = from_hex(std::get<std::string>(hex->second)).value_or(Bytes{});
   signature::Signature found{};
   std::copy_n(bytes.begin(), std::min(bytes.size(), found.size()), found.begin());
+  std::optional<Instant>& newest = outcomes_.newest_success;
   if (setup_.key.verifies(digest, found))
-    outcomes_.newest_success = std::max(outcomes_.newest_success.value_or(Instant{}), first.mapped());
+    newest = std::max(newest.value_or(Instant{}), first.mapped());
   else if (extra_ != nullptr)
     outcomes_.violation = "the signer returned an invalid signature";
 }

@@ -1,0 +1,37 @@
+// See sequence_text.h.
+#include "chaos/experiment/sequence_text.h"
+
+#include <variant>
+
+#include "chaos/experiment/system_faults.h"
+#include "common/base/strings.h"
+
+namespace roulette::chaos {
+
+std::string fault_sentence(const Experiment& experiment, const FaultInstance& instance) {
+  const FaultRule& rule = experiment.faults.at(instance.rule);
+  const auto* point = std::get_if<PointTrigger>(&rule.trigger);
+  const std::string anchor = point != nullptr ? point->after : "";
+  const std::string among = is_found_late(rule.target.part) && !rule.target.parts.empty()
+                                ? ", if that is " + joined(rule.target.parts, " or ")
+                                : "";
+  if (!experiment.sequence)
+    return fault_sentence(instance) + (anchor.empty() ? "" : ", and only after " + anchor) + among;
+  std::string out = fault_action(instance);
+  if (!among.empty()) out += among + ",";
+  if (point != nullptr) {
+    out += " at pass " + std::to_string(instance.occurrence) + " of " + instance.point +
+           (anchor.empty() ? "" : " after " + anchor) + (rule.during_recovery ? "," : "");
+  }
+  if (rule.during_recovery) return out + " during the recovery from the previous fault";
+  return point != nullptr ? out : out + " in its turn";
+}
+
+std::string sequence_sentence(const Experiment& experiment) {
+  if (!experiment.sequence) return "";
+  return "The faults are tried in this order for up to " +
+         std::to_string(experiment.workload.duration_s) +
+         " s, each after the system has recovered and completed a new operation.";
+}
+
+}  // namespace roulette::chaos

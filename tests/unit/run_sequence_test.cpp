@@ -1,0 +1,381 @@
+// A sequence of faults on a system that exists only here, in simulated time; what the payment
+// workload reports to it; and the judge's rules for its records.
+#include <catch2/catch.hpp>
+
+#include <algorithm>
+#include <csignal>
+#include <memory>
+#include <optional>
+#include <set>
+#include <stdexcept>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/experiment/sequence_text.h"
+#include "chaos/experiment/system_plan.h"
+#include "chaos/judge/sequence_rules.h"
+#include "chaos/run/fault_sequence.h"
+#include "chaos/workload/payments/order_outcomes.h"
+
+using namespace roulette;
+using namespace roulette::chaos;
+using nlohmann::json;
+
+namespace {
+
+constexpr const char* kSend = "node.send.answer.before";
+const std::string kRestart = "signal: SIGKILL, recover: {how: restart, after_ms: 0}";
+const std::string kKillPayout = "{target: {part: payout}, " + kRestart + "}";
+const std::string kKillDb = "{target: {part: db}, " + kRestart + "}";
+
+std::string kill_at(const std::string& trigger, const std::string& more = "") {
+  return "{target: {part: payout}, trigger: {point: " + trigger + "}, " + kRestart + more + "}";
+}
+
+Experiment file_with(const std::vector<std::string>& faults) {
+  std::string text = R"(title: t
+description: d
+extensions:
+  - name: quorum-roulette
+    version: 1
+    seed: 1
+    system:
+      chain: {rpc: "http://127.0.0.1:1", cookie: c}
+      parts: {payout: {command: [payout]}, db: {command: [db]}}
+      taps: {node: {listen: "127.0.0.1:2", to: "127.0.0.1:1"}}
+      payment:
+        request: {url: "http://127.0.0.1:3/", body: {i: "{id}", to: "{address}", n: "{amount_sat}"}}
+        accepted: [200]
+        paid_within_s: 20
+    workload: {clients: 1, duration_s: 100, undisturbed_s: 0}
+    sequence: {wait_ms: 4000, optional: true}
+    faults:
+)";
+  for (const std::string& fault : faults) text += "      - " + fault + "\n";
+  const Result<Experiment> parsed = parse_experiment(text, "sequence.yaml");
+  if (!parsed) FAIL(parsed.error().message);
+  return *parsed;
+}
+
+// The parts, the tap and the workload. Nothing happens unless the test says so.
+struct Scene final : Victims, Points, Workload {
+  explicit Scene(const std::vector<std::string>& faults) : experiment(file_with(faults)) {}
+
+  std::vector<Victim> all() const override { return {{"payout", "payout"}, {"db", "db"}}; }
+  std::optional<pid_t> pid(const Victim& /*victim*/) const override { return 4711; }
+  bool serving(const Victim& victim) const override { return !down.contains(victim.name); }
+  int signal(const Victim& victim, int /*number*/) override {
+    killed.push_back(victim.name);
+    down.insert(victim.name);
+    return 0;
+  }
+  Status bring_back(const Victim& /*victim*/) override {
+    ++starts;
+    return {};
+  }
+  Status resume(const Victim& /*victim*/) override { return {}; }
+
+  void arm(const Victim& /*by*/, const Arm& point) override { armed = point; }
+  void disarm(const Victim& /*by*/, std::uint32_t /*arm_id*/) override { armed.reset(); }
+  void release(const Victim& /*by*/, const Hit& /*hit*/) override {}
+
+  Status start(const Say& /*say*/) override { return {}; }
+  Generator& generator() override { throw std::logic_error("the sequence makes no payload"); }
+  Client& client() override { throw std::logic_error("the sequence uses the load"); }
+  std::uint64_t seed() const override { return 1; }
+  WorkloadLabels labels() const override { return {"", "", ""}; }
+  void ask_complete(std::function<void(Result<bool>)> /*done*/) override {}
+  Outcomes outcomes() override { return seen; }
+  Duration success_limit() const override { return seconds(30); }
+  Duration suspended_since(Instant since) const override { return held ? now - since : Duration{}; }
+
+  void wait(Duration time) {
+    for (const Instant until = now + time; now < until; now = now + milliseconds(20))
+      sequence.advance(now);
+  }
+  // The newest operation that the sequence has sent succeeds.
+  void succeed() {
+    wait(milliseconds(20));
+    seen.newest_success = sent.back();
+    wait(milliseconds(200));
+  }
+  void pass_point() {
+    const Arm point = std::exchange(armed, std::nullopt).value();
+    engine.hit({"node", "node"}, {point.id, point.point, point.passes, 1, now});
+    wait(milliseconds(20));
+  }
+  void restart(const std::string& part) {
+    const int before = starts;
+    engine.ended({part, part}, {loop.now(), {}, {}, {}});
+    REQUIRE(loop.run_until([&] { return starts > before; }, seconds(60)));
+  }
+  void come_up(const std::string& part) {
+    down.erase(part);
+    engine.serves({part, part});
+    wait(milliseconds(20));
+  }
+  void recover(const std::string& part) {
+    restart(part);
+    come_up(part);
+  }
+  [[nodiscard]] json line(std::size_t fault) const {
+    return json::parse(engine.records().at(fault));
+  }
+
+  std::set<std::string> down;
+  std::vector<std::string> killed;
+  int starts = 0;
+  std::optional<Arm> armed;
+  Outcomes seen;
+  std::vector<Instant> sent;
+  std::uint64_t open = 0;
+  bool held = false;
+
+  runtime::EventLoop loop;
+  Instant now = loop.now() + seconds(86'400);  // real time never catches up
+  std::unique_ptr<runtime::EventLog> log = runtime::EventLog::disabled();
+  Experiment experiment;
+  Schedule schedule = draw_schedule(experiment);
+  FaultEngine engine{loop, *log, *this, *this, experiment, schedule};
+  FaultSequence sequence{experiment,
+                         schedule,
+                         engine,
+                         *this,
+                         {[this] { sent.push_back(now); }, [this] { return open; }},
+                         seconds(60),
+                         now};
+};
+
+using Names = std::vector<std::string>;
+
+}  // namespace
+
+TEST_CASE("sequence: only an operation from after the recovery lets the next fault come") {
+  Scene run({kKillPayout, kKillDb});
+  run.wait(seconds(5));
+  CHECK(run.killed.empty());
+  run.succeed();
+  REQUIRE(run.killed == Names{"payout"});
+  const Instant while_down = run.sent.back();
+  run.recover("payout");
+  run.seen.newest_success = while_down;
+  run.wait(seconds(5));
+  CHECK(run.killed == Names{"payout"});
+  CHECK(run.line(1)["passed_us"].is_null());
+  run.succeed();
+  CHECK(run.killed == Names{"payout", "db"});
+  CHECK(run.line(1)["passed_us"].is_number());
+  run.recover("db");
+  CHECK_FALSE(run.sequence.finished());
+  run.succeed();
+  CHECK(run.sequence.finished());
+  CHECK(run.sequence.problem().empty());
+}
+
+TEST_CASE("sequence: it stops with a problem, and does not try the remaining faults") {
+  Scene run({kKillPayout, kKillDb});
+  run.succeed();
+  std::string why;
+  SECTION("no operation succeeds, where held time does not count") {
+    run.recover("payout");
+    run.held = true;
+    run.wait(seconds(40));
+    CHECK_FALSE(run.sequence.finished());
+    run.held = false;
+    why = "no new operation succeeded within 30 s";
+  }
+  SECTION("the victim never returns") {
+    run.wait(seconds(70));
+    why = "fault 1 was not over after 65 s";
+  }
+  SECTION("the workload sees a violation") {
+    why = run.seen.violation = "an order was paid twice";
+  }
+  run.wait(milliseconds(20));
+  CHECK(run.sequence.finished());
+  CHECK(run.sequence.problem() == "the sequence stopped after fault 1: " + why);
+  CHECK(run.line(2)["had_turn"] == false);
+  CHECK(run.killed == Names{"payout"});
+}
+
+TEST_CASE("sequence: a service that works off its backlog is waited for") {
+  Scene run({kKillPayout});
+  run.succeed();
+  run.seen.unfinished.assign(3, run.sent.back());
+  run.recover("payout");
+  for (; !run.seen.unfinished.empty(); run.seen.unfinished.pop_back()) run.wait(seconds(20));
+  run.succeed();
+  CHECK(run.sequence.finished());
+  CHECK(run.sequence.problem().empty());
+}
+
+TEST_CASE("sequence: when duration_s is over, the cell in progress is completed") {
+  Scene run({kKillPayout, kKillDb});
+  run.succeed();
+  run.recover("payout");
+  run.held = true;
+  run.wait(seconds(101));
+  CHECK_FALSE(run.sequence.finished());
+  run.succeed();
+  CHECK(run.sequence.finished());
+  CHECK(run.sequence.problem().empty());
+  CHECK(run.line(1)["passed_us"].is_number());
+  CHECK(run.line(2)["had_turn"] == false);
+}
+
+TEST_CASE("sequence: a restart of another part waits for an operation that may be lost") {
+  const bool same_part = GENERATE(false, true);
+  Scene run({kKillPayout, same_part ? kKillPayout : kKillDb});
+  run.succeed();
+  run.seen.unfinished = {run.sent.back()};
+  run.recover("payout");
+  run.succeed();
+  run.wait(seconds(40));
+  CHECK(run.killed.size() == (same_part ? 2 : 1));
+  CHECK(run.sequence.problem().empty() == same_part);
+}
+
+TEST_CASE("sequence: a restart of another part waits while the service may plan a retry") {
+  Scene run({kKillPayout, kKillDb});
+  run.succeed();
+  run.seen.unreported = {run.sent.back()};
+  run.held = true;
+  run.recover("payout");
+  run.succeed();
+  run.wait(seconds(10));
+  CHECK(run.killed.size() == 1);
+  run.held = false;
+  run.wait(seconds(4));
+  CHECK(run.killed.size() == 2);
+}
+
+TEST_CASE("sequence: passes count from the anchor, with one operation at a time") {
+  Scene run({kill_at(std::string(kSend) + ", after: node.sign.request.before, occurrence: 2")});
+  run.open = 1;
+  run.succeed();
+  CHECK_FALSE(run.armed);
+  run.open = 0;
+  run.sent.clear();
+  while (!run.armed) run.wait(milliseconds(20));
+  CHECK(run.armed->point == "node.sign.request.before");
+  CHECK_FALSE(run.admit());
+  run.open = 1;
+  run.wait(seconds(1));
+  CHECK(run.sent.size() == 1);
+  run.pass_point();
+  CHECK(run.killed.empty());
+  CHECK((run.armed->point == kSend && run.armed->passes == 2));
+  run.pass_point();
+  CHECK(run.killed == Names{"payout"});
+  CHECK(run.line(1).contains("anchor_us"));
+}
+
+TEST_CASE("sequence: a fault that is not reached is given up with its second fault") {
+  Scene run({kill_at(kSend), kill_at(kSend, ", during_recovery: true"), kKillDb});
+  run.succeed();
+  run.wait(seconds(5));
+  run.succeed();
+  CHECK(run.killed == Names{"db"});
+  CHECK((run.line(1)["had_turn"] == true && run.line(1)["fired"] == false));
+  CHECK(run.line(2)["why_not"] == "the fault before it was not injected");
+}
+
+TEST_CASE("sequence: a second kill hits a part that has restarted and is not ready") {
+  Scene run({kKillPayout, kill_at(kSend, ", during_recovery: true")});
+  run.succeed();
+  run.pass_point();  // a last message of the dying process
+  CHECK(run.killed.size() == 1);
+  run.restart("payout");
+  run.pass_point();
+  CHECK(run.killed.size() == 2);
+  run.recover("payout");
+  run.succeed();
+  CHECK(run.sequence.finished());
+  CHECK((run.engine.proven(1) && run.engine.proven(2)));
+}
+
+TEST_CASE("sequence: its faults are described by their turn") {
+  const Experiment file =
+      file_with({kKillDb, kill_at(std::string(kSend) + ", after: node.sign.request.before",
+                                  ", during_recovery: true")});
+  const Schedule schedule = draw_schedule(file);
+  CHECK(fault_sentence(file, schedule.instances[0]) == "Kill db (SIGKILL) in its turn");
+  CHECK(fault_sentence(file, schedule.instances[1]) ==
+        "Kill payout (SIGKILL) at pass 1 of node.send.answer.before after node.sign.request.before"
+        ", during the recovery from the previous fault");
+  CHECK(json::parse(terms_json(*file.system))["sequence"] ==
+        json{{"optional", true}, {"during_recovery", {1}}});
+}
+
+TEST_CASE("sequence: an order succeeds by its payment, and 20 may be unconfirmed") {
+  std::vector<system::Order> orders{{"a", "", 1000}};
+  system::OrderOutcomes::State state{Instant{5}, true};
+  Instant now{};
+  const Experiment file = file_with({kKillDb});
+  system::OrderOutcomes outcomes(
+      *file.system, {[&] {
+    return now; }, [&]() -> const auto& { return orders;
+}
+, [&](const system::Order&) { return state; }, [&](Instant since) { return now - since; }
+});
+CHECK(outcomes.look().unfinished.size() == 1);
+CHECK_FALSE(outcomes.look().newest_success);
+SECTION("paid") {
+  state.offered_sat = 1000;
+  CHECK(outcomes.look().newest_success == Instant{5});
+  orders.resize(20, orders.front());
+  CHECK_FALSE(outcomes.look().admits_fault);
+  CHECK_FALSE(outcomes.has_room());
+  state.in_block = true;
+  CHECK(outcomes.look().admits_fault);
+  CHECK(outcomes.look().violation.empty());
+  state.offered_sat = 2000;
+  now = now + seconds(1);
+  CHECK(outcomes.look().violation == "order a was paid more than its amount");
+}
+SECTION("never paid") {
+  now = now + seconds(20);
+  CHECK(outcomes.look().violation.empty());
+  now = now + seconds(11);
+  CHECK(outcomes.look().violation == "order a was accepted, and not paid within paid_within_s");
+}
+}
+
+TEST_CASE("sequence: the judge wants a success after each cell, and allows for a second kill") {
+  struct Records final : check::RunRecords {
+    check::Events events;
+    const check::Events& log() const override { return events; }
+  } records;
+  records.experiment = file_with({kKillPayout, kill_at(kSend, ", during_recovery: true"), kKillDb});
+  for (const auto& [sent_us, ready_us] : {std::pair{100, 300}, {150, 300}, {500, 600}}) {
+    check::FaultRecord& fault = records.faults.emplace_back();
+    fault.fault_id = records.faults.size();
+    fault.rule = fault.fault_id - 1;
+    fault.fired = true;
+    fault.sent_us = sent_us;
+    fault.ready_us = ready_us;
+  }
+  const auto doubted = [&](const std::set<std::int64_t>& successes_us) -> std::int64_t {
+    const auto doubt = check::separation_doubt(records, [&](std::int64_t from_us) {
+      const auto first = successes_us.lower_bound(from_us);
+      return first == successes_us.end() ? std::nullopt : std::optional(*first);
+    });
+    return doubt ? std::get<std::int64_t>(doubt->arguments.at("fault")) : 0;
+  };
+  CHECK(doubted({400, 700}) == 0);
+  CHECK(doubted({200, 700}) == 1);
+  CHECK(doubted({400, 550}) == 3);
+
+  CHECK(check::return_allowance_us(records, records.faults[0], 60) == 260);
+  CHECK(check::return_allowance_us(records, records.faults[0], 40) == 40);  // late before that
+  CHECK(check::return_allowance_us(records, records.faults[1], 60) == 60);
+
+  CHECK_FALSE(check::is_waived(records, records.faults[2]));
+  records.faults[2].fired = false;
+  CHECK(check::is_waived(records, records.faults[2]));
+  records.experiment.sequence->optional = false;
+  CHECK_FALSE(check::is_waived(records, records.faults[2]));
+}
