@@ -22,7 +22,8 @@ using nlohmann::json;
 constexpr std::size_t kPayments = 4;
 constexpr std::size_t kMostOperations = 8;  // signatures are quick, and their quorums vary
 constexpr std::size_t kLeastOperations = 3;
-constexpr Duration kEnoughTime = seconds(30);  // then kLeastOperations will do
+constexpr Duration kEnoughTime =
+    seconds(30);  // then kLeastOperations, or two for each URL, will do
 constexpr Duration kOperationLimit = seconds(120);
 constexpr Duration kShortestIdle = seconds(2);
 constexpr Duration kLongestIdle = seconds(15);
@@ -92,7 +93,7 @@ class Observer {
     Duration longest;
     for (std::size_t done = 0; done < wanted; ++done) {
       const Instant from = loop_.now();
-      if (done >= kLeastOperations && from - began > kEnoughTime) break;
+      if (done >= std::max(kLeastOperations, 2 * endpoints_) && from - began > kEnoughTime) break;
       if (Status followed = follow_operation(done, "operation"); !followed) return followed;
       longest = std::max(longest, loop_.now() - from);
     }

@@ -184,6 +184,37 @@ TEST_CASE("a commit of an operation is a step although a polling worker commits 
   CHECK(seen->longest_gap_ms >= 200);
 }
 
+TEST_CASE("a heartbeat and its fsync are not steps, however often they fall into an operation") {
+  ObservedRun run;
+  const json to_db{{"receiver", "postgres"}};
+  const auto write = [&](const std::string& name) {
+    run.message("db", name, false, to_db);
+    run.fsync("/db/wal/0001", "postgres");
+    run.message("db", name, true, to_db);
+  };
+  const auto heartbeats = [&](int count) {
+    for (int i = 0; i < count; ++i) {
+      run.wait(60);
+      write("update.lease");
+    }
+  };
+  const auto seen = run.observe(
+      [&](int n) {
+        heartbeats(3 + n);
+        write("insert.jobs");
+        if (n == 1) write("update.lease");  // prompt by chance
+        heartbeats(5);
+        run.broadcast();
+        heartbeats(2);
+      },
+      [&] { write("update.lease"); });
+  const std::string after = " after db.insert.jobs.request.before";
+  CHECK(described(seen.value().steps) ==
+        Lines{"db.insert.jobs.request.before", "postgres.fsync(wal/*).before" + after,
+              "postgres.fsync(wal/*).after" + after, "db.insert.jobs.answer.before",
+              "node.submit.request.before !", "node.submit.answer.before !"});
+}
+
 TEST_CASE("a confirmation poll keeps its first passes, and the write after it") {
   ObservedRun run;
   const auto seen = run.observe([&](int n) {

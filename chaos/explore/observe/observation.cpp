@@ -89,12 +89,26 @@ std::vector<Step> at_most(const Timed& timed, std::size_t most, const std::strin
   return kept;
 }
 
+void note_unknown_senders(Observation& observation) {
+  std::vector<std::string> points;
+  for (const Step& step : observation.steps) {
+    if (step.kind == StepKind::Request && step.senders.empty() && !step.client &&
+        std::ranges::count(points, step.point) == 0)
+      points.push_back(step.point);
+  }
+  if (!points.empty())
+    observation.blind_spots.push_back("no part was found to send " + listed(points) +
+                                      ": add the sender to `parts` (docs/TAPS.md)");
+}
+
 class Reader {
  public:
   Reader(const Recording& recording, bool signing)
       : recording_(recording), traffic_(sort_traffic(recording)), signing_(signing) {
-    for (const Period& period : recording.periods) {
+    for (std::size_t index = 0; index < recording.periods.size(); ++index) {
+      const Period& period = recording.periods[index];
       if (period.idle) continue;
+      operations_.push_back(index);
       ++out_.operations;
       out_.operation_ms = std::max(out_.operation_ms, in_ms(period.answered_us - period.from_us));
     }
@@ -114,6 +128,7 @@ class Reader {
       else if (!is_step)
         out_.rare.push_back(point);
     }
+    out_.longest_gap_ms = std::max(out_.longest_gap_ms, most_apart_ * out_.operation_ms);
     out_.blind_spots = recording_.blind_spots;
     out_.not_intercepted = recording_.not_intercepted;
     if (!of_status.empty())
@@ -131,13 +146,14 @@ class Reader {
       if (!traffic.caused[period].empty()) operations.push_back(period);
     }
     if (operations.size() < kLeastOperations) return false;
-    const bool by_all = operations.size() == out_.operations;
+    if (traffic.background && 2 * operations.size() > operations_.size()) operations = operations_;
+    const bool by_all = operations == operations_;
     bool added = false;
     for (const Selection& one : select_passes(recording_, traffic_, point, operations)) {
       // A poll follows some operations promptly by chance.
       if (!by_all && traffic.background && !has_partial_anchor(one)) continue;
       Step step = step_of(recording_, one.passes);
-      const std::int64_t at_us = typical_us(recording_, one.passes);
+      const std::int64_t at_us = time_of(one);
       step.after = one.after;
       step.occurrence = one.occurrence;
       step.irreversible = is_irreversible(one.passes);
@@ -148,6 +164,23 @@ class Reader {
       added = true;
     }
     return added;
+  }
+
+  // The operations that have it may be quicker than those that give its anchor its time.
+  [[nodiscard]] std::int64_t time_of(const Selection& selection) const {
+    if (selection.after.empty() || selection.passes.size() == operations_.size())
+      return typical_us(recording_, selection.passes);
+    const PassLists& anchors = traffic_.at(selection.after).counted;
+    Indexes firsts;
+    for (const Indexes& some : anchors) {
+      if (!some.empty()) firsts.push_back(some.front());
+    }
+    std::vector<std::int64_t> delays;
+    for (const std::size_t index : selection.passes) {
+      const Pass& pass = recording_.passes[index];
+      delays.push_back(pass.at_us - recording_.passes[anchors[pass.period].front()].at_us);
+    }
+    return typical_us(recording_, firsts) + median_of(std::move(delays));
   }
 
   [[nodiscard]] bool has_partial_anchor(const Selection& selection) const {
@@ -180,7 +213,11 @@ class Reader {
       const std::int64_t since_us = pass.at_us - recording_.periods[pass.period].from_us;
       out_.operation_ms = std::max(out_.operation_ms, in_ms(since_us));
     }
-    if (!by_all) out_.longest_gap_ms = std::max(out_.longest_gap_ms, in_ms(longest_gap_us(passes)));
+    for (std::size_t i = 1; i < passes.size() && !by_all; ++i) {
+      const std::size_t apart =
+          recording_.passes[passes[i]].period - recording_.passes[passes[i - 1]].period;
+      most_apart_ = std::max(most_apart_, static_cast<std::uint32_t>(apart));
+    }
   }
 
   [[nodiscard]] std::int64_t longest_gap_us(const Indexes& passes) const {
@@ -211,6 +248,8 @@ class Reader {
   const Recording& recording_;
   const std::map<std::string, PointTraffic> traffic_;
   bool signing_;
+  Indexes operations_;            // their periods
+  std::uint32_t most_apart_ = 0;  // operations from one pass of a step of only some to the next
   Observation out_;
   Timed steps_, background_;
 };
@@ -232,6 +271,7 @@ Result<Observation> read_observation(const std::string& run_dir,
   name_passes(recording->passes, plan.taps);
   mark_irreversible(*recording, plan);
   Observation observation = Reader(*recording, plan.signing != nullptr).read();
+  note_unknown_senders(observation);
   for (const chaos::PartPlan& part : plan.parts) {
     if (part.command.empty())
       observation.blind_spots.push_back("the system calls of " + part.name +

@@ -57,8 +57,8 @@ class Selector {
       divide({false, true, false});
       return selected_;
     }
-    for (const Round& round : {Round{false, false, true}, Round{true, false, true},
-                               Round{true, false, false}, Round{true, true, false}})
+    for (const Round& round :
+         {Round{false, false, true}, Round{true, false, true}, Round{true, false, false}})
       divide(round);
     return selected_;
   }
@@ -114,6 +114,7 @@ class Selector {
   [[nodiscard]] bool repeats_poll(const PassLists& lists, std::size_t place) const {
     if (!varies_ || place < 2) return false;
     return holds_in_most(static_cast<std::size_t>(std::ranges::count_if(lists, [&](auto& list) {
+      if (place >= list.size()) return false;
       const auto at = [&](std::size_t back) { return recording_.passes[list[place - back]].at_us; };
       const std::int64_t interval = at(0) - at(1);
       return !recording_.passes[list[place]].irreversible && interval >= kShortestPollUs &&
@@ -131,15 +132,20 @@ class Selector {
             static_cast<std::size_t>(std::ranges::count(values, best))};
   }
 
+  // A pass of the background is recognised by its timing, which may fail in some operations.
+  [[nodiscard]] bool is_common(std::size_t count) const {
+    return own_.background ? holds_in_most(count) : count == operations_.size();
+  }
+
   void add_part(const Anchor& from, const Anchor& until, bool exact) {
     const PassLists lists = caused_between(from, until);
-    const std::size_t common = std::ranges::min(lists, {}, &Indexes::size).size();
-    for (std::size_t place = 0; place < common; ++place) {
+    for (std::size_t place = 0;; ++place) {
       Selection selection{{}, from.point};
       std::vector<std::int64_t> firsts;
       std::vector<std::int64_t> lasts;
       std::size_t known = 0;
       for (std::size_t n = 0; n < lists.size(); ++n) {
+        if (place >= lists[n].size()) continue;
         const std::size_t index = selection.passes.emplace_back(lists[n][place]);
         const Indexes& counted = own_.counted[operations_[n]];
         firsts.push_back(std::ssize(between(counted, from.from[n], index + 1)));
@@ -148,8 +154,9 @@ class Selector {
         lasts.push_back(std::ssize(between(counted, first, recording_.passes[index].last + 1)));
         known += taken_.count(index);
       }
+      if (!is_common(firsts.size())) return;
       const auto [occurrence, agreeing] = usual(firsts);
-      if (2 * known >= lists.size() || (exact && !holds_in_most(agreeing))) continue;
+      if (2 * known >= firsts.size() || (exact && !holds_in_most(agreeing))) continue;
       taken_.insert(selection.passes.begin(), selection.passes.end());
       selection.occurrence = occurrence;
       selection.last_occurrence = usual(lasts).first;

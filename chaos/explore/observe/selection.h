@@ -14,13 +14,13 @@ namespace roulette::explore {
 
 // The same pass in several operations.
 struct Selection {
-  std::vector<std::size_t> passes;  // one for each operation
+  std::vector<std::size_t> passes;  // at most one for each operation
   std::string after;                // the anchor; empty: the operation's start
   std::uint32_t occurrence = 1;
   std::uint32_t last_occurrence = 1;  // of the point after the last system call of its message
 };
 
-// `operations`: the periods in which an operation caused a pass of `point`.
+// `operations`: the periods of those that are compared.
 [[nodiscard]] std::vector<Selection> select_passes(
     const Recording& recording, const std::map<std::string, PointTraffic>& traffic,
     const std::string& point, const std::vector<std::size_t>& operations);

@@ -2,6 +2,7 @@
 #include "chaos/explore/observe/traffic.h"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -11,8 +12,11 @@ namespace {
 using Traffic = std::map<std::string, PointTraffic>;
 using Indexes = std::vector<std::size_t>;
 
-constexpr std::int64_t kLongestReactionUs = 250'000;
-constexpr std::int64_t kReactionsPerPoll = 4;  // a reaction is this much quicker than a poll
+constexpr std::int64_t kLongestReactionUs = 100'000;
+constexpr std::int64_t kLongestBurstGapUs = 250'000;
+// A reaction takes at most this share of the time between two passes of an idle system.
+constexpr std::int64_t kReactionShare = 8;
+constexpr std::int64_t kFollowerShare = 4;
 
 // Passed during the questions about every operation, or at no other time. What is passed during
 // only a few of them is there by chance.
@@ -58,20 +62,67 @@ Traffic list_passes(const Recording& recording) {
   return traffic;
 }
 
-// How soon after a step a pass of this point must come to be a reaction to it.
-std::int64_t reaction_us(const Recording& recording, const PointTraffic& traffic) {
-  std::int64_t longest = 0;
+// The passes of the same period that may have made a pass happen.
+struct Before {
+  std::optional<std::size_t> on_link;  // the last message on its connection
+  std::optional<std::size_t> at_part;  // the last pass at the part that acts now
+};
+
+std::vector<Before> passes_before(const Recording& recording, const std::set<std::size_t>& named) {
+  std::vector<Before> all(recording.passes.size());
+  for (const Period& period : recording.periods) {
+    std::map<std::pair<std::string, std::int64_t>, std::optional<std::size_t>> links;
+    std::map<std::string, std::optional<std::size_t>> parts;
+    for (std::size_t i = period.begin; i < period.end; ++i) {
+      if (!named.contains(i)) continue;
+      const Pass& pass = recording.passes[i];
+      const std::string& server = pass.receiver.empty() ? pass.via : pass.receiver;
+      all[i].at_part = parts[pass.kind == StepKind::Answer ? server : pass.sender];
+      if (!pass.is_call()) all[i].on_link = std::exchange(links[{pass.via, pass.link}], i);
+      parts[pass.kind == StepKind::Answer ? pass.sender : server] = i;
+      if (pass.is_call()) parts[pass.via] = i;
+    }
+  }
+  return all;
+}
+
+// How a point behaves while the system is idle. A heartbeat is started by a timer. A COMMIT or an
+// fsync follows something, and belongs to an operation whenever that does.
+struct Habit {
+  std::int64_t interval_us = 0;  // the mean; 0: it is not passed
+  bool follows_link = false, follows_part = false;
+};
+
+Habit habit_of(const Recording& recording, const PointTraffic& traffic,
+               const std::vector<Before>& before) {
+  Indexes passes;
+  std::int64_t idle_us = 0;
   for (std::size_t index = 0; index < recording.periods.size(); ++index) {
     const Period& period = recording.periods[index];
     if (!period.idle) continue;
-    std::int64_t last = period.from_us;
-    for (const std::size_t i : traffic.named[index]) {
-      const std::int64_t at = recording.passes[i].at_us;
-      longest = std::max(longest, at - std::exchange(last, at));
-    }
-    longest = std::max(longest, period.until_us - last);
+    idle_us += period.until_us - period.from_us;
+    passes.insert(passes.end(), traffic.named[index].begin(), traffic.named[index].end());
   }
-  return std::min(longest / kReactionsPerPoll, kLongestReactionUs);
+  if (passes.empty()) return {};
+  const std::int64_t interval_us = std::max<std::int64_t>(idle_us / std::ssize(passes), 1);
+  const auto follows = [&](std::optional<std::size_t> Before::*which) {
+    return 2 * std::ranges::count_if(passes,
+                                     [&](std::size_t i) {
+                                       const std::optional<std::size_t>& other = before[i].*which;
+                                       return other && recording.passes[i].at_us -
+                                                               recording.passes[*other].at_us <=
+                                                           interval_us / kFollowerShare;
+                                     }) >
+           std::ssize(passes);
+  };
+  return {interval_us, follows(&Before::on_link), follows(&Before::at_part)};
+}
+
+// Its name says nothing about what the message is for.
+bool is_opaque(const Pass& pass) {
+  const std::string name = pass.point.substr(pass.via.size() + 1);
+  return pass.call == "send" || name.starts_with("tcp.") || name.starts_with("tls.") ||
+         name.starts_with("ws.");
 }
 
 std::vector<Indexes> bursts_of(const Recording& recording, const Indexes& passes,
@@ -105,63 +156,51 @@ void add_long_bursts(const Recording& recording, const PointTraffic& traffic, st
   }
 }
 
-// Follows one operation from its request. A pass of the background joins it if it comes promptly,
-// answers a request that has joined, or is the next request on a connection that the operation
-// has just used, as a COMMIT is.
-class Chain {
- public:
-  explicit Chain(std::int64_t from_us) : last_us_(from_us) {}
-
-  bool joins(const Pass& pass, bool certain, std::int64_t reaction) {
-    bool joined = certain || pass.at_us - last_us_ <= reaction;
-    if (!pass.is_call()) {
-      Link& link = links_[{pass.via, pass.link}];
-      const bool is_answer = pass.kind == StepKind::Answer;
-      joined = joined || (is_answer ? link.asked : pass.at_us <= link.next_by_us);
-      link.asked = joined && !is_answer;
-      link.next_by_us = certain && is_answer ? pass.at_us + kLongestReactionUs : 0;
-    }
-    if (joined) last_us_ = pass.at_us;
-    return joined;
-  }
-
- private:
-  struct Link {
-    bool asked = false;
-    std::int64_t next_by_us = 0;
+// Whether a pass of the background is a reaction to one of `caused`, or to the request itself.
+bool reacts(const Recording& recording, std::size_t index, const Habit& habit, const Before& before,
+            const std::set<std::size_t>& caused) {
+  const Pass& pass = recording.passes[index];
+  const std::int64_t reaction_us = std::min(habit.interval_us / kReactionShare, kLongestReactionUs);
+  const auto follows = [&](const std::optional<std::size_t>& other, bool by_habit) {
+    return other && caused.contains(*other) &&
+           (by_habit || pass.at_us - recording.passes[*other].at_us <= reaction_us);
   };
-  std::int64_t last_us_;
-  std::map<std::pair<std::string, std::int64_t>, Link> links_;
-};
+  if (pass.kind == StepKind::Answer && before.on_link &&
+      recording.passes[*before.on_link].kind == StepKind::Request)
+    return follows(before.on_link, true);
+  const bool is_first = !before.at_part && pass.kind != StepKind::Answer &&
+                        pass.at_us - recording.periods[pass.period].from_us <= reaction_us;
+  return is_first || follows(before.on_link, habit.follows_link) ||
+         follows(before.at_part, habit.follows_part && !habit.follows_link);
+}
 
 }  // namespace
 
 Traffic sort_traffic(const Recording& recording) {
   Traffic traffic = list_passes(recording);
-  std::map<std::string, std::int64_t> reactions;
   std::set<std::size_t> named;
-  std::set<std::size_t> certain;
   for (const auto& [point, one] : traffic) {
-    reactions[point] = reaction_us(recording, one);
-    bool polls = false;
-    for (std::size_t index = 0; index < recording.periods.size(); ++index) {
-      named.insert(one.named[index].begin(), one.named[index].end());
-      polls = polls || (recording.periods[index].idle && !one.named[index].empty());
-    }
-    if (polls) {
-      add_long_bursts(recording, one, reactions[point], certain);
-      continue;
-    }
-    for (const Indexes& passes : one.named) certain.insert(passes.begin(), passes.end());
+    for (const Indexes& passes : one.named) named.insert(passes.begin(), passes.end());
   }
-  for (const Period& period : recording.periods) {
-    Chain chain(period.from_us);
-    for (std::size_t i = period.begin; i < period.end && !period.idle; ++i) {
-      const Pass& pass = recording.passes[i];
-      const bool is_certain = certain.contains(i) || pass.broadcasts || !pass.txid.empty();
-      if (named.contains(i) && chain.joins(pass, is_certain, reactions.at(pass.point)))
-        traffic.at(pass.point).caused[pass.period].push_back(i);
+  const std::vector<Before> before = passes_before(recording, named);
+  std::map<std::string, Habit> habits;
+  std::set<std::size_t> caused;
+  for (const auto& [point, one] : traffic) {
+    const Habit& habit = habits[point] = habit_of(recording, one, before);
+    const auto some = std::ranges::find(one.named, false, &Indexes::empty);
+    if (habit.interval_us > 0 && is_opaque(recording.passes[some->front()])) {
+      add_long_bursts(recording, one,
+                      std::min(habit.interval_us / kFollowerShare, kLongestBurstGapUs), caused);
     }
+  }
+  for (const std::size_t i : named) {
+    const Pass& pass = recording.passes[i];
+    const Habit& habit = habits.at(pass.point);
+    if (recording.periods[pass.period].idle) continue;
+    if (habit.interval_us == 0 || pass.broadcasts || !pass.txid.empty() ||
+        reacts(recording, i, habit, before[i], caused))
+      caused.insert(i);
+    if (caused.contains(i)) traffic.at(pass.point).caused[pass.period].push_back(i);
   }
   return traffic;
 }

@@ -1,8 +1,8 @@
 // Separates the passes that an operation causes from those of polls, timers and the tool's own
 // questions.
 //
-// Invariant: in doubt a pass belongs to its operation. One that does not will differ between
-// operations, or costs a harmless cell; one that is missed may hide a bug.
+// Invariant: a pass is judged by what came just before it, so one operation can be wrong by chance.
+// Only what most operations agree on becomes a step (selection.h).
 #pragma once
 
 #include <cstddef>

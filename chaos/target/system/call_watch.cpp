@@ -19,6 +19,8 @@ using runtime::Descriptor;
 
 // Before Linux 6.11 a process uses its filter until it is reaped, which may be left to init.
 constexpr int kReapedWithinMs = 100;
+// They show which connections an observed part opens before the load begins.
+constexpr std::size_t kMostCallsAtStart = 20'000;
 
 // A power loss needs a descriptor for each file, and another while it has unsynced writes.
 void allow_descriptors_for_data() {
@@ -53,6 +55,10 @@ std::string why_calls_are_hidden(const chaos::WatchedCalls& calls) {
 }
 
 }  // namespace
+
+CallWatch::CallWatch(const chaos::PartPlan& part) : needs_(part.needs), data_dir_(part.data.dir) {
+  if (needs_.observed) traps_.note_calls(kMostCallsAtStart);
+}
 
 CallWatch::~CallWatch() {
   traps_.close();

@@ -19,7 +19,7 @@ namespace roulette::system {
 
 class CallWatch {
  public:
-  explicit CallWatch(const chaos::PartPlan& part) : needs_(part.needs), data_dir_(part.data.dir) {}
+  explicit CallWatch(const chaos::PartPlan& part);
   ~CallWatch();
   CallWatch(const CallWatch&) = delete;
   CallWatch& operator=(const CallWatch&) = delete;

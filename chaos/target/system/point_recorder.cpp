@@ -2,12 +2,14 @@
 #include "chaos/target/system/point_recorder.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <fstream>
 #include <vector>
 
 #include <nlohmann/json.hpp>
 
 #include "chaos/experiment/signing_plan.h"
+#include "chaos/process/proc_files.h"
 #include "chaos/target/system/call_watch.h"
 #include "common/base/strings.h"
 
@@ -61,6 +63,11 @@ Ports named_ports(const chaos::SystemPlan& plan) {
   return ports;
 }
 
+bool is_proxy(pid_t thread) {
+  const std::filesystem::path folder = proc_folder(thread);
+  return identify_program(proc_link(folder / "exe"), proc_lines(folder / "cmdline", '\0')).proxy;
+}
+
 }  // namespace
 
 PointRecorder::PointRecorder(SystemState& system, PartVictims& parts, TapPoints& taps,
@@ -76,13 +83,10 @@ PointRecorder::PointRecorder(SystemState& system, PartVictims& parts, TapPoints&
   system_.check(file_.create(system_.run_dir, kObservedRecord));
   for (const auto& [name, member] : parts_.members()) {
     CallWatch* watch = member.part.call_watch();
-    if (watch == nullptr || !member.part.plan().needs.observed) continue;
-    if (watch->why_unwatched().empty())
-      watch->traps().note_calls(kMaxObservedPasses + 1);
-    else
-      write("not-intercepted", {{"part", name}, {"why", watch->why_unwatched()}});
+    if (watch != nullptr && member.part.plan().needs.observed) watch_calls(name, *watch);
   }
   for (const chaos::TapPlan& tap : system_.plan.taps) {
+    servers_[tap.name] = taps_.trace({"", "", "", tap.to}).receiver;
     taps_.observe(tap.name,
                   {[this, name = tap.name](std::int64_t id, const TapRoute& route) {
                      on_link(name, id, route);
@@ -91,6 +95,15 @@ PointRecorder::PointRecorder(SystemState& system, PartVictims& parts, TapPoints&
                    [this] { note_limit(); }});
   }
   take_calls();
+}
+
+void PointRecorder::watch_calls(const std::string& part, CallWatch& watch) {
+  if (!watch.why_unwatched().empty())
+    return write("not-intercepted", {{"part", part}, {"why", watch.why_unwatched()}});
+  for (const chaos::NotedCall& noted : watch.traps().take_noted())
+    owners_[address_text(noted.call.local)] = {part, noted.thread};
+  owners_.erase("");
+  watch.traps().note_calls(kMaxObservedPasses + 1);
 }
 
 void PointRecorder::write(const char* record, json fields) {
@@ -119,14 +132,15 @@ void PointRecorder::end() {
   system_.check(file_.end(system_.loop.now().us));
 }
 
-// Tracing reads much of /proc, so it is done once for a part whose sends show its connections.
+// Tracing reads much of /proc, which can take longer than a connection waits. It is not needed
+// where a part was seen to send on the connection, unless that part is a proxy.
 void PointRecorder::on_link(const std::string& tap, std::int64_t id, const TapRoute& route) {
   if (ended_ || limited_) return;
   take_calls();
   const auto owner = owners_.find(route.client);
-  const auto known = owner == owners_.end() ? traced_.end() : traced_.find({tap, owner->second});
-  const TapPoints::Ends ends = known == traced_.end() ? taps_.trace(route) : known->second;
-  if (owner != owners_.end() && owner->second == ends.sender) traced_[{tap, ends.sender}] = ends;
+  const bool is_known = owner != owners_.end() && !is_proxy(owner->second.thread);
+  const TapPoints::Ends ends =
+      is_known ? TapPoints::Ends{owner->second.part, servers_.at(tap)} : taps_.trace(route);
   links_[{tap, id}] = ends;
   tap_ends_[route.tap_out] = ends.client;
 }
@@ -162,6 +176,8 @@ void PointRecorder::take_calls() {
 
 void PointRecorder::on_call(const std::string& part, const chaos::NotedCall& noted) {
   const chaos::NamedCall& call = noted.call;
+  if (const std::string local = address_text(call.local); !local.empty())
+    owners_[local] = {part, noted.thread};
   json fields = call.name == "send" ? send_fields(part, call) : json{{"paths", call.paths}};
   fields.update({{"part", part}, {"call", call.name}, {"thread", noted.thread}});
   const std::string key = part + " " + call.name + " " + std::to_string(fields.value("port", 0));
@@ -180,17 +196,18 @@ json PointRecorder::send_fields(const std::string& part, const chaos::NamedCall&
   const std::uint16_t peer_port = chaos::port_of(call.peer);
   const bool serves = is_stable(local_port) && !is_stable(peer_port);
   const std::uint16_t port = serves ? local_port : is_stable(peer_port) ? peer_port : 0;
-  if (!local.empty()) owners_[local] = part;
-  const auto from_tap = tap_ends_.find(peer);
-  const bool answers_tap = from_tap != tap_ends_.end() && serves &&
-                           std::ranges::any_of(system_.plan.taps, [&](const chaos::TapPlan& tap) {
-                             return chaos::same_address(tap.to, local);
-                           });
-  const bool asks_tap = std::ranges::any_of(system_.plan.taps, [&](const chaos::TapPlan& tap) {
-    return !peer.empty() && chaos::same_address(tap.listen, peer);
-  });
+  const auto has_tap = [&](std::string chaos::TapPlan::*end, const std::string& address) {
+    return std::ranges::any_of(system_.plan.taps, [&](const chaos::TapPlan& tap) {
+      return !address.empty() && chaos::same_address(tap.*end, address);
+    });
+  };
+  // A server that sends first does so before the tap reports the connection.
+  const bool from_tap = tap_ends_.contains(peer);
+  const bool answers_tap = has_tap(&chaos::TapPlan::to, local) &&
+                           (from_tap || (!owners_.contains(peer) && !client_ports_.contains(port)));
+  const bool asks_tap = has_tap(&chaos::TapPlan::listen, peer);
   const std::string receiver = answers_tap || asks_tap ? "" : receiver_of(part, call, port, serves);
-  const bool client = answers_tap ? from_tap->second : serves && receiver.empty();
+  const bool client = answers_tap ? from_tap && tap_ends_.at(peer) : serves && receiver.empty();
   json fields{{"port", port},     {"ports", {local_port, peer_port}},
               {"serves", serves}, {"receiver", receiver},
               {"client", client}, {"tapped", asks_tap || (answers_tap && !client)}};
@@ -201,7 +218,7 @@ json PointRecorder::send_fields(const std::string& part, const chaos::NamedCall&
 std::string PointRecorder::receiver_of(const std::string& part, const chaos::NamedCall& call,
                                        std::uint16_t port, bool serves) {
   if (const auto owner = owners_.find(address_text(call.peer)); owner != owners_.end())
-    return owner->second;
+    return owner->second.part;
   if (port == 0 || (serves && client_ports_.contains(port))) return "";
   const auto [known, is_new] = receivers_.try_emplace({part, port});
   if (is_new) known->second = points_.receiver(call);

@@ -30,6 +30,11 @@ class PointRecorder {
   void end();
 
  private:
+  struct Owner {
+    std::string part;
+    pid_t thread = 0;
+  };
+  void watch_calls(const std::string& part, CallWatch& watch);
   void on_link(const std::string& tap, std::int64_t id, const TapRoute& route);
   void on_message(const std::string& tap, nlohmann::json message);
   void take_calls();
@@ -50,8 +55,8 @@ class PointRecorder {
   std::pair<unsigned, unsigned> ephemeral_ports_;
   std::set<std::uint16_t> named_ports_, client_ports_;  // in the file; those that clients call
   std::map<std::pair<std::string, std::int64_t>, TapPoints::Ends> links_;  // by tap and id
-  std::map<std::pair<std::string, std::string>, TapPoints::Ends> traced_;  // by tap and sender
-  std::map<std::string, std::string> owners_;  // local address of a send -> its part
+  std::map<std::string, std::string> servers_;  // by tap: the part behind it, if that is known
+  std::map<std::string, Owner> owners_;         // by the local address of a send
   std::map<std::string, bool> tap_ends_;  // address of a tap's connection -> it is the client's
   std::map<std::pair<std::string, std::uint16_t>, std::string> receivers_;  // by part and port
   std::map<std::string, Instant> last_seen_;
