@@ -86,6 +86,8 @@ class Observer {
 
   [[nodiscard]] Status observe() {
     if (Status warm = follow_operation(0, "warm-up"); !warm) return warm;
+    // A slow first response may have made the workload send a heartbeat, which takes as long.
+    if (plan_.signing) pause(std::min(loop_.now() - from_, kLongestIdle));
     idle(kShortestIdle);
     const std::size_t wanted =
         plan_.signing ? kMostOperations : std::clamp(2 * endpoints_, kPayments, kMostOperations);

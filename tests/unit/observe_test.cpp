@@ -39,7 +39,7 @@ extensions:
         request:
           url: "http://127.0.0.1:8080/"
           body: {id: "{id}", to: "{address}", btc: "{amount_btc}"}
-    workload: {clients: 1, rate_per_s: 0}
+    workload: {clients: 1, rate_per_s: 0, duration_s: 20}
 )";
 
 // The records of a run. Each pass takes a millisecond.

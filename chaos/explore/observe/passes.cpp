@@ -112,7 +112,7 @@ void assign_periods(Lines& lines, const chaos::SystemPlan& plan) {
       if (next->at_us < period.from_us || is_question_to_node(*next, plan)) continue;
       next->period = index;
       next->in_status = std::ranges::any_of(lines.questions, [&](const Period& question) {
-        return question.from_us <= next->at_us && next->at_us <= question.until_us;
+        return question.from_us < next->at_us && next->at_us <= question.until_us;
       });
       recording.passes.push_back(std::move(*next));
     }

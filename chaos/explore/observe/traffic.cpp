@@ -91,6 +91,7 @@ std::vector<Before> passes_before(const Recording& recording, const std::set<std
 struct Habit {
   std::int64_t interval_us = 0;  // the mean; 0: it is not passed
   bool follows_link = false, follows_part = false;
+  bool steady = false;  // it is passed in more than one idle period
 };
 
 Habit habit_of(const Recording& recording, const PointTraffic& traffic,
@@ -115,7 +116,21 @@ Habit habit_of(const Recording& recording, const PointTraffic& traffic,
                                      }) >
            std::ssize(passes);
   };
-  return {interval_us, follows(&Before::on_link), follows(&Before::at_part)};
+  return {interval_us, follows(&Before::on_link), follows(&Before::at_part),
+          recording.passes[passes.front()].period != recording.passes[passes.back()].period};
+}
+
+// Operations pass it at least twice as often as an idle system would in the same time.
+bool is_mostly_caused(const Recording& recording, const PointTraffic& traffic, const Habit& habit) {
+  std::int64_t passes = 0;
+  std::int64_t time_us = 0;
+  for (std::size_t index = 0; index < recording.periods.size(); ++index) {
+    const Period& period = recording.periods[index];
+    if (period.idle) continue;
+    passes += std::ssize(traffic.named[index]);
+    time_us += period.until_us - period.from_us;
+  }
+  return passes * habit.interval_us >= 2 * time_us;
 }
 
 // Its name says nothing about what the message is for.
@@ -186,9 +201,14 @@ Traffic sort_traffic(const Recording& recording) {
   std::map<std::string, Habit> habits;
   std::set<std::size_t> caused;
   for (const auto& [point, one] : traffic) {
-    const Habit& habit = habits[point] = habit_of(recording, one, before);
-    const auto some = std::ranges::find(one.named, false, &Indexes::empty);
-    if (habit.interval_us > 0 && is_opaque(recording.passes[some->front()])) {
+    Habit& habit = habits[point] = habit_of(recording, one, before);
+    if (habit.interval_us == 0) continue;
+    const Pass& first =
+        recording.passes[std::ranges::find(one.named, false, &Indexes::empty)->at(0)];
+    // Where timing says little, the numbers decide.
+    if ((is_opaque(first) || !habit.steady) && is_mostly_caused(recording, one, habit)) {
+      habit = {};
+    } else if (is_opaque(first)) {
       add_long_bursts(recording, one,
                       std::min(habit.interval_us / kFollowerShare, kLongestBurstGapUs), caused);
     }
