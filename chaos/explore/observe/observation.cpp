@@ -105,13 +105,16 @@ class Reader {
  public:
   Reader(const Recording& recording, bool signing)
       : recording_(recording), traffic_(sort_traffic(recording)), signing_(signing) {
+    std::vector<std::int64_t> responses;
     for (std::size_t index = 0; index < recording.periods.size(); ++index) {
       const Period& period = recording.periods[index];
       if (period.idle) continue;
       operations_.push_back(index);
       ++out_.operations;
-      out_.operation_ms = std::max(out_.operation_ms, in_ms(period.answered_us - period.from_us));
+      responses.push_back(period.answered_us - period.from_us);
     }
+    out_.operation_ms = in_ms(std::ranges::max(responses));
+    out_.accepted_ms = in_ms(median_of(responses));
   }
 
   Observation read() {

@@ -48,6 +48,7 @@ struct Step {
 struct Observation {
   std::uint32_t operations = 0;    // that were observed to their end
   std::uint32_t operation_ms = 0;  // the longest, from its request to its last step
+  std::uint32_t accepted_ms = 0;   // typical time from a request to the response that accepts it
   std::vector<Step> steps;         // passed by every operation, in their usual order
   // Passed again and again without an operation, or only by some operations: polls, heartbeats.
   std::vector<Step> background;

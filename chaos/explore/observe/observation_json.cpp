@@ -68,6 +68,7 @@ std::vector<Step> steps_of(const json& list) {
 json observation_json(const Observation& observation) {
   return {{"operations", observation.operations},
           {"operation_ms", observation.operation_ms},
+          {"accepted_ms", observation.accepted_ms},
           {"steps", steps_json(observation.steps)},
           {"background", steps_json(observation.background)},
           {"longest_gap_ms", observation.longest_gap_ms},
@@ -81,6 +82,7 @@ Result<Observation> parse_observation(const json& object) {
     Observation out;
     out.operations = count_at(object, "operations");
     out.operation_ms = count_at(object, "operation_ms");
+    out.accepted_ms = count_at(object, "accepted_ms");
     out.steps = steps_of(object.at("steps"));
     out.background = steps_of(object.at("background"));
     out.longest_gap_ms = count_at(object, "longest_gap_ms");

@@ -35,7 +35,7 @@ class Selector {
  public:
   Selector(const Recording& recording, const Traffic& traffic, const std::string& point,
            const Indexes& operations)
-      : recording_(recording), own_(traffic.at(point)), operations_(operations) {
+      : recording_(recording), traffic_(traffic), own_(traffic.at(point)), operations_(operations) {
     for (const auto& [name, other] : traffic) {
       if (name != point) add_anchor(name, other);
     }
@@ -122,6 +122,20 @@ class Selector {
     })));
   }
 
+  // A further pass of the background, with no step of the operation's own since the one before it.
+  [[nodiscard]] bool repeats_background(const PassLists& lists, std::size_t place) const {
+    if (!own_.background || own_.opaque || place == 0) return false;
+    const auto follows_step = [&](const Indexes& list) {
+      if (place >= list.size()) return false;
+      for (std::size_t i = list[place - 1] + 1; i < list[place]; ++i) {
+        const auto other = traffic_.find(recording_.passes[i].point);
+        if (other != traffic_.end() && !other->second.background) return true;
+      }
+      return false;
+    };
+    return !holds_in_most(static_cast<std::size_t>(std::ranges::count_if(lists, follows_step)));
+  }
+
   // The most frequent value, else the median; and how many have it.
   static std::pair<std::uint32_t, std::size_t> usual(const std::vector<std::int64_t>& values) {
     std::int64_t best = median_of(values);
@@ -160,12 +174,14 @@ class Selector {
       taken_.insert(selection.passes.begin(), selection.passes.end());
       selection.occurrence = occurrence;
       selection.last_occurrence = usual(lasts).first;
-      if (!repeats_poll(lists, place) && triggers_.emplace(from.point, occurrence).second)
+      if (repeats_poll(lists, place) || repeats_background(lists, place)) continue;
+      if (triggers_.emplace(from.point, occurrence).second)
         selected_.push_back(std::move(selection));
     }
   }
 
   const Recording& recording_;
+  const Traffic& traffic_;
   const PointTraffic& own_;
   const Indexes& operations_;
   std::vector<Anchor> anchors_;

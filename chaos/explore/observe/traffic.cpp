@@ -37,12 +37,18 @@ std::set<std::string> status_points(const Recording& recording) {
   return points;
 }
 
+bool is_opaque(const Pass& pass) {
+  const std::string name = pass.point.substr(pass.via.size() + 1);
+  return pass.call == "send" || name.starts_with("tcp.") || name.starts_with("tls.") ||
+         name.starts_with("ws.");
+}
+
 Traffic list_passes(const Recording& recording) {
   Traffic traffic;
   const PassLists empty(recording.periods.size());
   for (const Pass& pass : recording.passes) {
     if (!pass.point.empty() && !traffic.contains(pass.point))
-      traffic[pass.point] = {empty, empty, empty};
+      traffic[pass.point] = {empty, empty, empty, false, false, is_opaque(pass)};
   }
   const std::set<std::string> of_status = status_points(recording);
   for (std::size_t i = 0; i < recording.passes.size(); ++i) {
@@ -133,13 +139,6 @@ bool is_mostly_caused(const Recording& recording, const PointTraffic& traffic, c
   return passes * habit.interval_us >= 2 * time_us;
 }
 
-// Its name says nothing about what the message is for.
-bool is_opaque(const Pass& pass) {
-  const std::string name = pass.point.substr(pass.via.size() + 1);
-  return pass.call == "send" || name.starts_with("tcp.") || name.starts_with("tls.") ||
-         name.starts_with("ws.");
-}
-
 std::vector<Indexes> bursts_of(const Recording& recording, const Indexes& passes,
                                std::int64_t gap_us) {
   std::vector<Indexes> bursts;
@@ -203,12 +202,10 @@ Traffic sort_traffic(const Recording& recording) {
   for (const auto& [point, one] : traffic) {
     Habit& habit = habits[point] = habit_of(recording, one, before);
     if (habit.interval_us == 0) continue;
-    const Pass& first =
-        recording.passes[std::ranges::find(one.named, false, &Indexes::empty)->at(0)];
     // Where timing says little, the numbers decide.
-    if ((is_opaque(first) || !habit.steady) && is_mostly_caused(recording, one, habit)) {
+    if ((one.opaque || !habit.steady) && is_mostly_caused(recording, one, habit)) {
       habit = {};
-    } else if (is_opaque(first)) {
+    } else if (one.opaque) {
       add_long_bursts(recording, one,
                       std::min(habit.interval_us / kFollowerShare, kLongestBurstGapUs), caused);
     }

@@ -23,6 +23,7 @@ struct PointTraffic {
   PassLists caused;         // those of `named` that belong to the operation
   bool background = false;  // it is also passed without an operation
   bool in_status = false;   // it is also passed when the tool asks for a payment's status
+  bool opaque = false;      // its name says nothing about what a message is for
 };
 
 // By point. The passes have their names and marks.
