@@ -64,8 +64,8 @@ std::vector<Interval> stalls_between(const std::vector<Interval>& waiting,
 std::map<std::string, Recoveries> recoveries(const RunRecords& records) {
   std::map<std::string, Recoveries> out;
   for (const FaultRecord& fault : records.faults) {
-    if (!fault.fired) continue;
     const chaos::FaultKind* kind = chaos::find_fault(fault.signal);
+    if (!fault.fired || (kind != nullptr && kind->effect == chaos::FaultEffect::Workload)) continue;
     if (fault.ready_us)
       out[fault.role].ms.push_back(Wait{fault.sent_us, *fault.ready_us}.ms());
     else if (kind != nullptr && kind->ends_victim() && fault.recover != "none")

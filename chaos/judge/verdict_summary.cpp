@@ -50,6 +50,8 @@ bool is_component(const Verdict& verdict, const std::string& name) {
 }
 
 std::string recovery_words(const Verdict& verdict, const Outage& outage) {
+  if (outage.part == chaos::kChain) return "affected the chain";
+  if (outage.part == chaos::kClient) return "affected a client";
   if (!is_component(verdict, outage.part)) return "affected one message at the tap " + outage.part;
   if (!outage.returned_ms) return outage.part + " did not recover";
   const std::string after = " after " + std::to_string(*outage.returned_ms) + " ms";

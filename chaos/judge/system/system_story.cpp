@@ -19,6 +19,9 @@ using system::Outcome;
 using system::Wrong;
 
 constexpr std::size_t kMaxStories = 20;
+constexpr char kRemedyForChain[] =
+    " A transaction that is unconfirmed, or missing from your node, can still be mined. Keep "
+    "watching it and broadcast it again, or replace it with one that spends the same coins.";
 
 const char* title_of(Wrong rule) {
   constexpr std::array kNames{"paid more than once", "accepted and never paid",
@@ -48,6 +51,7 @@ class Teller {
       add_messages();
       add_faults("");
       add_state();
+      if (was_hit_by_chain_fault()) out.remedy += kRemedyForChain;
     }
     steps_ = readable_timeline(std::move(steps_));
     if (finding_.rule != Wrong::NotBackInTime) add_chain();
@@ -105,14 +109,23 @@ class Teller {
     }
   }
 
+  [[nodiscard]] bool names_order(const FaultRecord& fault) const {
+    return std::ranges::count(fault.seen.list(chaos::kSeenOrders), finding_.order) > 0;
+  }
+
+  [[nodiscard]] bool was_hit_by_chain_fault() const {
+    return std::ranges::any_of(history_.faults, [this](const FaultRecord& fault) {
+      return fault.victim == chaos::kChain && names_order(fault);
+    });
+  }
+
   // Of one part; or those while this payment was in flight, and those that name its order.
   void add_faults(const std::string& part) {
     const std::int64_t from = from_us_.value_or(0), to = to_us_;
     for (const FaultRecord& fault : history_.faults) {
       const bool meanwhile = fault.sent_us >= from && fault.sent_us <= to;
-      const bool names_it =
-          std::ranges::count(fault.seen.list(chaos::kSeenOrders), finding_.order) > 0;
-      if (!fault.fired || (part.empty() ? !meanwhile && !names_it : fault.victim != part)) continue;
+      const bool relevant = part.empty() ? meanwhile || names_order(fault) : fault.victim == part;
+      if (!fault.fired || !relevant) continue;
       add_fault_steps(fault, history_.where(fault.at), steps_);
     }
   }

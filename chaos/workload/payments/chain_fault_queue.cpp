@@ -17,7 +17,9 @@ using Stage = NodeFault::Stage;
 constexpr Duration kTurnLook = milliseconds(10);
 constexpr Duration kLeastSearch = seconds(15), kMostSearch = seconds(45);
 constexpr Duration kSearchOrderSpacing = seconds(2);
-constexpr Duration kTimeToSeeBlock = seconds(1);          // for a service that polls
+// For a service that polls. The fault's length is the best guess of how often it does.
+constexpr Duration kLeastTimeToSeeBlock = seconds(1), kMostTimeToSeeBlock = seconds(5);
+constexpr Duration kTimeForOldBlocks = seconds(1);
 constexpr Duration kTimeToBroadcast = milliseconds(200);  // for the orders that were just sent
 
 }  // namespace
@@ -88,19 +90,22 @@ void ChainFaultQueue::search(Turn& turn) {
   }
   // Held blocks delay only a fault that needs one. The margin leaves time to try old blocks.
   const Duration spent = turn.at_node->changes_blocks() ? unheld : waited;
-  if (spent < search_limit_ + kTimeToSeeBlock) return;
+  if (spent < search_limit_ + kTimeForOldBlocks) return;
   if (!turn.at_node->advance(Stage::Searching, Stage::Over)) return;
   const std::string place = turn.at_node->changes_blocks() ? "the last blocks" : "the mempool";
   const std::string trouble = chain_.trouble();
-  turn.run->give_up("no payment of this run was in " + place + " within " +
-                    std::to_string(search_limit_.us / 1'000'000) + " s" +
-                    (trouble.empty() ? "" : " (" + trouble + ")"));
+  turn.run->give_up(
+      "no payment of this run was in " + place + " within " +
+      std::to_string(search_limit_.us / 1'000'000) + " s" +
+      (trouble.empty() ? " (if the load had ended, raise duration_s)" : " (" + trouble + ")"));
 }
 
 void ChainFaultQueue::begin_when_due(Turn& turn) {
   const Instant now = loop_.now();
   turn.aimed = turn.aimed.value_or(now);
-  const Duration wait = turn.at_node->changes_blocks() ? kTimeToSeeBlock : kTimeToBroadcast;
+  const Duration to_see_block =
+      std::clamp(turn.fault.length, kLeastTimeToSeeBlock, kMostTimeToSeeBlock);
+  const Duration wait = turn.at_node->changes_blocks() ? to_see_block : kTimeToBroadcast;
   if (now - *turn.aimed < wait && !view_.is_disturbed()) return;
   turn.run->doubt("");
   turn.injected = turn.run->take_effect();

@@ -67,8 +67,11 @@ Txids NodeFault::in_last_blocks(std::size_t count) const {
 
 // A service is most likely to be watching a payment that has just had its first confirmation.
 bool NodeFault::aim(const Txids& mempool) {
+  if (kept_.blocks().size() < fault_.depth) {
+    accept_old_blocks();  // the missing ones are mined at once, and may be empty
+    return false;
+  }
   const bool any_block = old_blocks_;
-  if (kept_.blocks().size() < fault_.depth) return false;
   if (changes_blocks() && !any_block && kept_.height() <= first_height_) return false;
   const Txids candidates =
       changes_blocks() ? in_last_blocks(any_block ? fault_.depth : 1) : mempool;
