@@ -2,13 +2,14 @@
 
   client_faults_test.py serve KIND NODE_PORT PORT...     runs the payout service
 
-Invariant: the two kinds of service differ only in how they remember an id. `careful` stores it at
-once and for good, and answers a repetition with 409. `careless` stores it after a pause, and
-forgets it after a second.
+Invariant: the kinds of service differ only in how they remember an id, whose repetition they answer
+with 409. `careful` stores it at once and for good, `racy` stores it only after a pause, and
+`forgetful` keeps it for a second.
 """
 import collections
 import http.server
 import json
+import math
 import sys
 import threading
 import time
@@ -21,22 +22,22 @@ from signer_targets_test import KEY, MEMBERS
 
 COOKIE = "node/regtest/.cookie"
 RACE_WINDOW_S, FORGETS_AFTER_S = 0.1, 1
-FAULTS = [{"target": "client", "do": "duplicate"},
-          {"target": "client", "do": "late-retry", "for_ms": 2000}]
+DUPLICATE = {"target": "client", "do": "duplicate"}
+LATE_RETRY = {"target": "client", "do": "late-retry", "for_ms": 2000}
 
 
 def serve(kind, node_port, *ports):
     node, seen, lock = NodeRpc("http://127.0.0.1:" + node_port, COOKIE), {}, threading.Lock()
 
     def is_new(key):
-        if kind == "careful":
-            with lock:
-                known, seen[key] = key in seen, True
-            return not known
-        if key in seen and time.monotonic() < seen[key] + FORGETS_AFTER_S:
-            return False
+        with lock:
+            if time.monotonic() < seen.get(key, 0):
+                return False
+            if kind != "racy":
+                seen[key] = time.monotonic() + FORGETS_AFTER_S if kind == "forgetful" else math.inf
+                return True
         time.sleep(RACE_WINDOW_S)
-        seen[key] = time.monotonic()
+        seen[key] = math.inf
         return True
 
     class Handler(http.server.BaseHTTPRequestHandler):
@@ -73,19 +74,18 @@ class ClientFaults(unittest.TestCase):
     def setUp(self):
         self.copy = Copy(self, "client-" + self.id().rpartition(".")[2])
 
-    def run_faults(self, system, **load):
+    def run_faults(self, system, faults, **load):
         (self.copy.folder / "client.yaml").write_text(json.dumps({
             "title": "Client faults", "description": "Duplicates and late retries.",
             "extensions": [{"name": "quorum-roulette", "version": 1, "system": system,
                             "workload": {"duration_s": 120, "undisturbed_s": 1, **load},
-                            "sequence": {}, "faults": FAULTS}]}))
+                            "sequence": {}, "faults": faults}]}))
         self.copy.run("client.yaml")
-        self.assertEqual(self.copy.verdict["faults"]["proven"], 2, self.copy.output)
-        self.raced, self.retried = (set(fault["proof"]["seen"]["keys"])
-                                    for fault in records(self.copy.results / "faults.ndjson"))
+        self.assertEqual(self.copy.verdict["faults"]["proven"], len(faults), self.copy.output)
+        self.keys = records(self.copy.results / "faults.ndjson")[0]["proof"]["seen"]["keys"]
         return self.copy
 
-    def run_payouts(self, kind):
+    def run_payouts(self, kind, *faults):
         node, *ports = map(str, free_ports(3))
         payout = [sys.executable, "-B", __file__, "serve", kind, node, *ports]
         parts = {"node": {"command": [TOOL, "node", "node", "--port", node],
@@ -96,23 +96,28 @@ class ClientFaults(unittest.TestCase):
         return self.run_faults(
             {"chain": {"rpc": "http://127.0.0.1:" + node, "cookie": COOKIE, "hold_blocks_s": 1},
              "parts": parts, "payment": {"request": request, "accepted": [200], "refused": [409]}},
-            clients=1, rate_per_s=0, think_ms=500)
+            faults, clients=1, rate_per_s=0, think_ms=500)
 
-    def test_careless(self):
-        run = self.run_payouts("careless")
-        run.expect("no-duplicate-payment")
-        reasons = " ".join(run.verdict["reasons"])
-        twice = {key for key in self.raced | self.retried if key in reasons}
-        self.assertTrue(twice & self.raced, run.output)
-        self.assertTrue(twice & (self.retried - self.raced), run.output)
+    def expect_paid_twice(self, run, remedy):
+        self.assertEqual((run.exit_code, run.invariants("fail")), (1, ["no-duplicate-payment"]),
+                         run.output)
+        self.assertRegex(run.verdict["reasons"][0], "|".join(self.keys))
+        self.assertIn(remedy, run.output)
+
+    def test_racy(self):
+        self.expect_paid_twice(self.run_payouts("racy", DUPLICATE), "in one atomic step")
+
+    def test_forgetful(self):
+        self.expect_paid_twice(self.run_payouts("forgetful", LATE_RETRY), "Keep each order's id")
 
     def test_careful(self):
-        run = self.run_payouts("careful")
+        run = self.run_payouts("careful", DUPLICATE, LATE_RETRY)
         run.expect()
         arrivals = collections.defaultdict(list)
         for key, connection, port in (line.split() for line in run.log("payout").splitlines()):
             arrivals[key].append((connection, port))
-        for key in self.raced:
+        self.assertTrue(self.keys)
+        for key in self.keys:
             copies = set(arrivals[key][:4])
             self.assertEqual((len(copies), len({port for _, port in copies})), (4, 2))
 
@@ -126,7 +131,8 @@ class ClientFaults(unittest.TestCase):
                    "quorum": {"parts": MEMBERS, "threshold": 2}, "objectives": {"outage_ms": 60000},
                    "request": {"urls": [f"http://127.0.0.1:{port}/sign" for port in ports],
                                "body": {"digest": "{digest_hex}"}, "signature": "/signature"}}
-        self.run_faults({"parts": parts, "signing": signing}, rate_per_s=3).expect()
+        self.run_faults({"parts": parts, "signing": signing}, [DUPLICATE, LATE_RETRY],
+                        rate_per_s=3).expect()
 
 
 if __name__ == "__main__":

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "chaos/fault/chain_control.h"
+#include "chaos/fault/client_control.h"
 #include "chaos/judge/system/records.h"
 #include "chaos/judge/system/system_records.h"
 #include "chaos/judge/verdict_summary.h"
@@ -22,6 +23,13 @@ constexpr std::size_t kMaxStories = 20;
 constexpr char kRemedyForChain[] =
     " A transaction that is unconfirmed, or missing from your node, can still be mined. Keep "
     "watching it and broadcast it again, or replace it with one that spends the same coins.";
+constexpr const char* kRaceRemedy =
+    "Claim the order's id in one atomic step before you pay, for example with an insert under a "
+    "unique constraint in a store that all replicas share. A lookup followed by a write lets "
+    "simultaneous requests through.";
+constexpr const char* kLateRetryRemedy =
+    "Keep each order's id for as long as a client may retry, in a durable store that all replicas "
+    "share, and look it up before you pay.";
 
 const char* title_of(Wrong rule) {
   constexpr std::array kNames{"paid more than once", "accepted and never paid",
@@ -41,6 +49,12 @@ class Teller {
                      title_of(finding_.rule),
                      {},
                      remedy_of(finding_.stated)};
+    if (finding_.rule == Wrong::PaidTwice) {
+      if (was_sent_by("duplicate"))
+        out.remedy = kRaceRemedy;
+      else if (was_sent_by("late-retry") && !is_near_other_fault())
+        out.remedy = kLateRetryRemedy;
+    }
     if (finding_.rule == Wrong::NotBackInTime) {
       out.subject = finding_.part;
       add_faults(finding_.part);
@@ -66,7 +80,24 @@ class Teller {
     to_us_ = std::max(to_us_, t_us);
   }
 
+  [[nodiscard]] bool was_sent_by(const char* client_fault) const {
+    return std::ranges::any_of(history_.faults, [&](const FaultRecord& fault) {
+      return fault.signal == client_fault &&
+             std::ranges::count(fault.seen.list(chaos::kSeenKeys), finding_.order) > 0;
+    });
+  }
+
+  // Only the first order of a late retry is chosen for its age. The others are chosen because a
+  // fault may have damaged their records.
+  [[nodiscard]] bool is_near_other_fault() const {
+    return std::ranges::none_of(history_.faults, [&](const FaultRecord& fault) {
+      const std::vector<std::string> keys = fault.seen.list(chaos::kSeenKeys);
+      return !keys.empty() && keys.front() == finding_.order;
+    });
+  }
+
   void add_requests() {
+    const bool raced = was_sent_by("duplicate");
     bool asked = false;
     const chaos::PaymentPlan& plan = history_.plan().payment;
     for (const Operation& op : history_.operations) {
@@ -76,9 +107,12 @@ class Teller {
         add(op.answered_us, "client", "cannot connect to the service", op.answer_at);
         continue;
       }
+      const char* again = raced && op.intent == "duplicate"
+                              ? "sends the same request at the same time"
+                              : "retries with the same order id";
       add(op.invoked_us, "client",
           std::exchange(asked, true)
-              ? "retries with the same order id"
+              ? again
               : "requests " + std::to_string(finding_.asked_sat) + " sat to " + finding_.address,
           op.at);
       // A driver reports no status.
