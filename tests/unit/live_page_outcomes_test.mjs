@@ -7,7 +7,8 @@ import {test} from "node:test";
 
 import {unbroken} from "../../chaos/serve/web/chart.js";
 import {alignedPoints, differences} from "../../chaos/serve/web/compare.js";
-import {outcomeOf, resultOf, tally, whyOf} from "../../chaos/serve/web/outcomes.js";
+import {explorationOutcome, outcomeOf, resultOf, tally, whyOf} from
+    "../../chaos/serve/web/outcomes.js";
 
 const ended = (verdict, rest = {}) =>
     ({state: "finished", verdict, stopped: null, violated: [], reason: null, ...rest});
@@ -112,4 +113,12 @@ test("a value that was not measured parts a line", () => {
       unbroken([[1, null], [2, 5], [3, 0], [4, null], [5, null], [6, 7]]),
       [[[2, 5], [3, 0]], [[6, 7]]]);
   assert.deepEqual(unbroken([[1, null]]), []);
+});
+
+test("an exploration shows a violation at once, and a pass only when it has ended", () => {
+  for (const [state, verdict, word] of [
+           ["live", "fail", "fail"], ["live", "pass", "running"], ["broken", "pass", "stopped"],
+           ["finished", "pass", "pass"], ["finished", "inconclusive", "inconclusive"],
+           ["unreadable", undefined, "no verdict"]])
+    assert.equal(explorationOutcome({state, verdict}).word, word);
 });

@@ -16,6 +16,7 @@
 namespace roulette::explore {
 
 inline constexpr char kExplorationFile[] = "explore.json";
+inline constexpr std::uint64_t kExplorationVersion = 1;
 inline constexpr std::size_t kMostCells = 5000;
 inline constexpr std::size_t kMostRuns = 10000;
 inline constexpr std::size_t kMostExplorationBytes = std::size_t{32} << 20;

@@ -18,7 +18,6 @@ namespace roulette::explore {
 namespace {
 
 constexpr char kExplorationFormat[] = "roulette-exploration";
-constexpr std::uint64_t kExplorationVersion = 1;
 constexpr std::size_t kMostListItems = 20000;
 constexpr int kMostRuleDepth = 8;
 constexpr double kMostTime = 1e12;

@@ -126,7 +126,8 @@ const std::string& name_of(const Finding& finding) {
 
 std::string cause_of(const Finding& finding) {
   if (finding.cells.empty()) return "It happened without any fault.";
-  if (finding.repeated_run.empty()) return "It was seen once and not repeated. Suspected:";
+  if (finding.repeated_run.empty())
+    return "It was seen once, and has not been repeated. Suspected:";
   return finding.cells.size() == 1 ? "Caused by this cell alone:"
                                    : "Caused by these cells together:";
 }

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <map>
 
+#include "chaos/explore/observe/diagram.h"
 #include "chaos/explore/record/grid.h"
 #include "chaos/explore/record/report_style.h"
 #include "chaos/explore/record/views.h"
@@ -159,6 +160,22 @@ std::string findings_section(const Exploration& exploration) {
   return out;
 }
 
+std::string operation_section(const Observation& observation) {
+  std::string out;
+  if (const std::string diagram = diagram_svg(observation); !diagram.empty())
+    out = tag("p", "The points that an operation passes, from " +
+                       counted(observation.operations, "operation") +
+                       " without faults. A process can crash between any two of them.") +
+          scrolling("Sequence diagram", tag("div", diagram, styled("diagram")));
+  const auto points = [&](const std::string& words, const std::string& html) {
+    if (!html.empty()) out += tag("p", words + html + ".");
+  };
+  points("Passed in the background, or only by some operations: ",
+         joined(observation.background, ", ", [](const Step& step) { return code(step.point); }));
+  points("Seen too seldom to wait for: ", joined(observation.rare, ", ", code));
+  return out;
+}
+
 std::string square_link(const Exploration& exploration, const Square& square) {
   const Look look = look_of(square.status);
   const std::string title = joined(square.cells, "; ", [&](std::size_t i) {
@@ -289,6 +306,7 @@ std::string exploration_html(const Exploration& exploration) {
   const std::string content =
       verdict_section(exploration) + "\n" +
       section("findings", "Findings", findings_section(exploration)) +
+      section("operation", "One operation", operation_section(exploration.observation)) +
       section("grid", "What was tried", grid_section(exploration, grid_of(exploration))) +
       section("not-covered", "What was not covered", gaps_section(exploration)) +
       section("runs", "Runs", runs_section(exploration)) +

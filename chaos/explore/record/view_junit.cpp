@@ -10,6 +10,15 @@ namespace {
 using chaos::CellResult;
 using chaos::CellStatus;
 
+// XML 1.0 has no way to write control characters, bytes that are not UTF-8, U+FFFE and U+FFFF.
+std::string xml_characters(const std::string& text) {
+  std::string out = chaos::visible_line(text);
+  for (const char* excluded : {"\xef\xbf\xbe", "\xef\xbf\xbf"})
+    for (auto at = out.find(excluded); at != std::string::npos; at = out.find(excluded, at))
+      out.replace(at, 3, "?");
+  return out;
+}
+
 CellResult summary_case(const std::string& name, CellStatus status, const std::string& message) {
   CellResult out;
   out.point = "(exploration)";
@@ -55,9 +64,9 @@ std::string exploration_junit(const Exploration& exploration) {
                  ")";
   }
   for (CellResult& one : cases) {
-    for (std::string* text : {&one.point, &one.id, &one.reason}) *text = chaos::visible_line(*text);
+    for (std::string* text : {&one.point, &one.id, &one.reason}) *text = xml_characters(*text);
   }
-  return cells_junit("roulette explore: " + chaos::visible_line(exploration.title), cases,
+  return cells_junit("roulette explore: " + xml_characters(exploration.title), cases,
                      [](const CellResult& one) { return one.id; });
 }
 

@@ -1,0 +1,34 @@
+# GitHub Actions: explore your service on every pull request (docs/EXPLORING.md).
+# Copy to .github/workflows/explore.yml. It needs two files in your repository:
+#   tests/chaos/service.yaml  from `roulette init --system`, with parts that start by `command`
+#   tools/roulette.deb        the package that `tools/package` makes (docs/INSTALLING.md)
+name: explore
+on: pull_request
+permissions:
+  contents: read
+jobs:
+  explore:
+    runs-on: ubuntu-latest
+    container: debian:12
+    timeout-minutes: 40  # well above the budget, so that the last run can end
+    steps:
+      - uses: actions/checkout@v4
+      - name: Install roulette and bitcoind
+        run: |
+          apt-get update
+          apt-get install -y ./tools/roulette.deb
+          roulette setup
+      # Only exit code 0 (every planned cell held) passes this step.
+      #    1  a violation: reproduce-1.yaml in the folder repeats it, if it could be repeated
+      #    2  inconclusive: raise --minutes, or see which cells were not reached or not proven
+      #   64  an error in the file or the command line
+      - name: Explore
+        run: roulette explore tests/chaos/service.yaml --minutes 20 --out /tmp/exploration
+      # The folder has report.html, junit.xml, the reproductions and the records of every run.
+      # Give junit.xml to your test reporter: it has a failure or an error unless the verdict is pass.
+      - name: Keep the folder
+        if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: exploration
+          path: /tmp/exploration

@@ -1,0 +1,93 @@
+"""The folder of an exploration in `roulette report`, `roulette explain` and the live page.
+
+The folder is written here, around the failed run of an earlier release, so no system is started.
+"""
+import json
+import os
+import shutil
+import tarfile
+import unittest
+
+import run_tool
+from run_tool import ROOT, fresh_runs, roulette
+from serve_test import Server
+
+RUN = "20260101T000000Z-explore-0a1b"
+
+
+def record(ending):
+    cell = {"id": "kill", "point": "node.send.answer.before", "fault": "SIGKILL",
+            "target": "sender", "sentence": "Kill <payout>", "status": "violated", "reason": "",
+            "run": f"runs/{RUN}", "rule": 0, "fault_id": 1, "victims": [], "took_ms": 0,
+            "faults": [], "changes_disk": False, "danger": 1, "cost_ms": 1, "attempts": 1}
+    return {
+        "format": "roulette-exploration", "version": 1, "verdict": "fail", "id": "01",
+        "title": "payout", "experiment_sha256": "", "programs_sha256": "", "seed": 1, "used_s": 9,
+        "ending": ending, "rows": [], "cells": [cell], "not_planned": [],
+        "findings": [{"invariant": "no-duplicate-payment", "code": "c", "text": "Paid twice",
+                      "remedy": "Record it first.", "cells": ["kill"], "first_run": cell["run"],
+                      "repeated_run": cell["run"], "reproduction": "reproduce-1.yaml",
+                      "after_s": 9}],
+        "runs": [{"folder": cell["run"], "purpose": "cells", "cells": ["kill"], "verdict": "fail",
+                  "summary": "Paid twice", "started_s": 1, "took_s": 9}],
+        "observation": {"operations": 0, "operation_ms": 0, "steps": [], "background": [],
+                        "longest_gap_ms": 0, "rare": [], "blind_spots": []}}
+
+
+def make_exploration(runs, ending):
+    folder = runs / "explore-payout"
+    with tarfile.open(ROOT / "tests/released/e49602c/system-fail.tar.xz") as archive:
+        archive.extractall(runs / "unpacked")
+    (folder / "runs").mkdir(parents=True)
+    shutil.move(next((runs / "unpacked").rglob("verdict.json")).parent, folder / "runs" / RUN)
+    (folder / "explore.json").write_text(json.dumps(record(ending)))
+    return folder
+
+
+class ExploreViews(unittest.TestCase):
+    def test_report_and_explain(self):
+        folder = make_exploration(fresh_runs("explore-views"), "a violation was found")
+        done = roulette("report", folder)
+        self.assertEqual((done.returncode, done.stdout), (0, f"{folder}/report.html\n"))
+        self.assertIn("Kill &lt;payout&gt;", (folder / "report.html").read_text())
+        done = roulette("explain", folder)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        for words in ("F  node.send.answer.before", "reproduce-1.yaml", "\nTimeline of"):
+            self.assertIn(words, done.stdout)
+        explained = json.loads(roulette("explain", folder, "--json").stdout)
+        self.assertEqual((explained["verdict"], explained["reasons"][0]["remedy"]),
+                         ("fail", "Record it first."))
+        (folder / "explore.json").write_text(json.dumps({**record("over"), "verdict": "pass"}))
+        for command in ("report", "explain"):
+            done = roulette(command, folder)
+            self.assertEqual(done.returncode, 2)
+            self.assertIn("explore.json: verdict must be fail", done.stderr)
+
+    def test_live_page(self):
+        runs = fresh_runs("explore-serve")
+        with Server(runs) as server:
+            self.assertEqual(server.json("GET", "/v1/explorations")["explorations"], [])
+            folder = make_exploration(runs, "")
+            file, path = folder / "explore.json", "/v1/explorations/explore-payout"
+            self.assertEqual(server.json("GET", f"/v1/runs/{RUN}/verdict")["verdict"], "fail")
+            self.assertEqual(server.json("GET", "/v1/runs")["runs"], [])
+            for changed_s, state in ((2 ** 31 - 1, "live"), (1, "broken")):
+                os.utime(file, (changed_s, changed_s))
+                self.assertEqual(server.json("GET", path)["state"], state)
+            file.write_text(json.dumps(record("a violation was found")))
+            page = server.json("GET", path)
+            self.assertEqual((page["state"], page["verdict"], page["findings"][0]["run"]),
+                             ("finished", "fail", RUN))
+            self.assertEqual(page["rows"][0]["squares"],
+                             [{"column": "SIGKILL sender", "status": "violated", "cells": [0]}])
+            self.assertIn(b"Kill &lt;payout&gt;", server.ask("GET", f"{path}/report")[2])
+            self.assertEqual(server.ask("GET", path, Accept="*/*")[0], 401)
+            server.json("GET", "/v1/explorations/unpacked", status=404)
+            file.write_text("{")
+            [row] = server.json("GET", "/v1/explorations")["explorations"]
+            self.assertEqual((row["state"], "verdict" in row), ("unreadable", False))
+            server.json("GET", f"{path}/report", status=409)
+
+
+if __name__ == "__main__":
+    run_tool.main()

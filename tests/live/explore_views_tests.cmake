@@ -1,0 +1,5 @@
+# The folder of an exploration in the commands that read it.
+tool_test(NAME "report and explain read the folder of an exploration, and refuse a damaged one"
+  TIMEOUT 60 COMMAND explore_views_test.py ExploreViews.test_report_and_explain)
+tool_test(NAME "the live page follows an exploration's record, and opens its runs"
+  TIMEOUT 60 COMMAND explore_views_test.py ExploreViews.test_live_page)

@@ -1,0 +1,241 @@
+// The record of an exploration: when it passes, what explore.json accepts, and what its views show.
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <catch2/catch.hpp>
+#include <nlohmann/json.hpp>
+
+#include "chaos/explore/record/grid.h"
+#include "chaos/explore/record/views.h"
+#include "chaos/text/words.h"
+
+using Catch::Contains;
+using nlohmann::json;
+using roulette::chaos::CellStatus;
+using roulette::check::VerdictKind;
+using roulette::explore::Exploration;
+using roulette::explore::Purpose;
+
+namespace {
+
+void add_held_cell(Exploration& to, const std::string& point, const std::string& fault,
+                   const std::string& target) {
+  roulette::explore::Cell& cell = to.cells.emplace_back();
+  cell.result.id = point + "/" + fault + "/" + std::to_string(to.cells.size());
+  cell.result.point = point;
+  cell.result.blow = fault;
+  cell.result.victims = target;
+  cell.result.status = CellStatus::Exercised;
+  cell.result.life = to.runs.back().folder;
+  cell.faults = R"([{"signal":"SIGKILL","target":"sender"}])";
+  cell.sentence = fault + " at " + point;
+  to.runs.back().cells.push_back(cell.result.id);
+}
+
+Exploration all_cells_held() {
+  Exploration out;
+  out.title = "payout";
+  out.ending = "every cell was tried";
+  out.used_s = 75.5;
+  out.rows = {"db.COMMIT.before", "node.send.answer.before", "(chain)"};
+  out.runs.push_back({"runs/a", Purpose::Observe, {}, "pass", "fine", 1, 5});
+  out.runs.push_back({"runs/b", Purpose::Cells, {}, "pass", "fine", 6, 70.5});
+  add_held_cell(out, "node.send.answer.before", "SIGKILL", "sender");
+  add_held_cell(out, "node.send.answer.before", "lose", "");
+  add_held_cell(out, "db.COMMIT.before", "SIGKILL", "db");
+  add_held_cell(out, "(chain)", "evict", "");
+  return out;
+}
+
+Exploration with_a_finding() {
+  Exploration out = all_cells_held();
+  const std::string id = out.cells[0].result.id;
+  out.runs.push_back({"runs/c", Purpose::Cells, {id}, "fail", "paid twice", 80, 9});
+  out.runs.push_back({"runs/d", Purpose::Repeat, {id}, "fail", "paid twice", 90, 9});
+  out.cells[0].result.status = CellStatus::Failed;
+  out.cells[0].result.life = "runs/d";
+  out.findings.push_back({"no-duplicate-payment", "paid-twice", "A payment was made twice",
+                          "Record it first.", std::vector{id}, "runs/c", "runs/d",
+                          "reproduce-1.yaml", 42});
+  return out;
+}
+
+bool junit_is_green(const Exploration& exploration) {
+  const std::string xml = exploration_junit(exploration);
+  return xml.find("<failure") == std::string::npos && xml.find("<error") == std::string::npos;
+}
+
+}  // namespace
+
+TEST_CASE("an exploration passes, and its JUnit is green, only if a passed run holds each cell") {
+  CHECK(verdict_of(all_cells_held()) == VerdictKind::Pass);
+  CHECK(junit_is_green(all_cells_held()));
+  using Change = std::function<void(Exploration&)>;
+  const auto set_status = [](CellStatus status) -> Change {
+    return [status](Exploration& e) { e.cells[1].result.status = status; };
+  };
+  const std::vector<std::pair<VerdictKind, Change>> changes{
+      {VerdictKind::Inconclusive, [](Exploration& e) { e.cells.clear(); }},
+      {VerdictKind::Inconclusive, set_status(CellStatus::NotRun)},
+      {VerdictKind::Inconclusive, set_status(CellStatus::Unreachable)},
+      {VerdictKind::Inconclusive, set_status(CellStatus::Unproven)},
+      {VerdictKind::Inconclusive, [](Exploration& e) { e.runs[1].verdict = "inconclusive"; }},
+      {VerdictKind::Inconclusive, [](Exploration& e) { e.runs[1].cells.pop_back(); }},
+      {VerdictKind::Inconclusive, [](Exploration& e) { e.cells[1].result.life = "runs/a"; }},
+      {VerdictKind::Fail, set_status(CellStatus::Suspected)},
+      {VerdictKind::Fail, set_status(CellStatus::Failed)},
+      {VerdictKind::Fail, [](Exploration& e) { e.runs[0].verdict = "fail"; }},
+      {VerdictKind::Fail, [](Exploration& e) { e.findings.emplace_back(); }}};
+  for (std::size_t i = 0; i < changes.size(); ++i) {
+    CAPTURE(i);
+    Exploration changed = all_cells_held();
+    changes[i].second(changed);
+    CHECK(verdict_of(changed) == changes[i].first);
+    CHECK_FALSE(junit_is_green(changed));
+  }
+}
+
+TEST_CASE("explore.json is read back as it was written") {
+  Exploration written = with_a_finding();
+  written.seed = ~std::uint64_t{0};
+  written.cells[2].changes_disk = true;
+  written.cells[2].attempts = 2;
+  written.observation.steps.emplace_back().point = "db.COMMIT.before";
+  const std::string text = exploration_json(written);
+  const auto read = roulette::explore::parse_exploration(text, "explore.json");
+  REQUIRE(read.ok());
+  CHECK(exploration_json(*read) == text);
+  CHECK(read->seed == written.seed);
+  CHECK(read->observation == written.observation);
+  CHECK(read->cells[0].faults == written.cells[0].faults);
+  CHECK(read->cells[0].result.status == CellStatus::Failed);
+  CHECK(read->cells[2].changes_disk);
+  CHECK(read->cells[2].attempts == 2);
+  CHECK(read->runs[3].purpose == Purpose::Repeat);
+}
+
+TEST_CASE("a damaged explore.json is refused with the place of the damage") {
+  const json intact = json::parse(exploration_json(with_a_finding()));
+  const auto refusal = [](const std::string& text) {
+    const auto read = roulette::explore::parse_exploration(text, "explore.json");
+    return read ? "accepted" : read.error().message;
+  };
+  struct Damage {
+    const char* pointer;
+    json value;
+    const char* message;
+  };
+  for (const Damage& damage : std::vector<Damage>{
+           {"/version", 2, "version must be 1"},
+           {"/verdict", "pass", "verdict must be fail"},
+           {"/extra", 1, "extra is not a known key"},
+           {"/used_s", -1, "used_s must be a number"},
+           {"/cells/0", json::object(), "cells[0].id is missing"},
+           {"/cells/0/status", "fine", "cells[0].status must be one of held,"},
+           {"/cells/0/rule", 4294967296, "cells[0].rule must be a whole number"},
+           {"/cells/0/faults", json::parse("[[[[[[[[[1]]]]]]]]]"), "must be a list of faults"},
+           {"/cells/0/run", "runs/z", "cells[0].run is not the folder of a run"},
+           {"/cells/1/id", intact["cells"][0]["id"], "cells[1].id is empty, or also"},
+           {"/runs/0/folder", "../elsewhere", "runs[0].folder must be a relative path"},
+           {"/runs/0/folder", "/tmp", "runs[0].folder must be a relative path"},
+           {"/runs/0/folder", "runs/b", "runs[1].folder is also the folder"},
+           {"/runs/0/verdict", "Fail", "runs[0].verdict must be one of"},
+           {"/runs/1/cells/0", "none", "runs[1].cells[0] is not the id of a cell"},
+           {"/findings/0/reproduction", "a; b", "reproduction must be a relative path"},
+           {"/observation/steps", 5, "observation cannot be read"}}) {
+    json damaged = intact;
+    damaged[json::json_pointer(damage.pointer)] = damage.value;
+    CHECK_THAT(refusal(damaged.dump()), Contains(damage.message));
+  }
+  CHECK(refusal(intact.dump().substr(0, 200)) == "explore.json: the file is not a JSON object");
+}
+
+TEST_CASE("an exploration's text has the grid, each finding with its commands, and the verdict") {
+  Exploration exploration = with_a_finding();
+  exploration.cells[2].result.status = CellStatus::Unreachable;
+  exploration.cells[2].result.reason = "no operation passed it";
+  exploration.not_planned = {"No pause was planned."};
+  CHECK(grid_text(exploration, "my runs") == R"(SIGKILL sender
+| SIGKILL db
+| | lose
+. u .  db.COMMIT.before
+F . #  node.send.answer.before
+
+(chain)  # evict
+
+Legend: # held   u not reached   F violated   . no cell
+
+1 cell not reached:
+  - db.COMMIT.before/SIGKILL/3: no operation passed it
+
+Not covered:
+  - No pause was planned.
+
+Finding 1: no-duplicate-payment, after 42 s
+  A payment was made twice.
+  Caused by this cell alone:
+  - SIGKILL at node.send.answer.before
+  To fix it: Record it first.
+  Reproduce: roulette run 'my runs/reproduce-1.yaml'
+  Timeline:  roulette explain 'my runs/runs/d'
+
+4 runs in 1 min 16 s. Ended: every cell was tried.
+fail: Found 1 violation: 2 of 4 cells held, 1 violated, 1 not reached.
+)");
+}
+
+TEST_CASE("a square of an exploration shows its worst cell, and no cell is left out") {
+  Exploration exploration = all_cells_held();
+  add_held_cell(exploration, "node.send.answer.before", "SIGKILL", "sender");
+  exploration.cells.back().result.status = CellStatus::Unproven;
+  add_held_cell(exploration, "node.send.answer.before", "SIGKILL", "sender");
+  add_held_cell(exploration, "not.in.rows", "lose", "");
+  const roulette::explore::Grid grid = grid_of(exploration);
+  REQUIRE(grid.rows.size() == 3);
+  const roulette::explore::Square* square = grid.rows[1].at("SIGKILL sender");
+  REQUIRE(square != nullptr);
+  CHECK(square->status == CellStatus::Unproven);
+  CHECK(square->cells == std::vector<std::size_t>{4, 0, 5});
+  CHECK(grid.rows[2].point == "not.in.rows");
+}
+
+TEST_CASE("an exploration's grid that is too wide for the terminal is drawn in parts") {
+  Exploration exploration = all_cells_held();
+  for (int i = 0; i < 40; ++i)
+    add_held_cell(exploration, std::string(55, 'p'), "pause", "part" + std::to_string(i));
+  const std::string text = grid_text(exploration, "out");
+  for (const std::string& line : roulette::chaos::split_at(text, '\n')) CHECK(line.size() <= 80);
+  CHECK(std::ranges::count(text, '#') == 44 + 1);  // one is in the legend
+}
+
+TEST_CASE("a failed run of an exploration is shown even if it has no finding") {
+  Exploration exploration = all_cells_held();
+  exploration.runs.push_back({"runs/c", Purpose::Cells, {}, "fail", "A payment was lost", 80, 9});
+  CHECK_THAT(grid_text(exploration, "out"), Contains("A run failed: A payment was lost."));
+  CHECK_THAT(exploration_html(exploration), Contains("A failure in <a href=\"#run-3\">"));
+}
+
+TEST_CASE("text from a service stays text in every view of an exploration") {
+  const std::string text = "<x a=\"`'\">&\x1b[2J\xff\xef\xbf\xbf\n";
+  Exploration exploration = with_a_finding();
+  exploration.title = exploration.ending = exploration.id = exploration.runs[0].summary = text;
+  exploration.not_planned = exploration.observation.rare = {text};
+  exploration.observation.steps.emplace_back().point = text;
+  exploration.observation.background = exploration.observation.steps;
+  roulette::explore::Finding& finding = exploration.findings[0];
+  finding.invariant = finding.text = finding.remedy = text;
+  for (roulette::explore::Cell& cell : exploration.cells) {
+    cell.result.point += text;
+    cell.sentence = cell.result.blow = cell.result.reason = text;
+  }
+  exploration.cells[1].result.status = CellStatus::Unproven;
+  for (const std::string& markup :
+       {exploration_html(exploration), exploration_junit(exploration)}) {
+    CHECK_THAT(markup, Contains("&lt;x a=&quot;") && !Contains("<x") && !Contains("\x1b") &&
+                           !Contains("\xff"));
+  }
+  CHECK_THAT(exploration_junit(exploration), !Contains("\xef\xbf\xbf"));
+  CHECK_THAT(grid_text(exploration, "out"), Contains("<x a=") && !Contains("\x1b"));
+}
