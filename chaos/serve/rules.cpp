@@ -9,7 +9,6 @@
 #include "chaos/govern/lever.h"
 #include "chaos/govern/people_change.h"
 #include "chaos/govern/plan_facts.h"
-#include "chaos/govern/search_plan.h"
 
 namespace roulette::serve {
 namespace {
@@ -31,9 +30,10 @@ Json lever_json(const std::filesystem::path& folder, const govern::Standing& sta
           {"who", known && !known->who.empty() ? Json(known->who) : Json(nullptr)}};
 }
 
-const char* plan_state(const govern::Standing& standing, const govern::Plan& plan) {
+const char* plan_state(const govern::Standing& standing, std::uint64_t number) {
+  const govern::Plan& plan = standing.plans().at(number);
   const std::int64_t now = std::max<std::int64_t>(std::time(nullptr), standing.last_at());
-  if (plan.run != 0 && !plan.facts.contains(govern::kSearch)) return "used";
+  if (standing.is_used_up(number)) return "used";
   if (plan.facts.at("until") <= now) return "expired";
   if (plan.approvers.size() < standing.people().approvals_needed) return "needs-approval";
   return plan.facts.at("from") > now ? "not-yet-valid" : "usable";
@@ -44,7 +44,7 @@ Json plans_json(const govern::Standing& standing) {
   for (const auto& [number, plan] : standing.plans()) {
     Json one = plan.facts;
     one.update({{"number", number}, {"by", plan.by}, {"used", plan.run != 0}});
-    one["state"] = plan_state(standing, plan);
+    one["state"] = plan_state(standing, number);
     one["sentence"] = govern::plan_sentence(plan.facts);
     one["approvers"] = plan.approvers;
     out.push_back(std::move(one));
