@@ -72,7 +72,7 @@ Json findings_json(const Exploration& exploration, const fs::path& folder) {
     const std::string command =
         "roulette run " + chaos::shell_word((folder / finding.reproduction).string());
     out.push_back({{"name", name_of(finding)},
-                   {"text", explore::as_sentence(finding.text)},
+                   {"text", explanation_of(exploration, finding)},
                    {"cause", cause_of(finding)},
                    {"faults", sentences_of(exploration, finding.cells)},
                    {"remedy", finding.remedy},

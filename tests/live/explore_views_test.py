@@ -31,7 +31,7 @@ def record(ending):
         "runs": [{"folder": cell["run"], "purpose": "cells", "cells": ["kill"], "verdict": "fail",
                   "summary": "Paid twice", "started_s": 1, "took_s": 9}],
         "observation": {"operations": 0, "operation_ms": 0, "steps": [], "background": [],
-                        "longest_gap_ms": 0, "rare": [], "blind_spots": []}}
+                        "longest_gap_ms": 0, "rare": [], "blind_spots": [], "not_intercepted": []}}
 
 
 def make_exploration(runs, ending):

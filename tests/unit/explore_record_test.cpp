@@ -1,4 +1,6 @@
 // The record of an exploration: when it passes, what explore.json accepts, and what its views show.
+#include <algorithm>
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <utility>
@@ -52,13 +54,13 @@ Exploration all_cells_held() {
 Exploration with_a_finding() {
   Exploration out = all_cells_held();
   const std::string id = out.cells[0].result.id;
-  out.runs.push_back({"runs/c", Purpose::Cells, {id}, "fail", "paid twice", 80, 9});
-  out.runs.push_back({"runs/d", Purpose::Repeat, {id}, "fail", "paid twice", 90, 9});
+  out.runs.push_back({"runs/c", Purpose::Cells, {id}, "fail", "A payment was made twice", 80, 9});
+  out.runs.push_back({"runs/d", Purpose::Repeat, {id}, "fail", "A payment was made twice", 90, 9});
   out.cells[0].result.status = CellStatus::Failed;
   out.cells[0].result.life = "runs/d";
-  out.findings.push_back({"no-duplicate-payment", "paid-twice", "A payment was made twice",
-                          "Record it first.", std::vector{id}, "runs/c", "runs/d",
-                          "reproduce-1.yaml", 42});
+  out.findings.push_back({"no-duplicate-payment", "paid-twice",
+                          "again in " + std::string(64, 'f') + ":0", "Record it first.",
+                          std::vector{id}, "runs/c", "runs/d", "reproduce-1.yaml", 42});
   return out;
 }
 
@@ -174,7 +176,7 @@ Not covered:
   - No pause was planned.
 
 Finding 1: no-duplicate-payment, after 42 s
-  A payment was made twice.
+  A payment was made twice. (again in ffffffffffff...:0)
   Caused by this cell alone:
   - SIGKILL at node.send.answer.before
   To fix it: Record it first.

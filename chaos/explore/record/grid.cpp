@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "chaos/text/duration_text.h"
+#include "chaos/text/words.h"
 #include "common/base/strings.h"
 
 namespace roulette::explore {
@@ -102,6 +103,20 @@ std::string as_sentence(const std::string& text) {
   return text.empty() || text.ends_with('.') ? text : text + ".";
 }
 
+std::string with_short_hashes(const std::string& text) {
+  constexpr std::size_t kShortestHash = 32, kCharactersKept = 12;
+  std::string out;
+  for (auto at = text.begin(); at != text.end();) {
+    const auto end = std::find_if_not(at + 1, text.end(), [&](char c) {
+      return chaos::is_alphanumeric(*at) && chaos::is_alphanumeric(c);
+    });
+    const std::string word(std::exchange(at, end), end);
+    const bool is_hash = consists_of(word, "0123456789abcdef") || word.starts_with("bcrt1");
+    out += is_hash && word.size() >= kShortestHash ? word.substr(0, kCharactersKept) + "..." : word;
+  }
+  return out;
+}
+
 const char* meaning_of(CellStatus status) {
   switch (status) {
     case CellStatus::Exercised:
@@ -122,6 +137,15 @@ const char* meaning_of(CellStatus status) {
 
 const std::string& name_of(const Finding& finding) {
   return finding.invariant.empty() ? finding.code : finding.invariant;
+}
+
+std::string explanation_of(const Exploration& exploration, const Finding& finding) {
+  const auto run = std::ranges::find(exploration.runs, run_of(finding), &RunEntry::folder);
+  // A summary may be the finding's own text, or quote it.
+  const bool adds = run != exploration.runs.end() && !run->summary.empty() &&
+                    run->summary.find(finding.text) == std::string::npos;
+  return with_short_hashes(adds ? as_sentence(run->summary) + " (" + finding.text + ")"
+                                : as_sentence(finding.text));
 }
 
 std::string cause_of(const Finding& finding) {

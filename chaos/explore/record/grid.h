@@ -40,10 +40,14 @@ struct Grid {
 [[nodiscard]] std::string effort_of(const Exploration& exploration);
 // With a period at its end.
 [[nodiscard]] std::string as_sentence(const std::string& text);
+// With hashes and addresses cut to their first characters. The records have them in full.
+[[nodiscard]] std::string with_short_hashes(const std::string& text);
 // What one status says about a cell, for a legend.
 [[nodiscard]] const char* meaning_of(chaos::CellStatus status);
 // Its invariant, or its code where it has none.
 [[nodiscard]] const std::string& name_of(const Finding& finding);
+// What happened: the summary of its run, then its text with hashes and addresses shortened.
+[[nodiscard]] std::string explanation_of(const Exploration& exploration, const Finding& finding);
 // How a finding relates to its cells: the sentence before the list of them.
 [[nodiscard]] std::string cause_of(const Finding& finding);
 // The sentence of each of these cells.

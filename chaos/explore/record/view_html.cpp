@@ -133,7 +133,8 @@ std::string verdict_section(const Exploration& exploration) {
 std::string command_block(const std::string& words, const std::string& command,
                           const std::string& path) {
   if (path.empty()) return "";
-  return tag("p", words + ", in the exploration's folder:") + tag("pre", code(command + path));
+  return tag("p", words + " (FOLDER is the exploration's folder):") +
+         tag("pre", code(command + "FOLDER/" + path));
 }
 
 std::string findings_section(const Exploration& exploration) {
@@ -145,7 +146,8 @@ std::string findings_section(const Exploration& exploration) {
                        run_link(exploration, finding.first_run);
     if (!finding.repeated_run.empty())
       seen += "; repeated in " + run_link(exploration, finding.repeated_run);
-    out += tag("p", seen + ".", styled("note")) + tag("p", prose(as_sentence(finding.text))) +
+    out += tag("p", seen + ".", styled("note")) +
+           tag("p", prose(explanation_of(exploration, finding))) +
            tag("p", escaped(cause_of(finding))) +
            bullet_list(sentences_of(exploration, finding.cells));
     if (!finding.remedy.empty())
@@ -233,7 +235,7 @@ std::string cell_row(const Exploration& exploration, std::size_t index) {
   return tag("tr",
              result_column(look_of(result.status), status_row(result.status).word) +
                  tag("td", prose(cell.sentence) + "<br>" + tag("span", detail, styled("note")) +
-                               tag("b", prose(result.reason))) +
+                               tag("b", prose(with_short_hashes(result.reason)))) +
                  tag("td", run_link(exploration, result.life)),
              attribute("id", formatted("cell-%zu", index + 1))) +
          "\n";
@@ -268,7 +270,7 @@ std::string runs_section(const Exploration& exploration) {
   if (rows.empty()) return "";
   return table_of("Every run, in order",
                   {"run", "result and folder", "verdict", "purpose", "cells", "duration"}, rows) +
-         tag("p", prose("Each folder is an ordinary run: `roulette report FOLDER` writes its own "
+         tag("p", prose("Each folder is an ordinary run: `roulette report RUN` writes its own "
                         "report, with timelines and the proof of each fault."));
 }
 

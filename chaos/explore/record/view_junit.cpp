@@ -41,12 +41,12 @@ CellResult verdict_case(const Exploration& exploration) {
 
 CellResult finding_case(const Exploration& exploration, std::size_t index) {
   const Finding& finding = exploration.findings[index];
-  std::string message = as_sentence(finding.text) + " " + cause_of(finding);
+  std::string message = explanation_of(exploration, finding) + " " + cause_of(finding);
   for (const std::string& cell : sentences_of(exploration, finding.cells))
     message += " " + as_sentence(cell);
   if (!finding.remedy.empty()) message += " To fix it: " + as_sentence(finding.remedy);
   if (!finding.reproduction.empty())
-    message += " To reproduce it: roulette run " + finding.reproduction;
+    message += " To reproduce it: roulette run FOLDER/" + finding.reproduction;
   return summary_case("finding " + std::to_string(index + 1) + ": " + name_of(finding),
                       CellStatus::Failed, message);
 }

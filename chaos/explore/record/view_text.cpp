@@ -128,7 +128,7 @@ class TextPage {
       std::vector<std::string> lines;
       for (const Cell& cell : exploration_.cells)
         if (cell.result.status == status)
-          lines.push_back(cell.result.id + ": " + cell.result.reason);
+          lines.push_back(cell.result.id + ": " + with_short_hashes(cell.result.reason));
       if (lines.empty()) continue;
       out_ += counted(lines.size(), "cell") + " " + std::string(status_row(status).word) + ":\n";
       bullets(lines);
@@ -147,7 +147,7 @@ class TextPage {
     const Finding& found = exploration_.findings[index];
     out_ += formatted("Finding %zu: ", index + 1) + visible_line(name_of(found)) + ", after " +
             chaos::duration_text(found.after_s) + "\n";
-    paragraph("  ", as_sentence(found.text));
+    paragraph("  ", explanation_of(exploration_, found));
     paragraph("  ", cause_of(found));
     bullets(sentences_of(exploration_, found.cells));
     if (!found.remedy.empty()) paragraph("  To fix it: ", found.remedy);
