@@ -1,14 +1,16 @@
-// `roulette bundle`: a finished run as one signed file.
+// `roulette bundle`: a finished run, or an exploration, as one signed file.
 #include <filesystem>
 #include <iostream>
 
 #include "chaos/cli/command.h"
 #include "chaos/cli/report.h"
 #include "chaos/evidence/bundle.h"
+#include "chaos/evidence/exploration/exploration_bundle.h"
 #include "chaos/evidence/signing/operator_key.h"
 #include "chaos/evidence/views.h"
 #include "chaos/judge/stated_verdict.h"
 #include "chaos/judge/verdict_summary.h"
+#include "common/base/strings.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos {
@@ -37,6 +39,17 @@ Status add_missing_report(const BundleOptions& options) {
   return make_report(options.run_dir, page.string(), options.web_dir);
 }
 
+Result<int> bundle_exploration(const std::string& folder, const std::string& out,
+                               const evidence::OperatorKey& key, const std::string& time_stamp) {
+  const auto made = evidence::make_exploration_bundle(folder, out, key, time_stamp);
+  if (!made) return made.error();
+  std::cerr << "an exploration of " << counted(made->exploration->runs.size(), "run")
+            << ", verdict " << check::verdict_name(explore::verdict_of(*made->exploration))
+            << ", signed by " << made->bundle.signer << "\n";
+  std::cout << out << "\n";
+  return kExitPass;
+}
+
 Result<int> bundle_command(const BundleOptions& options) {
   const Result<fs::path> path =
       options.key.empty() ? evidence::default_key_path() : fs::path(options.key);
@@ -47,13 +60,15 @@ Result<int> bundle_command(const BundleOptions& options) {
                          ? Bytes()
                          : runtime::read_whole_file(options.time_stamp, kMaxTimeStamp);
   if (!stamp) return Error{ErrorKind::Usage, stamp.error().message};
+  const std::string out = options.out_file.empty()
+                              ? (fs::path(options.run_dir) / "").parent_path().string() + ".tar"
+                              : options.out_file;
+  if (explore::is_exploration(options.run_dir))
+    return bundle_exploration(options.run_dir, out, *key, {stamp->begin(), stamp->end()});
   const Status report = add_missing_report(options);
   const auto bundle =
       evidence::make_bundle(options.run_dir, *key, std::string(stamp->begin(), stamp->end()));
   if (!bundle) return bundle.error();
-  const std::string out = options.out_file.empty()
-                              ? (fs::path(options.run_dir) / "").parent_path().string() + ".tar"
-                              : options.out_file;
   const Status written = runtime::write_file_durably(out, as_bytes(bundle->archive), 0644);
   if (!written) return Error{ErrorKind::Preflight, out + ": " + written.error().message};
   if (!report) std::cerr << "bundled without report.html: " << report.error().message << "\n";
@@ -66,10 +81,10 @@ Result<int> bundle_command(const BundleOptions& options) {
 }
 
 const Registration kBundleCommand(Task::Evidence, "bundle", [](Command& c) {
-  c.summary = "Pack a finished run into one signed file that an auditor can verify";
+  c.summary = "Pack a run or an exploration into one signed file that an auditor can verify";
   c.example = "roulette bundle runs/RUN --out evidence.tar";
   auto& o = c.runs(bundle_command);
-  c.text("RUN", o.run_dir, "Run folder").required();
+  c.text("RUN", o.run_dir, "Folder of a finished run, or of an exploration").required();
   c.text("--out FILE", o.out_file, "Write the bundle here").by_default("RUN.tar");
   c.text("--time-stamp FILE", o.time_stamp,
          "Include this RFC 3161 response for the bundle's statement.dsse.json");

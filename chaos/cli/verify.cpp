@@ -2,11 +2,13 @@
 #include <algorithm>
 #include <filesystem>
 #include <iostream>
+#include <map>
 
 #include <nlohmann/json.hpp>
 
 #include "chaos/cli/command.h"
 #include "chaos/evidence/bundle.h"
+#include "chaos/evidence/exploration/exploration_bundle.h"
 #include "chaos/evidence/signing/operator_key.h"
 #include "chaos/evidence/views.h"
 #include "chaos/judge/verdict_summary.h"
@@ -49,11 +51,16 @@ std::string signer_words(const evidence::Verification& found) {
   return word + ", signer not pinned: " + found.signer;
 }
 
-std::string audit_words(const evidence::Verification& found) {
-  if (!found.audit) return "no governance (no approval was required or recorded)";
-  const std::string names = joined(found.audit->approvers, ", ");
-  return "the audit log " + found.audit->fingerprint + ", run by " + found.audit->who +
-         (names.empty() ? ", no approval needed" : ", approved by " + names);
+void print_older_text(const evidence::Verification& found) {
+  if (found.older_text.empty()) return;
+  std::cout << "written by an earlier release: result, statuses and counts were compared; the "
+               "wording of these files is covered by the signature only: "
+            << joined(found.older_text, " ") << "\n";
+}
+
+std::string time_stamp_words(const evidence::Verification& found) {
+  if (!found.time_stamp) return "none";
+  return found.time_stamp->at + (found.time_stamp->pinned ? "" : ", authority not pinned");
 }
 
 // All that is said of the verdict is derived from the records, never quoted from the bundle.
@@ -62,10 +69,7 @@ void print_derived(const evidence::Verification& found) {
   std::cout << "rules: " << verdict.rules << "\n";
   for (const std::string& line : check::coverage_lines(verdict))
     std::cout << "coverage: " << line << "\n";
-  if (!found.older_text.empty())
-    std::cout << "written by an earlier release: result, statuses and counts were compared; the "
-                 "wording of these files is covered by the signature only: "
-              << joined(found.older_text, " ") << "\n";
+  print_older_text(found);
   std::cout << "verdict, derived again from the records: " << check::verdict_name(verdict.verdict)
             << "\n"
             << verdict.headline << "\n";
@@ -78,9 +82,8 @@ void print_consistent(const evidence::Verification& found) {
       << signer_words(found)
       << "\nrecords signed by the cluster's own key (identifies the cluster, not the operator): "
       << (found.identity.empty() ? "no" : found.identity)
-      << "\ntime stamp: " << (found.time_stamp ? found.time_stamp->at : "none")
-      << (found.time_stamp && !found.time_stamp->pinned ? ", authority not pinned" : "")
-      << "\nallowed by: " << audit_words(found) << "\n";
+      << "\ntime stamp: " << time_stamp_words(found)
+      << "\nallowed by: " << evidence::audit_words(found) << "\n";
   print_derived(found);
   const auto page_among = [](const std::vector<std::string>& files) {
     return std::find(files.begin(), files.end(), "report.html") != files.end();
@@ -138,6 +141,60 @@ json as_json(const evidence::Verification& found) {
           {"findings", found.findings}};
 }
 
+// How many cells have each status, and how many runs each verdict.
+json exploration_counts(const explore::Exploration& exploration) {
+  std::map<std::string, std::size_t> cells, runs;
+  for (const explore::Cell& cell : exploration.cells)
+    ++cells[std::string(status_row(cell.result.status).word)];
+  for (const explore::RunEntry& run : exploration.runs) ++runs[run.verdict];
+  return {{"cells", cells}, {"runs", runs}};
+}
+
+void print_exploration(const evidence::ExplorationVerification& found) {
+  const evidence::Verification& bundle = found.bundle;
+  std::cout << bundle.run << ": an exploration, " << bundle.files << " files, " << bundle.bytes
+            << " bytes, " << signer_words(bundle) << "\ntime stamp: " << time_stamp_words(bundle)
+            << "\n";
+  for (const std::string& words : found.allowed_by) std::cout << "allowed by: " << words << "\n";
+  print_older_text(bundle);
+  const json counts = exploration_counts(*found.exploration);
+  for (const char* what : {"runs", "cells"}) {
+    std::vector<std::string> shares;
+    for (const auto& one : counts.at(what).items())
+      shares.push_back(one.value().dump() + " " + one.key());
+    std::cout << what << ": " << (shares.empty() ? "none" : joined(shares, ", ")) << "\n";
+  }
+  if (counts.at("runs").contains("error"))
+    std::cout << "a run with an error has no records here: only the signature says that it has no "
+                 "verdict\n";
+  for (const explore::Finding& finding : found.exploration->findings)
+    std::cout << "finding: " << finding.code << "\n";
+  std::cout << "verdict, derived again from the records: "
+            << check::verdict_name(explore::verdict_of(*found.exploration)) << "\n";
+}
+
+Result<int> verify_exploration(const VerifyOptions& options,
+                               const evidence::Requirements& required) {
+  const auto found = evidence::verify_exploration_bundle(options.bundle, required);
+  if (!found) return found.error().with_context(options.bundle);
+  const evidence::Verification& bundle = found->bundle;
+  if (options.json) {
+    json out = as_json(bundle);
+    out["exploration"] = nullptr;
+    if (found->exploration) {
+      out["exploration"] = exploration_counts(*found->exploration);
+      out["exploration"]["allowed_by"] = found->allowed_by;
+      out["verdict"] = check::verdict_name(explore::verdict_of(*found->exploration));
+    }
+    std::cout << out.dump(2) << "\n";
+    return verify_code(bundle);
+  }
+  print_findings(bundle);
+  if (bundle.consistent()) print_exploration(*found);
+  if (bundle.consistent() && !bundle.whole()) print_unchecked(bundle);
+  return verify_code(bundle);
+}
+
 Result<int> verify_command(const VerifyOptions& options) {
   if (options.governance && !is_fingerprint(*options.governance))
     return Error{ErrorKind::Usage, "--governance " + *options.governance +
@@ -156,12 +213,14 @@ Result<int> verify_command(const VerifyOptions& options) {
     return Error{
         ErrorKind::Usage,
         options.bundle + ": this is a folder: create a bundle from it with `roulette bundle`"};
+  const evidence::Requirements required{trusted, std::string(authority->begin(), authority->end()),
+                                        options.governance.value_or(""), options.min_rules};
+  if (evidence::is_exploration_bundle(options.bundle)) return verify_exploration(options, required);
   const auto archive = runtime::read_whole_file(options.bundle, kMaxBundle);
   if (!archive) return Error{ErrorKind::Preflight, archive.error().message};
   const auto found = evidence::verify_bundle(
-      {reinterpret_cast<const char*>(archive->data()), archive->size()}, trusted,
-      std::string(authority->begin(), authority->end()), options.governance.value_or(""),
-      options.min_rules);
+      {reinterpret_cast<const char*>(archive->data()), archive->size()}, required.trusted,
+      required.authority, required.governance, required.min_rules);
   if (!found) return found.error().with_context(options.bundle);
   const int code = verify_code(*found);
   if (options.json) {
@@ -178,7 +237,7 @@ const Registration kVerifyCommand(Task::Evidence, "verify", [](Command& c) {
   c.summary = "Check a bundle's contents and signatures, and derive its verdict again";
   c.example = "roulette verify runs/RUN.tar --trust operator.pub.pem";
   c.exit_codes =
-      "0: the bundle is intact, whatever its run's verdict. 1: it is not authentic. 2 also means "
+      "0: the bundle is intact, whatever its verdict. 1: it is not authentic. 2 also means "
       "that only a part could be checked.";
   auto& o = c.runs(verify_command);
   c.text("BUNDLE", o.bundle, "Bundle file").required();

@@ -5,7 +5,7 @@ configure_file(controls_text.h.in
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS controls.json)
 
 add_library(roulette_chaos_evidence STATIC attached.cpp bundle.cpp bundle_files.cpp controls.cpp
-  event_chain.cpp statement.cpp time_stamp.cpp
+  event_chain.cpp seal.cpp statement.cpp time_stamp.cpp
   unpacked_records.cpp ustar.cpp verify.cpp view_chaos_toolkit.cpp view_junit.cpp
   view_oscal.cpp view_report.cpp view_times.cpp views.cpp)
 target_link_libraries(roulette_chaos_evidence PUBLIC roulette_chaos_signing

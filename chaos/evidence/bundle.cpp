@@ -2,7 +2,7 @@
 #include "chaos/evidence/bundle.h"
 
 #include "chaos/evidence/bundle_files.h"
-#include "chaos/evidence/statement.h"
+#include "chaos/evidence/seal.h"
 #include "chaos/evidence/views.h"
 #include "chaos/judge/stated_verdict.h"
 
@@ -46,24 +46,9 @@ Result<Bundle> make_bundle(const std::string& run_dir, const OperatorKey& key,
     }
     files->add(name, std::move(content));
   }
-  const Result<std::string> pem = public_key_pem(key.public_key());
-  if (!pem) return pem.error();
-  files->add(kPublicKeyFile, *pem);
-  const std::string manifest = manifest_json(files->run(), kViews, files->archived());
-  const std::string statement = statement_json(files->run(), manifest,
-                                               files->text("experiment.yaml"), derived->verdict);
-  const auto signature = key.sign(as_bytes(pre_authentication(kStatementType, statement)));
-  if (!signature) return signature.error();
-  files->add(kManifestFile, manifest);
-  files->add(kEnvelopeFile, seal({statement, {{fingerprint(key.public_key()),
-                                          {signature->begin(), signature->end()}}}}));
-  if (!time_stamp.empty()) {
-    const auto stamped = check_time_stamp(time_stamp, files->text(kEnvelopeFile), {});
-    if (!stamped)
-      return Error{ErrorKind::Usage, "the time stamp: " + stamped.error().message +
-                                         " (" + kEnvelopeFile + " of the bundle without one)"};
-    files->add(kTimeStampFile, time_stamp);
-  }
+  if (const Status sealed = add_seal(*files, {}, test_results(derived->verdict), key, time_stamp);
+      !sealed)
+    return sealed.error();
   Result<std::string> archive = write_ustar(files->archived_under_run());
   if (!archive) return archive.error();
   return Bundle{files->run(), std::move(archive).value(), files->archived().size(),

@@ -17,6 +17,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -65,10 +66,15 @@ struct Verification {
   std::int64_t views = 0;                 // as the manifest numbers them
   std::vector<std::string> unchecked;     // of a later wording: files known by hash only
   std::vector<std::string> older_text;    // of an earlier release: covered by the signature only
+  std::set<std::uint64_t> proven_rules;   // of `faults`, by index: all their faults are proven
+  void find(const std::string& what) { findings.push_back(what); }
   // What could be checked holds; whole() says that there was nothing else.
   [[nodiscard]] bool consistent() const { return findings.empty(); }
   [[nodiscard]] bool whole() const { return unchecked.empty(); }
 };
+
+// Who allowed the run, for people.
+[[nodiscard]] std::string audit_words(const Verification& found);
 
 // `trusted`: a fingerprint, or empty. `authority`: a time stamp authority's certificate in PEM, or
 // empty; with one a bundle without a token of it is not consistent. An archive that cannot be read
@@ -78,7 +84,7 @@ struct Verification {
 // `min_rules`: a verdict under older rules is a finding.
 // An Error only when nobody can look: this machine has no room for the records, the verdict names
 // rules of a later release, or the file is empty or packed by another program (no_archive() in
-// ustar.h says what to do).
+// ustar.h says what to do). Usage for the bundle of an exploration (exploration/).
 [[nodiscard]] Result<Verification> verify_bundle(
     std::string_view archive, const std::string& trusted, const std::string& authority = {},
     const std::string& governance = {}, check::RulesVersion min_rules = check::kFirstRules);

@@ -44,7 +44,20 @@ std::string name_of(const fs::path& folder) {
   return fs::canonical(folder, error).filename().string();
 }
 
+std::set<std::uint64_t> proven_rules(const std::vector<check::FaultRecord>& faults) {
+  std::set<std::uint64_t> out;
+  for (const check::FaultRecord& fault : faults) out.insert(fault.rule);
+  for (const check::FaultRecord& fault : faults) {
+    if (!fault.counts()) out.erase(fault.rule);
+  }
+  return out;
+}
+
 }  // namespace
+
+std::string bundle_folder(const std::string& path, std::size_t longest_inside) {
+  return archive_folder(name_of(fs::path(path).lexically_normal()), longest_inside);
+}
 
 bool RunFiles::is_record(std::string_view name) {
   if (std::find(kTopFiles.begin(), kTopFiles.end(), name) != kTopFiles.end()) return true;
@@ -83,7 +96,7 @@ Result<RunFiles> RunFiles::read(const std::string& run_dir) {
   }
   std::size_t longest = kLongestView;
   for (const std::string& file : names) longest = std::max(longest, file.size());
-  return RunFiles(archive_folder(name_of(folder), longest), std::move(files));
+  return RunFiles(bundle_folder(run_dir, longest), std::move(files));
 }
 
 std::string_view RunFiles::text(const std::string& name) const {
@@ -139,6 +152,7 @@ Result<Derived> derive(const RunFiles& files, const std::string& run_dir) {
     derived.files.emplace_back(std::move(view.name), std::move(view.content));
   derived.approval_scope = chaos::outline_of(judged->records->experiment).approval_scope;
   derived.footprint = json_line(chaos::footprint_of(judged->records->experiment));
+  derived.proven_rules = proven_rules(judged->records->faults);
   derived.public_key = details.public_key;
   derived.written_secret = chaos::secret_in_file(judged->records->experiment);
   derived.verdict = std::move(judged->verdict);

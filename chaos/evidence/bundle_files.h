@@ -4,7 +4,9 @@
 // out.
 #pragma once
 
+#include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -25,6 +27,10 @@ inline constexpr char kChainsFile[] = "chains.json";
 inline constexpr char kReportModelFile[] = "report.json";
 inline constexpr const char* kAuditFile = govern::kLogFile;  // of a run under rules
 inline constexpr char kReportFile[] = "report.html";  // where one was made
+inline constexpr char kRunBundlesFolder[] = "bundles/";  // only in the bundle of an exploration
+
+// The name of the folder in an archive whose other names have up to `longest_inside` bytes.
+[[nodiscard]] std::string bundle_folder(const std::string& path, std::size_t longest_inside);
 
 class RunFiles {
  public:
@@ -60,6 +66,7 @@ struct Derived {
   std::string approval_scope;  // that an audit log must name for this run
   std::string footprint;       // that it must state, if the run was part of an exploration
   std::string attached_defect;  // why what is attached cannot be shown; the report is without it
+  std::set<std::uint64_t> proven_rules;  // of `faults`, by index: all their faults are proven
 };
 // The cluster's own signature is there and of these records. A key in a token signs payments only:
 // such a run has none.

@@ -21,13 +21,15 @@ std::string sha256_hex(std::string_view bytes) {
   return to_hex(crypto::sha256(as_bytes(bytes)));
 }
 
+ListedFile listed_file(const std::string& name, std::string_view content) {
+  return {name, content.size(), sha256_hex(content)};
+}
+
 std::string manifest_json(const std::string& run, std::int64_t views,
-                          const std::vector<ArchivedFile>& files) {
+                          const std::vector<ListedFile>& files) {
   json listed = json::array();
-  for (const ArchivedFile& file : files)
-    listed.push_back({{"name", file.name},
-                      {"size", file.content.size()},
-                      {"sha256", sha256_hex(file.content)}});
+  for (const ListedFile& file : files)
+    listed.push_back({{"name", file.name}, {"size", file.size}, {"sha256", file.sha256}});
   return json_document(json{{"format", "roulette-manifest"},
                             {"version", kManifestVersion},
                             {"run", run},
@@ -35,29 +37,34 @@ std::string manifest_json(const std::string& run, std::int64_t views,
                             {"files", std::move(listed)}});
 }
 
-std::string statement_json(const std::string& run, const std::string& manifest,
-                           std::string_view experiment, const check::Verdict& verdict) {
-  json passed = json::array(), warned = json::array(), failed = json::array();
+TestResults test_results(const check::Verdict& verdict) {
+  TestResults out;
+  out.verdict = verdict.verdict;
   for (const check::InvariantResult& invariant : verdict.invariants) {
     switch (invariant.status) {
-      case check::InvariantStatus::Pass: passed.push_back(invariant.id); break;
-      case check::InvariantStatus::Fail: failed.push_back(invariant.id); break;
+      case check::InvariantStatus::Pass: out.passed.push_back(invariant.id); break;
+      case check::InvariantStatus::Fail: out.failed.push_back(invariant.id); break;
       case check::InvariantStatus::Inconclusive:
-      case check::InvariantStatus::NotExercised: warned.push_back(invariant.id); break;
+      case check::InvariantStatus::NotExercised: out.warned.push_back(invariant.id); break;
     }
   }
+  return out;
+}
+
+std::string statement_json(const std::string& run, const std::string& manifest,
+                           std::string_view experiment, const TestResults& results) {
   return json_document(
       json{{"_type", "https://in-toto.io/Statement/v1"},
            {"subject", json::array({{{"name", run + "/manifest.json"},
                                      {"digest", {{"sha256", sha256_hex(manifest)}}}}})},
            {"predicateType", "https://in-toto.io/attestation/test-result/v0.1"},
            {"predicate",
-            {{"result", kResults.at(static_cast<std::size_t>(verdict.verdict))},
+            {{"result", kResults.at(static_cast<std::size_t>(results.verdict))},
              {"configuration", json::array({{{"name", run + "/experiment.yaml"},
                                              {"digest", {{"sha256", sha256_hex(experiment)}}}}})},
-             {"passedTests", std::move(passed)},
-             {"warnedTests", std::move(warned)},
-             {"failedTests", std::move(failed)}}}});
+             {"passedTests", results.passed},
+             {"warnedTests", results.warned},
+             {"failedTests", results.failed}}}});
 }
 
 }  // namespace roulette::evidence

@@ -7,9 +7,9 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
-#include "chaos/evidence/ustar.h"
 #include "chaos/judge/verdict.h"
 
 namespace roulette::evidence {
@@ -18,16 +18,28 @@ inline constexpr int kManifestVersion = 2;  // 1 did not say which views it list
 
 [[nodiscard]] std::string sha256_hex(std::string_view bytes);
 
+struct ListedFile {
+  std::string name;
+  std::uint64_t size = 0;
+  std::string sha256;
+};
+[[nodiscard]] ListedFile listed_file(const std::string& name, std::string_view content);
+
 // manifest.json: `{format: "roulette-manifest", version: 2, run, views, files[{name, size,
 // sha256}]}`, by name, of every file of the bundle but itself, the envelope and a time stamp.
 // `views`: kViews of the build that made them (views.h).
 [[nodiscard]] std::string manifest_json(const std::string& run, std::int64_t views,
-                                        const std::vector<ArchivedFile>& files);
+                                        const std::vector<ListedFile>& files);
 
-// Subject: the manifest by its SHA-256. Result PASSED, FAILED or WARNED (inconclusive); tests are
-// the invariants: passed, failed, and warned of for those that were not exercised or inconclusive.
+struct TestResults {
+  check::VerdictKind verdict = check::VerdictKind::Inconclusive;
+  std::vector<std::string> passed, warned, failed;
+};
+// The tests of a run are its invariants. Inconclusive and unexercised ones are `warned`.
+[[nodiscard]] TestResults test_results(const check::Verdict& verdict);
+
+// Subject: the manifest by its SHA-256. Result PASSED, FAILED or WARNED (inconclusive).
 [[nodiscard]] std::string statement_json(const std::string& run, const std::string& manifest,
-                                         std::string_view experiment,
-                                         const check::Verdict& verdict);
+                                         std::string_view experiment, const TestResults& results);
 
 }  // namespace roulette::evidence

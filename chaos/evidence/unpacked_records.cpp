@@ -32,6 +32,15 @@ Result<UnpackedRecords> UnpackedRecords::make(const std::map<std::string, std::s
   return out;
 }
 
+Result<UnpackedRecords> UnpackedRecords::of_bundle(std::string_view archive) {
+  const Result<std::vector<ArchivedFile>> archived = read_ustar(archive);
+  if (!archived) return archived.error();
+  std::map<std::string, std::string> files;
+  for (const ArchivedFile& file : *archived)
+    files.emplace(file.name.substr(file.name.find('/') + 1), file.content);
+  return make(files);
+}
+
 UnpackedRecords::UnpackedRecords(UnpackedRecords&& other) noexcept
     : path_(std::exchange(other.path_, {})) {}
 

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <map>
 #include <string>
+#include <string_view>
 
 #include "common/base/result.h"
 
@@ -17,6 +18,7 @@ class UnpackedRecords {
   // `files`: name within the run's folder -> content. Fails only where this machine has no room.
   [[nodiscard]] static Result<UnpackedRecords> make(
       const std::map<std::string, std::string>& files);
+  [[nodiscard]] static Result<UnpackedRecords> of_bundle(std::string_view archive);
   UnpackedRecords(UnpackedRecords&& other) noexcept;
   UnpackedRecords& operator=(UnpackedRecords&&) = delete;
   ~UnpackedRecords();

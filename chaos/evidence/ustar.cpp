@@ -90,33 +90,34 @@ std::string difference(const Header& wanted, std::string_view found) {
 }
 
 struct Cursor {
-  std::string_view archive;
-  std::size_t at = 0;
+  std::uint64_t size;
+  const ReadAt& read;
+  std::uint64_t at = 0;
   std::string last;  // name before
 
-  [[nodiscard]] std::size_t left() const { return archive.size() - at; }
+  [[nodiscard]] std::uint64_t left() const { return size - at; }
 
-  Result<ArchivedFile> next() {
-    const std::string_view block = archive.substr(at, kUstarBlock);
+  Result<UstarEntry> next(std::string_view block) {
     const std::string_view named = block.substr(kName.at, kName.length);
     const std::string name(named.substr(0, named.find('\0')));
     if (!is_archive_name(name)) return not_canonical(at, "invalid file name");
     if (!last.empty() && !(last < name))
       return not_canonical(at, name + " does not come after " + last);
-    const std::optional<std::uint64_t> size = size_in(block);
-    if (!size) return not_canonical(at, name + ": invalid header field: size");
-    const Header wanted = header_of(name, *size);
+    const std::optional<std::uint64_t> length = size_in(block);
+    if (!length) return not_canonical(at, name + ": invalid header field: size");
+    const Header wanted = header_of(name, *length);
     if (std::string_view(wanted.data(), wanted.size()) != block)
       return not_canonical(at, name + ": " + difference(wanted, block));
     at += kUstarBlock;
-    if (*size > left() || padded(*size) > left())
+    if (padded(*length) > left())
       return not_canonical(at - kUstarBlock, name + ": the archive ends within it" + kCutShort);
-    const ArchivedFile file{name, archive.substr(at, *size)};
-    if (!all_zero(archive.substr(at + *size, padded(*size) - *size)))
-      return not_canonical(at + *size, name + ": its padding is not zero");
-    at += padded(*size);
+    const Result<std::string> padding = read(at + *length, padded(*length) - *length);
+    if (!padding) return padding.error();
+    if (!all_zero(*padding)) return not_canonical(at + *length, name + ": its padding is not zero");
+    const UstarEntry entry{name, at, *length};
+    at += padded(*length);
     last = name;
-    return file;
+    return entry;
   }
 };
 
@@ -189,28 +190,44 @@ Result<std::string> write_ustar(std::vector<ArchivedFile> files) {
   }
   std::string out;
   out.reserve(total);
-  for (const ArchivedFile& file : files) {
-    const Header header = header_of(file.name, file.content.size());
-    out.append(header.data(), header.size());
-    out.append(file.content);
-    out.append(padded(file.content.size()) - file.content.size(), '\0');
-  }
+  for (const ArchivedFile& file : files) append_ustar_file(file, out);
   out.append(2 * kUstarBlock, '\0');
   return out;
 }
 
-Result<std::vector<ArchivedFile>> read_ustar(std::string_view archive) {
-  std::vector<ArchivedFile> files;
-  Cursor cursor{archive, 0, {}};
-  while (cursor.left() >= kUstarBlock &&
-         !all_zero(archive.substr(cursor.at, kUstarBlock))) {
-    Result<ArchivedFile> file = cursor.next();
-    if (!file) return file.error();
-    files.push_back(std::move(file).value());
+void append_ustar_file(const ArchivedFile& file, std::string& out) {
+  const Header header = header_of(file.name, file.content.size());
+  out.append(header.data(), header.size());
+  out.append(file.content);
+  out.append(padded(file.content.size()) - file.content.size(), '\0');
+}
+
+Result<std::vector<UstarEntry>> index_ustar(std::uint64_t size, const ReadAt& read) {
+  std::vector<UstarEntry> entries;
+  Cursor cursor{size, read, 0, {}};
+  for (;;) {
+    const Result<std::string> ahead =
+        read(cursor.at, std::min<std::uint64_t>(cursor.left(), 2 * kUstarBlock));
+    if (!ahead) return ahead.error();
+    if (cursor.left() == 2 * kUstarBlock && all_zero(*ahead)) return entries;
+    const std::string_view block = std::string_view(*ahead).substr(0, kUstarBlock);
+    if (block.size() < kUstarBlock || all_zero(block))
+      return not_canonical(cursor.at, std::string("the end is not two blocks of zeros") +
+                                          (cursor.left() < 2 * kUstarBlock ? kCutShort : ""));
+    Result<UstarEntry> entry = cursor.next(block);
+    if (!entry) return entry.error();
+    entries.push_back(std::move(entry).value());
   }
-  if (cursor.left() != 2 * kUstarBlock || !all_zero(archive.substr(cursor.at)))
-    return not_canonical(cursor.at, std::string("the end is not two blocks of zeros") +
-                                        (cursor.left() < 2 * kUstarBlock ? kCutShort : ""));
+}
+
+Result<std::vector<ArchivedFile>> read_ustar(std::string_view archive) {
+  const auto entries = index_ustar(archive.size(), [&](std::uint64_t at, std::uint64_t size) {
+    return Result<std::string>(std::string(archive.substr(at, size)));
+  });
+  if (!entries) return entries.error();
+  std::vector<ArchivedFile> files;
+  for (const UstarEntry& entry : *entries)
+    files.push_back({entry.name, archive.substr(entry.at, entry.size)});
   return files;
 }
 

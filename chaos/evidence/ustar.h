@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -35,6 +36,8 @@ struct ArchivedFile {
 // The files in any order; names that repeat or may not stand there, and contents of 8 GiB or more,
 // are refused (Usage).
 [[nodiscard]] Result<std::string> write_ustar(std::vector<ArchivedFile> files);
+// For an archive that is written in pieces: one valid file, which write_ustar()'s may follow.
+void append_ustar_file(const ArchivedFile& file, std::string& out);
 
 // Why a file is none that read_ustar() could judge, and what to do: it is empty, or packed by
 // another program; empty when neither.
@@ -42,5 +45,13 @@ struct ArchivedFile {
 
 // Views into `archive`. Corrupt, naming the byte offset and what is not canonical there.
 [[nodiscard]] Result<std::vector<ArchivedFile>> read_ustar(std::string_view archive);
+
+// The same checks for an archive of `size` bytes that is not in memory.
+struct UstarEntry {
+  std::string name;
+  std::uint64_t at = 0, size = 0;  // of its content
+};
+using ReadAt = std::function<Result<std::string>(std::uint64_t at, std::uint64_t size)>;
+[[nodiscard]] Result<std::vector<UstarEntry>> index_ustar(std::uint64_t size, const ReadAt& read);
 
 }  // namespace roulette::evidence

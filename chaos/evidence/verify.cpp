@@ -6,8 +6,8 @@
 
 #include "chaos/evidence/bundle.h"
 #include "chaos/evidence/bundle_files.h"
+#include "chaos/evidence/seal.h"
 #include "chaos/evidence/signing/run_identity.h"
-#include "chaos/evidence/statement.h"
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/views.h"
 #include "chaos/judge/stated_verdict.h"
@@ -33,7 +33,12 @@ class Verifier {
 
   Result<Verification> verify() {
     if (!unpack()) return std::move(out_);
-    compare_manifest();
+    if (files_->has("explore.json") && !files_->has("verdict.json"))
+      return Error{ErrorKind::Usage,
+                   std::string("this is the bundle of an exploration, not of one run. It contains "
+                               "the bundle of each run in ") +
+                       kRunBundlesFolder + ": unpack it with tar, and use those"};
+    check_manifest(*files_, {}, out_);
     const auto rules = check::stated_rules(files_->text("verdict.json"));
     const bool later_rules = rules && *rules > check::kCurrentRules;
     if (rules && *rules < min_rules_)
@@ -41,8 +46,8 @@ class Verifier {
            ", and --min-rules asks for " + std::to_string(min_rules_) + " or later");
     if (const Status looked = later_rules ? Status{} : derive_again(); !looked)
       return looked.error();
-    check_envelope();
-    check_time_stamp();
+    const auto results = out_.verdict ? std::optional(test_results(*out_.verdict)) : std::nullopt;
+    check_signature(*files_, results, trusted_, authority_, out_);
     if (later_rules && out_.consistent())
       return Error{ErrorKind::Preflight,
                    "not verified: its verdict names rules " + std::to_string(*rules) +
@@ -52,7 +57,7 @@ class Verifier {
   }
 
  private:
-  void find(const std::string& what) { out_.findings.push_back(what); }
+  void find(const std::string& what) { out_.find(what); }
 
   // The files, when the archive is one of a single run.
   bool unpack() {
@@ -78,53 +83,6 @@ class Verifier {
     return out_.consistent();
   }
 
-  void compare_manifest() {
-    const std::string_view text = files_->text(kManifestFile);
-    if (text.empty()) return find(std::string(kManifestFile) + " is missing");
-    std::vector<ArchivedFile> listed = files_->archived();
-    std::erase_if(listed, [](const ArchivedFile& file) {
-      return file.name == kManifestFile || file.name == kEnvelopeFile ||
-             file.name == kTimeStampFile;
-    });
-    const json read = json::parse(text, nullptr, false);
-    if (!read.is_object() || read.value("format", json()) != "roulette-manifest" ||
-        read.value("version", json()) != kManifestVersion || !views_of(read))
-      return find(std::string(kManifestFile) +
-                  " cannot be read: not format 'roulette-manifest' version " +
-                  std::to_string(kManifestVersion) + " with the number of its views");
-    out_.views = *views_of(read);
-    if (text == manifest_json(out_.run, out_.views, listed)) return;
-    name_differences(read, listed);
-    if (out_.consistent())
-      find(std::string(kManifestFile) + " is not in the tool's canonical format");
-  }
-
-  static std::optional<std::int64_t> views_of(const json& manifest) {
-    const json views = manifest.value("views", json());
-    if (!views.is_number_integer() || views.get<std::int64_t>() < 1) return std::nullopt;
-    return views.get<std::int64_t>();
-  }
-
-  // Which files are not those that the manifest lists.
-  void name_differences(const json& read, const std::vector<ArchivedFile>& present) {
-    std::map<std::string, std::string> then;
-    try {
-      for (const json& file : read.at("files"))
-        then[file.at("name").get<std::string>()] = file.at("sha256").get<std::string>();
-    } catch (const json::exception&) {
-      return find(std::string(kManifestFile) + " cannot be read");
-    }
-    for (const ArchivedFile& file : present) {
-      const auto listed = then.find(file.name);
-      if (listed == then.end()) find(file.name + " is not in the manifest");
-      else if (listed->second != sha256_hex(file.content))
-        find(file.name + " does not match its SHA-256 in the manifest");
-      if (listed != then.end()) then.erase(listed);
-    }
-    for (const auto& [name, digest] : then)
-      find(name + " is in the manifest, but missing from the bundle");
-  }
-
   // The checkers over the raw records; then everything that is a function of them.
   Status derive_again() {
     const Result<UnpackedRecords> folder = UnpackedRecords::make(files_->all());
@@ -140,6 +98,7 @@ class Verifier {
     check_identity(*derived);
     check_governance(*derived);
     out_.verdict = derived->verdict;
+    out_.proven_rules = derived->proven_rules;
     return {};
   }
 
@@ -256,43 +215,6 @@ class Verifier {
     if (out_.findings.size() == before) find("chains.json does not match the events");
   }
 
-  void check_envelope() {
-    const std::string name = kEnvelopeFile;
-    if (!files_->has(name)) return find(name + " is missing");
-    const Result<Envelope> envelope = open_envelope(files_->text(name));
-    if (!envelope) return find(name + ": " + envelope.error().message);
-    if (out_.verdict &&
-        envelope->payload != statement_json(out_.run, std::string(files_->text(kManifestFile)),
-                                            files_->text("experiment.yaml"), *out_.verdict))
-      find(name + ": it states another manifest or other results than this bundle's");
-    const Result<PublicKey> key = public_key_from_pem(files_->text(kPublicKeyFile));
-    const Result<std::string> pem = key ? public_key_pem(*key) : key.error();
-    if (!pem || *pem != files_->text(kPublicKeyFile))
-      return find(std::string(kPublicKeyFile) +
-                  ": not an Ed25519 public key in OpenSSL's PEM format");
-    const std::string signed_bytes = pre_authentication(kStatementType, envelope->payload);
-    if (envelope->signatures.size() != 1 ||
-        envelope->signatures.front().key_id != fingerprint(*key) ||
-        !crypto::verify_ed25519(*key, as_bytes(signed_bytes),
-                                envelope->signatures.front().signature))
-      return find(name + ": not validly signed by " + kPublicKeyFile);
-    out_.signer = fingerprint(*key);
-    out_.pinned = out_.signer == trusted_;
-    if (!trusted_.empty() && !out_.pinned)
-      find(name + ": signed by " + out_.signer + ", but the trusted key is " + trusted_);
-  }
-
-  void check_time_stamp() {
-    if (!files_->has(kTimeStampFile)) {
-      if (!authority_.empty()) find(std::string(kTimeStampFile) + " is missing");
-      return;
-    }
-    const auto stamp = evidence::check_time_stamp(files_->text(kTimeStampFile),
-                                                  files_->text(kEnvelopeFile), authority_);
-    if (!stamp) return find(std::string(kTimeStampFile) + ": " + stamp.error().message);
-    out_.time_stamp = *stamp;
-  }
-
   std::string_view archive_;
   std::string trusted_, authority_, governance_;
   check::RulesVersion min_rules_;
@@ -301,6 +223,13 @@ class Verifier {
 };
 
 }  // namespace
+
+std::string audit_words(const Verification& found) {
+  if (!found.audit) return "no governance (no approval was required or recorded)";
+  const std::string names = joined(found.audit->approvers, ", ");
+  return "the audit log " + found.audit->fingerprint + ", run by " + found.audit->who +
+         (names.empty() ? ", no approval needed" : ", approved by " + names);
+}
 
 Result<Verification> verify_bundle(std::string_view archive, const std::string& trusted,
                                    const std::string& authority, const std::string& governance,

@@ -8,7 +8,6 @@
 
 #include "chaos/evidence/bundle.h"
 #include "chaos/evidence/unpacked_records.h"
-#include "chaos/evidence/ustar.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/run_journal.h"
@@ -96,13 +95,6 @@ Result<EvidenceRun> measured(const std::string& run_dir) {
   return out;
 }
 
-std::map<std::string, std::string> files_of(const std::vector<evidence::ArchivedFile>& archived) {
-  std::map<std::string, std::string> out;
-  for (const evidence::ArchivedFile& file : archived)
-    out.emplace(file.name.substr(file.name.find('/') + 1), file.content);
-  return out;
-}
-
 }  // namespace
 
 TestPlan plan_of(const chaos::Experiment& experiment) {
@@ -128,9 +120,7 @@ Result<EvidenceRun> read_bundle(const std::string& path, const std::string& trus
   if (!found) return found.error().with_context(path);
   if (!found->consistent())
     return Error{ErrorKind::Corrupt, path + ": not authentic: " + found->findings.front()};
-  const auto archived = evidence::read_ustar(archive);
-  if (!archived) return archived.error().with_context(path);
-  const auto records = evidence::UnpackedRecords::make(files_of(*archived));
+  const auto records = evidence::UnpackedRecords::of_bundle(archive);
   if (!records) return records.error();
   Result<EvidenceRun> out = measured(records->path().string());
   if (!out) return out.error().with_context(path);

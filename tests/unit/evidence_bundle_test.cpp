@@ -187,9 +187,11 @@ static std::string bundle_with_views(const std::string& archive, std::int64_t vi
   files.erase(kEnvelopeFile);
   change(files);
   RunFiles made(run, files);
-  const std::string manifest = manifest_json(run, views, made.archived());
+  std::vector<ListedFile> listed;
+  for (const auto& [name, content] : made.all()) listed.push_back(listed_file(name, content));
+  const std::string manifest = manifest_json(run, views, listed);
   const std::string statement =
-      statement_json(run, manifest, files.at("experiment.yaml"), verdict);
+      statement_json(run, manifest, files.at("experiment.yaml"), test_results(verdict));
   const OperatorKey key = key_of("operator");
   const auto signature = key.sign(as_bytes(pre_authentication(kStatementType, statement)));
   made.add(kManifestFile, manifest);

@@ -27,6 +27,7 @@ import verify_bundle as auditor  # noqa: E402
 
 SMALL_BUNDLE = ""
 FLIPS = 200
+FORGER_SEED = b"the forger's own seed, 32 bytes."
 
 
 def verified(path, *words):
@@ -119,14 +120,10 @@ class Forger:
         except (ValueError, KeyError, AttributeError):
             if damaged != "events.ndjson":
                 raise
-        key, _ = sign(b"the forger's own seed, 32 bytes.", b"")
+        key, _ = sign(FORGER_SEED, b"")
         files["operator.pub.pem"] = (auditor.PEM_START + base64.b64encode(
             auditor.ED25519_INFO + key).decode() + auditor.PEM_END).encode()
-        listed = sorted(set(files) - {auditor.MANIFEST, auditor.ENVELOPE})
-        files[auditor.MANIFEST] = auditor.pretty({
-            "format": "roulette-manifest", "version": 2, "run": self.run, "views": views,
-            "files": [{"name": name, "size": len(files[name]), "sha256": digest(name)}
-                      for name in listed]}).encode()
+        self.list_files(views)
         try:
             verdict = json.loads(files["verdict.json"])
         except (ValueError, KeyError):
@@ -146,12 +143,19 @@ class Forger:
         self.seal(auditor.pretty(due).encode())
         return self
 
+    def list_files(self, views=auditor.VIEWS_NUMBER):
+        listed = sorted(set(self.files) - {auditor.MANIFEST, auditor.ENVELOPE})
+        self.files[auditor.MANIFEST] = auditor.pretty({
+            "format": "roulette-manifest", "version": 2, "run": self.run, "views": views,
+            "files": [{"name": name, "size": len(self.files[name]), "sha256": self.sha256(name)}
+                      for name in listed]}).encode()
+
     def sha256(self, name):  # as auditor.Archive has it
         return hashlib.sha256(self.files[name]).hexdigest()
 
     def seal(self, payload):
         message = b"DSSEv1 28 application/vnd.in-toto+json %d %s" % (len(payload), payload)
-        key, signature = sign(b"the forger's own seed, 32 bytes.", message)
+        key, signature = sign(FORGER_SEED, message)
         self.files[auditor.ENVELOPE] = (json.dumps({
             "payload": base64.b64encode(payload).decode(),
             "payloadType": "application/vnd.in-toto+json",

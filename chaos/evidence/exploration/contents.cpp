@@ -1,0 +1,55 @@
+// See contents.h.
+#include "chaos/evidence/exploration/contents.h"
+
+#include <utility>
+
+#include "chaos/evidence/bundle_files.h"
+#include "chaos/explore/record/views.h"
+#include "chaos/explore/trial_file.h"
+#include "common/base/strings.h"
+
+namespace roulette::evidence {
+
+static_assert(explore::kMostRuns <= 99'999, "the names of the runs' bundles must stay sorted");
+
+std::string run_bundle_name(std::size_t index) {
+  return kRunBundlesFolder + formatted("%05zu.tar", index + 1);
+}
+
+bool has_verdict(const explore::RunEntry& run) {
+  return run.verdict != "error";
+}
+
+Result<std::map<std::string, std::string>> exploration_views(
+    const explore::Exploration& exploration, const chaos::Experiment& explored) {
+  std::map<std::string, std::string> out{{"junit.xml", explore::exploration_junit(exploration)},
+                                         {kReportFile, explore::exploration_html(exploration)}};
+  for (const explore::Finding& finding : exploration.findings) {
+    const std::string& name = finding.reproduction;
+    if (name.empty()) continue;
+    if (!name.starts_with("reproduce-") || !name.ends_with(".yaml") || out.contains(name))
+      return Error{ErrorKind::Corrupt, name + " is not a valid name for a reproduction file"};
+    Result<std::string> text = explore::reproduction_text(explored, exploration, finding);
+    if (!text) return text.error().with_context(name);
+    out.emplace(name, std::move(text).value());
+  }
+  return out;
+}
+
+TestResults cell_results(const explore::Exploration& exploration) {
+  using chaos::CellStatus;
+  TestResults out;
+  out.verdict = explore::verdict_of(exploration);
+  for (const explore::Cell& cell : exploration.cells) {
+    const CellStatus status = cell.result.status;
+    if (status == CellStatus::Exercised)
+      out.passed.push_back(cell.result.id);
+    else if (status == CellStatus::Failed || status == CellStatus::Suspected)
+      out.failed.push_back(cell.result.id);
+    else
+      out.warned.push_back(cell.result.id);
+  }
+  return out;
+}
+
+}  // namespace roulette::evidence

@@ -1,0 +1,33 @@
+// The files of an exploration's bundle, and what its statement says.
+//
+// Invariant: the maker and the verifier both take them from here.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "chaos/evidence/statement.h"
+#include "chaos/explore/record/exploration.h"
+
+namespace roulette::evidence {
+
+inline constexpr char kExploredFile[] = "experiment.yaml";
+inline constexpr std::uint64_t kMostRunBundleBytes = (std::uint64_t{8} << 30) - 1;  // of ustar
+// Of all files together that are not the bundle of a run.
+inline constexpr std::uint64_t kMostOuterBytes = std::uint64_t{256} << 20;
+
+// `index` into Exploration::runs. These names sort before all others, so the runs are written
+// first.
+[[nodiscard]] std::string run_bundle_name(std::size_t index);
+[[nodiscard]] bool has_verdict(const explore::RunEntry& run);
+
+// By name: junit.xml, report.html and the reproduction files.
+[[nodiscard]] Result<std::map<std::string, std::string>> exploration_views(
+    const explore::Exploration& exploration, const chaos::Experiment& explored);
+
+// The tests are the cells: held ones passed, and those that were violated or not repeated failed.
+[[nodiscard]] TestResults cell_results(const explore::Exploration& exploration);
+
+}  // namespace roulette::evidence

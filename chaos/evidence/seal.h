@@ -1,0 +1,33 @@
+// The seal of any bundle: the operator's public key, the manifest, the signed statement and an
+// optional time stamp.
+//
+// Invariant: the checks make the manifest and the statement again and compare their bytes.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chaos/evidence/bundle.h"
+#include "chaos/evidence/bundle_files.h"
+#include "chaos/evidence/statement.h"
+
+namespace roulette::evidence {
+
+[[nodiscard]] bool is_seal_file(const std::string& name);
+
+// `others`: files of the bundle that are too large to be held in `files`.
+[[nodiscard]] Status add_seal(RunFiles& files, const std::vector<ListedFile>& others,
+                              const TestResults& results, const OperatorKey& key,
+                              const std::string& time_stamp);
+
+// Sets `views`, and adds to `findings`.
+void check_manifest(const RunFiles& files, const std::vector<ListedFile>& others,
+                    Verification& out);
+
+// Sets `signer`, `pinned` and `time_stamp`, and adds to `findings`. `results` is empty if they
+// could not be derived. `trusted` and `authority` are those of verify_bundle().
+void check_signature(const RunFiles& files, const std::optional<TestResults>& results,
+                     const std::string& trusted, const std::string& authority, Verification& out);
+
+}  // namespace roulette::evidence

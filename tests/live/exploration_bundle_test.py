@@ -1,0 +1,240 @@
+"""The bundles of two real explorations of a tiny signer, in both verifiers.
+
+Invariant: a forger has the operator's key and renews every hash and signature, so each forgery is
+noticed only by the comparison that the test names.
+"""
+import base64
+import copy
+import json
+import shutil
+import subprocess
+import sys
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+from ports import free_ports
+from run_tool import PATIENCE, ROOT, TOOL, fresh_runs, main, run_folder
+
+sys.path.insert(0, str(ROOT / "tests/unit"))
+from verify_bundle_test import FORGER_SEED, Forger, auditor, verified  # noqa: E402
+
+SIGNER = """
+import os, signal, sys
+sys.path.insert(0, sys.argv[1])
+from json_server import serve
+from toy_schemes import SCHEMES
+resumed = []
+if sys.argv[3] == "flawed":  # after a pause, it signs another digest
+    signal.signal(signal.SIGCONT, lambda *_: resumed.append(True))
+def sign(request):
+    digest = os.urandom(32) if resumed else bytes.fromhex(request["digest"])
+    return {"signature": SCHEMES["bip340"].sign(1, int(os.urandom(31).hex(), 16), digest).hex()}
+serve(int(sys.argv[2]), {"/sign": sign, "/health": lambda _: {}})
+"""
+KILL, PAUSE = "(any time)/SIGKILL/signer", "(any time)/SIGSTOP/signer"
+PKCS8_START = bytes.fromhex("302e020100300506032b657004220420")
+
+
+def experiment(port, flaw):
+    url = "http://127.0.0.1:%d/" % port
+    command = [sys.executable, "-B", "signer.py", str(ROOT / "chaos/experiments/signing"),
+               str(port), flaw]
+    signing = {"scheme": "bip340", "test_key": "%064x" % auditor.SECP256K1.g[0],
+               "quorum": {"parts": ["signer"], "threshold": 1},
+               "request": {"url": url + "sign", "body": {"digest": "{digest_hex}"},
+                           "signature": "/signature"},
+               "objectives": {"outage_ms": 30000}}
+    return {"title": "A signer", "description": "It is " + flaw, "extensions": [{
+        "name": "quorum-roulette", "version": 1, "workload": {"rate_per_s": 3, "duration_s": 20},
+        "system": {"parts": {"signer": {"command": command, "ready": {"http": url + "health"}}},
+                   "signing": signing},
+        "explore": {"pause_ms": 500, "skip": ["duplicate", "late-retry"]}}]}
+
+
+class ExplorationForger(Forger):
+    def __init__(self, path):
+        super().__init__(path)
+        self.stated = json.loads(self.files["explore.json"])
+        self.cells = {cell["id"]: cell for cell in self.stated["cells"]}
+
+    def drop_cell(self, name):
+        self.stated["cells"].remove(self.cells[name])
+        for run in self.stated["runs"]:
+            run["cells"] = [one for one in run["cells"] if one != name]
+
+    def signed(self, verdict):
+        self.stated["verdict"] = verdict
+        self.files["explore.json"] = (json.dumps(self.stated, indent=2) + "\n").encode()
+        self.list_files()
+        tests = [{"id": cell["id"], "status": auditor.CELL_RESULTS[cell["status"]]}
+                 for cell in self.stated["cells"]]
+        statement = auditor.statement_of(self, {"verdict": verdict, "invariants": tests})
+        self.seal(auditor.pretty(statement).encode())
+        return self.tar()
+
+
+class Explorations(unittest.TestCase):
+    @classmethod
+    def tool(cls, *words):
+        return subprocess.run([TOOL, *map(str, words)], cwd=cls.folder, text=True,
+                              capture_output=True, stdin=subprocess.DEVNULL, timeout=120 * PATIENCE)
+
+    @classmethod
+    def expect(cls, code, *words):
+        done = cls.tool(*words)
+        assert done.returncode == code, done.stdout + done.stderr
+        return done.stdout + done.stderr
+
+    @classmethod
+    def bundle(cls, name, code=0):
+        return cls.expect(code, "bundle", name, "--key", "operator.pem")
+
+    @classmethod
+    def explore(cls, name, port, code):
+        (cls.folder / (name + ".yaml")).write_text(json.dumps(experiment(port, name)))
+        cls.expect(code, "explore", name + ".yaml", "--out", name, "--minutes", 30)
+        cls.bundle(name)
+
+    @classmethod
+    def add_unreached_cell(cls):
+        """A copy of the correct exploration, with one more run in which a fault is not injected."""
+        folder = shutil.copytree(cls.folder / "correct", cls.folder / "unreached")
+        stated = json.loads((folder / "explore.json").read_text())
+        kill, = [cell for cell in stated["cells"] if cell["id"] == KILL]
+        file = json.loads((folder / kill["run"] / "experiment.yaml").read_text())
+        never = {**kill["faults"][0], "trigger": {"point": "signer.rename(never).before"}}
+        file["tags"][1] = "explore-run:%d" % (len(stated["runs"]) + 1)
+        file["extensions"][0]["faults"] = [*kill["faults"], never]
+        file["extensions"][0]["sequence"]["wait_ms"] = 1000
+        (cls.folder / "extra.yaml").write_text(json.dumps(file))
+        cls.expect(0, "run", "extra.yaml", "--runs-dir", "extra")
+        shutil.move(run_folder(cls.folder / "extra"), folder / "runs/extra")
+        stated["runs"].append({**stated["runs"][-1], "folder": "runs/extra", "verdict": "pass",
+                               "cells": [KILL, "never"]})
+        stated["cells"].append({**kill, "id": "never", "faults": [never], "run": "runs/extra",
+                                "rule": 1, "status": "not-reached"})
+        (folder / "explore.json").write_text(json.dumps({**stated, "verdict": "inconclusive"}))
+        cls.bundle("unreached")
+
+    @classmethod
+    def setUpClass(cls):
+        cls.folder, ports = fresh_runs("exploration-bundle"), free_ports(2)
+        (cls.folder / "signer.py").write_text(SIGNER)
+        key = cls.folder / "operator.pem"
+        key.write_text("-----BEGIN {0}-----\n{1}\n-----END {0}-----\n".format(
+            "PRIVATE KEY", base64.b64encode(PKCS8_START + FORGER_SEED).decode()))
+        key.chmod(0o600)
+        with ThreadPoolExecutor(1) as pool:
+            flawed = pool.submit(cls.explore, "flawed", ports[0], 1)
+            cls.explore("correct", ports[1], 0)
+            cls.add_unreached_cell()
+            flawed.result()
+
+    def forger(self, name):
+        return ExplorationForger(self.folder / (name + ".tar"))
+
+    def both(self, name, *flags):
+        done = self.tool("verify", name, *flags)
+        return [(done.returncode, done.stdout + done.stderr), verified(self.folder / name, *flags)]
+
+    def refused(self, archive, *words, python=True):
+        (self.folder / "forged.tar").write_bytes(archive)
+        for code, out in self.both("forged.tar")[:1 + python]:
+            self.assertEqual(code, 1, out)
+            for text in words:
+                self.assertIn(text, out)
+
+    def test_true_bundles_are_authentic_whatever_their_verdict(self):
+        for name, verdict in (("correct", "pass"), ("flawed", "fail"),
+                              ("unreached", "inconclusive")):
+            (code, out), (python_code, python_out) = self.both(name + ".tar")
+            self.assertEqual((code, python_code), (0, 0), out + python_out)
+            self.assertIn("derived again from the records: " + verdict, out)
+            self.assertIn("verdict stated: " + verdict, python_out)
+        self.assertEqual(self.forger("flawed").files["reproduce-1.yaml"],
+                         (self.folder / "flawed/reproduce-1.yaml").read_bytes())
+        self.assertEqual(self.forger("correct").signed("pass"),
+                         (self.folder / "correct.tar").read_bytes(), "the forger changes nothing")
+
+    def test_the_flags_apply(self):
+        other = "SHA256:" + "0" * 64
+        for flags, words in ((("--trust", other), "but the trusted key is"),
+                             (("--governance", other), "00001.tar: audit.ndjson is missing"),
+                             (("--min-rules", "4"), "00001.tar: verdict.json: judged under")):
+            for code, out in self.both("correct.tar", *flags):
+                self.assertEqual((code, words in out), (1, True), out)
+
+    def test_a_dropped_run(self):
+        forger = self.forger("correct")
+        del forger.files["bundles/00002.tar"]
+        self.refused(forger.signed("pass"), "bundles/00002.tar is missing")
+        forger.files["bundles/00002.tar"] = forger.files["bundles/00001.tar"]
+        self.refused(forger.signed("pass"), "does not have the tags")
+        forger.files["bundles/00002.tar"] = b""
+        self.refused(forger.signed("pass"), "bundles/00002.tar")
+
+    def test_a_dropped_cell(self):
+        forger = self.forger("unreached")
+        forger.drop_cell("never")
+        self.refused(forger.signed("pass"), "the run's faults are not those of its cells")
+        forger = self.forger("correct")
+        forger.drop_cell(PAUSE)
+        self.refused(forger.signed("pass"), "the planned cell %s is missing" % PAUSE, python=False)
+
+    def test_a_changed_status(self):
+        forger = self.forger("unreached")
+        forger.cells["never"]["status"] = "held"
+        self.refused(forger.signed("pass"), "does not prove each of its faults")
+        forger.cells["never"]["rule"] = 0
+        self.refused(forger.signed("pass"), "but the run has other faults")
+        forger.cells["never"]["status"] = "violated"
+        self.refused(forger.signed("fail"), "does not name a run with the verdict fail")
+
+    def test_a_hidden_failure(self):
+        forger = self.forger("flawed")
+        forger.stated["findings"][0]["code"] = "signing-outage"
+        self.refused(forger.signed("fail"), "does not show the finding signing-outage")
+        forger.stated["findings"] = []
+        for run in forger.stated["runs"]:
+            run["verdict"] = "pass"
+            for name in run["cells"]:
+                forger.cells[name].update(status="held", run=run["folder"])
+        self.refused(forger.signed("pass"), "is listed as pass, but its records give fail")
+
+    def test_a_run_of_another_service(self):
+        forger = self.forger("flawed")
+        forger.files["bundles/00002.tar"] = self.forger("correct").files["bundles/00002.tar"]
+        self.refused(forger.signed("fail"), "the run is not derived from the explored file")
+
+    def test_a_changed_view_or_byte(self):
+        forger = self.forger("flawed")
+        forger.files["report.html"] = self.forger("correct").files["report.html"]
+        self.refused(forger.signed("fail"), "report.html does not match", python=False)
+        self.refused(self.forger("correct").tar().replace(b'"held"', b'"Held"', 1),
+                     "explore.json does not match its SHA-256")
+
+    def test_a_later_release_is_not_called_a_forgery(self):
+        forger = self.forger("correct")
+        forger.stated["version"] = 2
+        (self.folder / "later.tar").write_bytes(forger.signed("pass"))
+        for code, out in self.both("later.tar"):
+            self.assertEqual((code, "later release" in out), (2, True), out)
+
+    def test_a_folder_that_hides_a_failure_is_not_bundled(self):
+        folder = shutil.copytree(self.folder / "flawed", self.folder / "hidden")
+        stated = json.loads((folder / "explore.json").read_text())
+        changed = copy.deepcopy(stated)
+        changed["runs"][0]["verdict"] = "fail"
+        stated["runs"][1]["verdict"] = "error"
+        for text, words in ((changed, "is listed as fail"), (stated, "explore.json does not say")):
+            (folder / "explore.json").write_text(json.dumps(text))
+            self.assertIn(words, self.bundle("hidden", 2))
+            self.assertEqual(list(self.folder.glob("hidden.tar*")), [])
+
+    def test_a_reader_of_single_runs_refuses_it_by_name(self):
+        out = self.expect(64, "run", "extra.yaml", "--baseline", "correct.tar")
+        self.assertIn("the bundle of an exploration", out)
+
+
+if __name__ == "__main__":
+    main()
