@@ -2937,6 +2937,7 @@ BROKEN = {"paid-twice": "no-duplicate-payment", "lost": "no-lost-withdrawal",
           "paid-but-told-failed": "answers-match-payments", "other-amount": "exact-amounts",
           "not-back-in-time": "parts-return", "transaction-nonce-reused": "nonce-unique"}
 PARTS_RECORD = "state/parts.ndjson"  # only with disk faults or system-call points
+OBSERVED_RECORD = "state/observed.ndjson"  # only with `observe: true`, which slows the parts down
 CALL_POINT = re.compile(r"[a-z][a-z0-9-]*\.(fsync|rename|send)(\(.+\))?\.(before|after)\Z")
 DEFAULT_HOLD_BLOCKS_S = 10
 
@@ -3008,7 +3009,7 @@ def power_was_lost(proof):
 
 class OwnSystem(Run):
     """What every run on a user's system has: parts, taps and faults. A doubt leaves no pass."""
-    RECORDS = {"state/taps.ndjson", PARTS_RECORD, "state/observed.ndjson"}
+    RECORDS = {"state/taps.ndjson", PARTS_RECORD, OBSERVED_RECORD}
     ENVIRONMENT = {"format", "parts", "taps", "terms", "version"}
 
     def __init__(self, archive, rules):
@@ -3992,7 +3993,8 @@ class Signer(OwnSystem):
         """Whether the signer itself is to blame for a time that is longer than the objective."""
         if until - since - self.paused(since, until) <= self.limit:
             return False
-        if until - since - self.own_delay(since, until) <= self.limit:
+        if OBSERVED_RECORD in self.archive.files or \
+                until - since - self.own_delay(since, until) <= self.limit:
             outcome.doubts.append("an outage may be the tool's own")
             return False
         return True
@@ -4188,7 +4190,8 @@ class Signer(OwnSystem):
         phases = self.by_phase(waits).values()
         p99 = max(nearest_rank(values, 0.99) for values in phases)
         own = max([own] + [to - since for since, to in self.pauses])
-        self.p99_missed = p99 - own / 1000 > objective and own <= self.limit
+        self.p99_missed = p99 - own / 1000 > objective and own <= self.limit and \
+            OBSERVED_RECORD not in self.archive.files
         if not any(phases) or p99 > objective and not self.p99_missed:
             self.doubts.append("the objective p99_ms was not shown to be met")
 

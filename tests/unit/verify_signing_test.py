@@ -251,6 +251,15 @@ class Continuity(Judged):
         run.pauses = [(6100, 7100)]
         self.passes(run)
 
+    def test_an_outage_while_every_call_is_recorded_is_not_held_against_the_signer(self):
+        def observed(files):
+            files["experiment.yaml"] = files["experiment.yaml"].replace(
+                '"version": 1,', '"version": 1, "observe": true,')
+            files["state/observed.ndjson"] = files["state/taps.ndjson"].replace("taps", "observed")
+        run = killed(p99_ms=100)
+        run.between(6000, 7200, end=7200)
+        self.is_open(run, "slow-while-observed", observed)
+
     def test_a_later_fault_must_not_hide_a_group_that_hung(self):
         run = SigningRun([fault("m1", 3000), fault("relay", 3900)])
         self.passes(run)

@@ -46,11 +46,8 @@ std::vector<std::size_t> requests_around(const SigningHistory& history,
 void report_outage(SigningJudgement& judged, Findings& findings, const SigningOutage& outage,
                    const Interval& part, std::int64_t length_us) {
   const SigningHistory& history = judged.history;
-  const std::int64_t own_us = own_delay_us(history, part);
-  if (part.to - part.from - own_us <= history.outage_limit_us()) {
-    if (findings.usable())  // once is enough
-      findings.inconclusive(
-          {"outage-unclear", {{"outage_ms", length_us / 1000}, {"late_ms", own_us / 1000}}});
+  if (const std::optional<Finding> doubt = outage_doubt(history, part, length_us)) {
+    if (findings.usable()) findings.inconclusive(*doubt);  // once is enough
     return;
   }
   const bool open = outage.open && part.to >= std::min(outage.time.to, history.end_us);
@@ -286,14 +283,17 @@ void report_excused(const SigningJudgement& judged, std::int64_t counted_us) {
 
 // While the tool is too slow to send, it is also too slow to read answers. A line about late turns
 // is written after them, so the first one after this time belongs to it.
-std::int64_t own_delay_us(const SigningHistory& history, const Interval& time) {
-  std::int64_t out = 0;
+std::optional<Finding> outage_doubt(const SigningHistory& history, const Interval& time,
+                                    std::int64_t length_us) {
+  if (history.experiment.system->observed) return Finding("slow-while-observed");
+  std::int64_t own_us = 0;
   for (const LateTurns& late : history.late) {
     if (late.t_us > time.to + kLateLineUs) break;
-    if (late.t_us >= time.from) out = std::max(out, late.longest_us);
+    if (late.t_us >= time.from) own_us = std::max(own_us, late.longest_us);
     if (late.t_us >= time.to) break;
   }
-  return out;
+  if (time.to - time.from - own_us > history.outage_limit_us()) return std::nullopt;
+  return Finding("outage-unclear", {{"outage_ms", length_us / 1000}, {"late_ms", own_us / 1000}});
 }
 
 // Backwards in time, so that the first signature for any later digest is known. An outage ends with

@@ -166,10 +166,8 @@ bool blame(SigningJudgement& judged, Findings& findings, Stretch& stretch,
     since_us = std::min(since_us, fault->sent_us);
   }
   if (suspects.empty() || waited_us <= history.outage_limit_us()) return false;
-  if (const std::int64_t own_us = own_delay_us(history, waited);
-      waited.to - waited.from - own_us <= history.outage_limit_us()) {
-    findings.inconclusive(
-        {"outage-unclear", {{"outage_ms", waited_us / 1000}, {"late_ms", own_us / 1000}}});
+  if (const std::optional<Finding> doubt = outage_doubt(history, waited, waited_us)) {
+    findings.inconclusive(*doubt);
     return false;
   }
   const Digest& first = *first_sent_in(history, stretch.time).front();

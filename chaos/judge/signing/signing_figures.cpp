@@ -168,6 +168,8 @@ void check_latency_objective(const SigningJudgement& judged) {
        "at most " + std::to_string(*objective_ms) + " ms", std::to_string(shown_ms) + " ms",
        p99_ms <= *objective_ms});
   if (p99_ms <= *objective_ms) return;
+  if (history.experiment.system->observed)
+    return judged.out.doubt(Topic::Objectives, Finding("slow-while-observed"));
   std::int64_t own_us = longest_own_delay_us(history);
   for (const MachinePause& pause : history.events.machine_pauses)
     own_us = std::max(own_us, pause.to_us - pause.from_us);

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -57,8 +58,9 @@ void one_signature_per_slot(SigningJudgement& judged, Findings& findings);
 
 // ---- continuity_rule.cpp ----
 [[nodiscard]] std::vector<SigningOutage> signing_outages(const SigningHistory& history);
-// The longest delay of the load generator in this time.
-[[nodiscard]] std::int64_t own_delay_us(const SigningHistory& history, const Interval& time);
+// Why an outage that is longer than the objective may be the tool's own doing; else nothing.
+[[nodiscard]] std::optional<Finding> outage_doubt(const SigningHistory& history,
+                                                  const Interval& time, std::int64_t length_us);
 void quorum_continuity(SigningJudgement& judged, Findings& findings);
 
 // ---- probe_rules.cpp ----

@@ -88,6 +88,9 @@ std::span<const Wording> signing_wording() {
        "an outage of {outage_ms} ms may be the tool's own, because the load generator was up to "
        "{late_ms} ms late",
        "Use a less busy machine or a lower `rate_per_s`."},
+      {"slow-while-observed",
+       "the signer missed an objective, but recording its system calls may have slowed it down",
+       "Measure the objective in a run without `observe: true`."},
       {"p99-unclear",
        "the 99th percentile of latency is {p99_ms} ms and misses the objective, but the load "
        "generator or the machine was up to {late_ms} ms late",
