@@ -107,7 +107,7 @@ class Explorations(unittest.TestCase):
         file["extensions"][0]["faults"] = [*kill["faults"], never]
         file["extensions"][0]["sequence"]["wait_ms"] = 1000
         (cls.folder / "extra.yaml").write_text(json.dumps(file))
-        cls.expect(0, "run", "extra.yaml", "--runs-dir", "extra")
+        cls.expect(0, "run", "extra.yaml", "--runs", "extra")
         shutil.move(run_folder(cls.folder / "extra"), folder / "runs/extra")
         stated["runs"].append({**stated["runs"][-1], "folder": "runs/extra", "verdict": "pass",
                                "cells": [KILL, "never"]})
