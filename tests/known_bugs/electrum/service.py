@@ -12,7 +12,7 @@ import payout_kit as kit
 
 FLAWS = ["record-not-synced", "recovery-not-atomic", "wallet-not-reloaded"]
 WATCH_ONLY = "watch-only"
-REBROADCAST_S = 2
+CHECK_EVERY_S = 1.5
 
 
 class Journal:
@@ -56,6 +56,7 @@ class Payouts:
         self.signer = kit.Node(options.signer_port, options.signer_cookie)
         self.journal = Journal(options.data / "journal")
         self.in_doubt = self.journal.having("signed")
+        self.checked_at = {}
         self.wallet_loaded = False
 
     def accept(self, key, address, sat):
@@ -95,8 +96,9 @@ class Payouts:
             self.pay(order, order["coin"])
 
     def follow(self, order):
-        if time.time() - order["signed_at"] < REBROADCAST_S:
+        if time.time() - self.checked_at.get(order["id"], order["signed_at"]) < CHECK_EVERY_S:
             return
+        self.checked_at[order["id"]] = time.time()
         depth = kit.confirmations(self.node, order["txid"])
         if depth >= kit.FINAL_CONFIRMATIONS:
             self.journal.append({"id": order["id"], "state": "paid"}, sync=False)

@@ -76,5 +76,5 @@ class Payouts:
 if __name__ == "__main__":
     given = kit.options(FLAWS)
     payouts = Payouts(given)
-    kit.every(2 * kit.POLL_S, payouts.work)
+    kit.every(REBROADCAST_S / 2, payouts.work)
     kit.serve(given.port, payouts.accept, payouts.state)
