@@ -4,26 +4,27 @@
 //   POST /sign {"digest": HEX} -> {"signature": HEX, "commitments": [HEX]}        GET /health
 //
 // The member that gets a request leads the round, with the first peer that offers a nonce.
-// Invariant, with the flaw `none`: a nonce is new whatever is on disk, and signs once. A round that
-// fails is repeated with new nonces. bugs.json describes the other flaws.
+// Invariant, with the flaw `none`: a nonce is new whatever is on disk, and signs once. A slow round
+// stays open while another one starts. bugs.json describes the other flaws.
 import { randomUUID } from "node:crypto";
 import { appendFileSync, fdatasyncSync, fstatSync, mkdirSync, openSync } from "node:fs";
 import { createServer } from "node:http";
 import { json } from "node:stream/consumers";
+import { setTimeout as sleep } from "node:timers/promises";
 import { aggregate, deriveNonce, signShare } from "./frost.mjs";
 import { Peers } from "./peers.mjs";
 
-const REPLY_TIMEOUT_MS = 800;
+const SLOW_ROUND_MS = 1000;
 const REQUEST_TIMEOUT_MS = 5000;
 
 const [flaw, memberText, port, relayPort, dataFolder] = process.argv.slice(2);
 const member = Number(memberText);
 mkdirSync(dataFolder, { recursive: true });
 const journal = openSync(`${dataFolder}/journal`, "a");
-const offered = new Map();  // by leader: its current round, and our nonce for it
+const offered = new Map();  // by round of a peer: its digest, and our nonce for it
+const awaited = new Map();  // by message type and round of ours: the function that takes the reply
 const queue = [];
 let busy = false;
-let awaited = null;
 const peers = new Peers(flaw, member, relayPort, receive);
 
 /** The journal's length is a counter that survives a kill and a power loss. */
@@ -34,28 +35,29 @@ function newNonce(digest) {
   return deriveNonce(member, flaw === "nonces-on-disk" ? counter : `${counter} ${randomUUID()}`);
 }
 
+function remember(map, key, value) {
+  map.set(key, value);
+  setTimeout(() => map.delete(key), REQUEST_TIMEOUT_MS);
+}
+
 function receive(type, from, body) {
   const { round } = body;
   if (type === "invite") {
     const nonce = newNonce(body.digest);
-    offered.set(from, { round, nonce, digest: body.digest });
+    remember(offered, round, { nonce, digest: body.digest });
     peers.send("commitment", from, { round, commitment: nonce.commitment });
-  } else if (type === "sign" && offered.get(from)?.round === round) {
-    const { nonce, digest } = offered.get(from);
-    offered.delete(from);
+  } else if (type === "sign" && offered.has(round)) {
+    const { nonce, digest } = offered.get(round);
+    offered.delete(round);
     const { share } = signShare(member, nonce, body.commitments, digest);
     peers.send("share", from, { round, share });
-  } else if (awaited?.type === type && awaited.round === round) {
-    awaited.resolve({ from, ...body });
+  } else {
+    awaited.get(`${type} ${round}`)?.({ from, ...body });
   }
 }
 
-function reply(type, round) {
-  return new Promise((resolve, reject) => {
-    awaited = { type, round, resolve };
-    setTimeout(() => reject(new Error(`no ${type} arrived`)), REPLY_TIMEOUT_MS);
-  });
-}
+const reply = (type, round) =>
+  new Promise((resolve) => remember(awaited, `${type} ${round}`, resolve));
 
 async function leadRound(digest) {
   const round = randomUUID();
@@ -70,17 +72,15 @@ async function leadRound(digest) {
            commitments: Object.values(commitments).flat() };
 }
 
-/** Leads one round at a time. */
+/** Starts a round for the oldest open request, when the last round has ended or is slow. */
 async function work() {
   if (busy) return;
-  while (queue[0]?.deadline < Date.now()) queue.shift();
+  while (queue[0]?.closed) queue.shift();
   if (queue.length === 0) return;
   busy = true;
-  try {
-    queue[0].resolve(await leadRound(queue[0].digest));
-    queue.shift();
-  } catch (error) {
-    console.error(error.message);
+  const round = leadRound(queue[0].digest).then(queue[0].close);
+  if (await Promise.race([round, sleep(SLOW_ROUND_MS, "slow")]) === "slow") {
+    console.error("a round is slow; starting another");
     if (flaw === "stalled-queue") return;
   }
   busy = false;
@@ -89,8 +89,13 @@ async function work() {
 
 function sign(digest) {
   return new Promise((resolve, reject) => {
-    setTimeout(() => reject(new Error("no signature in time")), REQUEST_TIMEOUT_MS);
-    queue.push({ digest, resolve, deadline: Date.now() + REQUEST_TIMEOUT_MS });
+    const request = { digest, closed: false, close(result) {
+      request.closed = true;
+      if (result) resolve(result);
+      else reject(new Error("no signature in time"));
+    } };
+    setTimeout(request.close, REQUEST_TIMEOUT_MS);
+    queue.push(request);
     work();
   });
 }
