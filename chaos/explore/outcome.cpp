@@ -220,7 +220,9 @@ void summarise(const check::Verdict& verdict, RunOutcome& out) {
   out.finding.code = first.code;
   out.summary = verdict.summary;
   out.finding.text = verdict.summary + ". " + check::text_of(first);
-  out.finding.remedy = check::remedy_of(first);
+  // A timeline knows which fault the operation met.
+  const bool has_story = !verdict.stories.empty() && verdict.stories.front().rule == first.code;
+  out.finding.remedy = has_story ? verdict.stories.front().remedy : check::remedy_of(first);
 }
 
 }  // namespace

@@ -97,7 +97,7 @@ class Places {
       const bool counts = begins && !is_polled(step) && !is_servers_call(step);
       calls.push_back(count += counts ? 1 : 0);
       if (step.irreversible) effects.push_back(count);
-      if (counts && !step.client && step.at_ms <= accepted_ms()) promise = count;
+      if (counts && !step.client && step.at_ms <= observation_.accepted_ms) promise = count;
     }
     if (promise) effects.push_back(*promise);
     for (std::uint32_t& call : calls) {
@@ -107,15 +107,6 @@ class Places {
       call = nearest;
     }
     return calls;
-  }
-
-  [[nodiscard]] std::uint32_t accepted_ms() const {
-    for (const std::vector<Step>* steps : {&observation_.steps, &observation_.background}) {
-      for (const Step& step : *steps) {
-        if (step.client && step.kind != StepKind::Request) return step.at_ms;
-      }
-    }
-    return 0;
   }
 
   const Observation& observation_;

@@ -237,6 +237,12 @@ void Search::suspect(const Trial& trial, const RunOutcome& outcome) {
     const auto [first, second] = std::minmax(ranked[0], ranked[1]);
     candidates_.insert(candidates_.begin() + 2, CellList{trial.cells[first], trial.cells[second]});
   }
+  // A disk fault can do its harm silently, until another fault asks for what was lost.
+  if (!ranked.empty() && ranked[0] > 0 && exploration_.cells[trial.cells[0]].changes_disk) {
+    const bool asks = exploration_.cells[trial.cells[ranked[0]]].result.blow == "late-retry";
+    candidates_.insert(candidates_.begin() + (asks ? 0 : 1),
+                       CellList{trial.cells[0], trial.cells[ranked[0]]});
+  }
   CellList injected;
   for (std::size_t i = 0; i < trial.cells.size(); ++i) {
     if (is_injected(outcome.cells.at(i))) injected.push_back(trial.cells[i]);
