@@ -23,11 +23,10 @@ import os, signal, sys
 sys.path.insert(0, sys.argv[1])
 from json_server import serve
 from toy_schemes import SCHEMES
-resumed = []
-if sys.argv[3] == "flawed":  # after a pause, it signs another digest
-    signal.signal(signal.SIGCONT, lambda *_: resumed.append(True))
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGCONT])  # so that it stays pending
 def sign(request):
-    digest = os.urandom(32) if resumed else bytes.fromhex(request["digest"])
+    is_confused = sys.argv[3] == "flawed" and signal.SIGCONT in signal.sigpending()
+    digest = os.urandom(32) if is_confused else bytes.fromhex(request["digest"])
     return {"signature": SCHEMES["bip340"].sign(1, int(os.urandom(31).hex(), 16), digest).hex()}
 serve(int(sys.argv[2]), {"/sign": sign, "/health": lambda _: {}})
 """
@@ -210,8 +209,9 @@ class Explorations(unittest.TestCase):
         forger = self.forger("flawed")
         forger.files["report.html"] = self.forger("correct").files["report.html"]
         self.refused(forger.signed("fail"), "report.html does not match", python=False)
-        self.refused(self.forger("correct").tar().replace(b'"held"', b'"Held"', 1),
-                     "explore.json does not match its SHA-256")
+        forger = self.forger("correct")
+        forger.files["explore.json"] = forger.files["explore.json"].replace(b"signer", b"Signer", 1)
+        self.refused(forger.tar(), "explore.json does not match its SHA-256")
 
     def test_a_later_release_is_not_called_a_forgery(self):
         forger = self.forger("correct")
@@ -225,7 +225,7 @@ class Explorations(unittest.TestCase):
         stated = json.loads((folder / "explore.json").read_text())
         changed = copy.deepcopy(stated)
         changed["runs"][0]["verdict"] = "fail"
-        stated["runs"][1]["verdict"] = "error"
+        next(run for run in stated["runs"] if run["verdict"] == "fail")["verdict"] = "error"
         for text, words in ((changed, "is listed as fail"), (stated, "explore.json does not say")):
             (folder / "explore.json").write_text(json.dumps(text))
             self.assertIn(words, self.bundle("hidden", 2))
