@@ -212,8 +212,11 @@ void summarise(const check::Verdict& verdict, RunOutcome& out) {
   out.verdict = verdict.verdict;
   out.summary = verdict.reasons.empty() ? verdict.summary : verdict.reasons.front();
   out.held_ms = static_cast<std::uint32_t>(verdict.coverage.chain.held_ms);
-  out.interrupted = std::ranges::count(verdict.findings.inconclusive, std::string("interrupted"),
-                                       &check::Finding::code) > 0;
+  for (const check::Finding& doubt : verdict.findings.inconclusive) {
+    if (doubt.code != "interrupted") continue;
+    out.interrupted = true;
+    out.summary = doubt.text_argument("why");
+  }
   if (verdict.findings.fail.empty()) return;
   const check::Finding& first = verdict.findings.fail.front();
   out.finding.invariant = first.invariant;
