@@ -208,10 +208,26 @@ class Blame {
   std::set<std::uint32_t> lines_;                           // of history.ndjson
 };
 
+// Another run that passes does not take such a doubt away.
+const check::Finding* possible_loss(const std::vector<check::Finding>& doubts) {
+  for (const check::Finding& doubt : doubts) {
+    for (const char* code : {"unpaid-without-deadline", "orders-still-open", "never-answered",
+                             "refused-after-no-answer", "paid-after-refusal", "many-unsigned"}) {
+      if (doubt.code == code) return &doubt;
+    }
+    if (const check::Finding* cause = possible_loss(doubt.causes)) return cause;
+  }
+  return nullptr;
+}
+
 void summarise(const check::Verdict& verdict, RunOutcome& out) {
   out.verdict = verdict.verdict;
   out.summary = verdict.reasons.empty() ? verdict.summary : verdict.reasons.front();
   out.held_ms = static_cast<std::uint32_t>(verdict.coverage.chain.held_ms);
+  if (const check::Finding* loss = possible_loss(verdict.findings.inconclusive)) {
+    out.leaves_operation_open = true;
+    out.summary = check::text_of(*loss);
+  }
   for (const check::Finding& doubt : verdict.findings.inconclusive) {
     if (doubt.code != "interrupted") continue;
     out.interrupted = true;

@@ -47,7 +47,7 @@ class Places {
     const std::vector<std::uint32_t> distances = distances_of_steps();
     for (std::size_t i = 0; i < steps.size(); ++i) {
       if (repeats_crash_window(steps, i)) continue;
-      const bool polled = is_polled(steps[i]);
+      const bool polled = is_polled(steps[i]) && i != last_wait_before_effect();
       add("", {"", &steps[i], distances[i] + (polled ? kPollDistance : 0), false, polled});
     }
     for (const Step& step : observation_.background) {
@@ -68,6 +68,17 @@ class Places {
     return !step.irreversible && std::ranges::any_of(observation_.background, [&](const Step& one) {
       return one.point == step.point && !one.some_operations;
     });
+  }
+
+  // A worker's claim often has the name of its poll, and a pause there outlasts its lease.
+  [[nodiscard]] std::size_t last_wait_before_effect() const {
+    std::size_t out = SIZE_MAX;
+    for (std::size_t i = 0; i < observation_.steps.size(); ++i) {
+      const Step& step = observation_.steps[i];
+      if (step.irreversible) break;
+      if (step.kind == StepKind::Answer) out = i;
+    }
+    return out;
   }
 
   // Of a database or another part that only answers. Its messages are the points that matter.

@@ -117,7 +117,9 @@ class Planner {
     system_.signing ? probes(places) : chain_faults();
     client_faults();
     note_omissions();
-    return checked();
+    Plan plan = checked();
+    note_blindness(places, plan);
+    return plan;
   }
 
   // A kill at an answer leaves the most undone. The calls that only a recovery makes come first.
@@ -126,7 +128,7 @@ class Planner {
       return std::ranges::count(steps, step.point, &Step::point) > 0;
     };
     std::erase_if(recovery, [&](const Step& step) {
-      return step.kind != StepKind::Answer ||
+      return step.kind != StepKind::Answer || !is_sent_by_part(step) ||
              (is_in(observation_.background, step) && !is_in(observation_.steps, step));
     });
     std::ranges::stable_partition(
@@ -145,6 +147,21 @@ class Planner {
   }
 
  private:
+  // A step of a recovery does not say who sent it. The run's own calls may pass a tap too.
+  [[nodiscard]] bool is_sent_by_part(const Step& step) const {
+    const auto tap = std::ranges::find(system_.taps, step.via, &chaos::TapPlan::name);
+    const bool run_uses_tap =
+        tap != system_.taps.end() && !system_.signing &&
+        chaos::same_address(tap->listen, chaos::address_of_url(system_.chain.rpc));
+    bool in_scope = false;
+    for (const Step& usual : observation_.steps) {
+      const bool by_part = !usual.client && party("sender", usual.senders).has_value();
+      if (usual.point == step.point) return by_part;
+      in_scope = in_scope || (usual.via == step.via && by_part);
+    }
+    return in_scope && !run_uses_tap;
+  }
+
   // ---- victims ----
 
   [[nodiscard]] const chaos::PartPlan& part_named(const std::string& name) const {
@@ -152,9 +169,15 @@ class Planner {
   }
 
   [[nodiscard]] bool is_node(const std::string& part) const {
-    const std::string& address = part_named(part).ready;
-    return !system_.signing && !address.empty() &&
-           chaos::same_address(address, chaos::address_of_url(system_.chain.rpc));
+    if (system_.signing) return false;
+    const chaos::PartPlan& plan = part_named(part);
+    std::string node = chaos::address_of_url(system_.chain.rpc);
+    for (const chaos::TapPlan& tap : system_.taps) {
+      if (chaos::same_address(tap.listen, node)) node = tap.to;
+    }
+    const std::string program = plan.command.empty() ? plan.executable : plan.command.front();
+    return ("/" + program).ends_with("/bitcoind") ||
+           (!plan.ready.empty() && chaos::same_address(plan.ready, node));
   }
 
   [[nodiscard]] bool is_member(const std::string& part) const {
@@ -184,16 +207,8 @@ class Planner {
     return {part, std::move(keys), {part}};
   }
 
-  // Where the sender cannot be traced, it could be any part that is not the receiver.
-  [[nodiscard]] std::vector<Aim> senders_at(const Place& place) const {
-    const Step& step = *place.step;
-    std::vector<Aim> out;
-    if (const std::optional<Aim> aim = party("sender", step.senders)) out.push_back(*aim);
-    for (const std::string& part : scope_.parts) {
-      if (step.senders.empty() && !step.client && !lists(step.receivers, part) && !is_node(part))
-        out.push_back(named(part, place));
-    }
-    return out;
+  [[nodiscard]] std::optional<Aim> sender_at(const Place& place) const {
+    return party("sender", place.step->senders);
   }
 
   // A member stays down for longer than the allowed outage, or the run could not tell a slow
@@ -202,12 +217,7 @@ class Planner {
     if (!has_spare_member() ||
         std::ranges::none_of(aim.parts, [this](const auto& part) { return is_member(part); }))
       return kRestartAfterMs;
-    std::uint32_t out = system_.signing->objectives.outage_ms + kMarginMs;
-    for (const chaos::PartPlan& part : system_.parts) {
-      if (is_member(part.name) && part.returns_within_ms)
-        out = std::min(out, *part.returns_within_ms / 2);
-    }
-    return out;
+    return system_.signing->objectives.outage_ms + kMarginMs;
   }
 
   // ---- rules ----
@@ -235,8 +245,14 @@ class Planner {
   }
 
   void crash(const std::string& signal, const Place& place, const Aim& aim, std::uint32_t danger) {
-    add_one(signal, place.row, aim.column, rule(place, aim, signal, "restart", down_ms(aim)),
-            danger);
+    if (!scope_.allows(signal)) return;
+    if (signal == "power-loss" && lists(observation_.not_intercepted, aim.column)) return;
+    json rules = json::array({rule(place, aim, signal, "restart", down_ms(aim))});
+    // What a part has forgotten shows only when a client asks for it again.
+    if ((signal == "power-loss" || place.step == nullptr) && !system_.signing &&
+        scope_.allows("late-retry") && system_.payment.can_duplicate())
+      rules.push_back({{"target", "client"}, {"do", "late-retry"}, {"for_ms", 1}});
+    add(place.row, signal, aim.column, rules, danger);
   }
 
   void pause(const Place& place, const Aim& aim, std::uint32_t danger) {
@@ -256,7 +272,8 @@ class Planner {
   // are cells of their own. The node is not under test, so it is killed only where that matters.
   void crashes_at(const Place& place) {
     const Step& step = *place.step;
-    for (const Aim& aim : senders_at(place)) {
+    if (const std::optional<Aim> sender = sender_at(place)) {
+      const Aim& aim = *sender;
       crash("SIGKILL", place, aim, quick_danger(place));
       if (!place.background)
         crash("SIGTERM", place, aim, danger_at(place, kOtherVictim, kPerQuickStep));
@@ -296,7 +313,7 @@ class Planner {
     const Step& step = *place.step;
     const std::uint32_t danger = danger_at(place, kSlowFault, kPerSlowStep);
     if (step.kind == StepKind::Answer || step.kind == StepKind::AfterCall) {
-      for (const Aim& aim : senders_at(place)) pause(place, aim, danger);
+      if (const std::optional<Aim> aim = sender_at(place)) pause(place, *aim, danger);
     }
     if (!is_message(step) || (step.kind == StepKind::Answer && !step.irreversible)) return;
     // A delay counts as an outage of a signer.
@@ -363,6 +380,7 @@ class Planner {
             kOnceEach + (place == effects.back() ? kPerSlowStep : 0) + (sends ? 1 : 0));
     }
     const Aim aim = named(part, any_time);
+    if (!scope_.allows("SIGKILL")) return;
     for (const char* how : {"rolled-back", "wiped"})
       add_one(how, kAnyTime, part, rule(any_time, aim, "SIGKILL", how, down_ms(aim)), kAtEffect);
   }
@@ -378,6 +396,10 @@ class Planner {
   }
 
   void client_faults() {
+    if (!system_.signing && !system_.payment.can_duplicate()) {
+      out_.not_planned.emplace_back("faults of the client: the service could not recognise them");
+      return;
+    }
     const json client = {{"target", "client"}};
     add_one("duplicate", kClientRow, "", merged(client, {{"do", "duplicate"}}),
             kAtEffect - 2 * kPerQuickStep);
@@ -407,7 +429,9 @@ class Planner {
     }
     if (quorum.threshold == 1) return;
     add_one(chaos::kThresholdProbe, kAnyTime, "", {{"probe", chaos::kThresholdProbe}}, kOnceEach);
-    if (!scope_.allows(chaos::kThresholdProbe))
+    if (scope_.allows(chaos::kThresholdProbe))
+      out_.cells.back().cost_ms += system_.signing->objectives.outage_ms + kRestartEstimateMs;
+    else
       out_.not_planned.emplace_back(
           "whether too few members can sign: this goes beyond the blast radius; allow it with "
           "`explore: {also: [threshold-enforced]}`");
@@ -430,7 +454,44 @@ class Planner {
     note("faults of the kinds ", scope_.skipped, ": listed under `explore.skip`");
     if (system_.signing && system_.signing->objectives.p99_ms)
       out_.not_planned.emplace_back("`objectives.p99_ms`: the runs consist almost only of faults");
+    note("power loss of ", observation_.not_intercepted, ": system calls cannot be intercepted");
+    Names untraced;
+    for (const Step& step : observation_.steps) {
+      if (step.kind == StepKind::Request && step.senders.empty() && !step.client &&
+          !lists(untraced, step.point))
+        untraced.push_back(step.point);
+    }
+    note("faults of the sender of ", untraced, ": it is not a part, or cannot be traced");
     note("faults at ", observation_.rare, ": seen too seldom to wait for");
+  }
+
+  // Faults at random moments rarely meet an operation, so they alone must not give a pass.
+  void note_blindness(const std::vector<Place>& places, Plan& plan) const {
+    const std::vector<const Place*> effects = first_and_last_effect(places);
+    const auto is_traced = [](const Place& place) {
+      return place.step->irreversible && !place.step->senders.empty();
+    };
+    if (effects.empty()) {
+      plan.cells.push_back(gap_cell(
+          "the irreversible step",
+          "no message or system call was seen to broadcast a payment or to make a signature. Put "
+          "a tap on that connection, or let the run start the part with `command`"));
+    } else if (std::ranges::none_of(places, is_traced)) {
+      plan.cells.push_back(gap_cell(
+          "its sender", "the sender of " + effects.back()->step->point +
+                            " is not one of the parts, or cannot be traced. List every process of "
+                            "your service under `parts`, and put no proxy before the tap"));
+    }
+    for (const chaos::TapPlan& tap : system_.taps) {
+      const auto is_its = [&](const std::string& point) {
+        return point.starts_with(tap.name + ".");
+      };
+      if (std::ranges::none_of(places, is_its, &Place::row) &&
+          std::ranges::none_of(observation_.rare, is_its))
+        plan.cells.push_back(
+            gap_cell("tap " + tap.name, "no message passed it. Point your service at " +
+                                            tap.listen + ", or remove the tap from the file"));
+    }
   }
 
   // ---- what the file does not allow ----
@@ -439,8 +500,8 @@ class Planner {
     std::vector<Cell> cells = std::exchange(out_.cells, {});
     if (cells.size() > kMostCells / 2) {
       std::ranges::stable_sort(cells, std::ranges::greater{}, &Cell::danger);
-      out_.not_planned.push_back("the " + std::to_string(cells.size() - kMostCells / 2) +
-                                 " least dangerous cells: the plan is too large");
+      out_.cells.push_back(gap_cell(counted(cells.size() - kMostCells / 2, "cell"),
+                                    "the plan is too large. Narrow it with `explore`"));
       cells.resize(kMostCells / 2);
     }
     // All at once where that works, since reading a file is slow.
@@ -452,7 +513,7 @@ class Planner {
       if (valid) {
         out_.cells.insert(out_.cells.end(), some.begin(), some.end());
       } else if (some.size() == 1) {
-        out_.not_planned.push_back(some.front().result.id + ": " + reason_of(valid.error()));
+        out_.cells.push_back(gap_cell(some.front().result.id, reason_of(valid.error())));
       } else if (some.size() > 1) {
         pending.push_back(some.subspan(some.size() / 2));
         pending.push_back(some.first(some.size() / 2));
@@ -535,6 +596,15 @@ Plan plan_second_faults(const chaos::Experiment& explored, const chaos::ExploreS
                         const Observation& observation, const Cell& first,
                         const std::vector<Step>& recovery) {
   return Planner(explored, scope, observation).second_faults(first, recovery);
+}
+
+Cell gap_cell(const std::string& name, const std::string& reason) {
+  Cell cell = make_cell("(missing)", name, "", json::array(), kUnlikely);
+  cell.sentence = "Missing for a pass: " + name;
+  cell.result.status = chaos::CellStatus::Unproven;
+  cell.result.reason = reason;
+  cell.attempts = kMostAttempts;
+  return cell;
 }
 
 Cell hold_cell(std::uint32_t for_ms) {

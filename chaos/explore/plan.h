@@ -15,6 +15,7 @@
 namespace roulette::explore {
 
 inline constexpr std::uint32_t kMostChainMs = 40'000;  // `for_ms` of a chain fault
+inline constexpr std::uint32_t kMostAttempts = 3;      // of one cell
 
 struct Plan {
   std::vector<Cell> cells;  // in the order of the grid's rows
@@ -31,6 +32,9 @@ struct Plan {
                                       const chaos::ExploreScope& scope,
                                       const Observation& observation, const Cell& first,
                                       const std::vector<Step>& recovery);
+
+// Stands for something that a `pass` needs and no run can show. It has no fault and is never tried.
+[[nodiscard]] Cell gap_cell(const std::string& name, const std::string& reason);
 
 // No fault but slow blocks.
 [[nodiscard]] Cell hold_cell(std::uint32_t for_ms);

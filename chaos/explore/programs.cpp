@@ -12,6 +12,7 @@
 
 #include <unistd.h>
 
+#include "chaos/process/program_answer.h"
 #include "common/base/bytes.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/environment.h"
@@ -62,6 +63,8 @@ void add_program(const fs::path& path, std::set<fs::path>& files) {
 std::vector<std::string> words_of(const chaos::PartPlan& part) {
   std::vector<std::string> out = part.command;
   out.insert(out.end(), part.start.begin(), part.start.end());
+  if (const auto found = out.empty() ? std::nullopt : chaos::program_on_path(out.front()))
+    out.push_back(*found);
   out.push_back(part.executable);
   pid_t pid = 0;
   if (part.pid_file.empty() || !(std::ifstream(part.pid_file) >> pid)) return out;

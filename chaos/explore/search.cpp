@@ -16,7 +16,6 @@ namespace {
 using chaos::CellStatus;
 using check::VerdictKind;
 
-constexpr std::uint32_t kMostAttempts = 3;
 constexpr std::size_t kMostCellsInRun = 200;
 constexpr std::size_t kCellsInHold = 8;  // about so many
 constexpr std::size_t kSingleSuspects = 3;
@@ -181,6 +180,12 @@ void Search::take_pass(const Trial& trial, const RunOutcome& outcome) {
 
 // Nothing is held. The cells that may have caused the doubt are set aside, and the rest run again.
 void Search::take_doubt(const Trial& trial, const RunOutcome& outcome) {
+  if (outcome.leaves_operation_open)
+    add({{gap_cell(outcome.folder,
+                   "an operation of this run never came to an end, which may be a "
+                   "loss: " +
+                       outcome.summary)},
+         {}});
   bool explained = false;
   const auto set_aside = [&](std::size_t i, CellStatus status, const std::string& reason) {
     decide(trial.cells[i], status, reason.empty() ? outcome.summary : reason, outcome,
@@ -237,12 +242,6 @@ void Search::suspect(const Trial& trial, const RunOutcome& outcome) {
     const auto [first, second] = std::minmax(ranked[0], ranked[1]);
     candidates_.insert(candidates_.begin() + 2, CellList{trial.cells[first], trial.cells[second]});
   }
-  // A disk fault can do its harm silently, until another fault asks for what was lost.
-  if (!ranked.empty() && ranked[0] > 0 && exploration_.cells[trial.cells[0]].changes_disk) {
-    const bool asks = exploration_.cells[trial.cells[ranked[0]]].result.blow == "late-retry";
-    candidates_.insert(candidates_.begin() + (asks ? 0 : 1),
-                       CellList{trial.cells[0], trial.cells[ranked[0]]});
-  }
   CellList injected;
   for (std::size_t i = 0; i < trial.cells.size(); ++i) {
     if (is_injected(outcome.cells.at(i))) injected.push_back(trial.cells[i]);
@@ -260,8 +259,7 @@ std::optional<std::size_t> Search::hold_of_at_least(std::uint32_t for_ms) {
   if (planned == cells.end()) return std::nullopt;
   for_ms = std::min(for_ms, kMostChainMs);
   for (std::size_t i = 0; i < cells.size(); ++i) {
-    if (is_hold(cells[i]) && nlohmann::json::parse(cells[i].faults).at(0).at("for_ms") >= for_ms)
-      return i;
+    if (is_hold(cells[i]) && cells[i].cost_ms >= for_ms) return i;
   }
   Cell longer = hold_cell(for_ms);
   longer.result.id += "/" + std::to_string(for_ms) + "ms";
@@ -303,6 +301,7 @@ void Search::take_repetition(const Trial& trial, const RunOutcome& outcome) {
   });
   if (tried_.size() >= kMostRunsForFinding) candidates_.clear();
   std::vector<Cell>& cells = exploration_.cells;
+  if (cells.empty()) return;  // the observing run has failed
   const CellList longer_hold{cells.size() - 1};
   if (!investigates() && cells.back().danger == 0 && std::ranges::count(tried_, longer_hold) == 0 &&
       cells.back().result.status == CellStatus::NotRun && cells.back().attempts == 0)
@@ -316,7 +315,7 @@ void Search::shrink(const CellList& failing, const RunOutcome& outcome) {
   candidates_ = smaller_lists(failing);
   if (failing.size() != 1) return;
   const Cell& cell = cells[failing.front()];
-  const bool hits_part = nlohmann::json::parse(cell.faults).front().contains("signal");
+  const bool hits_part = cell.faults.find("\"signal\"") != std::string::npos;
   for (std::size_t i = 0; i < cells.size(); ++i) {
     const bool only_holds = is_hold(cells[i]) && cells[i].danger > 0;
     if (is_open(cells[i]) && (is_plain_kill_for(cells[i], cell) ||

@@ -45,6 +45,7 @@ std::string why_not_continued(const Exploration& old, const Exploration& wanted,
   if (finding_to_repeat(old) != nullptr) return "";
   if (has_reproduction(old) && !options.keep_going)
     return "it ended with a finding, and --keep-going was not given";
+  if (!old.findings.empty() && old.findings.back().cells.empty()) return "it fails without a fault";
   if (old.cells.empty()) return "it did not get as far as a plan";
   if (options.observe) return "--observe was given";
   return std::ranges::any_of(old.cells, explore::is_open) ? "" : "it is complete";
@@ -89,7 +90,8 @@ const explore::Finding* finding_to_repeat(const Exploration& exploration) {
   const auto first =
       std::ranges::find(exploration.runs, newest.first_run, &explore::RunEntry::folder);
   const auto is_repeat = [](const explore::RunEntry& run) {
-    return run.purpose == explore::Purpose::Repeat && run.verdict != "error";
+    return run.purpose == explore::Purpose::Repeat &&
+           (run.verdict == "pass" || run.verdict == "fail");
   };
   if (first == exploration.runs.end() || std::any_of(first, exploration.runs.end(), is_repeat))
     return nullptr;

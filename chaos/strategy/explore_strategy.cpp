@@ -121,7 +121,8 @@ std::optional<Trial> ExploreStrategy::choose(double left_s, bool may_exceed) {
   };
   if (!state_.ending.empty()) return std::nullopt;
   if (state_.runs.empty() && left_s > 0) return Trial{Purpose::Observe, {}};
-  const bool fails_without_faults = !state_.findings.empty() && state_.cells.empty();
+  const bool fails_without_faults =
+      !state_.findings.empty() && state_.findings.back().cells.empty();
   if (!search_.investigates() &&
       (fails_without_faults || (!options_.keep_going && has_reproduction(state_))))
     return end("it stopped at a finding");
@@ -160,7 +161,7 @@ Result<std::optional<PlannedRun>> ExploreStrategy::next() {
   const bool governed = approved && approved->has_value();
   const double approved_s = governed ? **approved : kMostExploreMinutes * 60;
   const double left_s = std::min(budget_s_ - spent_s(), approved_s);
-  const std::optional<Trial> trial = choose(left_s, approved_s > left_s + 2 * kRunLoadS);
+  const std::optional<Trial> trial = choose(left_s, approved_s > overhead_s() + 2 * kRunLoadS);
   if (!trial) return std::optional<PlannedRun>();
   trial_ = *trial;
   double longest_s = 0;  // a cell that has begun is completed

@@ -206,6 +206,46 @@ TEST_CASE("a cell that is never reached, or makes its runs inconclusive, prevent
   CHECK(verdict_of(system.state) == VerdictKind::Inconclusive);
 }
 
+TEST_CASE("an exploration that cannot see the payment, its sender or a tap's traffic cannot pass") {
+  MadeUpSystem system;
+  Observation blind = one_payment();
+  const int missing = GENERATE(0, 1, 2);
+  for (Step& step : blind.steps) {
+    if (missing == 0) step.irreversible = false;
+    if (missing == 1) step.senders.clear();
+  }
+  if (missing == 2) std::erase_if(blind.steps, [](const Step& step) { return step.via == "db"; });
+  system.state.cells.clear();
+  system.search.add(
+      plan_cells(system.explored, chaos::explore_scope(system.explored).value(), blind));
+  system.explore();
+  CHECK(system.with(CellStatus::Unproven).size() == 1);
+  CHECK(verdict_of(system.state) == VerdictKind::Inconclusive);
+}
+
+TEST_CASE("runs that pass do not make up for one that left an order unpaid") {
+  MadeUpSystem system;
+  const Trial trial = system.search.next(60).value();
+  RunOutcome outcome = system.run(trial);
+  outcome.verdict = VerdictKind::Inconclusive;
+  outcome.leaves_operation_open = true;
+  system.search.record(trial, outcome);
+  system.explore();
+  CHECK(system.with(CellStatus::Unproven) == Ids{"(missing)/runs/1"});
+  CHECK(verdict_of(system.state) == VerdictKind::Inconclusive);
+}
+
+TEST_CASE("a system that fails without a fault has a finding without cells") {
+  MadeUpSystem system;
+  system.state.cells.clear();
+  system.verdict = [](const Ids&) { return VerdictKind::Fail; };
+  const Trial observing{Purpose::Observe, {}};
+  system.search.record(observing, system.run(observing));
+  system.explore();
+  CHECK(system.state.findings.at(0).repeated_run == "runs/2");
+  CHECK(system.state.findings.at(0).cells.empty());
+}
+
 TEST_CASE("a run that was stopped holds no cell and uses up no attempt") {
   MadeUpSystem system;
   const Trial trial = system.search.next(60).value();
