@@ -321,7 +321,8 @@ class Planner {
         system_.signing ? system_.signing->objectives.outage_ms / 2 : kMostDelayMs;
     const std::uint32_t delay_ms = std::min({scope_.pause_ms, most_ms, kMostDelayMs});
     add_one("delay", place.row, "", merged(message_rule(step, "delay"), {{"delay_ms", delay_ms}}),
-            step.irreversible ? danger - 2 * kPerSlowStep : kUnlikely + danger / 10);
+            step.irreversible ? (step.kind == StepKind::Request ? kQuickFault : kOnceEach)
+                              : kUnlikely + danger / 10);
   }
 
   void faults_of_part(const std::string& part, const std::vector<Place>& places) {
