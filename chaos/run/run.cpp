@@ -260,7 +260,7 @@ void Run::tick() {
   if (!load_->broken().empty()) interrupt(load_->broken());
   stop_if_hopeless();
   faults_->count_successes(load_->counts().acknowledged);
-  if (sequence_) return tick_->arm(now + kTick);  // it ends the load itself
+  if (sequence_ && !stopped_) return tick_->arm(now + kTick);  // it ends the load itself
   if (!faults_->settled()) faults_pending_at_ = now;
   const bool waits = now < faults_pending_at_ + seconds(2);  // with some load after the last fault
   // A probe that began late is completed, because only the load can give it a result.
