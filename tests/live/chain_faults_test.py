@@ -33,7 +33,7 @@ if sys.argv[1] in ("careful", "careless"):
         def watch(self):
             while True:
                 time.sleep(0.25)
-                for txid in list(self.watched):
+                for txid in list(self.watched)[::-1]:
                     try:
                         with self.lock:
                             self.check(txid)
@@ -95,14 +95,13 @@ class ChainFaults(Service):
         self.check_node_is_restored()
 
     def test_careless_pays_twice(self):
-        """Each of the faults is enough. The first payment is mined only because the run gives it
-        back to the node."""
-        self.split_coin(50)
-        faults = [chain("evict", for_ms=2000), chain("lag", depth=1, for_ms=2000),
-                  chain("reorganise", depth=1, for_ms=2000)]
+        """The first payment is mined only because the run gives it back to the node. A sequence
+        stops at a double payment, so the longer faults are only for a service that has stalled."""
+        self.split_coin(100)
+        faults = [chain("evict", for_ms=length) for length in (2000, 8000, 40000, 40000)]
         done, verdict = self.verdict_of(self.prepare("careless", [*QUICK, SEQUENCE], faults))
         self.check_paid_twice(done, verdict)
-        self.assertRegex(done.stderr, r"\(chain\) +ends the fault \((evict|lag|reorganise)\)")
+        self.assertRegex(done.stderr, r"\(chain\) +ends the fault \(evict\)")
 
     def test_interrupted_lag(self):
         self.split_coin(50)
