@@ -43,5 +43,5 @@ extensions:
           command: [node, tests/known_bugs/signer/driver.mjs, '${first_port}', '${second_port}',
                     '${third_port}']
         objectives: {outage_ms: 3000}
-    workload: {rate_per_s: 4, duration_s: 12, undisturbed_s: 1}
+    workload: {rate_per_s: 2, duration_s: 12, undisturbed_s: 1}
     explore: {pause_ms: 4000}

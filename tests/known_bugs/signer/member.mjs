@@ -15,6 +15,7 @@ import { aggregate, deriveNonce, signShare } from "./frost.mjs";
 import { Peers } from "./peers.mjs";
 
 const SLOW_ROUND_MS = 1000;
+const INVITE_LIFETIME_MS = 2000;
 const REQUEST_TIMEOUT_MS = 5000;
 
 const [flaw, memberText, port, relayPort, dataFolder] = process.argv.slice(2);
@@ -43,6 +44,7 @@ function remember(map, key, value) {
 function receive(type, from, body) {
   const { round } = body;
   if (type === "invite") {
+    if (body.expiresMs < Date.now()) return;  // its leader has started another round
     const nonce = newNonce(body.digest);
     remember(offered, round, { nonce, digest: body.digest });
     peers.send("commitment", from, { round, commitment: nonce.commitment });
@@ -61,7 +63,7 @@ const reply = (type, round) =>
 
 async function leadRound(digest) {
   const round = randomUUID();
-  peers.sendToAll("invite", { round, digest });
+  peers.sendToAll("invite", { round, digest, expiresMs: Date.now() + INVITE_LIFETIME_MS });
   const { from, commitment } = await reply("commitment", round);
   const nonce = newNonce(digest);
   const commitments = { [member]: nonce.commitment, [from]: commitment };
@@ -72,7 +74,8 @@ async function leadRound(digest) {
            commitments: Object.values(commitments).flat() };
 }
 
-/** Starts a round for the oldest open request, when the last round has ended or is slow. */
+// Starts a round when the last one has ended or is slow. The newest request comes first, so that
+// the backlog of an outage does not prolong it.
 async function work() {
   if (busy) return;
   while (queue[0]?.closed) queue.shift();
@@ -95,7 +98,7 @@ function sign(digest) {
       else reject(new Error("no signature in time"));
     } };
     setTimeout(request.close, REQUEST_TIMEOUT_MS);
-    queue.push(request);
+    queue.unshift(request);
     work();
   });
 }
