@@ -30,8 +30,9 @@ def record(ending):
                       "after_s": 9}],
         "runs": [{"folder": cell["run"], "purpose": "cells", "cells": ["kill"], "verdict": "fail",
                   "summary": "Paid twice", "started_s": 1, "took_s": 9}],
-        "observation": {"operations": 0, "operation_ms": 0, "steps": [], "background": [],
-                        "longest_gap_ms": 0, "rare": [], "blind_spots": [], "not_intercepted": []}}
+        "observation": {"operations": 0, "operation_ms": 0, "accepted_ms": 0, "steps": [],
+                        "background": [], "longest_gap_ms": 0, "rare": [], "blind_spots": [],
+                        "not_intercepted": []}}
 
 
 def make_exploration(runs, ending):
