@@ -63,7 +63,7 @@ void add_program(const fs::path& path, std::set<fs::path>& files) {
 std::vector<std::string> words_of(const chaos::PartPlan& part) {
   std::vector<std::string> out = part.command;
   out.insert(out.end(), part.start.begin(), part.start.end());
-  if (const auto found = out.empty() ? std::nullopt : chaos::program_on_path(out.front()))
+  if (const auto found = out.empty() ? std::nullopt : system::program_on_path(out.front()))
     out.push_back(*found);
   out.push_back(part.executable);
   pid_t pid = 0;
