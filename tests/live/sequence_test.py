@@ -7,6 +7,10 @@ SEQUENCE = [("confirmations: 1", "confirmations: 1, hold_blocks_s: 1"),
             ("duration_s: 10, undisturbed_s: 3", "duration_s: 600, undisturbed_s: 0"),
             ("    floor: {settled: 3", "    sequence: {wait_ms: 30000, optional: true}\n"
                                        "    floor: {settled: 1")]
+# The service itself writes its pid file only when it is ready, so it could not be hit before.
+PID_FILE_FIRST = ("import os, pathlib, runpy, sys; sys.argv.pop(0); "
+                  "pathlib.Path('payout.pid').write_text(str(os.getpid())); "
+                  "runpy.run_path(sys.argv[0], run_name='__main__')")
 
 
 def kill(point, **more):
@@ -25,7 +29,7 @@ FAULTS = [kill("fundrawtransaction.answer.before"),
 
 class Sequence(Service):
     def words(self, kind):
-        return [PYTHON, str(self.program), kind, "--books", "books.sqlite"]
+        return [PYTHON, "-c", PID_FILE_FIRST, str(self.program), kind, "--books", "books.sqlite"]
 
     def faults(self):
         return [one for one in records(self.run_dir / "faults.ndjson") if "fault_id" in one]
