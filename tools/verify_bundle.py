@@ -3227,7 +3227,12 @@ class OwnSystem(Run):
         return within that time starts the time anew when it is over."""
         allowed = objective = self.terms["returns_within_us"].get(fault["victim"])
         sent, back = fault["proof"]["sent_us"], fault["ready_us"]
-        for later in self.faults if self.sequence and objective is not None else []:
+        if not self.sequence or objective is None:
+            return objective
+        reaped, restarted = fault["proof"].get("reaped_us"), fault.get("restarted_us")
+        if reaped is not None and restarted is not None:
+            allowed += restarted - reaped  # the run itself kept it down
+        for later in self.faults:
             if later["fired"] is not True or later["ready_us"] is None or \
                     later["fault_id"] <= fault["fault_id"] or \
                     self.cell_of(later) != self.cell_of(fault):

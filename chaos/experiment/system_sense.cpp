@@ -125,8 +125,8 @@ Found part_rule_defect(const FaultRule& rule, const Experiment& e, const PartPla
     return PlanDefect{"/recover", "a killed " + part.name +
                                       " may be restarted by its supervisor, so it would not stay "
                                       "down: write `signal: SIGSTOP` to keep it paused"};
-  // The run's own waiting would miss the objective.
-  if (!ends || !part.returns_within_ms || rule.recover.how == RecoverHow::None ||
+  // The run's own waiting would miss the objective. In a sequence it does not count.
+  if (e.sequence || !ends || !part.returns_within_ms || rule.recover.how == RecoverHow::None ||
       recovery_delay_ms(e, rule, part.name) < *part.returns_within_ms)
     return std::nullopt;
   return PlanDefect{"/target/part",

@@ -205,17 +205,13 @@ bool FaultSequence::is_idle(const Outcomes& outcomes, Instant since) const {
 }
 
 // Many services look for unfinished work only when they start. A restart would then complete an
-// operation that an earlier cell has lost, unless that cell has restarted the same parts itself.
+// operation that an earlier cell has lost.
 bool FaultSequence::could_hide_a_loss(const Outcomes& outcomes) const {
-  const Parts parts = restarted_by_next_cell();
-  return !parts.empty() && std::ranges::any_of(outcomes.unfinished, [&](Instant requested) {
-    // An operation from after a cell can still meet its effects, such as a broken connection.
-    const PastCell* cell = cell_that_met(requested);
-    return cell == nullptr ? !past_.empty() : cell->restarted != parts;
-  });
+  return !past_.empty() && !outcomes.unfinished.empty() && !restarted_by_next_cell().empty();
 }
 
 // Likewise, it would cancel a retry that the service has planned in memory, and that pays again.
+// That is not waited for after a cell that has restarted the same parts itself.
 bool FaultSequence::could_hide_a_retry(const Outcomes& outcomes) const {
   const Parts parts = restarted_by_next_cell();
   const auto is_at_risk = [&](const PastCell* cell) {

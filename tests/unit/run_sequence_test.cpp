@@ -226,7 +226,7 @@ TEST_CASE("sequence: when duration_s is over, the cell in progress is completed"
   CHECK(run.line(2)["had_turn"] == false);
 }
 
-TEST_CASE("sequence: a restart of another part waits for an operation that may be lost") {
+TEST_CASE("sequence: a restart waits for an operation that may be lost") {
   const bool same_part = GENERATE(false, true);
   Scene run({kKillPayout, same_part ? kKillPayout : kKillDb});
   run.succeed();
@@ -234,8 +234,8 @@ TEST_CASE("sequence: a restart of another part waits for an operation that may b
   run.recover("payout");
   run.succeed();
   run.wait(seconds(40));
-  CHECK(run.killed.size() == (same_part ? 2 : 1));
-  CHECK(run.sequence.problem().empty() == same_part);
+  CHECK(run.killed.size() == 1);
+  CHECK_FALSE(run.sequence.problem().empty());
 }
 
 TEST_CASE("sequence: a restart of another part waits while the service may plan a retry") {
@@ -372,6 +372,9 @@ TEST_CASE("sequence: the judge wants a success after each cell, and allows for a
   CHECK(check::return_allowance_us(records, records.faults[0], 60) == 260);
   CHECK(check::return_allowance_us(records, records.faults[0], 40) == 40);  // late before that
   CHECK(check::return_allowance_us(records, records.faults[1], 60) == 60);
+  records.faults[2].reaped_us = 510;
+  records.faults[2].restarted_us = 580;
+  CHECK(check::return_allowance_us(records, records.faults[2], 60) == 130);
 
   CHECK_FALSE(check::is_waived(records, records.faults[2]));
   records.faults[2].fired = false;
