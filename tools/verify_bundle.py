@@ -3120,9 +3120,12 @@ class OwnSystem(Run):
         moments = [("sent", sent), ("reaped", gone), ("restarted", fault.get("restarted_us")),
                    ("continued" if paused else "ready", None if loses else fault.get("ready_us"))]
         for moment, at in moments:
+            # The tap's own record proves when it dropped a message. A busy tool hears of it later.
+            may_be_late = loses and moment == "reaped" and self.rules >= NONCE_RULES
             if at is not None and not any(
                     event.get("fault_id") == fault["fault_id"] and event.get("moment") == moment and
-                    event.get("name") == fault["victim"] and abs(event["t_us"] - at) <= NEAR_US
+                    event.get("name") == fault["victim"] and
+                    -NEAR_US <= event["t_us"] - at <= (math.inf if may_be_late else NEAR_US)
                     for event in self.events["fault"]):
                 return "the tool's log does not show that it was %s" % moment
         if loses and (fault["victim"], gone) not in self.losses:

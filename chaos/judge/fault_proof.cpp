@@ -2,7 +2,6 @@
 #include "chaos/judge/fault_proof.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <utility>
 
 #include "chaos/experiment/part_plan.h"
@@ -98,9 +97,13 @@ std::optional<Finding> unlogged_moment(const RunRecords& records, const FaultRec
       {kind.last_moment, fault.ready_us}};
   for (const auto& moment : due) {
     if (moment.first.empty() || !moment.second) continue;
+    // The tap's own record proves when it dropped a message. A busy tool hears of that later.
+    const bool may_be_late =
+        records.rules >= kNonceRules && !kind.tap_fate.empty() && moment.first == "reaped";
     const bool logged = std::ranges::any_of(records.log().moments, [&](const FaultMoment& e) {
+      const std::int64_t late_us = e.t_us - *moment.second;
       return e.fault_id == fault.fault_id && e.name == fault.victim && e.moment == moment.first &&
-             std::abs(e.t_us - *moment.second) <= kSlackUs;
+             late_us >= -kSlackUs && (may_be_late || late_us <= kSlackUs);
     });
     if (!logged) return Finding("moment-not-logged", {{"moment", moment.first}});
   }

@@ -153,6 +153,7 @@ void RunPicture::take_fault(std::string_view line, const std::string& name, std:
   if (moment == "sent" && injected_.size() < kMaxFaultsFollowed)
     injected_.insert(number_field(line, "fault_id"));
   if (!supervised_) {
+    if (name.starts_with('(')) return;  // "(chain)" or "(client)": no process is down
     // A tap holds or drops one message at its point, and stays up.
     if (point.starts_with(name + ".") && !point.ends_with(".at_time")) return;
     if (moment == "sent" || moment == "reaped" || moment == "stopped")

@@ -226,6 +226,11 @@ TEST_CASE("a lost message is a fault by its tap's record, and nobody was away") 
   CHECK(has_reason(run.judged(), "its tap has no record of the loss"));
   run.edit("state/taps.ndjson", {{"fate", "passed"}}, {{"fate", "lost"}, {"t_us", 7'050'000}});
   CHECK_FALSE(has_reason(run.judged(), "did not happen"));
+  // The tool may log the loss long after the tap's record, but not before it.
+  run.edit("events.ndjson", {{"moment", "reaped"}}, {{"t_us", 7'900'000}});
+  CHECK_FALSE(has_reason(run.judged(), "did not happen"));
+  run.edit("faults.ndjson", {{"fault_id", 1}}, {{"proof", {{"reaped_us", 8'500'000}}}});
+  CHECK(has_reason(run.judged(), "does not show that it was reaped"));
 }
 
 TEST_CASE("a system's run that was not as its file asks is no pass") {

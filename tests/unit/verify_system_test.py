@@ -145,6 +145,17 @@ class Faults(Forgeries):
         self.changed("no tap recorded the message", hit=None)
         self.changed("did not record it as proven", proven=False)
 
+    def test_a_loss_may_be_logged_late_but_not_early(self):
+        for reaped_us, said in ((7_050_000, "its tap has no record of the loss"),
+                                (8_500_000, "does not show that it was reaped")):
+            self.setUp()
+            self.passed.edit("events.ndjson", lambda line: line.update(t_us=7_900_000),
+                             moment="reaped")
+            self.passed.edit("faults.ndjson", lambda line: (
+                line.update(signal="lose-answer"), line["proof"].update(reaped_us=reaped_us)),
+                fault_id=1)
+            self.refused(said)
+
     def test_the_message_that_was_held(self):
         self.passed.edit("state/taps.ndjson", lambda line: line.update(fate="passed"), fate="held")
         self.refused("no tap recorded the message")
