@@ -22,7 +22,8 @@ class Observe(unittest.TestCase):
     def observe(self, system):
         path, out = self.folder / "experiment.yaml", self.folder / "exploration"
         path.write_text(json.dumps({"title": "Observed", "description": "A test.", "extensions": [
-            {"name": "quorum-roulette", "version": 1, "system": system}]}))
+            {"name": "quorum-roulette", "version": 1, "system": system,
+             "workload": {"clients": 1, "rate_per_s": 0, "duration_s": 20}}]}))
         done = roulette("explore", str(path), "--observe", "--out", str(out), "--runs",
                         str(self.folder / "runs"), timeout=70 * PATIENCE)
         self.assertEqual(done.returncode, 2, done.stderr)  # no cell was tried
