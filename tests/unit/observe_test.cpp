@@ -249,10 +249,11 @@ TEST_CASE("a step that races with a possible anchor is kept, with an earlier anc
 
 TEST_CASE("what the tool's own status questions cause is not a step") {
   ObservedRun run;
-  const auto seen = run.observe([&](int) {
+  const auto seen = run.observe([&](int n) {
     run.broadcast();
-    run.send(8080, 10);  // headers
-    run.send(8080, 10);  // body
+    run.send(8080, 10);                            // headers
+    run.send(8080, 10);                            // body
+    if (n < 2) run.exchange("db", "select.jobs");  // the load's own poll
     run.period("status", [&] {
       run.exchange("db", "select.jobs");
       run.send(8080, 20);

@@ -120,13 +120,15 @@ class Reader {
   Observation read() {
     std::vector<std::string> of_status;
     for (const auto& [point, traffic] : traffic_) {
+      if (is_only_asked(traffic)) {
+        of_status.push_back(point);
+        continue;
+      }
       const bool is_step = add_steps(point, traffic);
       Indexes passes;
       for (const Indexes& some : traffic.named)
         passes.insert(passes.end(), some.begin(), some.end());
-      if (passes.empty())
-        of_status.push_back(point);
-      else if ((traffic.background || !is_step) && recurs(passes))
+      if ((traffic.background || !is_step) && recurs(passes))
         add_background(passes);
       else if (!is_step)
         out_.rare.push_back(point);
@@ -143,6 +145,16 @@ class Reader {
   }
 
  private:
+  // The load also asks about a few operations at random, outside the recorded questions.
+  [[nodiscard]] bool is_only_asked(const PointTraffic& traffic) const {
+    const auto some = std::ranges::find(traffic.named, false, &Indexes::empty);
+    if (some == traffic.named.end()) return true;
+    if (!traffic.in_status || traffic.background || recording_.passes[some->front()].client)
+      return false;
+    return std::ranges::any_of(operations_,
+                               [&](std::size_t period) { return traffic.named[period].empty(); });
+  }
+
   bool add_steps(const std::string& point, const PointTraffic& traffic) {
     Indexes operations;
     for (std::size_t period = 0; period < traffic.caused.size(); ++period) {
