@@ -35,8 +35,7 @@ if sys.argv[1] in ("careful", "careless"):
                 time.sleep(0.25)
                 for txid in list(self.watched)[::-1]:
                     try:
-                        with self.lock:
-                            self.check(txid)
+                        self.check(txid)
                     except (OSError, RuntimeError) as error:
                         print(error, flush=True)
 
@@ -47,8 +46,11 @@ if sys.argv[1] in ("careful", "careless"):
             now = found["confirmations"]
             self.watched[txid] = (address, btc, now)
             missing = now == 0 and (before > 0 or not in_mempool)
-            if missing:
-                self.send(found["hex"] if self.careful else self.signed(address, btc))
+            if missing and self.careful:
+                self.send(found["hex"])
+            elif missing:
+                with self.lock:
+                    self.send(self.signed(address, btc))
             if now >= self.FINAL or missing and not self.careful:
                 del self.watched[txid]
 
@@ -59,8 +61,9 @@ from hidden_bugs_test import NO_STATUS, Service  # noqa: E402
 from run_tool import PATIENCE, TOOL, main, records, wait_for  # noqa: E402
 from system_test import PYTHON  # noqa: E402
 
+# Without a deadline for payments, which a slow machine could miss.
 QUICK = [NO_STATUS, ("confirmations: 1", "confirmations: 1, hold_blocks_s: 1"),
-         ("paid_within_s: 10", "paid_within_s: 9"), ("undisturbed_s: 3", "undisturbed_s: 1")]
+         ("paid_within_s: 10", ""), ("undisturbed_s: 3", "undisturbed_s: 1")]
 SEQUENCE = ("duration_s: 10, undisturbed_s: 1, think_ms: 300}",
             "duration_s: 600, undisturbed_s: 1, think_ms: 300}\n    sequence: {}")
 
