@@ -238,7 +238,7 @@ void summarise(const check::Verdict& verdict, RunOutcome& out) {
   out.finding.invariant = first.invariant;
   out.finding.code = first.code;
   out.summary = verdict.summary;
-  out.finding.text = verdict.summary + ". " + check::text_of(first);
+  out.finding.text = check::text_of(first);
   // A timeline knows which fault the operation met.
   const bool has_story = !verdict.stories.empty() && verdict.stories.front().rule == first.code;
   out.finding.remedy = has_story ? verdict.stories.front().remedy : check::remedy_of(first);

@@ -265,7 +265,8 @@ class Planner {
   [[nodiscard]] static std::uint32_t quick_danger(const Place& place) {
     const bool before = place.step->kind == StepKind::Request;
     if (place.step->irreversible) return kAtEffect - (before ? kPerQuickStep : 0);
-    return danger_at(place, kQuickFault, kPerQuickStep) - (before ? kBeforeEffect : 0);
+    return danger_at(place, kQuickFault, kPerQuickStep) -
+           (before && place.distance > 0 ? kBeforeEffect : 0);
   }
 
   // To kill the receiver of a request is to lose that request and to kill it at any time, which
@@ -357,14 +358,16 @@ class Planner {
   // A part that syncs on a timer would often do so while a fault at a message is being injected.
   void power_loss_before_timed_sync(const std::string& part, const std::vector<Place>& places) {
     const Place* chosen = nullptr;
+    bool syncs_in_operation = false;
     for (const Place& place : places) {
       const std::optional<chaos::CallPoint> call = chaos::parse_call_point(place.step->point);
       if (!call || call->part != part || call->call != "fsync" || call->after) continue;
+      syncs_in_operation = syncs_in_operation || !place.background;
       if (chosen == nullptr || (place.background && !chosen->background)) chosen = &place;
     }
     if (chosen == nullptr) return;
     crash("power-loss", *chosen, {part, {{"target", {{"part", part}}}}, {part}},
-          kOnceEach + 2 * kPerQuickStep);
+          syncs_in_operation ? kOnceEach - kPerQuickStep : kAtEffect);
   }
 
   // Each needs a run of its own, so a power loss is tried only around the irreversible call.

@@ -30,6 +30,7 @@ using explore::Trial;
 // The cells of one run. A longer run pays less often for its start and its watch window, but shows
 // later what only the judge can see.
 constexpr double kRunLoadS = 110;
+constexpr double kShortRunLoadS = 60;  // while disk faults wait, each of which needs a run
 // Costs are estimates, so a run gets more cells than should fit. Its `duration_s` ends it.
 constexpr double kSpareCells = 2;
 constexpr double kStartAndEndS = 8;
@@ -55,6 +56,7 @@ class ExploreStrategy final : public Strategy {
  private:
   [[nodiscard]] double spent_s() const { return runtime::monotonic_s() - began_s_; }
   [[nodiscard]] double overhead_s() const;
+  [[nodiscard]] double run_load_s() const;
   [[nodiscard]] double least_load_s(const Trial& trial) const;
   [[nodiscard]] std::optional<Trial> choose(double left_s, bool may_exceed);
   [[nodiscard]] std::string heading(const Trial& trial) const;
@@ -102,6 +104,11 @@ double ExploreStrategy::overhead_s() const {
          std::max<double>(kLeastWatchS, system.payment.paid_within_s.value_or(0));
 }
 
+double ExploreStrategy::run_load_s() const {
+  const auto waits = [](const explore::Cell& cell) { return cell.changes_disk && is_open(cell); };
+  return std::ranges::count_if(state_.cells, waits) > 1 ? kShortRunLoadS : kRunLoadS;
+}
+
 // A repetition needs all its cells. Other runs are worth their start with the first one.
 double ExploreStrategy::least_load_s(const Trial& trial) const {
   double out = 0;
@@ -128,7 +135,7 @@ std::optional<Trial> ExploreStrategy::choose(double left_s, bool may_exceed) {
     return end("it stopped at a finding");
   if (options_.observe && !search_.investigates()) return end("--observe: no fault was injected");
   std::optional<Trial> trial =
-      search_.next(kSpareCells * std::min(kRunLoadS, left_s - overhead_s()));
+      search_.next(kSpareCells * std::min(run_load_s(), left_s - overhead_s()));
   if (!trial && !state_.runs.empty()) return end("every cell was tried");
   const bool is_due =
       trial && (trial->purpose == Purpose::Cells
@@ -168,7 +175,7 @@ Result<std::optional<PlannedRun>> ExploreStrategy::next() {
   for (const std::size_t i : trial_.cells)
     longest_s = std::max(longest_s, state_.cells[i].cost_ms / 1000.0);
   const double fits_s = std::min(left_s - overhead_s() - longest_s,
-                                 trial_.purpose == Purpose::Cells ? kRunLoadS : left_s);
+                                 trial_.purpose == Purpose::Cells ? run_load_s() : left_s);
   const double load_s = std::max(fits_s, std::max(longest_s, least_load_s(trial_)) + kStartAndEndS);
   Result<Experiment> experiment =
       explore::trial_experiment(explored_, state_, trial_, std::min(load_s, approved_s));
