@@ -23,6 +23,7 @@ include(observe_tests.cmake)
 include(exploration_bundle.cmake)
 include(explore_views_tests.cmake)
 include(sequence_tests.cmake)
+include(known_bugs_tests.cmake)
 
 # For `tools/test --quick`: a run of the cluster, a bug found in a user's service, old bundles.
 set_property(TEST "live: a short run under kills ends pass"

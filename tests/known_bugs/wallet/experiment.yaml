@@ -1,7 +1,7 @@
 # A design of the benchmark of known bugs: see docs/KNOWN_BUGS.md. bugs.json lists the values of `flaw`.
 title: Batched payouts from bitcoind's wallet
 description: Every accepted order is paid once.
-configuration: {flaw: none, node_port: 28443, node_tap_port: 28500, api_port: 28080}
+configuration: {flaw: none, timeout_s: 2, node_port: 28443, node_tap_port: 28500, api_port: 28080}
 extensions:
   - name: quorum-roulette
     version: 1
@@ -17,7 +17,7 @@ extensions:
         payout:
           command: [env, PYTHONPATH=tests/known_bugs, /usr/bin/python3, tests/known_bugs/wallet/service.py,
                     "--flaw=${flaw}", "--port=${api_port}", "--node-port=${node_tap_port}",
-                    --cookie=runs/wallet/node/regtest/.cookie, --data=runs/wallet/payout]
+                    --cookie=runs/wallet/node/regtest/.cookie, --data=runs/wallet/payout, "--timeout-s=${timeout_s}"]
           ready: {http: "http://127.0.0.1:${api_port}/health"}
           data: {dir: runs/wallet/payout, disposable: true}
       taps:

@@ -23,7 +23,7 @@ CREATE TABLE IF NOT EXISTS batches (id INTEGER PRIMARY KEY AUTOINCREMENT, state,
 class Payouts:
     def __init__(self, options):
         self.flaw = options.flaw
-        self.node = kit.Node(options.node_port, options.cookie, timeout_s=RETRY_S)
+        self.node = kit.Node(options.node_port, options.cookie, timeout_s=int(options.timeout_s))
         self.db = kit.Database(options.data / "payouts.sqlite", SCHEMA)
         self.wallet_selects = self.flaw in ("retry-after-lost-answer", "lookup-before-late-request")
         if self.flaw == "batch-repeated":
@@ -124,7 +124,7 @@ class Payouts:
 
 
 if __name__ == "__main__":
-    given = kit.options(FLAWS)
+    given = kit.options(FLAWS, "--timeout-s")
     payouts = Payouts(given)
     kit.every(kit.POLL_S, payouts.work)
     kit.serve(given.port, payouts.accept, payouts.state)

@@ -1,0 +1,113 @@
+"""The benchmark of known bugs: one bug and one twin are explored, and its command's rules are
+checked with a stand-in for `roulette` that reports a given exploration."""
+import json
+import subprocess
+import sys
+import unittest
+
+from ports import free_ports
+from run_tool import PATIENCE, ROOT, TOOL, fresh_runs, main
+
+KINDS = ["SIGKILL", "SIGSTOP", "power-loss", "lose-request", "lose-answer", "delay", "duplicate",
+         "late-retry", "hold-blocks", "evict", "reorganise", "lag"]
+STAND_IN = """#!/bin/sh
+[ "$1" = explore ] || exit 0
+echo call >>{folder}/calls
+mkdir -p exploration && cp {folder}/given.json exploration/explore.json && echo {{}}
+exit {code}
+"""
+
+
+class Explored(unittest.TestCase):
+    def roulette(self, *words):
+        return subprocess.run([TOOL, *words], cwd=self.folder, text=True, capture_output=True,
+                              timeout=280 * PATIENCE, stdin=subprocess.DEVNULL)
+
+    def explore(self, flaw, kinds):
+        self.folder = fresh_runs(f"known-bugs-{flaw}")
+        (self.folder / "tests").symlink_to(ROOT / "tests")
+        scope = {"parts": ["payout"], "skip": [kind for kind in KINDS if kind not in kinds]}
+        text = (ROOT / "tests/known_bugs/wallet/experiment.yaml").read_text()
+        (self.folder / "e.yaml").write_text(f"{text}    explore: {json.dumps(scope)}\n")
+        values = dict(zip(["api_port", "node_port", "node_tap_port"], free_ports(3)), flaw=flaw,
+                      timeout_s=60)  # on a busy machine, a message can be held for seconds
+        done = self.roulette("explore", "e.yaml", "--out", "out", "--minutes", "15",
+                             *(f"--var={name}={value}" for name, value in values.items()))
+        self.assertTrue((self.folder / "out/explore.json").exists(), done.stderr)
+        return done, json.loads((self.folder / "out/explore.json").read_text())
+
+    def test_bug(self):
+        done, explored = self.explore("batch-repeated", ["SIGKILL"])
+        self.assertEqual((done.returncode, explored["verdict"]), (1, "fail"), done.stderr)
+        finding = explored["findings"][-1]
+        self.assertEqual(finding["code"], "paid-twice")
+        self.assertTrue(finding["repeated_run"], done.stderr)
+        self.assertEqual([(cell["fault"], cell["victims"]) for cell in explored["cells"]
+                          if cell["id"] in finding["cells"]], [("SIGKILL", ["payout"])])
+        again = self.roulette("run", f"out/{finding['reproduction']}", "--json")
+        self.assertEqual(again.returncode, 1, again.stderr)
+        self.assertIn("paid-twice", [one["code"] for one in json.loads(again.stdout)["findings"]])
+
+    def test_twin(self):
+        done, explored = self.explore("none", ["lose-answer"])
+        self.assertEqual((done.returncode, explored["verdict"]), (0, "pass"), done.stderr)
+        self.assertEqual({cell["status"] for cell in explored["cells"]}, {"held"})
+        self.assertIn("node-rpc.send.answer.before", [cell["point"] for cell in explored["cells"]])
+
+
+class Command(unittest.TestCase):
+    FOUND = {"invariant": "no-duplicate-payment", "cells": ["c"], "repeated_run": "runs/2",
+             "after_s": 90}
+
+    def setUp(self):
+        self.folder = fresh_runs("known-bugs-command")
+
+    def benchmark(self, code, findings, *words, runs=(), tool=ROOT / "tools/known-bugs"):
+        cell = {"id": "c", "sentence": "Kill it", "status": "not-tried"}
+        (self.folder / "given.json").write_text(
+            json.dumps({"used_s": 120, "cells": [cell], "findings": findings, "runs": runs}))
+        stand_in = self.folder / "stand-in"
+        stand_in.write_text(STAND_IN.format(folder='"$(dirname "$0")"', code=code))
+        stand_in.chmod(0o755)
+        done = subprocess.run([sys.executable, tool, "--roulette", stand_in, "--out",
+                               self.folder / "out", *words], text=True, capture_output=True,
+                              timeout=30 * PATIENCE)
+        return done.returncode, done.stdout
+
+    def test_only_the_expected_finding_counts(self):
+        code, table = self.benchmark(1, [self.FOUND], "wallet/keys-expire")
+        self.assertEqual(code, 0)
+        self.assertIn("| Kill it | 1.5 |", table)
+        for findings in ([], [self.FOUND | {"invariant": "exact-amounts"}],
+                         [self.FOUND | {"repeated_run": ""}], [self.FOUND | {"after_s": 301}]):
+            code, table = self.benchmark(1, findings, "wallet/keys-expire", "--fresh")
+            self.assertEqual(code, 1, findings)
+            self.assertIn("0 of 1 bugs were found", table)
+
+    def test_a_twin_needs_a_pass(self):
+        self.assertEqual([self.benchmark(code, [], "wallet/none", "--fresh")[0]
+                          for code in (0, 1, 2)], [0, 1, 1])
+
+    def test_a_result_is_kept_and_an_error_is_not(self):
+        self.assertEqual(self.benchmark(2, [], "wallet/none", runs=[{"verdict": "error"}])[0], 2)
+        self.assertEqual([self.benchmark(code, [], "wallet/none")[0] for code in (70, 0, 1)],
+                         [2, 0, 0])
+        self.assertEqual((self.folder / "calls").read_text(), "call\n" * 3)
+
+    def test_a_missing_program_is_a_skip(self):
+        design = self.folder / "copy/tests/known_bugs/other"
+        design.mkdir(parents=True)
+        (design / "bugs.json").write_text(json.dumps({"needs": ["build/absent"], "bugs": []}))
+        tool = self.folder / "copy/tools/known-bugs"
+        tool.parent.mkdir()
+        tool.write_text((ROOT / "tools/known-bugs").read_text())
+        code, table = self.benchmark(0, [], tool=tool)
+        self.assertEqual(code, 2)
+        self.assertIn("**skipped**: build/absent is missing", table)
+
+    def test_an_unknown_name_is_refused(self):
+        self.assertEqual(self.benchmark(0, [], "wallet/absent"), (64, ""))
+
+
+if __name__ == "__main__":
+    main()
