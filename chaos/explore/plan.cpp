@@ -534,7 +534,10 @@ class Planner {
 
   [[nodiscard]] std::string sentence_of(const chaos::FaultInstance& one,
                                         const chaos::FaultRule& written) const {
+    if (!written.probe.empty()) return "Probe " + written.probe;
     std::string out = chaos::fault_action(one);
+    if (written.recover.how == chaos::RecoverHow::RolledBack) out += " and roll its data back";
+    if (written.recover.how == chaos::RecoverHow::Wiped) out += " and wipe its data";
     const auto* trigger = std::get_if<chaos::PointTrigger>(&written.trigger);
     if (trigger != nullptr) {
       out += " at " + trigger->point;
@@ -548,7 +551,7 @@ class Planner {
       for (const Step& step : *steps) {
         if (step.point == trigger->point && step.after == trigger->after &&
             step.occurrence == trigger->occurrence)
-          return out + (is_sender ? "; the sender is " : "; the receiver is ") +
+          return out + (is_sender ? "; the observed sender was " : "; the observed receiver was ") +
                  joined(is_sender ? step.senders : step.receivers, " or ");
       }
     }
