@@ -21,8 +21,9 @@ constexpr std::size_t kCellsInHold = 8;  // about so many
 constexpr std::size_t kSingleSuspects = 3;
 constexpr std::size_t kMostRunsForFinding = 32;
 
+// At least its first fault: a run that sees a violation stops at once.
 bool is_injected(const CellOutcome& cell) {
-  return cell.injection == Injection::Proven || cell.injection == Injection::NotProven;
+  return cell.injection == Injection::Proven || !cell.struck.empty();
 }
 
 bool is_hold(const Cell& cell) {

@@ -183,6 +183,19 @@ TEST_CASE("a finding is shrunk to the cells that cause it, whoever was suspected
   CHECK(file->system->parts.at(0).command.back() == "exec ${API}");
 }
 
+TEST_CASE("a cell is violated although the run stopped before its second fault") {
+  MadeUpSystem system;
+  system.verdict = [](const Ids&) { return VerdictKind::Fail; };
+  for (int i = 0; i < 2; ++i) {
+    const Trial trial = system.search.next(1).value();
+    RunOutcome outcome = system.run(trial);
+    outcome.cells.at(0) = {Injection::NotTried, "the sequence had stopped", {"api"}};
+    system.search.record(trial, outcome);
+  }
+  CHECK(system.with(CellStatus::Failed).size() == 1);
+  CHECK(system.state.findings.at(0).cells.size() == 1);
+}
+
 TEST_CASE("a failure that does not repeat still fails the exploration") {
   MadeUpSystem system;
   system.verdict = [&](const Ids&) {
