@@ -132,4 +132,25 @@ std::vector<Place> places_of(const Observation& observation) {
   return Places(observation).all();
 }
 
+std::vector<const Place*> first_and_last_effect(const std::vector<Place>& places) {
+  std::vector<const Place*> out;
+  for (const Place& place : places) {
+    if (!place.step->irreversible) continue;
+    out.resize(std::min<std::size_t>(out.size(), 1));
+    out.push_back(&place);
+  }
+  return out;
+}
+
+bool is_the_node(const chaos::SystemPlan& system, const chaos::PartPlan& part) {
+  if (system.signing) return false;
+  std::string node = chaos::address_of_url(system.chain.rpc);
+  for (const chaos::TapPlan& tap : system.taps) {
+    if (chaos::same_address(tap.listen, node)) node = tap.to;
+  }
+  const std::string program = part.command.empty() ? part.executable : part.command.front();
+  return ("/" + program).ends_with("/bitcoind") ||
+         (!part.ready.empty() && chaos::same_address(part.ready, node));
+}
+
 }  // namespace roulette::explore

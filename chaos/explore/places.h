@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/experiment/system_plan.h"
 #include "chaos/explore/observe/observation.h"
 
 namespace roulette::explore {
@@ -26,5 +27,10 @@ struct Place {
 
 // They point into `observation`.
 [[nodiscard]] std::vector<Place> places_of(const Observation& observation);
+// Of the irreversible places: none, one or two.
+[[nodiscard]] std::vector<const Place*> first_and_last_effect(const std::vector<Place>& places);
+
+// The node is not under test, so it gets fewer faults.
+[[nodiscard]] bool is_the_node(const chaos::SystemPlan& system, const chaos::PartPlan& part);
 
 }  // namespace roulette::explore

@@ -4,18 +4,16 @@
 #include <algorithm>
 #include <functional>
 #include <optional>
-#include <span>
 #include <utility>
-#include <variant>
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/experiment/schedule.h"
 #include "chaos/experiment/signing_plan.h"
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
+#include "chaos/explore/checked_cells.h"
+#include "chaos/explore/omissions.h"
 #include "chaos/explore/places.h"
-#include "common/base/strings.h"
 
 namespace roulette::explore {
 namespace {
@@ -116,10 +114,9 @@ class Planner {
     for (const std::string& part : scope_.parts) faults_of_part(part, places);
     system_.signing ? probes(places) : chain_faults();
     client_faults();
-    note_omissions();
-    Plan plan = checked();
-    note_blindness(places, plan);
-    return plan;
+    out_.cells = checked_cells(explored_, observation_, std::move(out_.cells));
+    note_omissions(system_, scope_, observation_, out_);
+    return std::move(out_);
   }
 
   // A kill at an answer leaves the most undone. The calls that only a recovery makes come first.
@@ -143,7 +140,7 @@ class Planner {
       add(first.result.point, "SIGKILL twice", first.result.victims, rules, kSecondFault);
       out_.cells.back().result.id += "/" + step.point;
     }
-    return checked();
+    return {checked_cells(explored_, observation_, std::move(out_.cells)), {}};
   }
 
  private:
@@ -169,15 +166,7 @@ class Planner {
   }
 
   [[nodiscard]] bool is_node(const std::string& part) const {
-    if (system_.signing) return false;
-    const chaos::PartPlan& plan = part_named(part);
-    std::string node = chaos::address_of_url(system_.chain.rpc);
-    for (const chaos::TapPlan& tap : system_.taps) {
-      if (chaos::same_address(tap.listen, node)) node = tap.to;
-    }
-    const std::string program = plan.command.empty() ? plan.executable : plan.command.front();
-    return ("/" + program).ends_with("/bitcoind") ||
-           (!plan.ready.empty() && chaos::same_address(plan.ready, node));
+    return is_the_node(system_, part_named(part));
   }
 
   [[nodiscard]] bool is_member(const std::string& part) const {
@@ -344,17 +333,6 @@ class Planner {
     disk_faults(part, effects);
   }
 
-  [[nodiscard]] static std::vector<const Place*> first_and_last_effect(
-      const std::vector<Place>& places) {
-    std::vector<const Place*> out;
-    for (const Place& place : places) {
-      if (!place.step->irreversible) continue;
-      out.resize(std::min<std::size_t>(out.size(), 1));
-      out.push_back(&place);
-    }
-    return out;
-  }
-
   // A part that syncs on a timer would often do so while a fault at a message is being injected.
   void power_loss_before_timed_sync(const std::string& part, const std::vector<Place>& places) {
     const Place* chosen = nullptr;
@@ -439,145 +417,6 @@ class Planner {
       out_.not_planned.emplace_back(
           "whether too few members can sign: this goes beyond the blast radius; allow it with "
           "`explore: {also: [threshold-enforced]}`");
-  }
-
-  void note_omissions() {
-    Names spared;
-    Names without_data;
-    for (const chaos::PartPlan& part : system_.parts) {
-      if (!scope_.hits(part.name))
-        spared.push_back(part.name);
-      else if (!part.data.disposable && !is_node(part.name))
-        without_data.push_back(part.name);
-    }
-    const auto note = [this](const char* what, const Names& names, const char* why) {
-      if (!names.empty()) out_.not_planned.push_back(what + joined(names, ", ") + why);
-    };
-    note("faults of ", spared, ": not listed under `explore.parts`");
-    note("disk faults of ", without_data, ": no `data: {dir: ..., disposable: true}`");
-    note("faults of the kinds ", scope_.skipped, ": listed under `explore.skip`");
-    if (system_.signing && system_.signing->objectives.p99_ms)
-      out_.not_planned.emplace_back("`objectives.p99_ms`: the runs consist almost only of faults");
-    note("power loss of ", observation_.not_intercepted, ": system calls cannot be intercepted");
-    Names untraced;
-    for (const Step& step : observation_.steps) {
-      if (step.kind == StepKind::Request && step.senders.empty() && !step.client &&
-          !lists(untraced, step.point))
-        untraced.push_back(step.point);
-    }
-    note("faults of the sender of ", untraced, ": it is not a part, or cannot be traced");
-    note("faults at ", observation_.rare, ": seen too seldom to wait for");
-  }
-
-  // Faults at random moments rarely meet an operation, so they alone must not give a pass.
-  void note_blindness(const std::vector<Place>& places, Plan& plan) const {
-    const std::vector<const Place*> effects = first_and_last_effect(places);
-    const auto is_traced = [](const Place& place) {
-      return place.step->irreversible && !place.step->senders.empty();
-    };
-    if (effects.empty()) {
-      plan.cells.push_back(gap_cell(
-          "the irreversible step",
-          "no message or system call was seen to broadcast a payment or to make a signature. Put "
-          "a tap on that connection, or let the run start the part with `command`"));
-    } else if (std::ranges::none_of(places, is_traced)) {
-      plan.cells.push_back(gap_cell(
-          "its sender", "the sender of " + effects.back()->step->point +
-                            " is not one of the parts, or cannot be traced. List every process of "
-                            "your service under `parts`, and put no proxy before the tap"));
-    }
-    for (const chaos::TapPlan& tap : system_.taps) {
-      const auto is_its = [&](const std::string& point) {
-        return point.starts_with(tap.name + ".");
-      };
-      if (std::ranges::none_of(places, is_its, &Place::row) &&
-          std::ranges::none_of(observation_.rare, is_its))
-        plan.cells.push_back(
-            gap_cell("tap " + tap.name, "no message passed it. Point your service at " +
-                                            tap.listen + ", or remove the tap from the file"));
-    }
-  }
-
-  // ---- what the file does not allow ----
-
-  Plan checked() {
-    std::vector<Cell> cells = std::exchange(out_.cells, {});
-    if (cells.size() > kMostCells / 2) {
-      std::ranges::stable_sort(cells, std::ranges::greater{}, &Cell::danger);
-      out_.cells.push_back(gap_cell(counted(cells.size() - kMostCells / 2, "cell"),
-                                    "the plan is too large. Narrow it with `explore`"));
-      cells.resize(kMostCells / 2);
-    }
-    // All at once where that works, since reading a file is slow.
-    std::vector<std::span<Cell>> pending{cells};
-    while (!pending.empty()) {
-      const std::span<Cell> some = pending.back();
-      pending.pop_back();
-      const Status valid = describe(some);
-      if (valid) {
-        out_.cells.insert(out_.cells.end(), some.begin(), some.end());
-      } else if (some.size() == 1) {
-        out_.cells.push_back(gap_cell(some.front().result.id, reason_of(valid.error())));
-      } else if (some.size() > 1) {
-        pending.push_back(some.subspan(some.size() / 2));
-        pending.push_back(some.first(some.size() / 2));
-      }
-    }
-    return std::move(out_);
-  }
-
-  // Without the name and line of a file that the user has not written.
-  [[nodiscard]] std::string reason_of(const Error& error) const {
-    const std::size_t end = error.message.find(": ", explored_.path.size());
-    return end == std::string::npos ? error.message : error.message.substr(end + 2);
-  }
-
-  [[nodiscard]] std::string sentence_of(const chaos::FaultInstance& one,
-                                        const chaos::FaultRule& written) const {
-    if (!written.probe.empty()) return "Probe " + written.probe;
-    std::string out = chaos::fault_action(one);
-    if (written.recover.how == chaos::RecoverHow::RolledBack) out += " and roll its data back";
-    if (written.recover.how == chaos::RecoverHow::Wiped) out += " and wipe its data";
-    const auto* trigger = std::get_if<chaos::PointTrigger>(&written.trigger);
-    if (trigger != nullptr) {
-      out += " at " + trigger->point;
-      if (trigger->occurrence > 1) out += ", pass " + std::to_string(trigger->occurrence);
-      if (!trigger->after.empty()) out += ", after " + trigger->after;
-    }
-    if (written.during_recovery) return out + ", during the recovery";
-    if (trigger == nullptr || !chaos::is_found_late(written.target.part)) return out;
-    const bool is_sender = written.target.part == chaos::kSender;
-    for (const std::vector<Step>* steps : {&observation_.steps, &observation_.background}) {
-      for (const Step& step : *steps) {
-        if (step.point == trigger->point && step.after == trigger->after &&
-            step.occurrence == trigger->occurrence)
-          return out + (is_sender ? "; the observed sender was " : "; the observed receiver was ") +
-                 joined(is_sender ? step.senders : step.receivers, " or ");
-      }
-    }
-    return out;
-  }
-
-  // Gives each cell its sentence, unless the file refuses one of them.
-  [[nodiscard]] Status describe(std::span<Cell> cells) const {
-    json faults = json::array();
-    std::vector<Cell*> owners;
-    for (Cell& cell : cells) {
-      for (const json& one : json::parse(cell.faults)) {
-        faults.push_back(one);
-        owners.push_back(&cell);
-      }
-    }
-    const Result<chaos::Experiment> derived = chaos::derived_experiment(
-        explored_, {{"faults", faults},
-                    {"sequence", json::object()},
-                    {"workload", {{"duration_s", 86'400}, {"undisturbed_s", 1}}}});
-    if (!derived) return derived.error();
-    for (const chaos::FaultInstance& one : chaos::draw_schedule(*derived).instances) {
-      std::string& sentence = owners.at(one.rule)->sentence;
-      sentence += (sentence.empty() ? "" : ". ") + sentence_of(one, derived->faults[one.rule]);
-    }
-    return {};
   }
 
   const chaos::Experiment& explored_;

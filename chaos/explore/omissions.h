@@ -1,0 +1,15 @@
+// What the plan of an exploration leaves out.
+//
+// Invariant: what the file chose to leave out is stated. What the observation could not see, and a
+// pass would need, becomes a cell that cannot be held.
+#pragma once
+
+#include "chaos/experiment/system_plan.h"
+#include "chaos/explore/plan.h"
+
+namespace roulette::explore {
+
+void note_omissions(const chaos::SystemPlan& system, const chaos::ExploreScope& scope,
+                    const Observation& observation, Plan& plan);
+
+}  // namespace roulette::explore
