@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -26,15 +27,17 @@ constexpr char kChainRow[] = "(chain)";
 constexpr char kClientRow[] = "(client)";
 
 // Cells are tried in falling order of danger. It falls with each call between a step and the
-// nearest effect (places.h), and faster for slow faults, because they cost more.
-constexpr std::uint32_t kAtEffect = 1000;     // a crash or a lost message at an irreversible step
-constexpr std::uint32_t kQuickFault = 985;    // the same elsewhere
-constexpr std::uint32_t kSlowFault = 970;     // a pause or a delay
-constexpr std::uint32_t kOnceEach = 950;      // faults of the chain and the client, disks, parts
-constexpr std::uint32_t kSecondFault = 945;   // during a recovery
-constexpr std::uint32_t kOtherVictim = 920;   // the receiver of a message
-constexpr std::uint32_t kUnlikely = 500;      // what other cells cover nearly as well
-constexpr std::uint32_t kInBackground = 400;  // at a poll or a heartbeat
+// nearest effect (places.h). One cell of every kind comes before the many kills further away.
+constexpr std::uint32_t kAtEffect = 1000;  // a crash or a lost message at an irreversible step
+constexpr std::uint32_t kAtPromise = 985;  // the same where the service accepts an operation
+constexpr std::uint32_t kPauseNearEffect = 983;  // a lease ends just before the irreversible step
+constexpr std::uint32_t kOnceEach = 978;         // faults of the chain and the client, disks, parts
+constexpr std::uint32_t kQuickFault = 975;       // a crash or a lost message elsewhere
+constexpr std::uint32_t kSecondFault = 967;      // during a recovery
+constexpr std::uint32_t kSlowFault = 950;        // other pauses and delays
+constexpr std::uint32_t kOtherVictim = 920;      // the receiver of a message
+constexpr std::uint32_t kUnlikely = 500;         // what other cells cover nearly as well
+constexpr std::uint32_t kInBackground = 400;     // at a poll or a heartbeat
 constexpr std::uint32_t kPerQuickStep = 5, kPerSlowStep = 15, kFarthest = 20;
 // Before a call has had its effect, less can go wrong than before its result is known.
 constexpr std::uint32_t kBeforeEffect = 50;
@@ -44,10 +47,15 @@ constexpr std::uint32_t kMarginMs = 500;        // beyond a signer's allowed out
 constexpr std::uint32_t kEvictionMs = 1500;     // a victim stays down while its payment is evicted
 constexpr std::uint32_t kMostDelayMs = 25'000;  // bitcoind closes an idle connection after 30 s
 constexpr std::uint32_t kRestartEstimateMs = 1500;
+constexpr std::uint32_t kNearWaits = 3;
 constexpr std::size_t kMostSecondFaults = 8;  // of one first fault
 
 bool lists(const Names& names, const std::string& name) {
   return std::ranges::count(names, name) > 0;
+}
+
+bool is_wait(const Place& place) {
+  return place.step->kind == StepKind::Answer || place.step->kind == StepKind::AfterCall;
 }
 
 json trigger_of(const Step& step) {
@@ -109,7 +117,7 @@ class Planner {
     for (const Place& place : places) {
       crashes_at(place);
       if (is_message(*place.step)) message_faults_at(place);
-      if (!place.background && !place.polled) slow_faults_at(place);
+      if (!place.background && !place.polled) slow_faults_at(place, places);
     }
     for (const std::string& part : scope_.parts) faults_of_part(part, places);
     system_.signing ? probes(places) : chain_faults();
@@ -137,7 +145,13 @@ class Planner {
       second["trigger"] = {{"point", step.point}};
       second["during_recovery"] = true;
       rules.push_back(std::move(second));
-      add(first.result.point, "SIGKILL twice", first.result.victims, rules, kSecondFault);
+      const std::uint32_t danger = first.danger == kAtEffect ? kSecondFault : kSlowFault;
+      add(first.result.point, "SIGKILL twice", first.result.victims, rules, danger);
+      out_.cells.back().result.id += "/" + step.point;
+      // A lookup that fails must not be read as "nothing was paid".
+      if (is_in(observation_.steps, step) || !scope_.allows("lose-answer")) continue;
+      rules.back() = merged(message_rule(step, "lose-answer"), {{"during_recovery", true}});
+      add(first.result.point, "SIGKILL+lose", first.result.victims, rules, danger);
       out_.cells.back().result.id += "/" + step.point;
     }
     return {checked_cells(explored_, observation_, std::move(out_.cells)), {}};
@@ -254,7 +268,7 @@ class Planner {
   [[nodiscard]] static std::uint32_t quick_danger(const Place& place) {
     const bool before = place.step->kind == StepKind::Request;
     if (place.step->irreversible) return kAtEffect - (before ? kPerQuickStep : 0);
-    return danger_at(place, kQuickFault, kPerQuickStep) -
+    return danger_at(place, place.distance == 0 ? kAtPromise : kQuickFault, kPerQuickStep) -
            (before && place.distance > 0 ? kBeforeEffect : 0);
   }
 
@@ -299,11 +313,16 @@ class Planner {
   // A sender that is paused at its request has sent it, so one pause for each call is enough. A
   // delay adds the case in which the sender keeps running and gives up on a call that is carried
   // out all the same.
-  void slow_faults_at(const Place& place) {
+  void slow_faults_at(const Place& place, const std::vector<Place>& places) {
     const Step& step = *place.step;
     const std::uint32_t danger = danger_at(place, kSlowFault, kPerSlowStep);
-    if (step.kind == StepKind::Answer || step.kind == StepKind::AfterCall) {
-      if (const std::optional<Aim> aim = sender_at(place)) pause(place, *aim, danger);
+    if (const std::optional<Aim> aim = is_wait(place) ? sender_at(place) : std::nullopt) {
+      const Place* effect = &place;
+      std::uint32_t waits = 0;  // between this one and the irreversible step
+      for (; effect != std::to_address(places.end()) && !effect->step->irreversible; ++effect)
+        waits += is_wait(*effect) && !effect->polled && !effect->background ? 1 : 0;
+      const bool is_near = effect != std::to_address(places.end()) && waits <= kNearWaits;
+      pause(place, *aim, is_near ? kPauseNearEffect - 2 * waits : danger);
     }
     if (!is_message(step) || (step.kind == StepKind::Answer && !step.irreversible)) return;
     // A delay counts as an outage of a signer.
@@ -311,7 +330,7 @@ class Planner {
         system_.signing ? system_.signing->objectives.outage_ms / 2 : kMostDelayMs;
     const std::uint32_t delay_ms = std::min({scope_.pause_ms, most_ms, kMostDelayMs});
     add_one("delay", place.row, "", merged(message_rule(step, "delay"), {{"delay_ms", delay_ms}}),
-            step.irreversible ? (step.kind == StepKind::Request ? kQuickFault : kOnceEach)
+            step.irreversible ? (step.kind == StepKind::Request ? kAtPromise : kSlowFault)
                               : kUnlikely + danger / 10);
   }
 
@@ -330,7 +349,23 @@ class Planner {
     }
     if (!part_named(part).data.disposable) return;
     power_loss_before_timed_sync(part, places);
-    disk_faults(part, effects);
+    std::vector<const Place*> moments = effects;
+    // What was accepted must be on disk by then. That includes what precedes the broadcast.
+    if (const Place* accepted = system_.signing ? nullptr : place_after_acceptance(places)) {
+      if (moments.size() > 1) moments.erase(moments.begin());
+      if (std::ranges::count(moments, accepted) == 0) moments.insert(moments.begin(), accepted);
+    }
+    disk_faults(part, moments);
+  }
+
+  [[nodiscard]] const Place* place_after_acceptance(const std::vector<Place>& places) const {
+    for (const Place& place : places) {
+      if (place.step->client && place.step->kind == StepKind::AfterCall) return &place;
+    }
+    const auto later = std::ranges::find_if(places, [this](const Place& place) {
+      return !place.background && !place.polled && place.step->at_ms > observation_.accepted_ms;
+    });
+    return later == places.end() ? nullptr : &*later;
   }
 
   // A part that syncs on a timer would often do so while a fault at a message is being injected.
@@ -348,7 +383,7 @@ class Planner {
           syncs_in_operation ? kOnceEach - kPerQuickStep : kAtEffect);
   }
 
-  // Each needs a run of its own, so a power loss is tried only around the irreversible call.
+  // Each needs a run of its own, so a power loss is tried only at a few moments.
   void disk_faults(const std::string& part, std::vector<const Place*> effects) {
     const Place any_time{kAnyTime};
     if (effects.empty()) effects = {&any_time};

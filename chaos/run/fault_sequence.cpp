@@ -3,8 +3,10 @@
 
 #include <algorithm>
 #include <utility>
+#include <variant>
 
 #include "chaos/experiment/system_faults.h"
+#include "chaos/experiment/system_plan.h"
 #include "chaos/fault/fault_kind.h"
 
 namespace roulette::chaos {
@@ -31,6 +33,15 @@ std::string whole_seconds(Duration time) {
 
 std::string aim_of(const FaultInstance& plan) {
   return plan.victims.front().name + (plan.trigger_process ? plan.trigger_process->name : "");
+}
+
+// A bug in the handling of a batch needs two orders at the fault. Passes that are counted must be
+// those of one operation.
+bool wants_pair(const Experiment& experiment, const FaultRule& rule) {
+  const auto* point = std::get_if<PointTrigger>(&rule.trigger);
+  const WorkloadPlan& load = experiment.workload;
+  return point != nullptr && point->after.empty() && point->occurrence == 1 &&
+         (load.clients > 1 || load.rate_per_s > 0) && !experiment.system->signing;
 }
 
 // How long the fault is meant to last.
@@ -152,6 +163,9 @@ void FaultSequence::await_injection(const Outcomes& outcomes) {
       if (has_sent && !is_idle(outcomes, due_)) busy_ = now_;
       if (now_ - busy_ >= kIdleBeforeFault || now_ >= next_request_ + kLongestWaitForIdle)
         send_when_due(plentiful ? kFirstPause : kArmedPause);
+      if (!has_sent && next_request_ != due_ && index == first_ &&
+          wants_pair(experiment_, rule_of(index)) && workload_.admit_extra())
+        requests_.send();
       return;
     }
     faults_.give_up(index, "it was not reached within " + std::to_string(wait_ms) + " ms");

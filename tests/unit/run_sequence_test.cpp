@@ -50,7 +50,7 @@ extensions:
         request: {url: "http://127.0.0.1:3/", body: {i: "{id}", to: "{address}", n: "{amount_sat}"}}
         accepted: [200]
         paid_within_s: 20
-    workload: {clients: 1, duration_s: 100, undisturbed_s: 0}
+    workload: {clients: 1, rate_per_s: 0, duration_s: 100, undisturbed_s: 0}
     sequence: {wait_ms: 4000, optional: true}
     faults:
 )";

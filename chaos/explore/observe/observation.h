@@ -69,8 +69,8 @@ struct Observation {
 [[nodiscard]] Result<Observation> read_observation(const std::string& run_dir,
                                                    const chaos::Experiment& experiment);
 
-// Of any run: the messages at taps from the restart of a fault's victim until the first request of
-// a new operation after its return, each point once. `rule` is the fault's index in the file.
+// Of any run: the messages at taps from the restart of a fault's victim until a new operation has
+// succeeded after its return, each point once. `rule` is the fault's index in the file.
 [[nodiscard]] Result<std::vector<Step>> read_recovery(const std::string& run_dir, std::size_t rule);
 
 }  // namespace roulette::explore

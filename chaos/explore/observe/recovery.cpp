@@ -18,7 +18,7 @@ using nlohmann::json;
 
 struct Window {
   std::int64_t from_us = std::numeric_limits<std::int64_t>::max();
-  std::int64_t ready_us = 0;
+  std::int64_t ready_us = 0, passed_us = 0;
   std::int64_t until_us = std::numeric_limits<std::int64_t>::max();
 };
 
@@ -30,6 +30,8 @@ Result<Window> recovery_window(const std::string& run_dir, std::size_t rule) {
     if (line.value("rule", json()) != rule || restarted.is_null() || ready.is_null()) return;
     window.from_us = std::min(window.from_us, restarted.get<std::int64_t>());
     window.ready_us = std::max(window.ready_us, ready.get<std::int64_t>());
+    if (const json passed = line.value("passed_us", json()); !passed.is_null())
+      window.passed_us = std::max(window.passed_us, passed.get<std::int64_t>());
   });
   if (!faults) return faults.error();
   const Status history = for_each_line(run_dir + "/history.ndjson", [&](const json& line) {
@@ -38,6 +40,8 @@ Result<Window> recovery_window(const std::string& run_dir, std::size_t rule) {
     if (at_us >= window.ready_us) window.until_us = std::min(window.until_us, at_us);
   });
   if (!history) return history.error();
+  // A service that is ready at once recovers while it serves the next operation.
+  window.until_us = std::max(window.until_us, window.passed_us);
   return window;
 }
 
