@@ -45,6 +45,7 @@ std::optional<std::int64_t> time_in(const json& record, const char* key) {
 struct Window {
   std::int64_t from_us = kNever, to_us = 0;
   std::set<std::uint64_t> fault_ids;
+  std::string proofs;  // those of chain and client faults name the payments that they acted on
 };
 
 void take_fault(const json& line, CellOutcome& cell, Window& window) {
@@ -56,6 +57,7 @@ void take_fault(const json& line, CellOutcome& cell, Window& window) {
     const std::int64_t sent_us = time_in(line.value("proof", json()), "sent_us").value_or(0);
     window.from_us = std::min(window.from_us, sent_us);
     window.to_us = std::max(window.to_us, time_in(line, "ready_us").value_or(sent_us));
+    window.proofs += line.value("proof", json()).dump();
     cell.struck.push_back(line.value("victim", ""));
   } else {
     injection = line.value("had_turn", true) ? Injection::NotReached : Injection::NotTried;
@@ -95,6 +97,7 @@ class Blame {
     for (const check::Finding& reason : findings) {
       if (const check::Finding* finding = located(reason)) locate(*finding);
     }
+    suspect_by_proof();
     if (Status read = read_times(); !read) return read;
     std::vector<Activity> all;
     for (const auto& [key, activity] : activities_) {
@@ -134,6 +137,22 @@ class Blame {
     }
     if (order.empty() && at != finding.records.end() && at->second.file == "history.ndjson")
       lines_.insert(at->second.line);
+  }
+
+  // The cell that acted on the most payments that went wrong; of equal ones, the last.
+  void suspect_by_proof() {
+    std::size_t most = 0;
+    std::size_t cell = 0;
+    for (std::size_t i = 0; i < windows_.size(); ++i) {
+      const auto is_named = [&](const auto& one) {
+        return windows_[i].proofs.find('"' + one.first + '"') != std::string::npos;
+      };
+      const auto count = static_cast<std::size_t>(std::ranges::count_if(activities_, is_named) +
+                                                  std::ranges::count_if(payers_, is_named));
+      if (count >= most) cell = i;
+      most = std::max(most, count);
+    }
+    if (most > 0) suspect(cell);
   }
 
   void suspect_slowest_return(const std::string& part) {

@@ -133,6 +133,10 @@ class Planner {
       return std::ranges::count(steps, step.point, &Step::point) > 0;
     };
     std::erase_if(recovery, [&](const Step& step) {
+      // While a member restarts, the usual messages are those of the others.
+      if (system_.signing &&
+          (is_in(observation_.steps, step) || is_in(observation_.background, step)))
+        return true;
       return step.kind != StepKind::Answer || !is_sent_by_part(step) ||
              (is_in(observation_.background, step) && !is_in(observation_.steps, step));
     });
