@@ -39,7 +39,7 @@ struct Attempt {
   Progress* progress = nullptr;  // null where repeating is harmless
   bool sent = false;             // one of its requests may have arrived
   bool own_connection = false;
-  Instant deadline;              // of the step, with all its polls
+  Instant deadline;  // of the step, with all its polls
   std::optional<runtime::Timer> poll;
   ServiceClient::Replied done;
 };

@@ -23,8 +23,8 @@
 namespace roulette::system {
 
 struct Call {
-  std::string key;             // {id}: the same for all attempts of one operation
-  chaos::RecordFields values;  // the workload's other placeholders, by name
+  std::string key;              // {id}: the same for all attempts of one operation
+  chaos::RecordFields values;   // the workload's other placeholders, by name
   bool own_connection = false;  // each HTTP request opens a new connection; a driver ignores it
 };
 

@@ -50,8 +50,7 @@ Found workload_defect(const Experiment& e) {
 std::string faults_of(FaultTarget target) {
   std::string out;
   for (const auto& kind : fault_table()) {
-    if (kind->applies_to(target))
-      out += (out.empty() ? "`do: " : " or `do: ") + kind->name + "`";
+    if (kind->applies_to(target)) out += (out.empty() ? "`do: " : " or `do: ") + kind->name + "`";
   }
   return out;
 }

@@ -238,8 +238,8 @@ Status Standing::run(const Entry& entry) {
   }
   const std::uint64_t ordered = unsigned_member(entry.facts, kOrder);
   if (ordered != 0) orders_.at(ordered).used = true;
-  runs_[entry.number] = {entry.who, which, ordered, entry.at, 0,
-                         unsigned_member(entry.facts, "duration_s")};
+  runs_[entry.number] = {entry.who, which, ordered,
+                         entry.at,  0,     unsigned_member(entry.facts, "duration_s")};
   return {};
 }
 

@@ -47,7 +47,7 @@ std::int64_t return_allowance_us(const RunRecords& records, const FaultRecord& f
   std::int64_t allowed_us = objective_us;
   if (records.experiment.sequence && fault.reaped_us && fault.restarted_us)
     allowed_us += *fault.restarted_us - *fault.reaped_us;  // the run itself kept it down
-  for (const FaultRecord& later : records.faults) {  // in the order of their ids
+  for (const FaultRecord& later : records.faults) {        // in the order of their ids
     if (!later.fired || !later.ready_us || later.fault_id <= fault.fault_id ||
         cell_of(records, later) != cell_of(records, fault) ||
         later.sent_us >= fault.ready_us.value_or(kForever) ||

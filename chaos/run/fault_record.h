@@ -25,9 +25,9 @@ struct Strike : Injection {
 struct StruckFault {
   FaultInstance plan;
   std::optional<Hit> hit;
-  std::optional<Sender> sender;  // of the message, where the hit is one
-  std::string late_target;       // kSender or the like; then plan.victims is that part, once known
-  std::string probe;             // FaultRule::probe
+  std::optional<Sender> sender;   // of the message, where the hit is one
+  std::string late_target;        // kSender or the like; then plan.victims is that part, once known
+  std::string probe;              // FaultRule::probe
   std::optional<Instant> anchor;  // when the point of `after` was passed
   bool in_sequence = false;
   std::optional<Instant> due, passed;  // then: its turn, and the success that ended its cell

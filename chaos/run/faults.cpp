@@ -28,7 +28,7 @@ struct Instance : StruckFault {
   std::uint32_t deferrals = 0, unknown_senders = 0;
   std::unique_ptr<runtime::Timer> timer;
   std::optional<std::uint64_t> successes_before;  // of a probe: when all was up again
-  std::string awaited;  // the point of `after`, until it is passed
+  std::string awaited;                            // the point of `after`, until it is passed
 
   [[nodiscard]] bool is_over() const {
     return phase == Phase::Over &&

@@ -57,7 +57,7 @@ class FaultEngine final : public VictimWatcher, public PointWatcher {
   // ---- for a sequence (fault_sequence.h), whose faults begin() leaves waiting ----
   // Starting: it was handed to the workload, and has not taken effect yet.
   enum class Stage : std::uint8_t { Pending, Starting, Injected, Recovered, GivenUp };
-  [[nodiscard]] Stage stage(std::size_t index) const;  // in the schedule
+  [[nodiscard]] Stage stage(std::size_t index) const;                         // in the schedule
   [[nodiscard]] const std::vector<Victim>& victims(std::size_t index) const;  // once it is injected
   // Arms it, or injects it as soon as the blast radius allows.
   void make_due(std::size_t index);

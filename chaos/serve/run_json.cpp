@@ -10,8 +10,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/serve/limits.h"
 #include "chaos/experiment/sequence_text.h"
+#include "chaos/serve/limits.h"
 #include "chaos/serve/watched_run.h"
 
 namespace roulette::serve {

@@ -223,7 +223,8 @@ Status ExploreStrategy::take(const RunEnd& end) {
   const Result<explore::RunOutcome> outcome = outcome_of(end.run_dir, end.verdict);
   if (!outcome) return outcome.error();
   const bool passed = end.verdict.verdict == check::VerdictKind::Pass;
-  std::cerr << entry.verdict << ": " << (passed ? entry.summary : outcome->summary) << std::endl;
+  std::cerr << "run " << state_.runs.size() << " ends in " << entry.verdict << ": "
+            << (passed ? entry.summary : outcome->summary) << std::endl;
   if (outcome->interrupted) state_.ending = "a run was stopped: " + outcome->summary;
   search_.record(trial_, *outcome);
   if (end.verdict.verdict == check::VerdictKind::Fail) return write_reproduction();
@@ -246,7 +247,7 @@ Status ExploreStrategy::plan(const std::string& run_dir) {
   std::cerr << "\n"
             << explore::diagram_text(state_.observation) << "\n"
             << counted(state_.cells.size(), "cell")
-            << formatted(" planned; all of them take about %.0f minutes\n",
+            << formatted(" planned so far; they take roughly %.0f minutes\n",
                          planned_s * (1 + overhead_s() / kRunLoadS) / 60 + 1);
   return {};
 }

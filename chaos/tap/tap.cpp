@@ -122,7 +122,7 @@ struct Tap::State final : TapGate {
   std::vector<chaos::OwnPoint> own;  // of the holder's file
   RecordBudget budget;
   std::optional<LinkWatch> observed;  // if the holder has asked for it
-  std::vector<HeldProcess> paused;  // or about to be
+  std::vector<HeldProcess> paused;    // or about to be
   bool stopped = false;
 
   ~State() override {

@@ -173,10 +173,10 @@ void SystemPayments::watch_orders() {
   const auto undisturbed_since = [this](Instant since) {
     return system_.is_disturbed() ? Duration{} : orders_->undisturbed_since(since);
   };
-  outcomes_.emplace(plan_, OrderOutcomes::View{
-                               [this] { return loop_.now(); },
-                               [this]() -> const std::vector<Order>& { return payer_->asked(); },
-                               state_of, undisturbed_since});
+  outcomes_.emplace(
+      plan_, OrderOutcomes::View{[this] { return loop_.now(); },
+                                 [this]() -> const std::vector<Order>& { return payer_->asked(); },
+                                 state_of, undisturbed_since});
 }
 
 // The orders that a hold has room for are left to a sequence.
