@@ -16,7 +16,7 @@ using Names = std::vector<std::string>;
 
 // Faults at random moments rarely meet an operation, so they alone must not give a pass.
 void note_blindness(const chaos::SystemPlan& system, const Observation& observation, Plan& plan) {
-  const std::vector<Place> places = places_of(observation);
+  const std::vector<Place> places = places_of(system, observation);
   const std::vector<const Place*> effects = first_and_last_effect(places);
   const auto is_traced = [](const Place& place) {
     return place.step->irreversible && !place.step->senders.empty();

@@ -128,14 +128,30 @@ class Places {
 
 }  // namespace
 
-std::vector<Place> places_of(const Observation& observation) {
-  return Places(observation).all();
+// Most messages of a signing round are irreversible, so there the last one stands for all. Steps of
+// only some operations count if every operation has none.
+std::vector<Place> places_of(const chaos::SystemPlan& system, const Observation& observation) {
+  std::vector<Place> places = Places(observation).all();
+  const bool in_every_operation = std::ranges::any_of(observation.steps, &Step::irreversible);
+  Place* last = nullptr;
+  for (Place& place : places) {
+    if (!place.step->irreversible) continue;
+    place.distance = 1;
+    if (place.step->some_operations && in_every_operation) continue;
+    if (system.signing && last != nullptr) last->is_effect = false;
+    place.is_effect = true;
+    last = &place;
+  }
+  for (Place& place : places) {
+    if (place.is_effect) place.distance = 0;
+  }
+  return places;
 }
 
 std::vector<const Place*> first_and_last_effect(const std::vector<Place>& places) {
   std::vector<const Place*> out;
   for (const Place& place : places) {
-    if (!place.step->irreversible) continue;
+    if (!place.is_effect) continue;
     out.resize(std::min<std::size_t>(out.size(), 1));
     out.push_back(&place);
   }

@@ -19,6 +19,7 @@ struct Place {
   std::uint32_t distance = 0;  // in calls
   bool background = false;     // it has nothing to do with an operation
   bool polled = false;         // operations pass it, and so does an idle system
+  bool is_effect = false;      // one of the few irreversible steps that get the most faults, first
 };
 
 [[nodiscard]] inline bool is_message(const Step& step) {
@@ -26,8 +27,9 @@ struct Place {
 }
 
 // They point into `observation`.
-[[nodiscard]] std::vector<Place> places_of(const Observation& observation);
-// Of the irreversible places: none, one or two.
+[[nodiscard]] std::vector<Place> places_of(const chaos::SystemPlan& system,
+                                           const Observation& observation);
+// Of the places that are an effect: none, one or two.
 [[nodiscard]] std::vector<const Place*> first_and_last_effect(const std::vector<Place>& places);
 
 // The node is not under test, so it gets fewer faults.

@@ -113,7 +113,7 @@ class Planner {
       : explored_(explored), scope_(scope), observation_(observation) {}
 
   Plan first_faults() {
-    const std::vector<Place> places = places_of(observation_);
+    const std::vector<Place> places = places_of(system_, observation_);
     for (const Place& place : places) {
       crashes_at(place);
       if (is_message(*place.step)) message_faults_at(place);
@@ -271,7 +271,7 @@ class Planner {
 
   [[nodiscard]] static std::uint32_t quick_danger(const Place& place) {
     const bool before = place.step->kind == StepKind::Request;
-    if (place.step->irreversible) return kAtEffect - (before ? kPerQuickStep : 0);
+    if (place.is_effect) return kAtEffect - (before ? kPerQuickStep : 0);
     return danger_at(place, place.distance == 0 ? kAtPromise : kQuickFault, kPerQuickStep) -
            (before && place.distance > 0 ? kBeforeEffect : 0);
   }
@@ -323,7 +323,7 @@ class Planner {
     if (const std::optional<Aim> aim = is_wait(place) ? sender_at(place) : std::nullopt) {
       const Place* effect = &place;
       std::uint32_t waits = 0;  // between this one and the irreversible step
-      for (; effect != std::to_address(places.end()) && !effect->step->irreversible; ++effect)
+      for (; effect != std::to_address(places.end()) && !effect->is_effect; ++effect)
         waits += is_wait(*effect) && !effect->polled && !effect->background ? 1 : 0;
       const bool is_near = effect != std::to_address(places.end()) && waits <= kNearWaits;
       pause(place, *aim, is_near ? kPauseNearEffect - 2 * waits : danger);
@@ -334,8 +334,8 @@ class Planner {
         system_.signing ? system_.signing->objectives.outage_ms / 2 : kMostDelayMs;
     const std::uint32_t delay_ms = std::min({scope_.pause_ms, most_ms, kMostDelayMs});
     add_one("delay", place.row, "", merged(message_rule(step, "delay"), {{"delay_ms", delay_ms}}),
-            step.irreversible ? (step.kind == StepKind::Request ? kAtPromise : kSlowFault)
-                              : kUnlikely + danger / 10);
+            place.is_effect ? (step.kind == StepKind::Request ? kAtPromise : kSlowFault)
+                            : kUnlikely + danger / 10);
   }
 
   void faults_of_part(const std::string& part, const std::vector<Place>& places) {
