@@ -145,6 +145,11 @@ class Planner {
     recovery.resize(std::min(recovery.size(), kMostSecondFaults));
     for (const Step& step : recovery) {
       json rules = json::parse(first.faults);
+      // A relay passes a member's messages on to the others, and those must stay up.
+      if (system_.signing && !first.result.struck.empty()) {
+        rules.front().erase("among");
+        rules.front().update(named(first.result.struck.front(), {"", &step}).keys);
+      }
       json second = rules.front();
       second["trigger"] = {{"point", step.point}};
       second["during_recovery"] = true;
