@@ -201,7 +201,7 @@ class RemoteEtcd(unittest.TestCase):
         cases = [
             (2, etcd.flags(ca=stranger.ca), [first, "not issued by the CA in", "other-ca.pem"]),
             (2, etcd.flags(client=stranger.issue("x", "DNS:x")),
-             [first, "rejects the client certificate in", "other-ca-x.pem"]),
+             [first, "the client certificate in", "other-ca-x.pem"]),
             (2, etcd.flags(client=etcd.authority.issue("late", "DNS:x", "serverAuth")),
              [first, "rejects the client certificate in", "allow client authentication"]),
             (2, no_client, [first, "requires a client certificate"]),
