@@ -198,13 +198,16 @@ class RemoteEtcd(unittest.TestCase):
         named = etcd.urls.replace("127.0.0.1", "localhost")
         first, second = (f"etcd https://127.0.0.1:{port}: " for port in etcd.ports[:2])
         no_client = ["--etcd", etcd.urls, "--etcd-ca", etcd.authority.ca]
+        # A tuple has alternatives: the server's alert may be lost when it resets the connection.
+        rejected = ("rejects the client certificate in", "may be rejecting the client certificate")
         cases = [
             (2, etcd.flags(ca=stranger.ca), [first, "not issued by the CA in", "other-ca.pem"]),
             (2, etcd.flags(client=stranger.issue("x", "DNS:x")),
-             [first, "the client certificate in", "other-ca-x.pem"]),
+             [first, rejected, "other-ca-x.pem"]),
             (2, etcd.flags(client=etcd.authority.issue("late", "DNS:x", "serverAuth")),
-             [first, "rejects the client certificate in", "allow client authentication"]),
-            (2, no_client, [first, "requires a client certificate"]),
+             [first, rejected, ("allow client authentication", "right after the handshake")]),
+            (2, no_client,
+             [first, ("requires a client certificate", "rejecting clients without a")]),
             (2, etcd.flags(urls=named),
              [f"etcd https://localhost:{etcd.ports[0]}: ", "not valid for localhost, only",
               "IP:127.0.0.1"]),
@@ -226,7 +229,8 @@ class RemoteEtcd(unittest.TestCase):
             done = roulette("up", "--json", "--runs", runs / "refused", *flags, timeout=60)
             self.assertEqual(done.returncode, code, (flags, done.stderr))
             for word in words:
-                self.assertIn(word, done.stderr, flags)
+                choices = word if isinstance(word, tuple) else (word,)
+                self.assertTrue(any(one in done.stderr for one in choices), (word, done.stderr))
             self.assertNotIn("user:word", done.stderr)
         self.assertFalse((runs / "refused").exists(), "refused before anything is made")
         for command in (["run", STRUCK_ETCD, "--dry-run"], ["run", STRUCK_ETCD]):
