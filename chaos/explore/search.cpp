@@ -309,17 +309,19 @@ void Search::take_repetition(const Trial& trial, const RunOutcome& outcome) {
     cells.pop_back();  // it was added for this finding, and not needed
 }
 
-// Without some of the cells; or with a weaker fault at the same point; or with slow blocks alone,
-// if the harm came to an operation that no fault had touched.
+// Without some of the cells; or with a weaker fault, or only the retry after it; or with slow
+// blocks alone, if the harm came to an operation that no fault had touched.
 void Search::shrink(const CellList& failing, const RunOutcome& outcome) {
   const std::vector<Cell>& cells = exploration_.cells;
   candidates_ = smaller_lists(failing);
   if (failing.size() != 1) return;
   const Cell& cell = cells[failing.front()];
+  const bool retried = cell.result.struck.size() > 1 && cell.result.struck.back() == chaos::kClient;
   const bool hits_part = cell.faults.find("\"signal\"") != std::string::npos;
   for (std::size_t i = 0; i < cells.size(); ++i) {
     const bool only_holds = is_hold(cells[i]) && cells[i].danger > 0;
-    if (is_open(cells[i]) && (is_plain_kill_for(cells[i], cell) ||
+    const bool only_retries = retried && cells[i].result.blow == "late-retry";
+    if (is_open(cells[i]) && (is_plain_kill_for(cells[i], cell) || only_retries ||
                               (only_holds && hits_part && outcome.harm_without_fault)))
       candidates_.push_back({i});
   }
