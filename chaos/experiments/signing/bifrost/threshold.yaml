@@ -42,4 +42,5 @@ extensions:
         objectives: {outage_ms: 5000}
     workload: {rate_per_s: 1, duration_s: 20, undisturbed_s: 2}
     faults:
-      - {probe: threshold-enforced, trigger: {at_ms: 2500}}
+      # Long enough for several requests to wait at the remaining member, also on a slow machine.
+      - {probe: threshold-enforced, trigger: {at_ms: 2500}, hold_ms: 13000}
