@@ -118,7 +118,7 @@ class ClientFaults(unittest.TestCase):
             arrivals[key].append((connection, port))
         self.assertTrue(self.keys)
         for key in self.keys:
-            copies = set(arrivals[key][:4])
+            copies = arrivals[key][:4]  # a late copy may reuse the connection of an answered one
             self.assertEqual((len(copies), len({port for _, port in copies})), (4, 2))
 
     def test_signer(self):
