@@ -188,10 +188,13 @@ TEST_CASE("sequence: it stops with a problem, and does not try the remaining fau
     why = "no new operation succeeded within 30 s";
   }
   SECTION("the victim never returns") {
-    run.wait(seconds(70));
+    run.wait(seconds(60));
+    CHECK_FALSE(run.sequence.finished());
+    run.wait(seconds(10));
     why = "fault 1 was not over after 65 s";
   }
   SECTION("the workload sees a violation") {
+    CHECK_FALSE(run.sequence.finished());
     why = run.seen.violation = "an order was paid twice";
   }
   run.wait(milliseconds(20));
