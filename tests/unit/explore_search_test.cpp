@@ -166,7 +166,7 @@ TEST_CASE("a name that an exploration's scope cannot have is refused with its li
   }
 }
 
-TEST_CASE("a finding is shrunk to the cells that cause it, whoever was suspected") {
+TEST_CASE("a finding is shrunk to the cells that cause it, even if others were suspected") {
   const Ids causes = GENERATE(Ids{kKill}, Ids{kKill, "node.pay.request.before/lose"});
   MadeUpSystem system;
   system.verdict = when_all(causes, VerdictKind::Fail);
