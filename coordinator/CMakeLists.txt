@@ -11,8 +11,10 @@ add_library(roulette_coordinator_core STATIC
   core/machine.cpp
   core/node_calls.cpp
   core/node_choice.cpp
+  core/seed_links.cpp
   core/signer_pool.cpp
   core/signing.cpp
+  core/signing_rounds.cpp
   core/takeover.cpp
   core/working_set.cpp)
 target_link_libraries(roulette_coordinator_core

@@ -5,8 +5,10 @@ add_library(roulette_signer_core STATIC
   core/lost_share.cpp
   core/nonce_pool.cpp
   core/outbox.cpp
+  core/pair_seeds.cpp
   core/record.cpp
   core/request_check.cpp
+  core/rounds.cpp
   core/signer.cpp
   core/signing.cpp)
 target_link_libraries(roulette_signer_core PUBLIC

@@ -1567,11 +1567,14 @@ def check_envelope(archive, report, verdict, trusted):
 # ---- the records ---------------------------------------------------------------------------------
 EVENTS_KEPT = {"share_released", "share_received", "session_opened", "aggregated", "broadcast",
                "broadcast_result", "signed_applied", "answered", "signer_quarantined",
-               "node_height", "fault", "exited", "up"}
-EVENTS = EVENTS_KEPT | {
+               "node_height", "fault", "exited", "up", "seeds_made", "round_computed",
+               "check_failed", "signer_refused"}
+INTERACTIVE_EVENTS = {"seeds_made", "round_computed", "check_failed", "setup_started",
+                      "session_cancelled"}
+EVENTS = EVENTS_KEPT | INTERACTIVE_EVENTS | {
     "started", "ready", "not_ready", "shutdown_started", "stopped", "refused", "journal_opened",
     "journal_checked", "request_received", "blamed", "took_over", "quorum", "cell",
-    "signer_refused", "signing_given_up", "node_chosen", "tokens_changed", "tokens_refused",
+    "signing_given_up", "node_chosen", "tokens_changed", "tokens_refused",
     "restart_failed", "control_line_not_sent", "health",
     "control_line_not_understood", "limits", "checkpoint", "block_applied", "end_of_run_applied",
     "snapshot_ordered", "trim_ordered", "snapshot_stored", "log_trimmed", "snapshot_loaded",
@@ -1963,7 +1966,8 @@ class Run:
         except MISREAD:
             said = cluster_of_yaml(written)
         self.scheme = str(said.get("scheme") or "frost")
-        self.ecdsa = self.scheme == "hsm"
+        self.interactive = self.scheme == "dkls"
+        self.ecdsa = self.scheme == "hsm" or self.interactive
         seen = [int(name[13:-7]) for name in self.archive.files
                 if re.match(r"state/signer-\d+\.ndjson\Z", name)]
         self.signers = max(seen, default=-1) + 1
@@ -2081,8 +2085,13 @@ class Run:
             self.spawned.add(event["name"])
             if re.match(r"signer-\d+\Z", event["name"]):
                 self.signers = max(self.signers, int(event["name"][7:]) + 1)
-        if kind not in EVENTS_KEPT:
+        if kind in INTERACTIVE_EVENTS and not self.interactive:
+            raise ValueError("%s in a run of scheme %s" % (kind, self.scheme))
+        if kind not in EVENTS_KEPT or kind == "signer_refused" and \
+                event.get("reason") != "check-failed":
             return
+        if kind == "round_computed":
+            validate_round(event)
         event.pop("wall_us", None)
         event["where"] = where
         if kind == "node_height" and event.get("why") == "export":
@@ -3034,6 +3043,173 @@ def nonce_never_reused(run):
             for i, nonce in enumerate(event["nonces"]):
                 share = event["shares"][i] if i < len(event["shares"]) else None
                 use(nonce, event[signer], event["session_digest"], i, share, event["where"])
+    if run.interactive:
+        check_nonce_points(run, check)
+    return check
+
+
+# ---- threshold ECDSA: a recorded nonce is the signer's own point, and then the sum R -------------
+CHECKS_WITHOUT_SEEDS = ("request", "order", "seeds", "delivery", "seal", "session-id")
+
+
+def second_rounds(run: Run) -> Iterator[Dict[str, Any]]:
+    return (event for event in run.events["round_computed"] if event["round"] == 2)
+
+
+def validate_round(event: Dict[str, Any]) -> None:
+    fields = [(seed, 32) for seed in event["seeds"] + [event["session_digest"]]]
+    if event["round"] == 2:
+        fields += [(event["session_id"], 32)] + [(point, 33) for point in event["nonces"]]
+    if repr(event["round"]) not in ("1", "2", "3") or \
+            not all(re.match(r"[0-9a-f]{%d}\Z" % (2 * size), text) for text, size in fields):
+        raise ValueError("a malformed round")
+
+
+def sum_of_points(points: Iterable[str]) -> Optional[str]:
+    """All compressed, in hex. None if one is not a point, or the sum is the point at infinity."""
+    total = None
+    try:
+        for point in points:
+            x, y = decompress(bytes.fromhex(point))
+            total = jacobian_add(total, x, y, SECP256K1)
+    except ValueError:
+        return None
+    if total is None:
+        return None
+    x, y = to_affine([total])[0]
+    return "%02x%064x" % (2 + y % 2, x)
+
+
+def check_nonce_points(run: Run, check: Check) -> None:
+    uses, members, sums = Table(), Table(), Table()
+    for event in second_rounds(run):
+        for i, point in enumerate(event["nonces"]):
+            check.checked += 1
+            use = (event["process"], event["session_digest"], i, event["session_id"])
+            members[use[1:]] = members.get(use[1:], ()) + (point,)
+            first, where = uses.setdefault(point, (use, event["where"]))
+            if first != use:
+                check.violate(event["where"], "nonce %s.. of %s is used again (first at %s)" %
+                              (point[:20], event["process"], where))
+
+    def session_ids(signer: str, record: Dict[str, Any]) -> Iterator[Tuple[int, str, str]]:
+        """For each input whose own point was logged: its number, the session id, and R."""
+        for i, nonce in enumerate(record["nonces"]):
+            logged = uses.get(nonce[:66], ((), ""))[0]
+            if logged[:3] == (signer, record["session_digest"], i):
+                yield i, logged[3], nonce[66:]
+            else:
+                check.violate(record["where"], "its signer logged no matching round 2")
+    for journal in run.journals.values():
+        for record in journal.records:
+            for i, session, total in session_ids(journal.signer, record):
+                key = (record["session_digest"], i, session)
+                if key not in sums:
+                    sums[key] = sum_of_points(members[key])
+                if sums[key] != total:
+                    check.violate(record["where"], "R is not the sum of the logged points")
+    for kind, signer in (("share_released", "process"), ("share_received", "signer")):
+        for event in run.events[kind]:
+            for i, session, total in session_ids(event[signer], event):
+                if not event["shares"][i].startswith(session + total):
+                    check.violate(event["where"], "the share has another session id or R")
+
+
+def signature_nonce_unique(run: Run) -> Check:
+    check = Check(run, "signature-nonce-unique", "events", "journals", "transactions")
+    if check.open:
+        return check
+    uses, recorded = Table(), Table()
+
+    def use(r: int, session: str, i: int, where: str) -> None:
+        check.checked += 1
+        first = uses.setdefault("%064x" % r, ((session, i), where))
+        if first[0] != (session, i):
+            check.violate(where, "r = %.20s.. is used again (first at %s)" %
+                          ("%064x" % r, first[1]))
+    for event in run.events["aggregated"]:
+        for i, signature in enumerate(event["signatures"]):
+            numbers = der_numbers(bytes.fromhex(signature))
+            if numbers:
+                use(numbers[0], event["session_digest"], i, event["where"])
+    for journal in run.journals.values():
+        for record in journal.records:
+            for i, nonce in enumerate(record["nonces"]):
+                use(int(nonce[68:], 16), record["session_digest"], i, record["where"])
+                recorded.add(nonce[68:])
+    for r, (_, where) in uses.items():
+        if r not in recorded:
+            check.violate(where, "r = %s.. is in no journal record" % r[:20])
+    return check
+
+
+def session_id_unique(run: Run) -> Check:
+    check = Check(run, "session-id-unique", "events")
+    if check.open:
+        return check
+    requests, own = Table(), Table()
+    for event in second_rounds(run):
+        check.checked += 1
+        session, request = event["session_id"], event["session_digest"]
+        again = (event["process"], session) in own
+        own.setdefault((event["process"], session), request)
+        if requests.setdefault(session, request) != request or again:
+            check.violate(event["where"], "session id %s.. is used again" % session[:20])
+    for event in run.events["share_released"]:
+        for share in event["shares"]:
+            if own.get((event["process"], share[:64])) != event["session_digest"]:
+                check.violate(event["where"], "its signer logged no matching round 2")
+    return check
+
+
+def failed_checks(run: Run, check: Check) -> Table:
+    """(boot, session) -> peer and seq of a failed check that concerns seeds."""
+    logged, failed = Table(), Table()
+    for event in run.events["check_failed"]:
+        if not check.open:
+            check.open.append("%s: a check failed, although no signer was made to cheat" %
+                              event["where"])
+        logged.add((event["process"], event.get("session_digest")))
+        if event["check"] not in CHECKS_WITHOUT_SEEDS:
+            failed.setdefault((event["boot"], event.get("session_digest")),
+                              (event["peer"], event["seq"]))
+    for event in run.events["signer_refused"]:
+        if (event["signer"], event["session_digest"]) not in logged:
+            check.violate(event["where"], "%s logged no failed check" % event["signer"])
+    return failed
+
+
+def seeds_not_reused(run: Run) -> Check:
+    check = Check(run, "seeds-not-reused", "events")
+    if check.open:
+        return check
+    made, unsafe, logged, failed = Table(), Table(), Table(), failed_checks(run, check)
+    for event in run.events["seeds_made"]:
+        if (event["process"], event["seed"]) in made:
+            check.violate(event["where"], "seeds %s.. were made before" % event["seed"][:20])
+        made.setdefault((event["process"], event["seed"]), (event["boot"], event["peer"]))
+    for event in run.events["round_computed"]:
+        blamed, seq = failed.get((event["boot"], event["session_digest"]), (None, 0))
+        for seed in event["seeds"] if blamed is not None else ():
+            if blamed in ("", made.get((event["process"], seed), ("", blamed))[1]):
+                unsafe[event["boot"], seed] = min(seq, unsafe.get((event["boot"], seed), seq))
+    for event in run.events["round_computed"]:
+        peers = set()
+        for seed in event["seeds"]:
+            check.checked += 1
+            boot, peer = made.get((event["process"], seed), ("", seed))
+            peers.add(peer)
+            if boot != event["boot"]:
+                check.violate(event["where"], "seeds %s.. are not of this start" % seed[:20])
+            if unsafe.get((event["boot"], seed), event["seq"]) < event["seq"]:
+                check.violate(event["where"], "seeds %s.. are used after a failed check" %
+                              seed[:20])
+        if len(peers) + 1 >= run.threshold:
+            logged.add((event["boot"], event["session_digest"], event["round"]))
+    for event in run.events["share_released"]:
+        for number in (1, 2, 3):
+            if (event["boot"], event["session_digest"], number) not in logged:
+                check.violate(event["where"], "its signer logged no matching round %d" % number)
     return check
 
 
@@ -3266,6 +3442,7 @@ HERE = ["no-duplicate-payment", "no-lost-withdrawal", "no-partial-transaction",
 ELSEWHERE = ["quorum-continuity", "safe-refusal", "orderly-stop-finishes", "ledger-replicas-agree",
              "limits-respected"]
 INVARIANTS = HERE + ELSEWHERE
+INTERACTIVE_INVARIANTS = ["signature-nonce-unique", "session-id-unique", "seeds-not-reused"]
 NEAR_US = 250_000
 HANG_SLACK_US = 1_000_000  # how late the end of a signer may be seen whose token hung
 
@@ -3439,8 +3616,10 @@ def check_weights(run, report, verdict):
                                         if one["status"] == "fail"]
     if word not in ("pass", "fail", "inconclusive"):
         return report.find("verdict.json: %r is not a valid verdict" % word)
-    if sorted(one["id"] for one in verdict["invariants"]) != sorted(INVARIANTS):
-        report.find("verdict.json: it does not list the 15 invariants of the built-in cluster")
+    due = INVARIANTS + (INTERACTIVE_INVARIANTS if run.interactive else [])
+    if sorted(one["id"] for one in verdict["invariants"]) != sorted(due):
+        report.find("verdict.json: it does not list the %d invariants of the built-in cluster"
+                    % len(due))
     for one in verdict["invariants"]:
         if one["status"] not in ("pass", "fail", "inconclusive", "not-exercised"):
             report.find("verdict.json: %s has an invalid status: %r" % (one["id"], one["status"]))
@@ -3487,6 +3666,8 @@ def judgements(run):
         checks = [no_duplicate_payment(run), no_lost_withdrawal(run),
                   PartialTransactions(run).judge(), Idempotency(run).judge(),
                   Conflicts(run).judge(), ShareRecords(run).judge(), nonce_never_reused(run)]
+        if run.interactive:
+            checks += [signature_nonce_unique(run), session_id_unique(run), seeds_not_reused(run)]
         if policy is None or not all(batch.results()):
             policy = Policy(run, Table(zip(assumed, batch.results()))).judge()
     return checks + [policy, books_balance(run), chain_matches_ledger(run)]
@@ -3572,7 +3753,7 @@ def admits_change(verdict, rules, record):
 def check_identity(archive, report, run):
     """The cluster's own signature, under the key that its coins were spent with."""
     if IDENTITY not in archive.files:
-        if run.ecdsa:  # a key in a token signs payments only
+        if run.scheme == "hsm":  # a key in a token signs payments only
             return report.unchecked.append("the cluster's own signature: there is none")
         return report.find(IDENTITY + ": missing: the run was not signed with the cluster's own "
                            "key")
@@ -3590,8 +3771,9 @@ def check_identity(archive, report, run):
     if payload != pretty(due).encode():
         return report.find(IDENTITY + ": it was made for another journal.json or verdict.json")
     message = tagged_hash("quorum-roulette/run-identity", pre_authentication(payload))
-    if run.ecdsa or [one for one, _ in signatures] != ["BIP340:" + run.wallet_key.hex()] or \
-            not run.curve.bip340(message, signatures[0][1]):
+    form, verifies = ("ECDSA:", run.curve.ecdsa) if run.ecdsa else ("BIP340:", run.curve.bip340)
+    if [one for one, _ in signatures] != [form + run.wallet_key.hex()] or \
+            not verifies(message, signatures[0][1]):
         return report.find(IDENTITY + ": not the signature of the key that the coins were spent "
                            "with")
     return report.count("signature of the cluster's own key over journal.json and verdict.json")

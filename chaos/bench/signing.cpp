@@ -14,6 +14,7 @@
 #include "common/bitcoin/script.h"
 #include "common/bitcoin/spend.h"
 #include "common/bitcoin/transaction.h"
+#include "common/crypto/dkls_scheme.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/group_file.h"
 #include "common/runtime/tls_transport.h"
@@ -40,12 +41,14 @@ struct SignerFleet {
     Instant since{};
     std::size_t missing = 0;
     std::vector<crypto::SigningSessionPtr> inputs;
+    Hash32 sighash{};
     std::map<SignerId, Bytes> shares;
   };
   struct Peer {
     ConnectionId connection{};
     bool connected = false, checked = false;
     BootId epoch;
+    std::size_t seeds = 0;
     std::deque<wire::PubNonce> pool;
     std::deque<std::shared_ptr<Wanted>> asked;  // in the order of their nonce requests
   };
@@ -58,7 +61,8 @@ struct SignerFleet {
   std::unique_ptr<runtime::TlsTransport> transport;
   std::vector<Peer> peers;
   std::map<Hash32, Open> open;
-  std::uint64_t number = 0;
+  std::uint64_t number = 0, bytes = 0;
+  double seed_setup_cpu_us = 0;
   std::string broken;
   // Of the measurement under way.
   SigningRow* row = nullptr;
@@ -71,6 +75,7 @@ struct SignerFleet {
   Status measure(SigningRow& into, std::size_t count);
 
   bool has_nonces() const { return group->scheme().facts().nonce_size > 0; }
+  bool interactive() const { return group->scheme().facts().interactive; }
   Instant now() const { return session->loop.now(); }
   void fail(const std::string& why) {
     if (broken.empty()) broken = why;
@@ -78,7 +83,9 @@ struct SignerFleet {
   void send(SignerId to, const wire::Message& message) {
     const Peer& peer = peers[to.value()];
     if (!peer.connected) return fail("signer-" + std::to_string(to.value()) + " is gone");
-    transport->send(peer.connection, wire::encode_message(message));
+    const Bytes encoded = wire::encode_message(message);
+    bytes += encoded.size();
+    transport->send(peer.connection, encoded);
   }
 
   Status connect() {
@@ -98,6 +105,7 @@ struct SignerFleet {
                               wire::kProtocolMajor, wire::kProtocolMinor, self, boot}));
     };
     options.callbacks.on_frame = [this](ConnectionId id, ByteSpan payload) {
+      bytes += payload.size();
       const auto message = wire::decode_message(payload);
       if (!message) return fail(message.error().message);
       for (std::uint16_t i = 0; i < peers.size(); ++i)
@@ -120,14 +128,38 @@ struct SignerFleet {
       });
     };
     if (!session->loop.run_until(ready, kStartLimit)) fail("the signers did not start in time");
+    if (broken.empty() && interactive()) set_up_seeds();
     if (!broken.empty()) return Error{ErrorKind::Preflight, broken};
     return {};
+  }
+
+  void set_up_seeds() {
+    const double before = signers_cpu_us();
+    for (std::uint16_t higher = 1; higher < peers.size(); ++higher) {
+      for (std::uint16_t lower = 0; lower < higher; ++lower)
+        send(SignerId(lower), wire::SetupRequest{SignerId(higher), peers[higher].epoch});
+    }
+    const auto linked = [this] {
+      return !broken.empty() || std::ranges::all_of(peers, [this](const Peer& peer) {
+        return peer.seeds + 1 == peers.size();
+      });
+    };
+    if (!session->loop.run_until(linked, kStartLimit)) fail("the seed set-ups did not end in time");
+    seed_setup_cpu_us = signers_cpu_us() - before;
+  }
+
+  template <class Message>
+  void relay(SignerId from, Message message) {
+    if (message.peer.value() >= peers.size()) return fail("a message for an unknown signer");
+    const SignerId to = std::exchange(message.peer, from);
+    send(to, std::move(message));
   }
 
   void heard(SignerId from, const wire::Message& message) {
     Peer& peer = peers[from.value()];
     if (const auto* status = std::get_if<wire::SignerStatus>(&message)) {
       peer.epoch = status->epoch;
+      peer.seeds = status->seeds.size();
       if (!peer.checked) send(from, wire::JournalCheck{});
     } else if (const auto* answer = std::get_if<wire::JournalAnswer>(&message)) {
       peer.checked = answer->standing == wire::JournalStanding::Holds;
@@ -139,6 +171,10 @@ struct SignerFleet {
            wire::refusal_name(refusal->reason) + " " + refusal->detail);
     } else if (const auto* response = std::get_if<wire::SignResponse>(&message)) {
       share(from, *response);
+    } else if (const auto* round = std::get_if<wire::RoundMessage>(&message)) {
+      relay(from, *round);
+    } else if (const auto* setup = std::get_if<wire::SetupMessage>(&message)) {
+      relay(from, *setup);
     }
   }
 
@@ -172,6 +208,7 @@ struct SignerFleet {
     request.unsigned_tx = bitcoin::serialize_without_witness(tx);
     request.prevouts = {{100'000, wallet_script}};
     request.group = group->id();
+    if (interactive()) request.attempt = name;
     wanted.sighashes =
         bitcoin::sighashes(group->scheme().facts().signatures, tx, request.prevouts).value();
     return wanted;
@@ -213,6 +250,8 @@ struct SignerFleet {
     Open session_open;
     session_open.since = wanted.since;
     session_open.missing = ids.size();
+    session_open.sighash = wanted.sighashes[0];
+    if (interactive()) return void(open.emplace(digest, std::move(session_open)));
     for (const wire::SessionSigner& signer : wanted.request.signers)
       listed.push_back(signer.nonces.empty() ? ByteSpan() : ByteSpan(signer.nonces[0]));
     auto opened = set->open(listed, wanted.sighashes[0]);
@@ -222,6 +261,18 @@ struct SignerFleet {
     open.emplace(digest, std::move(session_open));
   }
 
+  bool make_signature(const Hash32& digest, const Open& complete) const {
+    std::vector<Bytes> shares;
+    for (const SignerId id : ids) shares.push_back(complete.shares.at(id));
+    if (interactive()) {
+      return std::holds_alternative<std::vector<Bytes>>(crypto::dkls::aggregate(
+          crypto::dkls_keys(*group), {digest, ids, {complete.sighash}}, shares));
+    }
+    const auto made =
+        complete.inputs[0]->aggregate(std::vector<ByteSpan>(shares.begin(), shares.end()));
+    return made && std::holds_alternative<Bytes>(*made);
+  }
+
   void share(SignerId from, const wire::SignResponse& response) {
     const auto at = open.find(response.session_digest);
     if (at == open.end() || response.shares.size() != 1) return fail("an answer to no question");
@@ -229,13 +280,9 @@ struct SignerFleet {
     // Two rounds: what comes along is not used, or the second signature would have one round.
     if (row->setup.rounds == Rounds::Pooled)
       peer.pool.insert(peer.pool.end(), response.next_nonces.begin(), response.next_nonces.end());
-    const auto& bytes = response.shares[0];
-    at->second.shares[from] = Bytes(bytes.begin(), bytes.end());
+    at->second.shares[from] = Bytes(response.shares[0].begin(), response.shares[0].end());
     if (--at->second.missing > 0) return;
-    std::vector<ByteSpan> shares;
-    for (const SignerId id : ids) shares.emplace_back(at->second.shares.at(id));
-    const auto made = at->second.inputs[0]->aggregate(shares);
-    if (!made || !std::holds_alternative<Bytes>(*made)) return fail("the shares make no signature");
+    if (!make_signature(at->first, at->second)) return fail("the shares make no signature");
     row->latency_us.push_back(static_cast<double>((now() - at->second.since).us));
     ++row->signatures;
     open.erase(at);
@@ -282,9 +329,11 @@ Status SignerFleet::start(const std::string& runs_dir, const SigningSetup& setup
   wallet_script = runtime::wallet_script_of(*group);
   peers.resize(setup.n);
   for (std::uint16_t i = 0; i < setup.t; ++i) ids.emplace_back(i);
-  auto chosen = group->signer_set(ids);
-  if (!chosen) return chosen.error();
-  set = std::move(chosen).value();
+  if (!interactive()) {
+    auto chosen = group->signer_set(ids);
+    if (!chosen) return chosen.error();
+    set = std::move(chosen).value();
+  }
   if (const Status started = session->cluster->start_signers(); !started) return started.error();
   return connect();
 }
@@ -306,6 +355,7 @@ Status SignerFleet::measure(SigningRow& into, std::size_t count) {
   }
   const double signers_before = signers_cpu_us();
   const double own_before = own_cpu_us();
+  const std::uint64_t bytes_before = bytes;
   const std::size_t signed_before = into.signatures;
   const Instant began = now();
   for (unsigned i = 0; i < into.setup.in_flight && left > 0; ++i) want();
@@ -324,6 +374,8 @@ Status SignerFleet::measure(SigningRow& into, std::size_t count) {
   const auto mean = [&](double& of, double used) { of = (of * before + used) / after; };
   mean(into.signer_cpu_us, signers_cpu_us() - signers_before);
   mean(into.coordinator_cpu_us, own_cpu_us() - own_before);
+  mean(into.bytes, static_cast<double>(bytes - bytes_before));
+  into.seed_setup_cpu_us = seed_setup_cpu_us;
   return {};
 }
 

@@ -34,6 +34,8 @@ struct SigningRow {
   std::vector<double> latency_us;     // wanted to verified, each signature
   double signer_cpu_us = 0;           // of all signer processes together, a signature
   double coordinator_cpu_us = 0;      // of this process, a signature
+  double bytes = 0;                   // of all messages to and from signers, a signature
+  double seed_setup_cpu_us = 0;       // interactive: of all signers, for all pairs, once
   [[nodiscard]] double per_second() const { return static_cast<double>(signatures) / seconds; }
   [[nodiscard]] double latency_quantile_us(double q) const;  // 0 for none
 };

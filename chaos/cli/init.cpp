@@ -46,7 +46,7 @@ extensions:
     version: 1
     seed: 1                      # the same seed draws the same victims and moments
     cluster:
-      scheme: frost              # frost, frost-tr, musig2, single or hsm
+      scheme: frost              # frost, frost-tr, dkls, musig2, single or hsm
       signers: 5
       threshold: 3               # more than half of the signers
       coordinators: 2

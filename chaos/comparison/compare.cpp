@@ -226,7 +226,8 @@ class Deriver {
   json required_of(const ClusterPlan& plan) const {
     json out = json::array();
     for (const std::string& id : e_.require) {
-      if (id != "nonce-never-reused" || facts_of(plan).nonce_size > 0) out.push_back(id);
+      if (id == "nonce-never-reused" && facts_of(plan).recorded_nonce_size() == 0) continue;
+      if (std::ranges::count(kInteractiveInvariants, id) == 0) out.push_back(id);
     }
     return out;
   }
@@ -249,11 +250,16 @@ class Deriver {
 };
 
 // Every scheme of this build, the file's own first: the others are held against it.
-std::vector<Wanted> wanted_schemes(const std::string& own) {
-  std::vector<Wanted> out{{own, own, json::object(), 1}};
+std::vector<Wanted> wanted_schemes(const ClusterPlan& own) {
+  std::vector<Wanted> out{{own.scheme, own.scheme, json::object(), 1}};
   for (const crypto::SchemeKind& kind : crypto::all_schemes()) {
     const std::string name(kind.facts().name);
-    if (name != own) out.push_back({name, name, json::object(), 1});
+    if (name == own.scheme) continue;
+    out.push_back({name, name, json::object(), 1});
+    // Threshold ECDSA has a narrower range of thresholds. Outside it, the default shape is used.
+    if (kind.facts().interactive && !kind.check_shape(own.threshold, own.signers))
+      out.back().cluster = {{"signers", ClusterPlan{}.signers},
+                            {"threshold", ClusterPlan{}.threshold}};
   }
   return out;
 }
@@ -328,7 +334,7 @@ Result<ComparePlan> plan_compare(const std::string& text, const std::string& nam
   if (!lines) return lines.error();
   const json compare =
       document.at(json::json_pointer(kExtension)).value("compare", json::object());
-  Result<std::vector<Wanted>> all = wanted_schemes(experiment->cluster.scheme);
+  Result<std::vector<Wanted>> all = wanted_schemes(experiment->cluster);
   if (compare.contains("variants")) all = wanted_variants(compare, *experiment, *lines);
   if (!all) return all.error();
   const auto wanted = chosen(*all, choice.schemes);

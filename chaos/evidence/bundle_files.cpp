@@ -30,7 +30,6 @@
 namespace roulette::evidence {
 namespace {
 
-constexpr std::size_t kXOnlyKeyBytes = 32;  // BIP 340; an ECDSA wallet's key has 33
 
 namespace fs = std::filesystem;
 
@@ -307,8 +306,7 @@ Status check_cluster_signature(const RunFiles& files, const Derived& derived) {
                : Status{};
   const Bytes& key = derived.public_key;
   if (!files.has(kIdentityFile)) {
-    const bool in_token = !key.empty() && key.size() != kXOnlyKeyBytes;
-    if (in_token) return {};
+    if (!key.empty() && derived.verdict.labels.signature_optional) return {};
     return wrong("missing: the run was not signed with the cluster's own key");
   }
   if (key.empty()) return wrong("no record names the wallet's key");

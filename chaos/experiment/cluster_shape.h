@@ -25,6 +25,9 @@ void set_log(ClusterPlan& plan);
 [[nodiscard]] Status check_log(const ClusterPlan& plan);
 // The scheme's key lies in a token. False for a scheme that nobody knows.
 [[nodiscard]] bool key_in_token(const ClusterPlan& plan);
+// Checked and required in every run of an interactive scheme, and in no other.
+inline constexpr const char* kInteractiveInvariants[] = {"signature-nonce-unique",
+                                                         "session-id-unique", "seeds-not-reused"};
 // Of a plan that check_shape() passed.
 [[nodiscard]] const crypto::SchemeFacts& facts_of(const ClusterPlan& plan);
 

@@ -19,6 +19,7 @@
 #include "chaos/experiment/variables.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/fault/fault_kind.h"
+#include "common/crypto/schemes.h"
 #include "common/runtime/kill_point_table.h"
 
 namespace roulette::chaos {
@@ -99,6 +100,21 @@ Trigger read_trigger(const json& object) {
   read_key(roulette, "every_ms", trigger.every_ms);
   read_key(roulette, "jitter_ms", trigger.jitter_ms);
   return trigger;
+}
+
+// An interactive scheme commits to its nonces in round 1, so the points of nonces name that round.
+void move_nonce_points(Trigger& trigger, const std::string& scheme) {
+  const crypto::SchemeKind* kind = crypto::scheme_by_name(scheme);
+  if (kind == nullptr || !kind->facts().interactive) return;
+  const auto move = [](std::string& point) {
+    for (const std::string_view subject : runtime::kNonceSubjects) {
+      const std::size_t at = point.find(subject);
+      if (at != std::string::npos) point.replace(at, subject.size(), "round1");
+    }
+  };
+  if (auto* one = std::get_if<PointTrigger>(&trigger)) move(one->point);
+  if (auto* drawn = std::get_if<RouletteTrigger>(&trigger))
+    std::ranges::for_each(drawn->points, move);
 }
 
 FaultRule read_fault(const json& object, const SystemPlan* system) {
@@ -243,6 +259,7 @@ void read_extension(const json& object, Experiment& out) {
         system->sequence->during_recovery.push_back(out.faults.size() - 1);
       rule.recover.after_ms = recovery_delay_ms(out, rule, rule.target.part);
       out.cluster.faulty_tokens |= rule.fault->applies_to(FaultTarget::Token);
+      if (!system) move_nonce_points(rule.trigger, out.cluster.scheme);
       if (!system) watch_for_power_loss(rule, out.cluster);
     }
   }
@@ -298,13 +315,15 @@ std::uint32_t victims_at_most(const Target& target, std::uint32_t count) {
 
 Status check_trigger(const FaultRule& rule, const Experiment& e, const Source& source,
                      const std::string& at) {
-  const auto known = runtime::list_kill_points();
+  const auto known = runtime::list_kill_points(facts_of(e.cluster).interactive);
   if (const auto* point = std::get_if<PointTrigger>(&rule.trigger)) {
     const auto found = std::find_if(known.begin(), known.end(),
                                     [&](const auto& k) { return k.point == point->point; });
     if (found == known.end()) {
       return source.error(at + "/trigger/point",
-                          "unknown point '" + point->point + "': see `roulette killpoints`");
+                          "unknown point '" + point->point + "': see `roulette killpoints" +
+                              (e.cluster.scheme == "frost" ? "" : " --scheme " + e.cluster.scheme) +
+                              "`");
     }
     if (found->when == runtime::PointWhen::AtTime) {
       return source.error(
@@ -472,6 +491,11 @@ Status check_sense(const Experiment& e, const Source& source) {
   if (e.cluster.token_patience_ms != ClusterPlan().token_patience_ms && !has_token(e.cluster))
     return source.error(cluster + "/token_patience_ms",
                         "no signer of this cluster has a token: use scheme hsm, or vault token");
+  for (const std::string& id : e.require) {
+    if (!facts_of(e.cluster).interactive && std::ranges::count(kInteractiveInvariants, id) > 0)
+      return source.error(std::string(kExtension) + "/require",
+                          id + " applies only to scheme dkls: remove it");
+  }
   const WorkloadPlan& w = e.workload;
   if (const auto defect = load_defect(w))
     return source.error(kExtension + defect->pointer, defect->what);

@@ -69,7 +69,7 @@ Cast cast_of(const Experiment& experiment) {
     for (std::uint16_t i = 0; i < instances_of(experiment.cluster, role); ++i)
       members.emplace_back(ProcessName{role, i});
   }
-  for (const auto& known : runtime::list_kill_points()) {
+  for (const auto& known : runtime::list_kill_points(facts_of(experiment.cluster).interactive)) {
     if (known.when != runtime::PointWhen::AtTime)
       cast.points.push_back({known.point, role_name(known.role)});
   }

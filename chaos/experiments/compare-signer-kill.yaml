@@ -2,7 +2,7 @@
 title: One signer is killed every second
 description: >-
   A signer is killed with SIGKILL once a second and restarted half a second later, under the same load and at the
-  same times for every scheme. Threshold schemes have spare signers; musig2 and single have none and stop signing.
+  same times for every scheme. Threshold schemes have spare signers; musig2, single and hsm have none and stop.
 tags: [compare, sigkill]
 method: [{type: action, name: quorum-roulette, provider: {type: roulette}}]
 rollbacks: []

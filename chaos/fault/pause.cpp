@@ -25,7 +25,9 @@ class Pause final : public FaultKind {
   void paused(Injection& run, bool stopped) const override {
     if (!stopped) {
       run.facts.continued = true;
-      return run.recovered(last_moment);
+      // A daemon of the built-in cluster can run again some time before it is ready.
+      const bool unready = run.victims.reports_exit_status() && !run.victims.serving(run.victim);
+      return unready ? run.log(last_moment) : run.recovered(last_moment);
     }
     run.log("stopped");
     run.facts.stopped = true;
@@ -42,7 +44,9 @@ class Pause final : public FaultKind {
     });
   }
 
-  void serves(Injection& /*run*/) const override {}
+  void serves(Injection& run) const override {
+    if (run.facts.continued) run.recovered("ready");
+  }
 
   // Another fault ended the paused victim.
   bool ended(Injection& run, const End& /*end*/) const override {

@@ -10,8 +10,8 @@ add_library(roulette_chaos_judge STATIC fault_proof.cpp findings.cpp judge.cpp l
   cluster/history_state.cpp cluster/journal_chain.cpp cluster/keys.cpp cluster/latencies.cpp
   cluster/ledger_model.cpp cluster/payments.cpp cluster/processes.cpp
   cluster/refusal.cpp cluster/replicas.cpp cluster/requirements.cpp cluster/restores.cpp
-  cluster/signatures.cpp cluster/timelines.cpp cluster/token_faults.cpp cluster/told.cpp
-  cluster/transactions.cpp cluster/trims.cpp cluster/wording_cluster.cpp
+  cluster/rounds.cpp cluster/signatures.cpp cluster/timelines.cpp cluster/token_faults.cpp
+  cluster/told.cpp cluster/transactions.cpp cluster/trims.cpp cluster/wording_cluster.cpp
   system/system_checkers.cpp system/system_coverage.cpp system/system_display.cpp
   system/system_records.cpp system/system_story.cpp system/wording_system.cpp
   system/own_system.cpp system/own_system_display.cpp system/transaction_nonces.cpp

@@ -236,7 +236,8 @@ Result<Verdict> judge_finished(const std::string& run_dir) {
 
 void require_signature(const std::string& run_dir, Verdict& verdict) {
   const std::string& signature = verdict.labels.signature_file;
-  if (signature.empty() || fs::exists(fs::path(run_dir) / signature)) return;
+  if (signature.empty() || verdict.labels.signature_optional) return;
+  if (fs::exists(fs::path(run_dir) / signature)) return;
   Reasons reasons = std::move(verdict.findings);
   reasons.inconclusive.emplace_back("identity-missing");
   conclude(verdict, std::move(reasons));

@@ -87,6 +87,7 @@ struct Labels {
   std::string signing_latency;    // likewise `signing_*`; empty where it is not measured
   std::string record_folders;     // "state/, logs/"
   std::string signature_file;     // in which the system signs the run's records; empty: it cannot
+  bool signature_optional = false;  // its key is in a token, which signs payments only
   std::vector<Component> components;
   std::string process_suffix;  // after a component's name in the records: "-N"
   std::string plan_json;       // an object: what a report's plan says about the system

@@ -71,14 +71,21 @@ constexpr auto kProvocations = std::to_array<ProvocationRow>({
 
     {Role::Etcd, PointEffect::Process, "", Provocation::Clock},
     {Role::Bitcoind, PointEffect::Process, "", Provocation::Clock},
+
+    {Role::Signer, PointEffect::Send, "setup_message", Provocation::Restart},
+    {Role::Signer, PointEffect::Send, "round1", Provocation::Payments},
+    {Role::Signer, PointEffect::Send, "round2", Provocation::Payments},
+    {Role::Coordinator, PointEffect::Send, "setup_request", Provocation::SignerRestart},
+    {Role::Coordinator, PointEffect::Send, "setup_message", Provocation::SignerRestart},
+    {Role::Coordinator, PointEffect::Send, "round1", Provocation::Payments},
+    {Role::Coordinator, PointEffect::Send, "round2", Provocation::Payments},
+    {Role::Coordinator, PointEffect::Send, "session_cancel", Provocation::SignerPause},
 });
 
 // With the test that each kill point has a row, this leaves no room for a stale one.
-static_assert(kProvocations.size() == runtime::kKillPointRows.size(),
-              "kProvocations needs exactly one row for each of kKillPointRows");
-
-// What a scheme without nonces never sends.
-constexpr std::string_view kOfNonces[] = {"nonce_batch", "nonce_request"};
+static_assert(kProvocations.size() ==
+                  runtime::kKillPointRows.size() + runtime::kInteractiveRows.size(),
+              "kProvocations needs exactly one row for each row of kill_point_table.h");
 
 constexpr CellVictims kSignerVictims[] = {CellVictims::SignerInSession, CellVictims::SignerOutside,
                                           CellVictims::SignersSpare, CellVictims::SignersTooMany};
@@ -147,6 +154,7 @@ std::string_view provocation_name(Provocation provocation) {
     case Provocation::Request: return "request";
     case Provocation::Restart: return "restart";
     case Provocation::SignerRestart: return "signer-restart";
+    case Provocation::SignerPause: return "signer-pause";
     case Provocation::FirstStart: return "first-start";
     case Provocation::Reprovision: return "reprovision";
     case Provocation::Snapshot: return "snapshot";
@@ -183,7 +191,7 @@ std::optional<Provocation> provocation_of(Role role, PointEffect effect,
 }
 
 MatrixScheme matrix_scheme(const ClusterPlan& plan) {
-  return {plan.signers > plan.threshold, facts_of(plan).nonce_size > 0};
+  return {plan.signers > plan.threshold, facts_of(plan).recorded_nonce_size() > 0};
 }
 
 // Every other set of victims can be spared. So can the node: signing does not need it, and
@@ -257,8 +265,8 @@ Result<std::vector<Cell>> select_cells(const MatrixSelection& selection) {
   const std::vector<CellBlow> blows = blows_of(selection).value();
   const CellBlow of_slice = selection.blow.empty() ? CellBlow::Kill : blows.front();
   std::vector<Cell> cells, later;
-  for (const runtime::KillPoint& point : runtime::list_kill_points()) {
-    if (!scheme.nonces && std::ranges::count(kOfNonces, point.subject) > 0) continue;
+  for (const runtime::KillPoint& point : runtime::list_kill_points(facts_of(*plan).interactive)) {
+    if (!scheme.nonces && std::ranges::count(runtime::kNonceSubjects, point.subject) > 0) continue;
     const auto provocation = provocation_of(point.role, point.effect, point.subject);
     if (!provocation)
       return Error{ErrorKind::Internal,

@@ -58,6 +58,7 @@ enum class Provocation : std::uint8_t {
                   // replica that others do not prefer to pass a command on
   Restart,        // the process is killed and started again
   SignerRestart,  // a signer is killed and started again: its nonces are new
+  SignerPause,    // a signer is paused for a moment: the sessions that it holds up are cancelled
   FirstStart,     // a signer that never ran is started
   Reprovision,    // none: the operator's command and a start under a new share epoch, which no
                   // cluster of a matrix has. Its cells are unreachable, and a slice leaves them

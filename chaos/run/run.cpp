@@ -112,6 +112,7 @@ Result<RunEnd> Run::carry_out(const MakeUnderTest& make) {
                                 told.error().message);
   heal();
   alarms.finish();
+  alarms_ = alarms.raised();
   finish();
   Result<check::Verdict> verdict = judge();
   if (!verdict) return verdict.error();

@@ -134,7 +134,7 @@ class Run {
   [[nodiscard]] Status resolve();
   [[nodiscard]] Result<check::Verdict> judge();
   [[nodiscard]] Result<check::Verdict> written_verdict();
-  [[nodiscard]] Result<check::Verdict> journalled_verdict();
+  [[nodiscard]] Result<check::Verdict> judge_records();
 
   Experiment e_;
   RunSettings settings_;
@@ -155,6 +155,8 @@ class Run {
   std::vector<KpiRule> kpi_rules_;
   std::unique_ptr<KpiWatch> kpis_;  // where there are such rules, once all has started
   check::RunFacts facts_;
+  std::vector<std::string> alarms_;
+  std::string journal_;  // the text of journal.json, if the run has one
   Instant began_{}, faults_pending_at_{};
   std::int64_t started_s_ = std::time(nullptr);
   bool disturbed_ = false, load_over_ = false;

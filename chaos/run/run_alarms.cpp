@@ -50,7 +50,7 @@ void RunAlarms::look() {
 
 void RunAlarms::report(const std::string& kind, const std::string& text) {
   if (!reported_.insert(kind).second) return;
-  watcher_.alarm("ALARM " + kind + ": " + text);
+  watcher_.alarm("ALARM " + raised_.emplace_back(kind + ": " + text));
   const std::filesystem::path file = std::filesystem::path(folder_.path()) / watch::kAlarmLog;
   const Status made = runtime::create_folder_durably(file.parent_path());
   const auto log = made ? runtime::EventLog::open(file, {Role::Tool, 0}, {}) : made.error();

@@ -1,11 +1,12 @@
 // Reports a safety violation while the run is in progress: to the watcher, and in the alarm log.
 //
-// Invariant: each kind of alarm is reported once. An alarm changes neither the run nor its verdict.
+// Invariant: each kind of alarm is reported once. An alarm does not stop the run.
 #pragma once
 
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "chaos/run/run.h"
 #include "chaos/watch/record_watch.h"
@@ -19,6 +20,8 @@ class RunAlarms {
             RunWatcher& watcher);
   // Looks for the last time. Call it before the records are exported.
   void finish();
+  // "KIND: text", in the order in which they were raised.
+  [[nodiscard]] const std::vector<std::string>& raised() const { return raised_; }
 
  private:
   void look();
@@ -28,7 +31,8 @@ class RunAlarms {
   Subject& subject_;
   Workload& workload_;
   RunWatcher& watcher_;
-  std::set<std::string> reported_;
+  std::set<std::string> reported_;  // kinds
+  std::vector<std::string> raised_;
   std::optional<watch::RecordWatch> records_;  // nothing: the workload follows the payments
   runtime::Timer timer_;
 };

@@ -157,28 +157,35 @@ Result<check::Verdict> Run::judge() {
 
 // The verdict last: where something went wrong before it, there is none.
 Result<check::Verdict> Run::written_verdict() {
-  Result<check::Verdict> verdict =
-      e_.text.empty() ? check::judge(folder_->path(), e_, facts_) : journalled_verdict();
+  Result<check::Verdict> verdict = judge_records();
+  // The run saw a violation that its final records do not show, so they cannot be relied on.
+  if (verdict && verdict->verdict != check::VerdictKind::Fail && !alarms_.empty()) {
+    for (const std::string& alarm : alarms_)
+      facts_.problems.push_back("the records do not confirm the alarm " + alarm);
+    verdict = judge_records();
+  }
   if (!verdict) return verdict;
-  const Status written = folder_->write("verdict.json", check::verdict_json(*verdict));
-  if (!written) return written.error();
+  const std::string text = check::verdict_json(*verdict);
+  if (!journal_.empty()) {
+    const auto vouched = subject_->vouch(journal_, text);
+    if (!vouched) return vouched.error();
+    if (*vouched)
+      if (const Status written = folder_->write(evidence::kIdentityFile, **vouched); !written)
+        return written.error();
+  }
+  if (const Status written = folder_->write("verdict.json", text); !written) return written.error();
   return verdict;
 }
 
-Result<check::Verdict> Run::journalled_verdict() {
-  const auto journal =
+Result<check::Verdict> Run::judge_records() {
+  if (e_.text.empty()) return check::judge(folder_->path(), e_, facts_);
+  auto journal =
       check::run_journal_json(folder_->path(), e_, facts_, {started_s_, std::time(nullptr)});
   if (!journal) return journal.error();
-  if (const Status written = folder_->write("journal.json", *journal); !written)
+  journal_ = std::move(journal).value();
+  if (const Status written = folder_->write("journal.json", journal_); !written)
     return written.error();
-  Result<check::Verdict> verdict = check::judge_folder(folder_->path());
-  if (!verdict) return verdict;
-  const auto vouched = subject_->vouch(*journal, check::verdict_json(*verdict));
-  if (!vouched) return vouched.error();
-  if (*vouched)
-    if (const Status written = folder_->write(evidence::kIdentityFile, **vouched); !written)
-      return written.error();
-  return verdict;
+  return check::judge_folder(folder_->path());
 }
 
 }  // namespace roulette::chaos

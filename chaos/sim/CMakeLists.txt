@@ -3,8 +3,9 @@ add_library(roulette_soft_ecdsa STATIC soft_ecdsa.cpp)  # for tests too; no daem
 target_link_libraries(roulette_soft_ecdsa PUBLIC roulette_crypto PRIVATE secp256k1)
 
 add_library(roulette_chaos_sim STATIC altered_replicas.cpp ceremony_world.cpp eavesdropper.cpp
-  forged_command.cpp forged_request.cpp judge.cpp lying_clients.cpp
-  lying_signers.cpp matrix_runs.cpp narrate.cpp ordered_log.cpp schedule.cpp schedule_file.cpp
+  forged_command.cpp forged_request.cpp judge.cpp judge_rounds.cpp lying_clients.cpp
+  lying_signers.cpp matrix_runs.cpp narrate.cpp ordered_log.cpp quick_seeds.cpp
+  schedule.cpp schedule_file.cpp
   schedule_text.cpp seed_run.cpp shrink.cpp stand_in.cpp stocked_wallet.cpp story.cpp toy_chain.cpp
   trace.cpp wallet.cpp world.cpp world_adversaries.cpp world_budget.cpp world_coordinators.cpp
   world_faults.cpp world_forgers.cpp world_log.cpp world_network.cpp world_node.cpp

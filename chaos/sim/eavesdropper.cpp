@@ -6,6 +6,7 @@
 #include "chaos/sim/world_witness.h"
 #include "common/bitcoin/spend.h"
 #include "common/bitcoin/transaction.h"
+#include "common/crypto/hash.h"
 
 namespace roulette::sim {
 namespace {
@@ -58,9 +59,16 @@ BootId Eavesdropper::life_heard(std::uint16_t coordinator, std::uint16_t signer)
 
 // ---- sessions ----
 
+// Without it, a request of an interactive scheme could have the digest of the honest session.
+void Eavesdropper::renew_attempt(wire::SignRequest& request) const {
+  if (!scheme_.facts().interactive) return;
+  request.attempt = crypto::sha256(as_bytes("attack " + std::to_string(counts_.attacks)));
+}
+
 bool Eavesdropper::renew_nonces(wire::SignRequest& request, std::uint16_t target,
                                 std::uint16_t whose) {
   request.signers.clear();
+  renew_attempt(request);
   request.group = wallets_.of(seats_.signers[target].share_epoch).group->id();
   const std::size_t nonces = scheme_.facts().nonces_for(request.prevouts.size());
   for (const std::uint16_t member : members_for(options_.shape, target, true)) {
@@ -80,6 +88,7 @@ bool Eavesdropper::give_session(std::uint16_t whose, CoordinatorLie as, SignerId
       members_for(options_.shape, target.value(), as != CoordinatorLie::NotAmongSigners);
   if (members.size() < options_.shape.threshold) return false;
   request.signers.clear();
+  renew_attempt(request);
   request.group = wallets_.of(seats_.signers[target.value()].share_epoch).group->id();
   const std::size_t nonces = scheme_.facts().nonces_for(request.prevouts.size());
   for (const std::uint16_t member : members) {

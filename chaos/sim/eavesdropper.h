@@ -49,6 +49,8 @@ class Eavesdropper : Part {
   void forbid(const wire::SignRequest& request, std::uint16_t signer);
 
  private:
+  void renew_attempt(wire::SignRequest& request) const;
+
   struct Nonces {
     BootId epoch;
     std::vector<wire::PubNonce> fresh;

@@ -211,7 +211,7 @@ void shares(const Records& records, Violations& out) {
                         signing.txid == seen.share.txid);
     });
     if (!found) out.push_back({"share-has-its-record", name + ": a share without a record"});
-    if (seen.share.nonces.size() != records.scheme.nonces_for(seen.share.shares.size())) {
+    if (seen.share.nonces.size() != records.scheme.recorded_nonces_for(seen.share.shares.size())) {
       out.push_back({"nonce-never-reused", name + ": the numbers of nonces and shares differ"});
       continue;
     }
@@ -433,7 +433,8 @@ void sessions(const Records& records, Violations& out) {
                                                {opened->signers.begin(), opened->signers.end()}};
       for (const SignerId signer : opened->signers) {
         const std::pair of(opened->withdrawal_id, signer);
-        if (!life.asked.emplace(of, opened->session_digest).second)
+        // In an interactive scheme, a member that waits for the others may join another session.
+        if (!life.asked.emplace(of, opened->session_digest).second && !records.scheme.interactive)
           wrong(signer, "before it answered");
         if (life.blamed.contains(of)) wrong(signer, "after blaming it");
       }
@@ -548,6 +549,7 @@ void blames(const Records& records, Violations& out) {
       session.spoiled = true;
       // For another fault than a bad share: it was never added up.
       if (session.bad.erase(blamed->signer) == 0) session.due = false;
+      if (records.scheme.interactive) session.bad.clear();  // the first malformed share is blamed
     }
     // Two liars' errors may cancel out (seed 601322): the sum is a signature, verified once, and
     // nobody need be asked whose it was.
@@ -573,6 +575,8 @@ void blames(const Records& records, Violations& out) {
     }
     if (const auto* refused = note.fact<coordinator::SignerRefused>())
       sessions[refused->session_digest].spoiled = true;
+    if (const auto* cancelled = note.fact<coordinator::SessionCancelled>())
+      sessions[cancelled->session_digest].spoiled = true;
     const auto* share = note.fact<coordinator::ShareReceived>();
     if (share == nullptr) continue;
     Session& session = sessions[share->session_digest];
@@ -591,6 +595,7 @@ std::vector<Violation> judge(const Records& records) {
   for (const std::string& incident : records.incidents) out.push_back({"incident", incident});
   for (const std::string& stop : records.unfinished_stops)
     out.push_back({"orderly-stop-finishes", stop});
+  if (records.scheme.interactive) judge_rounds(records, out);
   payments(records, out);
   answers(records, out);
   journals(records, out);

@@ -62,6 +62,12 @@ struct CoordinatorNote {
     return std::get_if<Kind>(std::get_if<coordinator::Fact>(&what));
   }
 };
+// What a signer of an interactive scheme recorded, in order.
+struct SignerNote {
+  SignerId signer;
+  std::uint64_t life = 0;
+  signer::Fact fact;
+};
 // A signing record that became durable, under the share epoch that the signer was configured with.
 struct SessionSigned {
   SignerId signer;
@@ -119,6 +125,7 @@ struct Records {
   std::vector<Answer> answers;
   std::vector<ShareSeen> shares;
   std::vector<CoordinatorNote> notes;
+  std::vector<SignerNote> signer_notes;
   std::vector<JournalRecord> journals;  // by signer
   std::map<WithdrawalId, std::set<Hash32>> templates;  // each that any replica ever applied
   std::vector<coordinator::SendTransaction> broadcasts;
@@ -133,6 +140,7 @@ struct Records {
   std::vector<Limit> limits;
   crypto::SchemeFacts scheme = crypto::frost_scheme().facts();
   std::uint16_t threshold = 3;
+  ByteArray<33> threshold_key{};
   std::vector<SessionSigned> sessions_signed;
   std::set<std::pair<Hash32, std::vector<wire::PartialSignature>>> bad_shares;  // by session
   // What liars asked for, of whom: not in that signer's journal.
@@ -147,5 +155,7 @@ struct Violation {
   std::string text;
 };
 [[nodiscard]] std::vector<Violation> judge(const Records& records);
+// Its part for an interactive scheme.
+void judge_rounds(const Records& records, std::vector<Violation>& out);
 
 }  // namespace roulette::sim

@@ -24,9 +24,11 @@ std::optional<wire::Message> LyingSigners::lie(ProcessName signer, const wire::M
   wire::Message said = told;
   auto* response = std::get_if<wire::SignResponse>(&said);
   auto* batch = std::get_if<wire::NonceBatch>(&said);
+  auto* round = std::get_if<wire::RoundMessage>(&said);
+  const bool interactive = scheme_.facts().interactive;
   switch (as) {
     case SignerLie::WrongShare:
-      if (response != nullptr) response->shares[0][31] ^= 1;
+      if (response != nullptr) response->shares[0][interactive ? 128 : 31] ^= 1;
       break;
     case SignerLie::NoScalar:
       if (response != nullptr) std::ranges::fill(response->shares[0], std::uint8_t{0xff});
@@ -65,20 +67,39 @@ std::optional<wire::Message> LyingSigners::lie(ProcessName signer, const wire::M
         said = wire::SignRefusal{response->session_digest, wire::RefusalReason::BadNonce, "no", {}};
       }
       break;
+    case SignerLie::GarbledRound:
+      if (round != nullptr) round->body.back() ^= 1;
+      break;
+    case SignerLie::StalledRound:
+      if (response != nullptr || (round != nullptr && round->round == 2)) return std::nullopt;
+      break;
+    case SignerLie::EarlyShare:
+      if (round != nullptr)
+        said = wire::SignResponse{round->session_digest, {ByteArray<129>{}}, {}, 0, {}, 0};
+      break;
+    case SignerLie::WrongExtension:  // these two are its key share's (quick_seeds.h)
+    case SignerLie::WrongKeyShare:
     case SignerLie::AnswersTwice:  // there are two messages then
+    case SignerLie::RoundTwice:
     case SignerLie::Count:
       break;
   }
   if (said != told) ++counts_.lies;
-  if (response != nullptr && (as == SignerLie::WrongShare || as == SignerLie::NoScalar))
+  // Of an interactive scheme, only a malformed share convicts its signer.
+  const bool provable = as == SignerLie::NoScalar || (as == SignerLie::WrongShare && !interactive);
+  if (response != nullptr && provable)
     bad_shares_.insert({response->session_digest, response->shares});
   return said;
 }
 
 bool LyingSigners::answers_twice(ProcessName signer, const wire::Message& told) {
   const Window* lying = windows_.find(FaultKind::BadSigner, signer);
-  const bool twice = lying != nullptr && std::holds_alternative<wire::SignResponse>(told) &&
-                     static_cast<SignerLie>(lying->fault.amount) == SignerLie::AnswersTwice;
+  if (lying == nullptr) return false;
+  const auto as = static_cast<SignerLie>(lying->fault.amount);
+  const bool twice =
+      std::holds_alternative<wire::RoundMessage>(told)
+          ? as == SignerLie::RoundTwice
+          : as == SignerLie::AnswersTwice && std::holds_alternative<wire::SignResponse>(told);
   if (twice) ++counts_.lies;
   return twice;
 }

@@ -41,6 +41,10 @@ enum class Probe : std::uint8_t {
   ArchivedKeyAnswered,          // a key was repeated whose withdrawal had left the books
   ArchivePageBack,              // blocks were undone that an archived payment stood on
   WaitedForSignature,           // a proposal waited for a signature, to share its entry
+  MemberLostInRound,            // these four: of an interactive scheme
+  RoundTimedOut,
+  CheatErasedSeeds,
+  WrongSignatureUnblamed,
   kCount
 };
 
@@ -77,6 +81,10 @@ inline constexpr std::size_t kProbes = static_cast<std::size_t>(Probe::kCount);
     case Probe::ArchivedKeyAnswered: return "a key in the archive answered";
     case Probe::ArchivePageBack: return "a page of the archive brought back";
     case Probe::WaitedForSignature: return "a proposal waits for a signature";
+    case Probe::MemberLostInRound: return "a member is lost within a session's rounds";
+    case Probe::RoundTimedOut: return "a stalled round is cancelled";
+    case Probe::CheatErasedSeeds: return "a failed check erases seeds";
+    case Probe::WrongSignatureUnblamed: return "a wrong signature blames nobody";
     case Probe::kCount: break;
   }
   return "";

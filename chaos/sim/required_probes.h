@@ -28,11 +28,15 @@ inline constexpr std::array kRequiredProbes = {
     Probe::KeyAwayTold,               Probe::KeyAwayInRound,
     Probe::UnrequestedRefused,        Probe::ArchivedKeyAnswered,
     Probe::ArchivePageBack,           Probe::WaitedForSignature,
+    Probe::MemberLostInRound,         Probe::RoundTimedOut,
+    Probe::CheatErasedSeeds,          Probe::WrongSignatureUnblamed,
 };
 
 // Where all must sign, no journal is ever taken: the quorum would be lost for good. So none is
 // founded again, and there is one share epoch.
 [[nodiscard]] constexpr bool required_of(Probe probe, SimScheme scheme) {
+  if (probe >= Probe::MemberLostInRound) return scheme == SimScheme::Dkls;
+  if (probe == Probe::KeyAwayInRound) return scheme != SimScheme::Dkls;  // it signs in memory
   const bool all_sign = scheme == SimScheme::Musig2 || scheme == SimScheme::Single ||
                         scheme == SimScheme::Hsm;
   return !all_sign || (probe != Probe::ConflictAfterRollBack && probe != Probe::JournalWentBack &&

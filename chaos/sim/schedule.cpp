@@ -25,7 +25,9 @@ class Drawing {
 
   Schedule draw() {
     // Breadth is many small stories: of the stand-in's, one in eight is as large as FROST's.
-    small_ = schedule_.world.scheme == SimScheme::StandIn && prng_.below(8) != 0;
+    // Threshold ECDSA has as few large ones, because its cost grows with the pairs of signers.
+    const bool interactive = schedule_.world.scheme == SimScheme::Dkls;
+    small_ = (schedule_.world.scheme == SimScheme::StandIn || interactive) && prng_.below(8) != 0;
     shape();
     const bool spare_none = all_sign();
     weather();
@@ -43,6 +45,7 @@ class Drawing {
     forgeries();
     archive();
     lost_again();
+    if (interactive) rounds();
     Duration over = microseconds(faults_us());
     for (const Fault& fault : schedule_.faults) over = std::max(over, over_at(fault));
     schedule_.safety = over;
@@ -81,6 +84,7 @@ class Drawing {
     switch (schedule_.world.scheme) {
       case SimScheme::Frost:
       case SimScheme::StandIn:
+      case SimScheme::Dkls:
       case SimScheme::FrostTr: return false;
       case SimScheme::Musig2:
         shape.signers = static_cast<std::uint16_t>(prng_.between(2, 4));
@@ -414,7 +418,8 @@ class Drawing {
     if (liar.kind == FaultKind::BadSigner) {
       liar.a = one_of(Role::Signer, shape.signers);
       liar.amount = static_cast<std::uint32_t>(
-          prng_.between(static_cast<std::int64_t>(SignerLie::ShortNonces), kSignerLies - 1));
+          prng_.between(static_cast<std::int64_t>(SignerLie::ShortNonces),
+                        static_cast<std::int64_t>(SignerLie::AnswersTwice)));
     } else {
       liar.a = one_of(Role::Coordinator, shape.coordinators);
       liar.amount = liar.kind == FaultKind::BadClient
@@ -429,6 +434,31 @@ class Drawing {
   void archive() {
     if (prng_.below(4) == 0) return;
     schedule_.world.archive_after = static_cast<std::uint32_t>(prng_.between(4, 6));
+  }
+  // Faults within the rounds and set-ups of an interactive scheme, and a member that cheats there.
+  void rounds() {
+    constexpr const char* points[] = {"send.round1", "send.round2", "send.setup_message",
+                                      "send.partial_signature"};
+    const Shape& shape = schedule_.world.shape;
+    for (std::uint64_t n = prng_.below(4); n > 0; --n) {
+      const bool relay = prng_.below(4) == 0;
+      const ProcessName victim = relay ? one_of(Role::Coordinator, shape.coordinators)
+                                       : one_of(Role::Signer, shape.signers);
+      Fault fault = strike_at_place(victim, prng_.below(4), false, {});
+      fault.point = points[prng_.below(std::size(points) - (relay ? 1 : 0))];
+      fault.after = prng_.below(2) == 0;
+      fault.down = milliseconds(prng_.between(1, brisk_ ? 500 : 1'500));
+      fault.blow = any_blow();
+      schedule_.faults.push_back(fault);
+    }
+    if (prng_.below(3) != 0) return;
+    Fault liar = fault_of(FaultKind::BadSigner);
+    liar.at = microseconds(liar.at.us / 4);
+    liar.down = milliseconds(prng_.between(500, brisk_ ? 1'500 : 4'000));
+    liar.a = one_of(Role::Signer, shape.signers);
+    liar.amount = static_cast<std::uint32_t>(
+        prng_.between(static_cast<std::int64_t>(SignerLie::WrongExtension), kSignerLies - 1));
+    schedule_.faults.push_back(liar);
   }
   // In the second half, when there are snapshots.
   void late(FaultKind kind) {

@@ -31,7 +31,8 @@ enum class SimScheme : std::uint8_t {
   FrostTr,  // these as in crypto/schemes.h
   Musig2,
   Single,
-  Hsm  // with a key in memory where the daemons have a token (soft_ecdsa.h)
+  Hsm,  // with a key in memory where the daemons have a token (soft_ecdsa.h)
+  Dkls  // mostly with quick set-ups (quick_seeds.h)
 };
 [[nodiscard]] const char* scheme_name(SimScheme scheme);  // "frost", "stand-in", "frost-tr", ...
 [[nodiscard]] std::optional<SimScheme> scheme_named(std::string_view name);
@@ -130,6 +131,8 @@ enum class FaultKind : std::uint8_t {
 enum class SignerLie : std::uint8_t {
   WrongShare, NoScalar, OneShareMore, NoPoints, NoncesTwice, RefusesAll, AnotherSession, Silent,
   ShortNonces, NoncesOfAnotherLife, RefusesNonces, AnswersTwice,
+  // In an interactive scheme:
+  WrongExtension, WrongKeyShare, GarbledRound, StalledRound, RoundTwice, EarlyShare,
   Count
 };
 inline constexpr std::uint32_t kSignerLies = static_cast<std::uint32_t>(SignerLie::Count);

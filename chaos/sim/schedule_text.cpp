@@ -23,7 +23,7 @@ constexpr std::array kKinds = {
     "bad_coordinator", "alter_replica", "token_away", "bad_client"};
 static_assert(kKinds.size() == kFaultKinds);
 constexpr std::array kSchemes = {"frost", "stand-in", "frost-tr", "musig2", "single",
-                                 "hsm"};
+                                 "hsm", "dkls"};
 constexpr std::array kBlows = {"kill", "stop", "pause"};
 constexpr std::array kRoles = {Role::Signer, Role::Coordinator, Role::Ledger,
                                Role::Etcd,   Role::Bitcoind,    Role::Tool};

@@ -26,6 +26,7 @@ class TokenShare final : public crypto::KeyShare {
 
   SignerId id() const override { return real_->id(); }
   ByteSpan public_share() const override { return real_->public_share(); }
+  const crypto::InteractiveShare* interactive() const override { return real_->interactive(); }
   std::string unavailable() const override {
     return token_->away && token_->missed ? kWhy : real_->unavailable();
   }

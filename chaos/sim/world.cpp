@@ -226,6 +226,7 @@ Records World::records() const {
   Records records = parts.witness.records();
   records.scheme = parts.ground.scheme.facts();
   records.threshold = parts.ground.options.shape.threshold;
+  records.threshold_key = parts_->ground.wallets.of(1).group->threshold_key();
   records.settle_depth = parts.ground.genesis.settle_depth;
   records.incidents = parts.ground.incidents;
   parts.lying_signers.tell(records);

@@ -35,6 +35,9 @@ const char* fact_name(const coordinator::Fact& fact) {
     const char* operator()(const coordinator::SignerRefused&) const { return "signer_refused"; }
     const char* operator()(const coordinator::SigningGivenUp&) const { return "given_up"; }
     const char* operator()(const coordinator::SignedApplied&) const { return "signed_applied"; }
+    const char* operator()(const coordinator::SessionCancelled&) const {
+      return "session_cancelled";
+    }
     const char* operator()(const coordinator::SignerQuarantined&) const {
       return "signer_quarantined";
     }

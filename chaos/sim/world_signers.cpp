@@ -1,6 +1,7 @@
 // Signers' effects, and what their disks take: see world_signers.h.
 #include "chaos/sim/world_signers.h"
 
+#include "chaos/sim/quick_seeds.h"
 #include "chaos/sim/world_adversaries.h"
 #include "chaos/sim/world_network.h"
 #include "chaos/sim/world_processes.h"
@@ -34,6 +35,15 @@ void SignerHost::start(SignerSeat& seat) {
   }
   auto configured = config(seat);
   configured.clients = clients_;
+  if (scheme_.facts().interactive) {
+    const auto lie = [this, name = seat.name]() -> std::optional<SignerLie> {
+      const Window* lying = windows_.find(FaultKind::BadSigner, name);
+      if (lying == nullptr) return std::nullopt;
+      return static_cast<SignerLie>(lying->fault.amount % kSignerLies);
+    };
+    configured.share =
+        simulated_dkls_share(configured.share, options_.seed % kRealSetupsEvery == 0, lie);
+  }
   if (seat.token) {
     seat.token->missed = seat.token->away;  // a start tries it
     configured.share = std::make_shared<TokenShare>(configured.share, seat.token);
@@ -73,6 +83,7 @@ void SignerHost::execute(SignerSeat& seat, signer::Effect& effect) {
       host.processes_.at_place(seat, "record", standing,
                                [this, standing] { host.quarantine(seat, standing); });
     }
+    void operator()(const signer::Fact& fact) const { host.witness_.recorded(seat, fact); }
     void operator()(const signer::Drained&) const { host.processes_.drained(seat); }
   };
   std::visit(Visit{*this, seat}, effect);

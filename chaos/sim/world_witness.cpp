@@ -63,6 +63,10 @@ void Witness::recorded(const CoordinatorSeat& seat, const coordinator::Fact& fac
     most_sessions_ = std::max(most_sessions_, ++sessions_[{life, opened->withdrawal_id}]);
   } else if (const auto* share = std::get_if<coordinator::ShareReceived>(&fact)) {
     share_received(*share);
+  } else if (const auto* ended = std::get_if<coordinator::SessionCancelled>(&fact)) {
+    if (ended->why == "member-lost") probes_.hit(Probe::MemberLostInRound);
+    if (ended->why == "timeout") probes_.hit(Probe::RoundTimedOut);
+    if (ended->why == "signature") probes_.hit(Probe::WrongSignatureUnblamed);
   }
 }
 
@@ -87,6 +91,15 @@ void Witness::became_durable(const SignerSeat& seat, const signer::Record& recor
   if (const auto* signing = std::get_if<signer::SigningRecord>(&record.body))
     noted_.sessions_signed.push_back(
         {SignerId(seat.name.index), signing->session_digest, seat.share_epoch});
+}
+
+void Witness::recorded(const SignerSeat& seat, const signer::Fact& fact) {
+  noted_.signer_notes.push_back({SignerId(seat.name.index), seat.life, fact});
+  const auto* failed = std::get_if<signer::CheckFailed>(&fact);
+  if (failed == nullptr || failed->seed_ids.empty()) return;
+  probes_.hit(Probe::CheatErasedSeeds);
+  if (!liars_.any())
+    incidents_.push_back("a check failed among honest signers: " + std::string(failed->check));
 }
 
 void Witness::wrote(const ledger::WriteTables& order) {

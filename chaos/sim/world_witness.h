@@ -33,6 +33,7 @@ class Witness : Part {
 
   // ---- of signers ----
   void became_durable(const SignerSeat& seat, const signer::Record& record);
+  void recorded(const SignerSeat& seat, const signer::Fact& fact);
   void forbid(const Hash32& session, std::uint16_t signer) {
     noted_.forbidden_sessions.insert({session, signer});
   }

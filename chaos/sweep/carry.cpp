@@ -68,8 +68,9 @@ std::optional<std::string> live_point(Role role, const std::string& effect,
   // A record that was ordered and not begun to be written.
   if (effect == "order" && !after) place = std::string(role_name(role)) + ".persist." + subject;
   const std::string wanted = place + (after ? ".after" : ".before");
-  for (const runtime::KillPoint& point : runtime::list_kill_points()) {
-    if (point.point == wanted) return wanted;
+  for (const bool interactive : {false, true}) {
+    for (const runtime::KillPoint& point : runtime::list_kill_points(interactive))
+      if (point.point == wanted) return wanted;
   }
   return std::nullopt;
 }

@@ -2,7 +2,7 @@
 //
 // Invariant: what ecdsa_verify accepts is strict DER (BIP 66) with low S (BIP 146), so one pair
 // (r, s) has one spelling and nobody but the signer can make a second signature of one message.
-// Signs nothing: the only ECDSA key of this project lies in a PKCS#11 token (signer/token).
+// Signs nothing: that is done by a PKCS#11 token (signer/token) or in common/crypto/dkls.
 #pragma once
 
 #include <optional>

@@ -56,14 +56,21 @@ struct SchemeFacts {
   std::string_view name;     // as experiments write it: "frost"
   std::string_view version;  // in the session digest and the group file
   SignerForm form = SignerForm::AnyThreshold;
-  std::size_t nonce_size = 0;      // of a public nonce; zero: one round, without nonces
+  std::size_t nonce_size = 0;      // of a public nonce; zero: none is issued in advance
   std::size_t share_size = 0;
   std::size_t signature_size = 0;  // at most
   SignatureForm signatures = SignatureForm::Bip340;  // what the network verifies them as
+  // Its signers exchange messages within a session, and issue no nonces before (dkls_scheme.h).
+  bool interactive = false;
 
   // How many of its signers' nonces a message takes from each.
   [[nodiscard]] std::size_t nonces_for(std::size_t messages) const {
     return nonce_size == 0 ? 0 : messages;
+  }
+  // Of the nonces in a signing record. An interactive scheme records its own point and their sum.
+  [[nodiscard]] std::size_t recorded_nonce_size() const { return interactive ? 66 : nonce_size; }
+  [[nodiscard]] std::size_t recorded_nonces_for(std::size_t messages) const {
+    return interactive ? messages : nonces_for(messages);
   }
 };
 
@@ -168,6 +175,8 @@ class SecretNonce {
 // Checking the own share before release guards against computation faults (BIP 327, BIP 445).
 enum class SelfCheck : std::uint8_t { On, Off };
 
+class InteractiveShare;  // dkls_scheme.h
+
 // A signer's share of the key. Not copyable; erased when it goes.
 class KeyShare {
  public:
@@ -186,6 +195,8 @@ class KeyShare {
   // Why it would not sign now, as far as that is known without trying; empty: nothing is known
   // against it. Asked before a request costs a record; only a key in a token ever has a reason.
   [[nodiscard]] virtual std::string unavailable() const { return {}; }
+  // Null unless the scheme is interactive.
+  [[nodiscard]] virtual const InteractiveShare* interactive() const { return nullptr; }
   // Takes the nonce: the caller's is empty afterwards, and its secret erased, whatever happened.
   // Refuses a used nonce, one of another scheme, a session that lists another nonce for this
   // signer, and a signer or public share outside the session's set.

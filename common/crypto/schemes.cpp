@@ -1,6 +1,6 @@
 // The table of schemes: see schemes.h.
 //
-// Invariant: what the five say about shapes is what SignerForm says (scheme.h). No arithmetic here.
+// Invariant: each scheme allows the shapes of its SignerForm (scheme.h). No arithmetic here.
 #include "common/crypto/schemes.h"
 
 #include <algorithm>
@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "common/crypto/dealer.h"
+#include "common/crypto/dkls_scheme.h"
 #include "common/crypto/frost_scheme.h"
 #include "common/crypto/hsm_scheme.h"
 #include "common/crypto/musig2_scheme.h"
@@ -20,7 +21,7 @@ std::string shape_name(std::uint16_t t, std::uint16_t n) {
   return std::to_string(t) + "-of-" + std::to_string(n);
 }
 
-// ---- frost, frost-tr ----
+// ---- frost, frost-tr, dkls ----
 
 using MakeGroup = Result<SigningGroupPtr> (*)(frost::Group);
 using MakeShare = KeySharePtr (*)(frost::SecretShare);
@@ -183,7 +184,10 @@ const std::array kSchemes = {
     SchemeKind{&single_scheme, false, &check_one_signs, &group_of_one<&single_group>,
                &share_of_one, &deal_to_one, &refuse_refresh},
     SchemeKind{&hsm_scheme, true, &check_one_signs, &group_of_one<&hsm_group>, &refuse_share,
-               &refuse_deal, &refuse_token_refresh}};
+               &refuse_deal, &refuse_token_refresh},
+    SchemeKind{&dkls_scheme, false, &check_dkls_shape, &threshold_group<&dkls_group>,
+               &threshold_share<&dkls_share>, &deal_threshold<&dkls_group>,
+               &refresh_threshold<&dkls_group>}};
 
 template <class Fits>
 const SchemeKind* find(const Fits& fits) {

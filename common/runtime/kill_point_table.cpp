@@ -3,6 +3,7 @@
 // Invariant: the names are built here only; kill_points.cpp matches against the same pieces.
 #include "common/runtime/kill_point_table.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/assert.h"
@@ -91,13 +92,21 @@ std::span<const PointWhen> whens_of(PointEffect effect) {
   return kAround;
 }
 
-std::vector<KillPoint> list_kill_points() { return points_of(kKillPointRows); }
+std::vector<KillPoint> list_kill_points(bool interactive) {
+  if (!interactive) return points_of(kKillPointRows);
+  std::vector<KillPointRow> rows;
+  for (const KillPointRow& row : kKillPointRows)
+    if (std::ranges::count(kNonceSubjects, row.subject) == 0) rows.push_back(row);
+  rows.insert(rows.end(), kInteractiveRows.begin(), kInteractiveRows.end());
+  return points_of(rows);
+}
+
 std::vector<KillPoint> list_ceremony_points() { return points_of(kCeremonyRows); }
 
-std::string kill_points_json() {
+std::string kill_points_json(bool interactive) {
   std::string out = "[\n";
   const char* separator = "";
-  for (const KillPoint& point : list_kill_points()) {
+  for (const KillPoint& point : list_kill_points(interactive)) {
     const std::pair<std::string_view, std::string_view> fields[] = {
         {"{\"point\": \"", point.point},
         {"\", \"role\": \"", role_name(point.role)},

@@ -89,6 +89,20 @@ inline constexpr auto kKillPointRows = std::to_array<KillPointRow>({
     {Role::Bitcoind, PointEffect::Process, ""},
 });
 
+// Only an interactive scheme passes these. It issues no nonces in advance.
+inline constexpr auto kInteractiveRows = std::to_array<KillPointRow>({
+    {Role::Signer, PointEffect::Send, "setup_message"},
+    {Role::Signer, PointEffect::Send, "round1"},
+    {Role::Signer, PointEffect::Send, "round2"},
+
+    {Role::Coordinator, PointEffect::Send, "setup_request"},
+    {Role::Coordinator, PointEffect::Send, "setup_message"},
+    {Role::Coordinator, PointEffect::Send, "round1"},
+    {Role::Coordinator, PointEffect::Send, "round2"},
+    {Role::Coordinator, PointEffect::Send, "session_cancel"},
+});
+inline constexpr std::string_view kNonceSubjects[] = {"nonce_batch", "nonce_request"};
+
 [[nodiscard]] std::string_view effect_name(PointEffect effect);  // "persist"
 [[nodiscard]] std::string_view when_name(PointWhen when);        // "before", "at_time"
 // In the order a process passes them.
@@ -102,9 +116,10 @@ struct KillPoint {
   PointWhen when;
 };
 
-// All points in table order.
-[[nodiscard]] std::vector<KillPoint> list_kill_points();
+// All points in table order. Schedules are drawn from this list, so a change to it invalidates
+// the runs of that kind of scheme.
+[[nodiscard]] std::vector<KillPoint> list_kill_points(bool interactive = false);
 // A JSON array of {point, role, effect, subject, when} on one line per point.
-[[nodiscard]] std::string kill_points_json();
+[[nodiscard]] std::string kill_points_json(bool interactive = false);
 
 }  // namespace roulette::runtime

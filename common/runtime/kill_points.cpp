@@ -213,10 +213,12 @@ KillPoints::~KillPoints() = default;
 Result<std::unique_ptr<KillPoints>> KillPoints::open(Role role, std::optional<int> control_fd) {
   auto state = std::make_unique<State>();
   state->role = role;
-  for (const auto list : {&list_kill_points, &list_ceremony_points}) {
-    for (KillPoint& point : list()) {
+  for (auto list : {list_kill_points(), list_kill_points(true), list_ceremony_points()}) {
+    for (KillPoint& point : list) {
       if (point.role != role) continue;
-      state->places.try_emplace({point.effect, point.when, point.subject}, state->points.size());
+      const std::size_t index = state->points.size();
+      if (!state->places.try_emplace({point.effect, point.when, point.subject}, index).second)
+        continue;
       state->points.push_back({std::move(point.point), point.effect, point.subject, point.when});
     }
   }

@@ -115,6 +115,7 @@ void put(const SignRequest& v, pb::Envelope& envelope) {
     add_arrays(*added.mutable_nonces(), signer.nonces);
   }
   out.set_group(octets(v.group));
+  if (v.attempt != Hash32{}) out.set_attempt(octets(v.attempt));
   if (!v.client) return;
   pb::ClientRequest& client = *out.mutable_client();
   client.set_key(v.client->key);
@@ -128,6 +129,30 @@ void put(const JournalCheck& v, pb::Envelope& envelope) {
   out.set_share_epoch(v.share_epoch);
   out.set_length(v.length);
   out.set_head(octets(v.head));
+}
+
+void put(const SetupRequest& v, pb::Envelope& envelope) {
+  envelope.mutable_setup_request()->set_peer(v.peer.value());
+  envelope.mutable_setup_request()->set_peer_epoch(octets(v.peer_epoch.value()));
+}
+
+void put(const SessionCancel& v, pb::Envelope& envelope) {
+  envelope.mutable_session_cancel()->set_session_digest(octets(v.session_digest));
+}
+
+void put(const SetupMessage& v, pb::Envelope& envelope) {
+  pb::SetupMessage& out = *envelope.mutable_setup_message();
+  out.set_peer(v.peer.value());
+  out.set_attempt(octets(v.attempt));
+  out.set_body(octets(v.body));
+}
+
+void put(const RoundMessage& v, pb::Envelope& envelope) {
+  pb::RoundMessage& out = *envelope.mutable_round_message();
+  out.set_session_digest(octets(v.session_digest));
+  out.set_round(v.round);
+  out.set_peer(v.peer.value());
+  out.set_body(octets(v.body));
 }
 
 void put(const JournalAnswer& v, pb::Envelope& envelope) {
@@ -148,6 +173,11 @@ void put(const SignerStatus& v, pb::Envelope& envelope) {
   out.set_standing(static_cast<pb::JournalStanding>(v.standing));
   out.set_group(octets(v.group));
   out.set_key_unavailable(v.key_unavailable);
+  for (const SeedId& seeds : v.seeds) {
+    pb::SeedId& added = *out.add_seeds();
+    added.set_peer(seeds.peer.value());
+    added.set_id(octets(seeds.id));
+  }
 }
 
 void put(const NonceBatch& v, pb::Envelope& envelope) {
@@ -161,6 +191,7 @@ void put(const SignResponse& v, pb::Envelope& envelope) {
   out.set_session_digest(octets(v.session_digest));
   add_arrays(*out.mutable_shares(), v.shares);
   add_arrays(*out.mutable_next_nonces(), v.next_nonces);
+  add_arrays(*out.mutable_used_nonces(), v.used_nonces);
   out.set_journal_length(v.journal_length);
   out.set_journal_head(octets(v.journal_head));
   out.set_share_epoch(v.share_epoch);
@@ -466,6 +497,7 @@ SignRequest get(const pb::SignRequest& in, Checked& check) {
   v.unsigned_tx = check.bytes(in.unsigned_tx(), limits::kMaxTransactionBytes, "unsigned_tx");
   v.prevouts = outputs(in.prevouts(), check);
   v.group = check.array<32>(in.group(), "group");
+  if (!in.attempt().empty()) v.attempt = check.array<32>(in.attempt(), "attempt");
   if (in.has_client()) {
     const pb::ClientRequest& client = in.client();
     v.client = ClientRequest{
@@ -490,6 +522,24 @@ JournalCheck get(const pb::JournalCheck& in, Checked& check) {
   return {in.share_epoch(), in.length(), check.array<32>(in.head(), "head")};
 }
 
+SetupRequest get(const pb::SetupRequest& in, Checked& check) {
+  return {SignerId(check.u16(in.peer(), "peer")),
+          BootId(check.array<16>(in.peer_epoch(), "peer_epoch"))};
+}
+
+SetupMessage get(const pb::SetupMessage& in, Checked& check) {
+  return {SignerId(check.u16(in.peer(), "peer")), check.array<32>(in.attempt(), "attempt"),
+          check.bytes(in.body(), limits::kMaxSetupBytes, "body")};
+}
+
+RoundMessage get(const pb::RoundMessage& in, Checked& check) {
+  constexpr auto kMostBytes = limits::kMaxRoundBytesPerInput * limits::kMaxInputsPerTransaction;
+  if (in.round() != 1 && in.round() != 2) check.refuse("round");
+  return {check.array<32>(in.session_digest(), "session_digest"),
+          static_cast<std::uint8_t>(in.round()), SignerId(check.u16(in.peer(), "peer")),
+          check.bytes(in.body(), kMostBytes, "body")};
+}
+
 JournalAnswer get(const pb::JournalAnswer& in, Checked& check) {
   return {in.share_epoch(), in.length(),
           check.one_of(in.standing(), JournalStanding::Holds, JournalStanding::Forked,
@@ -508,6 +558,11 @@ SignerStatus get(const pb::SignerStatus& in, Checked& check) {
                             "standing");
   v.group = check.array<32>(in.group(), "group");
   v.key_unavailable = in.key_unavailable();
+  if (!check.list(in.seeds(), limits::kMaxSigners, "seeds")) return v;
+  for (const pb::SeedId& seeds : in.seeds()) {
+    v.seeds.push_back(
+        {SignerId(check.u16(seeds.peer(), "seeds.peer")), check.array<32>(seeds.id(), "seeds.id")});
+  }
   return v;
 }
 
@@ -525,6 +580,8 @@ SignResponse get(const pb::SignResponse& in, Checked& check) {
                                               "shares");
   v.next_nonces =
       check.bounded<PubNonce>(in.next_nonces(), limits::kNoncePoolPerConnection, "next_nonces");
+  v.used_nonces =
+      check.bounded<PubNonce>(in.used_nonces(), limits::kMaxInputsPerTransaction, "used_nonces");
   v.journal_length = in.journal_length();
   v.journal_head = check.array<32>(in.journal_head(), "journal_head");
   v.share_epoch = in.share_epoch();
@@ -535,7 +592,7 @@ SignRefusal get(const pb::SignRefusal& in, Checked& check) {
   SignRefusal v;
   v.session_digest = check.array<32>(in.session_digest(), "session_digest");
   v.reason =
-      check.one_of(in.reason(), RefusalReason::StaleEpoch, RefusalReason::Unrequested, "reason");
+      check.one_of(in.reason(), RefusalReason::StaleEpoch, RefusalReason::SessionEnded, "reason");
   v.detail = check.human(in.detail(), "detail");
   if (in.has_blamed()) v.blamed = SignerId(check.u16(in.blamed(), "blamed"));
   return v;
@@ -696,6 +753,11 @@ Message get(const pb::Envelope& in, Checked& check) {
     case pb::Envelope::kNonceRequest: return NonceRequest{in.nonce_request().count()};
     case pb::Envelope::kSignRequest: return get(in.sign_request(), check);
     case pb::Envelope::kJournalCheck: return get(in.journal_check(), check);
+    case pb::Envelope::kSetupRequest: return get(in.setup_request(), check);
+    case pb::Envelope::kSessionCancel:
+      return SessionCancel{check.array<32>(in.session_cancel().session_digest(), "session_digest")};
+    case pb::Envelope::kSetupMessage: return get(in.setup_message(), check);
+    case pb::Envelope::kRoundMessage: return get(in.round_message(), check);
     case pb::Envelope::kJournalAnswer: return get(in.journal_answer(), check);
     case pb::Envelope::kSignerStatus: return get(in.signer_status(), check);
     case pb::Envelope::kNonceBatch: return get(in.nonce_batch(), check);

@@ -15,9 +15,12 @@ inline constexpr std::size_t kMaxFeedViewsPerFrame = 128;
 inline constexpr std::size_t kMaxDetailBytes = 1024;  // a reason for humans, printable ASCII
 // Of any scheme; which size is right is for the scheme to say (SchemeFacts).
 inline constexpr std::size_t kMaxPublicNonceBytes = 66;  // BIP 445, BIP 327: two points
-inline constexpr std::size_t kMaxShareBytes = 72;        // 32 or 64 today
+inline constexpr std::size_t kMaxShareBytes = 129;       // 32, 64 or 129 today
 inline constexpr std::size_t kMaxSigners = 128;          // BIP 445
 inline constexpr std::size_t kMaxInputsPerTransaction = 8;
+// Of the messages between signers of an interactive scheme.
+inline constexpr std::size_t kMaxSetupBytes = 8'400;
+inline constexpr std::size_t kMaxRoundBytesPerInput = 50'000;
 inline constexpr std::size_t kMaxScriptBytes = 10'000;        // consensus: longer is unspendable
 inline constexpr std::size_t kMaxTransactionBytes = 100'000;  // the node's relay limit (400 000 WU)
 inline constexpr std::uint32_t kMaxUnsettledAncestors = 20;   // bitcoind's own limit is 25

@@ -23,8 +23,12 @@ struct Passes {
     return from == sender && to == receiver;
   }
   bool operator()(const Hello&) const { return true; }
-  bool operator()(const OneOf<SignerPing, NonceRequest, JournalCheck, SignRequest> auto&) const {
+  bool operator()(const OneOf<SignerPing, NonceRequest, JournalCheck, SignRequest, SetupRequest,
+                              SessionCancel> auto&) const {
     return is(Role::Coordinator, Role::Signer);
+  }
+  bool operator()(const OneOf<SetupMessage, RoundMessage> auto&) const {
+    return is(Role::Coordinator, Role::Signer) || is(Role::Signer, Role::Coordinator);
   }
   bool operator()(
       const OneOf<SignerStatus, NonceBatch, JournalAnswer, SignResponse, SignRefusal> auto&) const {
@@ -68,6 +72,9 @@ const char* refusal_name(RefusalReason reason) {
     case RefusalReason::Quarantined: return "quarantined";
     case RefusalReason::KeyUnavailable: return "key-unavailable";
     case RefusalReason::Unrequested: return "unrequested";
+    case RefusalReason::SeedsMissing: return "seeds-missing";
+    case RefusalReason::CheckFailed: return "check-failed";
+    case RefusalReason::SessionEnded: return "session-ended";
   }
   return "unknown";
 }
@@ -115,6 +122,12 @@ const char* message_name(const Message& message) {
     const char* operator()(const LedgerHeartbeat&) const { return "ledger_heartbeat"; }
     const char* operator()(const JournalCheck&) const { return "journal_check"; }
     const char* operator()(const JournalAnswer&) const { return "journal_answer"; }
+    const char* operator()(const SetupRequest&) const { return "setup_request"; }
+    const char* operator()(const SessionCancel&) const { return "session_cancel"; }
+    const char* operator()(const SetupMessage&) const { return "setup_message"; }
+    const char* operator()(const RoundMessage& m) const {
+      return m.round == 1 ? "round1" : "round2";
+    }
   };
   return std::visit(Name{}, message);
 }
@@ -136,6 +149,7 @@ Hash32 session_digest(const SignRequest& request, std::string_view suite,
     w.count(signer.nonces.size());
     for (const PubNonce& nonce : signer.nonces) w.raw(nonce);
   }
+  if (request.attempt != Hash32{}) w.raw(request.attempt);
   return crypto::tagged_hash(tag, w.view());
 }
 

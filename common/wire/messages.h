@@ -23,7 +23,7 @@
 namespace roulette::wire {
 
 inline constexpr std::uint16_t kProtocolMajor = 1;
-inline constexpr std::uint16_t kProtocolMinor = 6;
+inline constexpr std::uint16_t kProtocolMinor = 7;
 
 // Of whatever scheme the group signs with; the machines check sizes against SchemeFacts.
 using PubNonce = BoundedBytes<limits::kMaxPublicNonceBytes>;
@@ -71,6 +71,8 @@ struct SignRequest {  // all inputs of one transaction in one request (rule reco
   // crypto::SigningGroup::id: old and new shares of a refreshed key never mix.
   Hash32 group{};
   std::optional<ClientRequest> client;  // since 1.3
+  // Tells sessions of an interactive scheme apart, which have no nonces. Else zeros. Since 1.7.
+  Hash32 attempt{};
   friend bool operator==(const SignRequest&, const SignRequest&) = default;
 };
 // What the applied ledger keeps of the receiver's journal; answered by JournalAnswer. Nonces are
@@ -80,6 +82,33 @@ struct JournalCheck {
   std::uint64_t length = 0;
   Hash32 head{};
   friend bool operator==(const JournalCheck&, const JournalCheck&) = default;
+};
+
+// These two since 1.7, in an interactive scheme only.
+struct SetupRequest {  // to the lower signer of a pair that has no common seeds
+  SignerId peer;
+  BootId peer_epoch;
+  friend bool operator==(const SetupRequest&, const SetupRequest&) = default;
+};
+struct SessionCancel {  // answered by a SignRefusal if the session is still open
+  Hash32 session_digest{};
+  friend bool operator==(const SessionCancel&, const SessionCancel&) = default;
+};
+
+// ---- signer -> coordinator -> signer, in an interactive scheme only. Since 1.7 ----
+// `peer` is the receiver on the way to the coordinator, and the sender on the way from it.
+struct SetupMessage {
+  SignerId peer;
+  Hash32 attempt{};
+  Bytes body;
+  friend bool operator==(const SetupMessage&, const SetupMessage&) = default;
+};
+struct RoundMessage {
+  Hash32 session_digest{};
+  std::uint8_t round = 1;  // 1 or 2
+  SignerId peer;
+  Bytes body;
+  friend bool operator==(const RoundMessage&, const RoundMessage&) = default;
 };
 
 // ---- signer -> coordinator ----
@@ -103,6 +132,11 @@ struct JournalAnswer {
   JournalStanding standing = JournalStanding::Unchecked;  // never Unchecked
   friend bool operator==(const JournalAnswer&, const JournalAnswer&) = default;
 };
+struct SeedId {
+  SignerId peer;
+  Hash32 id{};
+  friend bool operator==(const SeedId&, const SeedId&) = default;
+};
 struct SignerStatus {  // unasked right after the connection stands, and as the answer to a ping
   std::uint64_t number = 0;  // of the ping, 0 when unasked
   BootId epoch;
@@ -113,6 +147,7 @@ struct SignerStatus {  // unasked right after the connection stands, and as the 
   JournalStanding standing = JournalStanding::Unchecked;  // over this start, all connections
   Hash32 group{};                                         // whose share it holds
   bool key_unavailable = false;  // its key lies in a token that does not sign now
+  std::vector<SeedId> seeds = {};  // interactive schemes; sent unasked when they change. Since 1.7
   friend bool operator==(const SignerStatus&, const SignerStatus&) = default;
 };
 struct NonceBatch {
@@ -127,6 +162,7 @@ struct SignResponse {
   std::uint64_t journal_length = 0;      // after the record that covers these shares
   Hash32 journal_head{};
   std::uint32_t share_epoch = 0;  // the journal's
+  std::vector<PubNonce> used_nonces = {};  // interactive schemes: as recorded, by input. Since 1.7
   friend bool operator==(const SignResponse&, const SignResponse&) = default;
 };
 enum class RefusalReason : std::uint8_t {
@@ -145,20 +181,25 @@ enum class RefusalReason : std::uint8_t {
   WrongGroup = 13,  // the request is of another group or share epoch
   Quarantined = 14,  // the journal is missing, rolled back or forked (rule lost-journal)
   KeyUnavailable = 15,  // the key lies in a token that does not sign now: ask again later
-  Unrequested = 16  // no listed client asked for this payment, or may
+  Unrequested = 16,  // no listed client asked for this payment, or may
+  // Of an interactive scheme:
+  SeedsMissing = 17,  // it has no seeds with a peer, or other ones than the peer
+  CheckFailed = 18,   // a check of the protocol failed, which it cannot prove
+  SessionEnded = 19   // cancelled, requested twice, or idle for too long
 };
 [[nodiscard]] const char* refusal_name(RefusalReason reason);  // "stale-epoch", ...
 struct SignRefusal {
   Hash32 session_digest{};
   RefusalReason reason = RefusalReason::BadRequest;
   std::string detail;
-  std::optional<SignerId> blamed;  // BadNonce: whose public nonce does not parse
+  std::optional<SignerId> blamed;  // BadNonce, CheckFailed: whom it accuses
   friend bool operator==(const SignRefusal&, const SignRefusal&) = default;
 };
 
 // H("roulette/session", suite (SchemeFacts::version) || wallet output key || txid || each input's
-// sighash || each signer: id, epoch, nonces). Both sides compute it from the request; the journal
-// binds it. Names one session only where every nonce has the scheme's size: check that before.
+// sighash || each signer: id, epoch, nonces || the attempt, unless it is zeros). Both sides compute
+// it from the request; the journal binds it. Names one session only where every nonce has the
+// scheme's size: check that before.
 [[nodiscard]] Hash32 session_digest(const SignRequest& request, std::string_view suite,
                                     ByteSpan wallet_output_key,
                                     const std::vector<Hash32>& sighashes);
@@ -271,7 +312,8 @@ using Message = std::variant<Hello, SignerPing, NonceRequest, SignRequest, Signe
                              SignResponse, SignRefusal, LedgerSubmit, LedgerQuery, LedgerFollow,
                              LedgerStatus, LedgerApplied, LedgerAnswer, LedgerFeed,
                              CoordinatorHeartbeat, LedgerForward, LedgerHeartbeat,
-                             JournalCheck, JournalAnswer>;
+                             JournalCheck, JournalAnswer, SetupRequest, SessionCancel, SetupMessage,
+                             RoundMessage>;
 
 // "sign_request", "partial_signature", ...: as kill points, metrics and records spell it.
 [[nodiscard]] const char* message_name(const Message& message);

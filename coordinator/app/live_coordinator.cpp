@@ -40,7 +40,11 @@ const char* send_subject(const wire::Message& message) {
   if (std::holds_alternative<wire::NonceRequest>(message)) return "nonce_request";
   if (std::holds_alternative<wire::SignRequest>(message)) return "sign_request";
   if (std::holds_alternative<wire::JournalCheck>(message)) return "journal_check";
-  return "";
+  const bool of_rounds = std::holds_alternative<wire::RoundMessage>(message) ||
+                         std::holds_alternative<wire::SessionCancel>(message) ||
+                         std::holds_alternative<wire::SetupRequest>(message) ||
+                         std::holds_alternative<wire::SetupMessage>(message);
+  return of_rounds ? wire::message_name(message) : "";
 }
 
 // Commands of a coordinator that have a point; the others are the ledger's own.
@@ -292,6 +296,12 @@ void LiveCoordinator::perform(const Fact& effect) {
                               .add_hex("session_digest", f.session_digest)
                               .add("why", f.why)
                               .add_hex("proof", f.proof));
+    }
+    void operator()(const SessionCancelled& f) const {
+      log.write("session_cancelled", EventFields()
+                                         .add("withdrawal_id", id_text(f.withdrawal_id))
+                                         .add_hex("session_digest", f.session_digest)
+                                         .add("why", f.why));
     }
     void operator()(const TookOver& f) const {
       log.write("took_over",

@@ -185,6 +185,11 @@ struct Blamed {
   std::string why;
   Bytes proof;
 };
+struct SessionCancelled {  // of an interactive scheme
+  WithdrawalId withdrawal_id;
+  Hash32 session_digest{};
+  std::string why;  // "member-lost", "refused", "blamed", "timeout", "not-needed", or a check
+};
 struct TookOver {
   WithdrawalId withdrawal_id;
   std::string why;
@@ -219,7 +224,8 @@ struct SignedApplied {
   Hash32 txid{};
 };  // the ledger holds the bytes
 using Fact = std::variant<SessionOpened, ShareReceived, Aggregated, Blamed, TookOver, QuorumChanged,
-                          SignerRefused, SigningGivenUp, SignedApplied, SignerQuarantined>;
+                          SignerRefused, SigningGivenUp, SignedApplied, SignerQuarantined,
+                          SessionCancelled>;
 using Effect = std::variant<Send, Reply, NodeCall, Fact, ReadinessChanged, Drained>;
 using Effects = std::vector<Effect>;
 

@@ -43,8 +43,8 @@ void Coordinator::Machine::on(Step& s, const PeerConnected& event) {
   const std::uint16_t index = event.peer.index;
   switch (event.peer.role) {
     case Role::Signer:
-      if (index >= signers_.size()) return;   // not of this group
-      signing_.signer_lost(SignerId(index));  // an older connection of the same signer is void
+      if (index >= signers_.size()) return;      // not of this group
+      signing_.signer_lost(s, SignerId(index));  // an older connection of the same signer is void
       journals_.left(SignerId(index));
       return signers_.connected(s, SignerId(index), event.connection);
     case Role::Coordinator:
@@ -63,7 +63,7 @@ void Coordinator::Machine::on(Step& s, const PeerLost& event) {
     signers_.lost(*signer);
     journals_.left(*signer);
     report_quorum(s);
-    signing_.signer_lost(*signer);
+    signing_.signer_lost(s, *signer);
     return;
   }
   if (ledger_.lost(s, event.connection)) return;
@@ -107,8 +107,15 @@ void Coordinator::Machine::from_signer(Step& s, SignerId from, const wire::Messa
       journals_.left(from);
     }
     journals_.joined(from);
+    links_.reported(from, status->seeds);
+    links_.request_setups(s, from);
   } else if (const auto* journal = std::get_if<wire::JournalAnswer>(&message)) {
     signers_.journal(s, from, *journal);
+    links_.request_setups(s, from);
+  } else if (const auto* round = std::get_if<wire::RoundMessage>(&message)) {
+    signing_.relay(s, from, *round);
+  } else if (const auto* setup = std::get_if<wire::SetupMessage>(&message)) {
+    links_.relay(s, from, *setup);
   } else if (const auto* batch = std::get_if<wire::NonceBatch>(&message)) {
     signers_.nonces(s, from, *batch);
   } else if (const auto* refusal = std::get_if<wire::SignRefusal>(&message)) {

@@ -33,4 +33,14 @@ inline constexpr Duration kJournalRecheck =
 inline constexpr std::size_t kFinishedKept = 16384;  // half a minute of withdrawals at full load
 inline constexpr std::size_t kQuorumsKept = 256;     // signer sets with their parsed shares
 
+// Of an interactive scheme. A session has one multiplication per peer and input, which sends 62 kB
+// to each member. A signer with so many open gets no more, so that all fit its send queue.
+inline constexpr std::size_t kMultiplicationsPerSigner = 16;
+inline constexpr Duration kRoundTimeout = seconds(1);  // without a message: cancelled
+inline constexpr std::size_t kRoundTimeoutDoublings = 3;
+inline constexpr Duration kFailedSetRetry = milliseconds(500);  // once all signer sets have failed
+// Set-up messages from one signer to another: twice what an honest signer may send.
+inline constexpr std::int64_t kRelayedSetupBurst = 80;
+inline constexpr Duration kRelayedSetupInterval = milliseconds(25);
+
 }  // namespace roulette::limits

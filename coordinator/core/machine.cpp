@@ -25,7 +25,8 @@ Coordinator::Machine::Machine(CoordinatorConfig configuration)
               config_.cadence.command_travel()),
       signers_(*config_.group, config_.nonce_pool, config_.cadence),
       journals_(ledger_, signers_),
-      signing_(config_, signers_),
+      links_(*config_.group, signers_),
+      signing_(config_, signers_, links_),
       takeover_(config_.id, config_.cadence),
       broadcaster_(working_),
       chain_(ledger_),
@@ -102,12 +103,12 @@ void Coordinator::Machine::reconsider(Step& s, const WithdrawalId& id) {
   if (!item) {
     // Before the feed is complete a missing item means nothing.
     if (!working_.synced()) return;
-    signing_.forget(id);
+    signing_.forget(s, id);
     broadcaster_.forget(id);
     takeover_.forget(id);
     return;
   }
-  if (!item->view.signed_tx.empty()) signing_.forget(id);
+  if (!item->view.signed_tx.empty()) signing_.forget(s, id);
   if (item->view.state == wire::WithdrawalState::Planned) sign(s, *item);
   if (item->view.state == wire::WithdrawalState::Confirmed) broadcaster_.not_missing(id);
   // The first send follows the signature at once; what gets lost later is the sweep's (after each

@@ -96,6 +96,7 @@ struct Coordinator::Machine {
   LedgerLink ledger_;
   SignerPool signers_;
   JournalWatch journals_;
+  SeedLinks links_;
   Signing signing_;
   Takeover takeover_;
   Broadcaster broadcaster_;

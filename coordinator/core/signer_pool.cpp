@@ -188,6 +188,10 @@ bool SignerPool::in_epoch(SignerId id, const BootId& epoch) const {
   return signers_[id.value()].last_epoch == epoch;
 }
 
+BootId SignerPool::epoch(SignerId id) const {
+  return signers_[id.value()].epoch.value_or(BootId{});
+}
+
 std::size_t SignerPool::known_count(Instant now) const {
   std::size_t count = 0;
   for (std::uint16_t i = 0; i < size(); ++i) count += known(SignerId(i), now) ? 1 : 0;
@@ -198,7 +202,14 @@ bool SignerPool::usable(SignerId id, std::size_t inputs, Instant now) const {
   const Signer& signer = signers_[id.value()];
   return known(id, now) && signer.pool.size() >= scheme_.nonces_for(inputs) &&
          signer.asked.size() < limits::kMaxOutstandingPerSigner &&
-         (signer.asked.size() + 1) * signers_.size() <= kOutstandingInAll;
+         (signer.asked.size() + 1) * signers_.size() <= kOutstandingInAll &&
+         (!scheme_.interactive || has_room_for_rounds(signer));
+}
+
+bool SignerPool::has_room_for_rounds(const Signer& signer) {
+  std::size_t open = 0;
+  for (const Asked& asked : signer.asked) open += asked.multiplications;
+  return open < limits::kMultiplicationsPerSigner;
 }
 
 std::pair<int, std::size_t> SignerPool::reluctance(SignerId id, Instant now) const {
@@ -224,8 +235,29 @@ void SignerPool::ask(Step& s, SignerId id, const Hash32& session,
                      const wire::SignRequest& request) {
   Signer& signer = signers_[id.value()];
   ROULETTE_ASSERT(signer.connection.has_value());
-  signer.asked.push_back(Asked{s.now, session, scheme_.nonces_for(request.prevouts.size())});
+  const std::size_t inputs = request.prevouts.size();
+  insert_by_time(signer, {s.now, session, scheme_.nonces_for(inputs),
+                          inputs * (request.signers.size() - 1)});
   s.send(*signer.connection, request);
+}
+
+void SignerPool::insert_by_time(Signer& signer, const Asked& asked) {
+  signer.asked.insert(std::ranges::upper_bound(signer.asked, asked.at, {}, &Asked::at), asked);
+}
+
+void SignerPool::awaited_since(SignerId id, const Hash32& session, std::optional<Instant> since) {
+  Signer& signer = signers_[id.value()];
+  const auto found = std::ranges::find(signer.asked, session, &Asked::session);
+  if (found == signer.asked.end()) return;
+  Asked asked = *found;
+  signer.asked.erase(found);
+  asked.at = since.value_or(Instant{INT64_MAX});
+  insert_by_time(signer, asked);
+}
+
+void SignerPool::send(Step& s, SignerId id, wire::Message message) const {
+  if (const auto connection = signers_[id.value()].connection)
+    s.send(*connection, std::move(message));
 }
 
 void SignerPool::answered(SignerId id, const Hash32& session) {

@@ -45,6 +45,7 @@ class SignerPool {
   [[nodiscard]] std::size_t known_count(Instant now) const;
   // Whether `epoch` is the last one that it announced: blame is for that life only.
   [[nodiscard]] bool in_epoch(SignerId id, const BootId& epoch) const;
+  [[nodiscard]] BootId epoch(SignerId id) const;  // of a known signer
   // Known, with nonces for `inputs` at hand (if the scheme has any) and room for another request.
   [[nodiscard]] bool usable(SignerId id, std::size_t inputs, Instant now) const;
   // The better a signer's chance to answer soon, the smaller: overdue or suspicious ones last, then
@@ -55,6 +56,9 @@ class SignerPool {
   [[nodiscard]] wire::SessionSigner take(SignerId id, std::size_t inputs);
   // Sends the request and counts it as outstanding.
   void ask(Step& s, SignerId id, const Hash32& session, const wire::SignRequest& request);
+  // Nothing: for now this member waits for the others, and does not count as overdue.
+  void awaited_since(SignerId id, const Hash32& session, std::optional<Instant> since);
+  void send(Step& s, SignerId id, wire::Message message) const;  // unless it is gone
   void answered(SignerId id, const Hash32& session);
   void give(SignerId id, std::span<const wire::PubNonce> fresh);  // came with a share
   void drop_nonces(Step& s, SignerId id);  // StaleEpoch, UnknownNonce: the pool is worthless
@@ -73,6 +77,7 @@ class SignerPool {
     Instant at;
     Hash32 session{};
     std::size_t nonces = 0;
+    std::size_t multiplications = 0;  // of an interactive scheme
   };
   struct Signer {
     std::optional<ConnectionId> connection;
@@ -94,6 +99,8 @@ class SignerPool {
     std::vector<Asked> asked;  // oldest first, at most kMaxOutstandingPerSigner
   };
   void refill(Step& s, Signer& signer, std::size_t low_mark);
+  [[nodiscard]] static bool has_room_for_rounds(const Signer& signer);
+  static void insert_by_time(Signer& signer, const Asked& asked);
   void stands(Step& s, SignerId id, wire::JournalStanding standing);
 
   Hash32 group_{};

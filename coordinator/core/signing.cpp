@@ -13,9 +13,11 @@
 #include "common/wire/limits.h"
 
 namespace roulette::coordinator {
-Signing::Signing(const CoordinatorConfig& config, SignerPool& signers)
+Signing::Signing(const CoordinatorConfig& config, SignerPool& signers, const SeedLinks& links)
     : config_(config),
       signers_(signers),
+      links_(links),
+      interactive_(config.group->scheme().facts().interactive),
       patience_(limits::kSignerOverdue + config.cadence.round_trip,
                 kSessionPatienceMost + config.cadence.round_trip) {
   // The host derives one from the other and refuses a configuration that says otherwise.
@@ -65,8 +67,10 @@ void Signing::start(Step& s, const wire::WithdrawalView& view) {
   want(jobs_.emplace(view.id, std::move(*job)).first->second);
 }
 
-void Signing::forget(const WithdrawalId& id) {
-  if (const auto gone = jobs_.extract(id); gone && gone.mapped().active()) --active_;
+void Signing::forget(Step& s, const WithdrawalId& id) {
+  const auto gone = jobs_.extract(id);
+  if (gone && gone.mapped().active()) --active_;
+  if (gone && interactive_) cancel_all(s, gone.mapped());
 }
 
 void Signing::set(Job& job, bool Job::*flag, bool value) {
@@ -134,7 +138,7 @@ void Signing::open_wanted(Step& s) {
   }
 }
 
-std::vector<SignerId> Signing::choose(const Job& job, Instant now) const {
+std::vector<SignerId> Signing::candidates(const Job& job, Instant now) const {
   struct Candidate {
     std::pair<int, std::size_t> reluctance;
     std::uint64_t turn = 0;  // ties go round, deterministically
@@ -154,7 +158,8 @@ std::vector<SignerId> Signing::choose(const Job& job, Instant now) const {
         std::any_of(job.sessions.begin(), job.sessions.end(), [&](const Hash32& digest) {
           const Session& session = sessions_.at(digest);
           const auto member = member_of(session, id);
-          return member && session.members[*member].standing == Standing::Asked;
+          if (!member || session.members[*member].standing != Standing::Asked) return false;
+          return !interactive_ || !session.alive || session.awaits(session.members[*member]);
         });
     if (!in_unanswered || ROULETTE_MUTANT("sessions-unbounded"))
       candidates.push_back({signers_.reluctance(id, now), turn, id});
@@ -162,13 +167,20 @@ std::vector<SignerId> Signing::choose(const Job& job, Instant now) const {
   if (candidates.size() < config_.group->t()) return {};
   std::sort(candidates.begin(), candidates.end());
   std::vector<SignerId> out;
-  for (std::size_t i = 0; i < config_.group->t(); ++i) out.push_back(candidates[i].id);
+  for (const Candidate& candidate : candidates) out.push_back(candidate.id);
+  return out;
+}
+
+std::vector<SignerId> Signing::choose(const Job& job, Instant now) const {
+  std::vector<SignerId> out = candidates(job, now);
+  if (!out.empty()) out.resize(config_.group->t());
   std::sort(out.begin(), out.end());
   return out;
 }
 
 bool Signing::open(Step& s, Job& job) {
-  const std::vector<SignerId> chosen = choose(job, s.now);
+  const std::vector<SignerId> chosen =
+      interactive_ ? choose_linked(job, s.now) : choose(job, s.now);
   if (chosen.empty()) return false;
   wire::SignRequest request;
   request.withdrawal_id = job.id;
@@ -177,15 +189,17 @@ bool Signing::open(Step& s, Job& job) {
   request.unsigned_tx = job.plan.unsigned_tx;
   request.prevouts = job.plan.prevouts;
   request.group = config_.group->id();
+  if (interactive_) request.attempt = next_attempt();
   for (const SignerId id : chosen)
     request.signers.push_back(signers_.take(id, job.sighashes.size()));
   const Hash32 digest =
       wire::session_digest(request, config_.group->scheme().facts().version,
                            config_.wallet_output_key, job.sighashes);
   Session session;
+  session.digest = digest;
   session.job = job.id;
   session.txid = job.plan.txid;
-  session.opened = session.heard = s.now;
+  session.opened = session.round_began = session.heard = s.now;
   session.signers = request.signers;
   session.messages = job.sighashes.size();
   session.members.resize(chosen.size());
@@ -217,7 +231,8 @@ std::optional<wire::Signed> Signing::share(Step& s, SignerId from,
   const auto index = member_of(session, from);
   if (!index || session.members[*index].standing != Standing::Asked) return std::nullopt;
   s.fact(ShareReceived{from, session.job, session.txid, response.session_digest,
-                       session.signers[*index].nonces, response.shares});
+                       interactive_ ? response.used_nonces : session.signers[*index].nonces,
+                       response.shares});
   signers_.answered(from, response.session_digest);
   signers_.give(from, response.next_nonces);
   Member& member = session.members[*index];
@@ -231,9 +246,11 @@ std::optional<wire::Signed> Signing::share(Step& s, SignerId from,
     for (const auto& part : response.shares) append(proof, part);
     blame(s, response.session_digest, session, *index, "a wrong number of shares",
           std::move(proof));
+  } else if (session.alive && interactive_ && !session.relayed_all(member)) {
+    blame(s, response.session_digest, session, *index, "a share before its rounds", {});
   } else if (session.alive && prepare(s, response.session_digest, session)) {
     // Only of those that the signature still waits for: others came late because of somebody else.
-    patience_.took(s.now - session.opened);
+    patience_.took(s.now - session.round_began);
     session.heard = s.now;
     done = complete(s, response.session_digest, session);
   }
@@ -248,7 +265,7 @@ std::optional<wire::Signed> Signing::share(Step& s, SignerId from,
 bool Signing::prepare(Step& s, const Hash32& digest, Session& session) {
   const auto job = jobs_.find(session.job);
   if (job == jobs_.end() || job->second.aggregated) return false;
-  if (!session.inputs.empty()) return true;
+  if (interactive_ || !session.inputs.empty()) return true;
   std::vector<SignerId> ids;
   for (const wire::SessionSigner& signer : session.signers) ids.push_back(signer.id);
   const crypto::SignerSet& members = quorum(ids);
@@ -272,20 +289,11 @@ std::optional<wire::Signed> Signing::complete(Step& s, const Hash32& digest, Ses
     if (member.standing != Standing::Answered) return std::nullopt;
   }
   Job& job = jobs_.at(session.job);
+  const auto signatures = interactive_ ? combine(s, session, job) : aggregate(s, session);
+  if (!signatures) return std::nullopt;
   wire::Signed result{job.id, job.plan.txid, {}, {}, config_.id};
-  for (std::size_t input = 0; input < session.inputs.size(); ++input) {
-    std::vector<ByteSpan> shares;
-    for (const Member& member : session.members) shares.emplace_back(member.shares[input]);
-    auto aggregate = session.inputs[input]->aggregate(shares);
-    ROULETTE_ASSERT(aggregate.ok());  // as many shares as ids
-    if (const auto* bad = std::get_if<crypto::BadShares>(&*aggregate)) {
-      for (const crypto::BadShare& one : bad->blamed) {
-        blame(s, digest, session, *member_of(session, one.signer), "a share that does not verify",
-              one.proof);
-      }
-      return std::nullopt;
-    }
-    const auto signature = crypto::WalletSignature::from(std::get<Bytes>(*aggregate));
+  for (const Bytes& bytes : *signatures) {
+    const auto signature = crypto::WalletSignature::from(bytes);
     ROULETTE_ASSERT(signature.has_value());  // limits::kMaxSignatureBytes holds every form's
     result.signatures.push_back(*signature);
   }
@@ -294,6 +302,25 @@ std::optional<wire::Signed> Signing::complete(Step& s, const Hash32& digest, Ses
   ++aggregated_;
   s.fact(Aggregated{job.id, job.plan.txid, digest, result.signatures});
   return result;
+}
+
+std::optional<std::vector<Bytes>> Signing::aggregate(Step& s, Session& session) {
+  std::vector<Bytes> signatures;
+  for (std::size_t input = 0; input < session.inputs.size(); ++input) {
+    std::vector<ByteSpan> shares;
+    for (const Member& member : session.members) shares.emplace_back(member.shares[input]);
+    auto sum = session.inputs[input]->aggregate(shares);
+    ROULETTE_ASSERT(sum.ok());  // as many shares as ids
+    if (const auto* bad = std::get_if<crypto::BadShares>(&*sum)) {
+      for (const crypto::BadShare& one : bad->blamed) {
+        blame(s, session.digest, session, *member_of(session, one.signer),
+              "a share that does not verify", one.proof);
+      }
+      return std::nullopt;
+    }
+    signatures.push_back(std::get<Bytes>(std::move(*sum)));
+  }
+  return signatures;
 }
 
 void Signing::refusal(Step& s, SignerId from, const wire::SignRefusal& refusal) {
@@ -325,6 +352,11 @@ void Signing::refusal(Step& s, SignerId from, const wire::SignRefusal& refusal) 
     case wire::RefusalReason::TooMany:
       signers_.busy(from, s.now);
       break;
+    case wire::RefusalReason::SeedsMissing:  // any member can have caused these three
+    case wire::RefusalReason::CheckFailed:
+    case wire::RefusalReason::SessionEnded:
+      if (job != jobs_.end() && session.alive) avoid_set(s, job->second, session);
+      break;
     case wire::RefusalReason::BadNonce:
       // Its word is not believed: our own look at the nonces names whom to blame, or nobody.
       if (job != jobs_.end() && session.alive && prepare(s, refusal.session_digest, session)) {
@@ -348,7 +380,7 @@ void Signing::refusal(Step& s, SignerId from, const wire::SignRefusal& refusal) 
     const auto [again, first] = job->second.put_off.try_emplace(from, s.now);
     if (!first) again->second = s.now + limits::kSignerOverdue;
   }
-  kill(session);
+  kill(s, session, "refused");
   release(refusal.session_digest);
   if (job != jobs_.end()) want(job->second);
 }
@@ -358,12 +390,13 @@ void Signing::blame(Step& s, const Hash32& digest, Session& session, std::size_t
   const SignerId signer = session.signers[member].id;
   // Never for a stale epoch (rule blame-by-proof): what it did in an earlier life became known only
   // now, with the last share of the session. Where all must sign, excluding it would end the work.
-  if (!signers_.in_epoch(signer, session.signers[member].epoch)) return kill(session);
+  if (!signers_.in_epoch(signer, session.signers[member].epoch))
+    return kill(s, session, "member-lost");
   if (!ROULETTE_MUTANT("bad-share-unblamed"))
     s.fact(Blamed{signer, digest, why, std::move(proof)});
-  if (ROULETTE_MUTANT("blamed-asked-again")) return kill(session);
+  if (ROULETTE_MUTANT("blamed-asked-again")) return kill(s, session, "blamed");
   signers_.suspect(signer);
-  kill(session);
+  kill(s, session, "blamed");
   const auto job = jobs_.find(session.job);
   if (job != jobs_.end()) exclude(s, job->second, signer, why);
 }
@@ -380,13 +413,14 @@ void Signing::exclude(Step& s, Job& job, SignerId signer, const std::string& why
 
 // ---- time and connections ----
 
-void Signing::signer_lost(SignerId id) {
+void Signing::signer_lost(Step& s, SignerId id) {
+  if (interactive_ && ROULETTE_MUTANT("dead-member-awaited")) return;
   std::vector<Hash32> touched;
   for (auto& [digest, session] : sessions_) {
     const auto index = member_of(session, id);
     if (!index || session.members[*index].standing != Standing::Asked) continue;
     session.members[*index].standing = Standing::Gone;
-    kill(session);
+    kill(s, session, "member-lost");
     touched.push_back(digest);
   }
   for (const Hash32& digest : touched) {
@@ -418,6 +452,10 @@ void Signing::overdue(Step& s) {
     const auto at = sessions_.find(due_.front().second);
     due_.pop_front();
     if (at == sessions_.end()) continue;
+    if (interactive_ && (at->second.overdue || ROULETTE_MUTANT("dead-member-awaited"))) {
+      watch_overdue(s, at->second);
+      continue;
+    }
     const Instant still = at->second.heard + patience_.now();
     const Instant most = at->second.opened + kSessionDripsMost;
     if (at->second.alive && std::min(still, most) > s.now) {
@@ -426,8 +464,10 @@ void Signing::overdue(Step& s) {
     }
     at->second.overdue = true;
     for (const Member& member : at->second.members)
-      if (member.standing == Standing::Asked) ++timeouts_;
-    if (ROULETTE_MUTANT("sessions-unbounded")) expect(at->first, s.now + patience_.now());
+      if (member.standing == Standing::Asked && (!interactive_ || at->second.awaits(member)))
+        ++timeouts_;
+    if (interactive_ || ROULETTE_MUTANT("sessions-unbounded"))
+      expect(at->first, s.now + patience_.now());
     const auto job = jobs_.find(at->second.job);
     if (job != jobs_.end()) want(job->second);
   }
@@ -445,8 +485,8 @@ std::size_t Signing::open_sessions() const {
 
 // The shares that arrived are worthless without the missing one; who has not answered yet still
 // owes an answer.
-void Signing::kill(Session& session) {
-  session.alive = false;
+void Signing::kill(Step& s, Session& session, std::string_view why) {
+  if (std::exchange(session.alive, false) && interactive_) cancel(s, session, why);
 }
 
 void Signing::release(const Hash32& digest) {

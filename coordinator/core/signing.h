@@ -11,6 +11,7 @@
 //                  it, it may still complete
 //             complete --bad share--> dead, the signer is blamed for this message
 //   A dead session never completes, and an aggregated job never opens one.
+//   signing_rounds.cpp has what differs in an interactive scheme.
 #pragma once
 
 #include <deque>
@@ -20,6 +21,7 @@
 
 #include "coordinator/core/limits.h"
 #include "coordinator/core/patience.h"
+#include "coordinator/core/seed_links.h"
 #include "coordinator/core/signer_pool.h"
 #include "coordinator/core/step.h"
 
@@ -27,16 +29,17 @@ namespace roulette::coordinator {
 
 class Signing {
  public:
-  Signing(const CoordinatorConfig& config, SignerPool& signers);
+  Signing(const CoordinatorConfig& config, SignerPool& signers, const SeedLinks& links);
 
   void start(Step& s, const wire::WithdrawalView& view);  // planned, applied, not signed
-  void forget(const WithdrawalId& id);  // the ledger has bytes, or it is nobody's any more
+  void forget(Step& s, const WithdrawalId& id);  // the ledger has bytes, or it is nobody's any more
   void give_up(Step& s, const WithdrawalId& id, std::string why);
   // A complete signature: what the ledger is to be told.
   [[nodiscard]] std::optional<wire::Signed> share(Step& s, SignerId from,
                                                   const wire::SignResponse& response);
   void refusal(Step& s, SignerId from, const wire::SignRefusal& refusal);
-  void signer_lost(SignerId id);
+  void relay(Step& s, SignerId from, const wire::RoundMessage& message);
+  void signer_lost(Step& s, SignerId id);
   void signer_rejoined(SignerId id);
   void overdue(Step& s);      // sessions that stand still for longer than others do get company
   void open_wanted(Step& s);  // as many sessions as signers and nonces allow
@@ -68,6 +71,10 @@ class Signing {
     bool aggregated = false;
     bool given_up = false;
     bool queued = false;  // in wanted_
+    // Of an interactive scheme: sets that failed without proof against anyone, and timeouts.
+    std::set<std::set<SignerId>> failed_sets;
+    Instant failed_at;
+    std::size_t timed_out = 0;
     [[nodiscard]] bool active() const { return !aggregated && !given_up; }
   };
   enum class Standing : std::uint8_t { Asked, Answered, Gone };
@@ -75,11 +82,14 @@ class Signing {
     Standing standing = Standing::Asked;
     std::vector<wire::PartialSignature> shares;
     wire::JournalHead journal;
+    std::size_t relayed = 0;  // its messages to other members
   };
   struct Session {
+    Hash32 digest{};
     WithdrawalId job;
     Hash32 txid{};
     Instant opened;
+    Instant round_began;  // when all members had completed the round before
     Instant heard;  // the last answer of use; at first, when it was opened
     std::vector<wire::SessionSigner> signers;    // ascending ids
     std::vector<Member> members;                 // same order
@@ -87,6 +97,14 @@ class Signing {
     std::vector<crypto::SigningSessionPtr> inputs;  // prepared at the first answer
     bool alive = true;
     bool overdue = false;
+
+    // Of an interactive scheme: how many rounds are complete, and whether it is behind.
+    [[nodiscard]] std::size_t rounds_of(const Member& member) const;
+    [[nodiscard]] std::size_t rounds_of_all() const;
+    [[nodiscard]] bool relayed_all(const Member& member) const;
+    [[nodiscard]] bool awaits(const Member& member) const {
+      return rounds_of(member) == rounds_of_all();
+    }
   };
 
   void expect(const Hash32& digest, Instant at);
@@ -94,20 +112,36 @@ class Signing {
   void set(Job& job, bool Job::*flag, bool value);  // `aggregated` or `given_up`
   void want(Job& job);
   bool open(Step& s, Job& job);
+  // The signers that the job may ask now, the most promising first.
+  [[nodiscard]] std::vector<SignerId> candidates(const Job& job, Instant now) const;
   [[nodiscard]] std::vector<SignerId> choose(const Job& job, Instant now) const;
   [[nodiscard]] const crypto::SignerSet& quorum(const std::vector<SignerId>& ids);
   bool prepare(Step& s, const Hash32& digest, Session& session);
   [[nodiscard]] std::optional<wire::Signed> complete(Step& s, const Hash32& digest,
                                                      Session& session);
+  [[nodiscard]] std::optional<std::vector<Bytes>> aggregate(Step& s, Session& session);
   void blame(Step& s, const Hash32& digest, Session& session, std::size_t member, std::string why,
              Bytes proof);
   void exclude(Step& s, Job& job, SignerId signer, const std::string& why);
-  void kill(Session& session);
+  void kill(Step& s, Session& session, std::string_view why);
   void release(const Hash32& digest);  // forgets a session nobody owes an answer to
   [[nodiscard]] std::optional<std::size_t> member_of(const Session& session, SignerId id) const;
 
+  // signing_rounds.cpp
+  [[nodiscard]] std::vector<SignerId> choose_linked(Job& job, Instant now) const;
+  bool extend_set(const Job& job, std::span<const SignerId> preferred,
+                  std::vector<SignerId>& chosen) const;
+  [[nodiscard]] Hash32 next_attempt() const;
+  [[nodiscard]] std::optional<std::vector<Bytes>> combine(Step& s, Session& session, Job& job);
+  static void avoid_set(const Step& s, Job& job, const Session& session);
+  void cancel(Step& s, Session& session, std::string_view why);
+  void cancel_all(Step& s, const Job& job);  // of a job that is forgotten
+  void watch_overdue(Step& s, Session& session);
+
   const CoordinatorConfig& config_;
   SignerPool& signers_;
+  const SeedLinks& links_;
+  const bool interactive_;
   std::map<WithdrawalId, Job> jobs_;
   std::size_t active_ = 0;  // of them
   // By digest; also those of forgotten jobs, until answered.

@@ -162,6 +162,31 @@ void LiveSigner::perform(const StandingChanged& effect) {
   tell_readiness();
 }
 
+void LiveSigner::perform(const Fact& effect) {
+  const auto name = [](SignerId id) { return ProcessName{Role::Signer, id.value()}.text(); };
+  EventFields fields;
+  if (const auto* started = std::get_if<SetupStarted>(&effect)) {
+    metrics_.setup_started(name(started->peer));
+    log().write("setup_started",
+                fields.add("peer", name(started->peer)).add_hex("attempt", started->attempt));
+  } else if (const auto* made = std::get_if<SeedsMade>(&effect)) {
+    log().write("seeds_made", fields.add("peer", name(made->peer)).add_hex("seed", made->seed_id));
+  } else if (const auto* round = std::get_if<RoundComputed>(&effect)) {
+    fields.add_hex("session_digest", round->session_digest)
+        .add("round", std::uint64_t{round->round})
+        .add_hex_list("seeds", round->seed_ids);
+    if (round->round == 2)
+      fields.add_hex("session_id", round->session_id).add_hex_list("nonces", round->nonce_points);
+    log().write("round_computed", fields);
+  } else {
+    const auto& failed = std::get<CheckFailed>(effect);
+    metrics_.check_failed(std::string(failed.check));
+    fields.add("check", failed.check).add("peer", failed.peer ? name(*failed.peer) : "");
+    if (failed.session_digest) fields.add_hex("session_digest", *failed.session_digest);
+    log().write("check_failed", fields.add_hex_list("seeds", failed.seed_ids));
+  }
+}
+
 void LiveSigner::end_batch() {
   metrics_.observe_peaks(machine_->gauges());
   while (!uncommitted_.empty()) {

@@ -42,6 +42,7 @@ class LiveSigner final : public runtime::MachineHost<LiveSigner, Signer, Event, 
   void perform(const Send& effect);
   void perform(const CloseConnection& effect);
   void perform(const StandingChanged& effect);
+  void perform(const Fact& effect);
   void log_answer(const ProcessName& coordinator, const Send& effect);
   void end_batch() override;
 

@@ -34,6 +34,19 @@ void SignerMetrics::key_lost() {
   registry_.counter(kKeyErrors, kKeyErrorsHelp, {{"error", "lost"}}).increment();
 }
 
+void SignerMetrics::setup_started(const std::string& peer) {
+  registry_
+      .counter("roulette_signer_setups_total", "Seed set-ups started, by peer", {{"peer", peer}})
+      .increment();
+}
+
+void SignerMetrics::check_failed(const std::string& check) {
+  registry_
+      .counter("roulette_signer_failed_checks_total", "Failed checks of threshold ECDSA, by name",
+               {{"check", check}})
+      .increment();
+}
+
 void SignerMetrics::observe_peaks(const Gauges& gauges) {
   peaks_.pool = std::max(peaks_.pool, gauges.largest_pool);
   peaks_.pending = std::max(peaks_.pending, gauges.largest_pending);
@@ -74,6 +87,10 @@ std::string SignerMetrics::text(const Gauges& now, std::size_t asked, bool key, 
       static_cast<double>(now.connections));
   set("roulette_signer_pooled_nonces", "Unused secret nonces over all connections",
       static_cast<double>(now.pooled_nonces));
+  set("roulette_signer_open_sessions", "Threshold ECDSA sessions that wait for a peer",
+      static_cast<double>(now.open_sessions));
+  set("roulette_signer_linked_peers", "Peers with which it has threshold ECDSA seeds",
+      static_cast<double>(now.linked_peers));
   set("roulette_signer_pending_shares", "Shares waiting for their record to be durable",
       static_cast<double>(now.pending_shares));
   set("roulette_signer_bound_outpoints", "Outpoints permanently bound to a transaction",

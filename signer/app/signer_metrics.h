@@ -17,6 +17,8 @@ class SignerMetrics final : public runtime::DaemonMetrics {
   explicit SignerMetrics(runtime::Metrics& registry);
 
   void answered(Duration since_request);     // one sign request, refused or signed
+  void setup_started(const std::string& peer);
+  void check_failed(const std::string& check);
   void observe_peaks(const Gauges& gauges);  // at the end of a batch
   void key_lost();                           // the key went out of reach, as a look at it found
   // `asked`: sign requests without an answer; `key`: it is at hand.

@@ -37,6 +37,8 @@ std::optional<Denied> check_sizes(const wire::SignRequest& request, const ReadCo
     return bad_request(std::to_string(inputs) + " prevouts");
   if (request.signers.size() < context.t || request.signers.size() > context.n)
     return bad_request(std::to_string(request.signers.size()) + " signers");
+  if ((request.attempt != Hash32{}) != context.scheme.interactive)
+    return bad_request("only an interactive scheme has an attempt, and it always has");
   const std::size_t nonces = context.scheme.nonces_for(inputs);
   for (const wire::SessionSigner& signer : request.signers)
     if (signer.nonces.size() != nonces) return bad_request("not one nonce per input and signer");

@@ -41,6 +41,7 @@
 #include "common/wire/limits.h"
 #include "signer/core/limits.h"
 #include "signer/core/state.h"
+#include "signer/core/unique_entropy.h"
 
 namespace roulette::signer {
 namespace {
@@ -155,6 +156,7 @@ void Signer::step(Instant now, const Event& event, EntropySource& entropy, Effec
 
 // For spares alone, where pings are too rare for them: behind the answers, before the next request.
 std::optional<Instant> Signer::next_deadline() const {
+  if (state_->read_context.scheme.interactive) return state_->rounds_deadline();
   const auto lacks = [](const auto& connection) { return connection.second.pool.out_of_spares(); };
   if (state_->outbox.waiting() > 0 || std::ranges::none_of(state_->connections, lacks))
     return std::nullopt;
@@ -171,7 +173,9 @@ Gauges Signer::gauges() const {
   for (const auto& [id, connection] : state_->connections) {
     now.pooled_nonces += connection.pool.size();
     now.largest_pool = std::max(now.largest_pool, connection.pool.size());
+    now.open_sessions += connection.sessions.size();
   }
+  now.linked_peers = state_->seeds.usable().size();
   now.pending_shares = state_->outbox.pending_shares();
   now.largest_pending = state_->outbox.largest_pending();
   now.waiting_sends = state_->outbox.waiting();
@@ -210,7 +214,8 @@ void Signer::State::on(const PeerConnected& event, EntropySource&, Effects& out)
 }
 
 void Signer::State::on(const PeerLost& event, EntropySource&, Effects&) {
-  connections.erase(event.connection);  // with it its unused secret nonces
+  connections.erase(event.connection);  // with it its unused secret nonces and open sessions
+  seeds.forget(event.connection);
   outbox.forget(event.connection);
 }
 
@@ -231,12 +236,12 @@ void Signer::State::on(const ShutdownRequested&, EntropySource&, Effects& out) {
   phase = Phase::Draining;
   // Shares in flight are computed already and need no nonce.
   for (auto& [id, connection] : connections) connection.pool.clear();
-  std::vector<ConnectionId> open;
-  for (const auto& [id, connection] : connections) open.push_back(id);
-  for (const ConnectionId id : open) send_status(id, 0, out);
+  stop_rounds(denied(wire::RefusalReason::Draining, "the signer is stopping"), out);
+  send_status_to_all(out);
 }
 
-void Signer::State::on(const DeadlineReached&, EntropySource& entropy, Effects&) {
+void Signer::State::on(const DeadlineReached&, EntropySource& entropy, Effects& out) {
+  if (read_context.scheme.interactive) return work_on_rounds(out);
   for (auto& [id, connection] : connections) {
     if (connection.pool.out_of_spares()) make_spares(connection.pool, entropy);
   }
@@ -263,6 +268,16 @@ void Signer::State::on(const MessageReceived& event, EntropySource& entropy, Eff
     on_sign_request(id, *request, entropy, out);
   } else if (const auto* kept_there = std::get_if<wire::JournalCheck>(&event.message)) {
     on_journal_check(id, *kept_there, out);
+  } else if (const auto* round = std::get_if<wire::RoundMessage>(&event.message)) {
+    on_round_message(id, *round, out);
+  } else if (const auto* cancel = std::get_if<wire::SessionCancel>(&event.message)) {
+    on_session_cancel(id, *cancel, out);
+  } else if (const auto* setup = std::get_if<wire::SetupRequest>(&event.message)) {
+    UniqueEntropy fresh(entropy, boot, nonce_counter);
+    if (serves(id)) seeds.requested(last_step, id, *setup, fresh, out);
+  } else if (const auto* relayed = std::get_if<wire::SetupMessage>(&event.message)) {
+    UniqueEntropy fresh(entropy, boot, nonce_counter);
+    if (serves(id)) seeds.received(last_step, id, *relayed, fresh, out);
   } else {
     counted.unexpected_messages += 1;  // not a coordinator's message to a signer
   }
@@ -280,28 +295,30 @@ void Signer::State::on_journal_check(ConnectionId id, const wire::JournalCheck& 
   connection.told = true;
   if (!wire::quarantines(standing) && standing != found) {
     standing = found;
-    if (wire::quarantines(standing)) quarantine();
     out.emplace_back(StandingChanged{standing, kept_there, connection.coordinator});
-    std::vector<ConnectionId> open;
-    if (wire::quarantines(standing))
-      for (const auto& [other, its] : connections) open.push_back(other);
-    for (const ConnectionId other : open) send_status(other, 0, out);
+    if (wire::quarantines(standing)) quarantine(out);
   }
   // A quarantined signer gives the reason it was quarantined for, whatever is asked later.
   if (!connections.contains(id)) return;
   send(id, wire::JournalAnswer{kept_there.share_epoch, kept_there.length, standing}, out);
 }
 
-void Signer::State::quarantine() {
+void Signer::State::quarantine(Effects& out) {
   for (auto& [id, connection] : connections) connection.pool.clear();
   kept.clear();
-  outbox.refuse_shares(wire::RefusalReason::Quarantined, wire::standing_name(standing));
+  const Denied why = denied(wire::RefusalReason::Quarantined, wire::standing_name(standing));
+  outbox.refuse_shares(why.reason, why.detail);
+  send_status_to_all(out);
+  stop_rounds(why, out);
+}
+
+bool Signer::State::serves(ConnectionId id) const {
+  return phase == Phase::Serving && connections.at(id).told && !wire::quarantines(standing);
 }
 
 void Signer::State::on_nonce_request(ConnectionId id, const wire::NonceRequest& request,
                                      EntropySource& entropy, Effects& out) {
-  const bool gives = phase == Phase::Serving && connections.at(id).told &&
-                     !wire::quarantines(standing) && read_context.scheme.nonce_size > 0;
+  const bool gives = serves(id) && read_context.scheme.nonce_size > 0;
   const std::size_t count =
       gives
           ? std::min<std::size_t>(request.count, limits::kNoncePoolPerConnection)
@@ -334,7 +351,10 @@ void Signer::State::on_sign_request(ConnectionId id, const wire::SignRequest& re
   auto admission = admit(id, request, read);
   if (auto* no = std::get_if<Denied>(&admission))
     return refuse(id, read.session_digest, std::move(*no), out);
-  auto signing = bind_consume_and_sign(id, std::get<Admitted>(std::move(admission)), entropy, out);
+  Admitted& admitted = std::get<Admitted>(admission);
+  if (read_context.scheme.interactive)
+    return open_rounds(id, read, std::move(admitted.record), entropy, out);
+  auto signing = bind_consume_and_sign(id, std::move(admitted), entropy, out);
   if (auto* no = std::get_if<Denied>(&signing))
     return refuse(id, read.session_digest, std::move(*no), out);
   const KeptAnswer& answer = std::get<KeptAnswer>(signing);
@@ -427,8 +447,14 @@ void Signer::State::send_status(ConnectionId id, std::uint64_t number, Effects& 
   send(id,
        wire::SignerStatus{number, boot, config.share_epoch, durable.length(), durable.head(),
                           phase >= Phase::Draining, standing, config.group->id(),
-                          !config.share->unavailable().empty()},
+                          !config.share->unavailable().empty(), seeds.ids()},
        out);
+}
+
+void Signer::State::send_status_to_all(Effects& out) {
+  std::vector<ConnectionId> open;  // sending can close a connection
+  for (const auto& [id, connection] : connections) open.push_back(id);
+  for (const ConnectionId id : open) send_status(id, 0, out);
 }
 
 void Signer::State::send_answer(ConnectionId id, const KeptAnswer& answer, bool retry,
@@ -455,6 +481,7 @@ void Signer::State::push(Send message, Effects& out) {
 
 void Signer::State::close(ConnectionId id, std::string reason, Effects& out) {
   connections.erase(id);
+  seeds.forget(id);
   outbox.forget(id);
   out.emplace_back(CloseConnection{id, std::move(reason)});
 }

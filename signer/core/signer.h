@@ -156,7 +156,30 @@ struct StandingChanged {
   wire::JournalCheck kept;  // what it was compared with
   CoordinatorId by;         // who said so
 };
-using Effect = std::variant<Persist, Send, CloseConnection, StandingChanged, Drained>;
+// Facts of an interactive scheme for the event log (docs/RECORDS.md). None holds a secret.
+struct SetupStarted {
+  SignerId peer;
+  Hash32 attempt{};
+};
+struct SeedsMade {
+  SignerId peer;
+  Hash32 seed_id{};
+};
+struct RoundComputed {
+  Hash32 session_digest{};
+  std::uint8_t round = 1;
+  std::vector<Hash32> seed_ids;             // that it used
+  Hash32 session_id{};                      // of round 2
+  std::vector<ByteArray<33>> nonce_points;  // of round 2: the signer's own, one per input
+};
+struct CheckFailed {
+  std::string_view check;  // a literal
+  std::optional<SignerId> peer;
+  std::optional<Hash32> session_digest;  // nothing: in a set-up
+  std::vector<Hash32> seed_ids;          // that must not be used again
+};
+using Fact = std::variant<SetupStarted, SeedsMade, RoundComputed, CheckFailed>;
+using Effect = std::variant<Persist, Send, CloseConnection, StandingChanged, Drained, Fact>;
 using Effects = std::vector<Effect>;
 
 struct Gauges {  // for /metrics and `limits-respected`
@@ -179,6 +202,9 @@ struct Gauges {  // for /metrics and `limits-respected`
   std::uint64_t nonces_made = 0;
   std::uint64_t nonces_evicted = 0;  // the oldest of a full pool
   std::uint64_t unexpected_messages = 0;
+  std::size_t open_sessions = 0;  // these three: of an interactive scheme
+  std::size_t linked_peers = 0;
+  std::uint64_t sessions_opened = 0;
   std::vector<std::pair<wire::RefusalReason, std::uint64_t>> refusals;
 };
 

@@ -48,6 +48,7 @@ std::variant<Admitted, Denied> Signer::State::admit(ConnectionId id,
     return denied(RefusalReason::KeyUnavailable, std::move(why));
   if (outbox.pending_shares(id) >= limits::kPendingSharesPerConnection)
     return denied(RefusalReason::TooMany, "too many requests wait for the journal");
+  if (read_context.scheme.interactive) return admitted;
   auto sessions = open_sessions(request, read);
   if (auto* no = std::get_if<Denied>(&sessions)) return std::move(*no);
   admitted.sessions = std::get<std::vector<SigningSessionPtr>>(std::move(sessions));
@@ -100,21 +101,25 @@ Result<SignerSetPtr> Signer::State::quorum_of(const std::vector<SignerId>& ids) 
   return quorum;
 }
 
+KeptAnswer Signer::State::bind(ConnectionId id, SigningRecord record, Effects& out) {
+  KeptAnswer answer;
+  answer.connection = id;
+  answer.release = ShareRelease{record.withdrawal_id, record.txid, record.own_nonces};
+  answer.response.session_digest = record.session_digest;
+  persist(std::move(record), out);
+  answer.response.journal_length = durable.length();
+  answer.response.journal_head = durable.head();
+  answer.response.share_epoch = config.share_epoch;
+  return answer;
+}
+
 std::variant<KeptAnswer, Denied> Signer::State::bind_consume_and_sign(ConnectionId id,
                                                                       Admitted admitted,
                                                                       EntropySource& entropy,
                                                                       Effects& out) {
   ROULETTE_ASSERT(read_context.scheme.nonces_for(admitted.sessions.size()) ==
                   admitted.record.own_nonces.size());
-  KeptAnswer answer;
-  answer.connection = id;
-  answer.release =
-      ShareRelease{admitted.record.withdrawal_id, admitted.record.txid, admitted.record.own_nonces};
-  answer.response.session_digest = admitted.record.session_digest;
-  persist(std::move(admitted.record), out);
-  answer.response.journal_length = durable.length();
-  answer.response.journal_head = durable.head();
-  answer.response.share_epoch = config.share_epoch;
+  KeptAnswer answer = bind(id, std::move(admitted.record), out);
 
   Connection& connection = connections.at(id);
   std::vector<crypto::SecretNonce> secrets;

@@ -49,13 +49,16 @@ class Bench(unittest.TestCase):
         signing = told["signing"]
         for scheme, rounds in [("frost", "pooled"), ("frost", "two rounds"),
                                ("frost-tr", "pooled"), ("musig2", "two rounds"),
-                               ("single", "one round"), ("hsm", "one round")]:
+                               ("single", "one round"), ("hsm", "one round"),
+                               ("dkls", "three rounds")]:
             for in_flight in (1, 8):
                 row, = [r for r in signing if (r["scheme"], r["rounds"], r["in_flight"]) ==
                         (scheme, rounds, in_flight)]
                 self.assertEqual(row["signatures"], 16)
                 self.assertGreaterEqual(row["p99_us"], row["p50_us"])
                 self.assertGreater(row["p50_us"], 0)
+                self.assertEqual(row["seed_setup_cpu_us"] > 0, scheme == "dkls")
+                self.assertEqual(row["bytes"] > 2 * 371364, scheme == "dkls")
         self.assertEqual([f.name for f in runs.iterdir()], ["bench.json"])
 
     def test_service(self):

@@ -111,6 +111,8 @@ tool_test(NAME "a kill that never fires and a load under its floor are inconclus
   COMMAND run_honesty_test.py Honesty.test_silent_kill_and_floor)
 tool_test(NAME "an exit that the tool did not ask for fails the run" TIMEOUT 120
   COMMAND run_honesty_test.py Honesty.test_unasked_exit)
+tool_test(NAME "an alarm that the final records do not show makes the run inconclusive" TIMEOUT 120
+  COMMAND run_honesty_test.py Honesty.test_alarm_without_record)
 tool_test(NAME "a killed tool leaves no process" TIMEOUT 120
   COMMAND run_honesty_test.py Honesty.test_killed_tool)
 tool_test(NAME "SIGINT ends a run as inconclusive and leaves no process" TIMEOUT 120
@@ -123,6 +125,7 @@ tool_test(NAME "a SIGTERM during the start ends it and leaves no process" TIMEOU
   COMMAND run_honesty_test.py Honesty.test_signal_during_start)
 
 tool_test(NAME "frost-tr pays under kills" TIMEOUT 180 COMMAND scheme_run_test.py frost-tr)
+tool_test(NAME "dkls pays under kills in every round" TIMEOUT 180 COMMAND scheme_run_test.py dkls)
 tool_test(NAME "musig2 pays under kills and refuses while one signer is down" TIMEOUT 180
   COMMAND scheme_run_test.py musig2)
 tool_test(NAME "a single key pays under kills and refuses while it is down" TIMEOUT 180

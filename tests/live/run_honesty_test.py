@@ -52,6 +52,31 @@ class Honesty(unittest.TestCase):
         self.assertIn("ALARM unplanned-exit: signer-1", tool.errors())
         self.assertIn("signal 9", verdict["reasons"][0])
 
+    def test_alarm_without_record(self):
+        runs = fresh_runs("alarm-without-record")
+        with Tool(runs, "run", EXPERIMENT, "--runs", runs) as tool:
+            run = tool.wait_load(runs)
+            pid = next(r["pid"] for r in records(run / "work/tool-0.events.ndjson")
+                       if r["event"] == "spawned" and r["name"] == "signer-1")
+            self.assertIn(pid, children_of(tool.pid))
+            # The line is gone again before the export. The log must not grow meanwhile.
+            os.kill(pid, signal.SIGSTOP)
+            time.sleep(0.2)
+            with open(run / "work/signer-1/events.ndjson", "a") as log:
+                length = log.tell()
+                print('{"event":"diverged","index":1}', file=log, flush=True)
+                limit = time.monotonic() + 40
+                while not records(run / "logs/alarms.ndjson") and time.monotonic() < limit:
+                    time.sleep(0.05)
+                log.truncate(length)
+            os.kill(pid, signal.SIGCONT)
+            code = tool.wait()
+        self.assertEqual(code, 2, tool.errors())
+        doubt = ("the records do not confirm the alarm replicas-diverged: "
+                 "the ledger replicas differ at log index 1")
+        self.assertIn(doubt, verdict_of(run)["reasons"])
+        self.assertIn(doubt, roulette("judge", run).stderr)
+
     def test_killed_tool(self):
         runs = fresh_runs("killed-tool")
         with Tool(runs, "run", EXPERIMENT, "--runs", runs) as tool:

@@ -3,7 +3,7 @@
 Invariant: the run's own verdict is not enough: the records must show the scheme that was asked
 for, the sizes that it has, and payments that the node's blocks hold.
 
-  scheme_run_test.py frost-tr | musig2 | single | hsm | vault-token
+  scheme_run_test.py frost-tr | musig2 | single | hsm | dkls | vault-token
 """
 import json
 import pathlib
@@ -12,6 +12,7 @@ import shutil
 import sys
 import unittest
 
+from dkls_records import check_false_records
 from run_tool import RUNS, records, roulette, run_folder, verify_by_both
 
 HERE = pathlib.Path(__file__).parent
@@ -21,6 +22,7 @@ SCHEMES = {
     "musig2": ("BIP 327 1.0", 3, 66, 32),
     "single": ("BIP 340", 1, 0, 64),
     "hsm": ("ECDSA P2WPKH", 1, 0, 64),
+    "dkls": ("DKLs23 P2WPKH 1", 2, 66, 129),
     "vault-token": ("BIP 445 draft 0.12", 2, 66, 32),  # frost, its shares in tokens
 }
 
@@ -92,7 +94,11 @@ class SchemeRun(unittest.TestCase):
         paid = {t["txid"] for t in records(self.folder / "state/transactions.ndjson")}
         self.assertGreaterEqual(len(paid), 15)
         self.check_spends()
+        again = roulette("judge", self.folder)
+        self.assertEqual(again.returncode, 0, again.stdout + again.stderr)
         verify_by_both(self, self.folder)  # the signature rules of this scheme, by unrelated code
+        if self.scheme == "dkls":
+            check_false_records(self, self.folder)
 
     def check_continuity(self, verdict):
         """It held, or this machine is so slow that no wait was longer than the bound allows."""
@@ -104,8 +110,7 @@ class SchemeRun(unittest.TestCase):
     def check_spends(self):
         """Every payment spends coins of the scheme's kind, with a witness of that kind. That the
         node took them is in the verdict (chain-matches-ledger)."""
-        prefix = "0014" if self.scheme == "hsm" else "5120"
-        items = 2 if self.scheme == "hsm" else 1
+        prefix, items = ("0014", 2) if self.scheme in ("hsm", "dkls") else ("5120", 1)
         lines = list(records(self.folder / "state/transactions.ndjson"))
         for line in lines:
             self.assertTrue(all(p["script"].startswith(prefix) for p in line["prevouts"]))

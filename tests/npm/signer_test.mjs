@@ -126,7 +126,7 @@ test('messages have the bytes that protoc gives them', () => {
   assert.equal(name, 'sign_request');
   assert.deepEqual(message, {
     withdrawal_id: filled(16, 1), payload_digest: filled(32, 0xdd), group: filled(32, 0x66),
-    unsigned_tx: Buffer.from('unsigned'), client: null,
+    unsigned_tx: Buffer.from('unsigned'), client: null, attempt: Buffer.alloc(0),
     prevouts: [{ amount_sat: '50000', script: filled(3, 0x51) }],
     signers: [{ id: 0, epoch: filled(16, 0xe0), nonces: [filled(66, 0xa1)] },
               { id: 2, epoch: filled(16, 0xe2), nonces: [filled(66, 0xb1)] }],

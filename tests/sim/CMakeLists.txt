@@ -3,7 +3,7 @@ roulette_test(NAME test_sim TIER sim TIMEOUT 300
   SOURCES sim_ceremony_test.cpp sim_story_test.cpp sim_kills_test.cpp sim_seeds_test.cpp
     sim_plants_test.cpp sim_liars_test.cpp sim_provision_test.cpp sim_quarantine_test.cpp
     sim_rules_test.cpp sim_schedule_test.cpp sim_scheme_test.cpp sim_shrink_test.cpp
-    sim_trims_test.cpp source_rules.cpp
+    sim_rounds_test.cpp sim_trims_test.cpp source_rules.cpp
   LINK roulette_chaos_sim)
 target_compile_definitions(test_sim PRIVATE ROULETTE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 roulette_test(NAME test_fan_out TIER sim TIMEOUT 60
@@ -52,6 +52,7 @@ set(ledger_with_bugs
 )
 set(cores_with_bugs
   common/base/mutants.cpp
+  common/crypto/dkls/signing.cpp
   common/crypto/ecdsa.cpp
   common/crypto/musig2_scheme.cpp
   common/crypto/renewal.cpp
@@ -63,6 +64,7 @@ set(cores_with_bugs
   coordinator/core/machine.cpp
   coordinator/core/signer_pool.cpp
   coordinator/core/signing.cpp
+  coordinator/core/signing_rounds.cpp
   coordinator/core/takeover.cpp
   ledger/core/books_codec.cpp
   ledger/core/chain.cpp
@@ -80,6 +82,7 @@ set(cores_with_bugs
   signer/core/nonce_pool.cpp
   signer/core/outbox.cpp
   signer/core/request_check.cpp
+  signer/core/rounds.cpp
   signer/core/signer.cpp
   signer/core/signing.cpp
 )
@@ -135,4 +138,5 @@ endfunction()
 live_hunt_test("real signers that release a share before its record is durable are found"
   share-before-durable)
 live_hunt_test("real replicas that append without comparing the head are found" head-not-compared)
+live_hunt_test("real signers that restore a threshold ECDSA session are found" sessions-restored)
 live_hunt_test("a harmless change stays green while real replicas are killed" control-heartbeat)

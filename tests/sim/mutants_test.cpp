@@ -63,6 +63,29 @@ TEST_CASE("musig2 nonces that come in pairs are found by the check that they mus
   require_found("musig2-nonce-twice", 5);
 }
 
+TEST_CASE("planted faults of threshold ECDSA are found by the checks that they must fail") {
+  require_found(GENERATE("one-session-restored", "session-id-repeats", "seeds-kept",
+                         "dead-member-awaited"),
+                100);
+}
+
+TEST_CASE("sessions that are restored at every start are shown to reveal the key") {
+  require_found("sessions-restored", 100);
+  // Random schedules seldom restart all members of a session at once.
+  StoryOptions options;
+  options.world.scheme = SimScheme::Dkls;
+  options.world.over_budget = true;
+  options.think = {seconds(1), seconds(1)};
+  Fault& restart = options.faults.emplace_back();
+  restart.kind = FaultKind::KillAll;
+  restart.at = milliseconds(1'500);
+  REQUIRE(mutants::select("sessions-restored"));
+  const Outcome outcome = run_story(options);
+  REQUIRE(mutants::select(""));
+  CHECK_THAT(text_of(outcome.violations),
+             Catch::Contains("signature-nonce-unique: two signatures have the same r, and reveal"));
+}
+
 TEST_CASE("a high S that is accepted is found by the check that it must fail") {
   require_found("high-s-accepted", 5);
 }

@@ -28,7 +28,7 @@ bool is_blamed_for(SignerLie lie) {
 }  // namespace
 
 TEST_CASE("a lying signer is blamed where it can be known, and never stops the honest ones") {
-  for (std::uint32_t lie = 0; lie < kSignerLies; ++lie) {
+  for (std::uint32_t lie = 0; lie <= static_cast<std::uint32_t>(SignerLie::AnswersTwice); ++lie) {
     INFO("lie " << lie);
     const auto options = with_liar(FaultKind::BadSigner, {Role::Signer, 1}, lie);
     const Outcome outcome = require_green(options);

@@ -90,6 +90,12 @@ StoryOptions with(StoryOptions options, Fault fault) {
   return options;
 }
 
+StoryOptions with_dkls(StoryOptions options) {
+  options.world.scheme = SimScheme::Dkls;
+  options.payments = 3;
+  return options;
+}
+
 // ---- signers ----
 
 Fault stopped_in_signing(std::uint16_t signer) {
@@ -198,6 +204,13 @@ std::vector<Row> signer_rows() {
        of_two_coins(told(As::AmountsMoved), SimScheme::Hsm)},
       {"wire::standing_name(standing)", "quarantined", a_journal_lost(), "journal-", false},
       {"the request is of group *, the share of ", "wrong-group", told(As::AnotherGroup)},
+      {"a check failed: ",
+       "check-failed",
+       with_dkls(answered(SignerLie::WrongExtension)),
+       {},
+       false},
+      {"the coordinator cancelled it", "session-ended",
+       with_dkls(answered(SignerLie::StalledRound))},
   };
 }
 
@@ -293,6 +306,8 @@ std::vector<Row> coordinator_rows() {
       {"a public nonce that is no point", "blamed", answered(SignerLie::NoPoints)},
       {"a share that does not verify", "blamed", answered(SignerLie::WrongShare)},
       {"a share that does not verify", "blamed", answered(SignerLie::NoScalar)},
+      {"a share before its rounds", "blamed", with_dkls(answered(SignerLie::EarlyShare))},
+      {"a malformed share", "blamed", with_dkls(answered(SignerLie::NoScalar))},
       {" signers refuse or are blamed, the last one for: ", "given-up",
        answered(SignerLie::RefusesAll, 3)},
       {"refuses nonces that are points", "given-up", answered(SignerLie::RefusesNonces, 3)},
@@ -353,6 +368,11 @@ constexpr Unreachable kUnreachable[] = {
     {"std::move(reason)", "passes on what close() was given"},
     {"quorum.error().message", "t to n ascending ids of the group make a signer set"},
     {"opened.error().message", "by then each signer has a nonce, and a message has 32 bytes"},
+    {"the request was repeated", "these five: tests/unit/signer_rounds_test.cpp"},
+    {"there are no current seeds with a peer", "see above"},
+    {"only an interactive scheme has an attempt, and it always has", "see above"},
+    {"no room for a session", "see above"},
+    {"no message came in time", "see above"},
     {"too many connections", "a host closes the ninth connection of one certificate"},
     {"id", "passes on what assemble() refused"},
     {"fault", "replicas propose the genesis of their configuration, which their host has checked"},
@@ -389,7 +409,7 @@ void each_has_its_row(const std::vector<std::string>& rules, const std::vector<R
 TEST_CASE("no rule of a signer, the ledger or a coordinator is without a party that breaks it") {
   each_has_its_row(rules_in({"signer/core/request_check.cpp", "signer/core/signing.cpp",
                              "signer/core/signer.cpp", "signer/core/durable_state.cpp",
-                             "signer/core/founding.cpp"},
+                             "signer/core/founding.cpp", "signer/core/rounds.cpp"},
                             {"denied(", "bad_request(", "close(", "CloseConnection{"}),
                    signer_rows());
   each_has_its_row(rules_in({"common/wire/client_list.cpp"}, {"no("}), signer_rows());
@@ -397,7 +417,8 @@ TEST_CASE("no rule of a signer, the ledger or a coordinator is without a party t
                             {"nothing(", "refuse(", "finish("}),
                    ledger_rows());
   each_has_its_row(words_behind("ledger/core/proposals.cpp", {"return "}), ledger_rows());
-  each_has_its_row(rules_in({"coordinator/core/signing.cpp", "coordinator/core/events.cpp"},
+  each_has_its_row(rules_in({"coordinator/core/signing.cpp", "coordinator/core/events.cpp",
+                             "coordinator/core/signing_rounds.cpp"},
                             {"blame(", "exclude(", "give_up(", "SigningGivenUp{"}),
                    coordinator_rows());
   each_has_its_row(

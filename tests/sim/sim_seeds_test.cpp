@@ -3,6 +3,7 @@
 #include <cstdlib>
 #include <iostream>
 
+#include "chaos/sim/required_probes.h"
 #include "tests/sim/sim_check.h"
 
 namespace roulette::sim {
@@ -69,13 +70,14 @@ void all_settle(SimScheme scheme, std::uint64_t first, std::uint64_t many) {
   CHECK(sum.disk_faults > 20);
   CHECK(sum.failed_commits > 5);
   CHECK(sum.node_faults > 30);
-  std::size_t reached = 0;
+  std::size_t reached = 0, of_other_schemes = 0;
   for (std::size_t i = 0; i < kProbes; ++i) {
     const auto probe = static_cast<Probe>(i);
+    of_other_schemes += required_of(probe, scheme) ? 0 : 1;
     reached += probes.hits(probe) > 0 ? 1 : 0;
     std::cout << "  " << probe_name(probe) << ": " << probes.hits(probe) << "\n";
   }
-  CHECK(reached + 4 > kProbes);  // a large sweep needs the required ones by name
+  CHECK(reached + of_other_schemes + 4 > kProbes);  // a large sweep needs the required ones by name
   CHECK(sum.snapshots > 400);
   CHECK(sum.trims > 250);
   CHECK(sum.forced_trims > 90);

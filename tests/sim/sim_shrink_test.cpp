@@ -204,7 +204,11 @@ TEST_CASE("a sweep passes only when all ran, faults fired, and each required pro
                "a seed is missing");
   for (const Probe missed : kRequiredProbes) {
     const auto without = [&](SeedRecord& r) { r.probes[probe_name(missed)] = 0; };
-    inconclusive(good_sweep(kRequiredFrom, without), kRequiredFrom, probe_name(missed));
+    if (required_of(missed, SimScheme::Frost))
+      inconclusive(good_sweep(kRequiredFrom, without), kRequiredFrom, probe_name(missed));
+    const auto dkls =
+        judge_sweep(good_sweep(kRequiredFrom, without), kRequiredFrom, false, SimScheme::Dkls);
+    CHECK((dkls.word == Word::Pass) == (missed == Probe::KeyAwayInRound));
     CHECK(judge_sweep(good_sweep(7, without), 7, false).word == Word::Pass);
     const auto musig2 = judge_sweep(good_sweep(kRequiredFrom, without), kRequiredFrom, false,
                                     SimScheme::Musig2);

@@ -10,7 +10,7 @@ set_tests_properties("unit: signing is constant time under memcheck and a plante
   PROPERTIES LABELS unit TIMEOUT 600 SKIP_RETURN_CODE 77)
 
 add_library(roulette_dkls_parties STATIC dkls_parties.cpp)
-target_link_libraries(roulette_dkls_parties PUBLIC roulette_dkls PRIVATE OpenSSL::Crypto)
+target_link_libraries(roulette_dkls_parties PUBLIC roulette_crypto PRIVATE OpenSSL::Crypto)
 roulette_test(NAME test_dkls TIER unit SOURCES dkls_setup_test.cpp dkls_signing_test.cpp
   LINK roulette_dkls_parties)
 # Both only call the library, so optimising them would cost build time and gain nothing.

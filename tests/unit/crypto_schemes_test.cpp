@@ -293,11 +293,12 @@ TEST_CASE("a scheme is found by its name and by its version, another word is non
     names.insert(kind.facts().name);
     versions.insert(kind.facts().version);
   }
-  CHECK(names == std::set<std::string_view>{"frost", "frost-tr", "hsm", "musig2", "single"});
+  CHECK(names == std::set<std::string_view>{"dkls", "frost", "frost-tr", "hsm", "musig2",
+                                            "single"});
   CHECK(versions.size() == names.size());
   CHECK(scheme_by_name("FROST") == nullptr);
   CHECK(scheme_by_version("frost") == nullptr);
-  CHECK(scheme_names() == "frost, frost-tr, musig2, single, hsm");
+  CHECK(scheme_names() == "frost, frost-tr, musig2, single, hsm, dkls");
 }
 
 TEST_CASE("what a scheme dealt signs, and its keys make the same group again", "[schemes]") {
@@ -347,7 +348,8 @@ TEST_CASE("a shape in which two quorums need not meet is refused in every scheme
     CHECK_FALSE(kind.check_shape(0, 0).ok());
     CHECK(kind.check_shape(2, 3).ok() == any);
     CHECK(kind.check_shape(3, 3).ok() == !one);
-    CHECK(kind.check_shape(1, 1).ok());
+    CHECK(kind.check_shape(1, 1).ok() == !kind.facts().interactive);
+    CHECK(kind.check_shape(8, 8).ok() == (!one && !kind.facts().interactive));
   }
 }
 

@@ -31,6 +31,7 @@ class System final : public Victims, public Points, public Senders {
   explicit System(runtime::EventLoop& loop) : loop_(loop) {}
   FaultEngine* engine = nullptr;
   bool shows_ends = true;
+  bool ready_when_resumed = true;
   std::set<Victim> down;
   std::vector<std::string> done;  // in order
 
@@ -60,7 +61,7 @@ class System final : public Victims, public Points, public Senders {
   }
   Status resume(const Victim& victim) override {
     done.push_back("continue " + victim.name);
-    down.erase(victim);
+    if (ready_when_resumed) down.erase(victim);
     loop_.post([this, victim] { engine->went_on(victim); });
     return {};
   }
@@ -277,6 +278,25 @@ TEST_CASE("a pause is lifted, and records that are not ours to take leave their 
   CHECK(run.record(2)["proven"] == false);
   CHECK(run.record(2)["why_not"].get<std::string>().find("payout are not ours to take") !=
         std::string::npos);
+}
+
+TEST_CASE("a daemon that is resumed before it is ready has recovered only when it is ready") {
+  FaultInstance pause;
+  pause.id = 1;
+  pause.victims = {kBooks};
+  pause.fault = Fault("SIGSTOP");
+  pause.recover = {RecoverHow::Continue, 1};
+  Faults run({pause});
+  run.system.shows_ends = false;
+  run.system.ready_when_resumed = false;
+  REQUIRE(
+      run.loop.run_until([&] { return run.record()["proof"]["continued"] == true; }, kPatience));
+  CHECK_FALSE(run.engine.settled());
+  const Instant ready = run.loop.now();
+  run.engine.serves(kBooks);
+  CHECK(run.engine.settled());
+  CHECK(run.record()["proven"] == true);
+  CHECK(run.record()["ready_us"].get<std::int64_t>() >= ready.us);
 }
 
 TEST_CASE("a fault that waits for a message when the load ends is disarmed and says why") {

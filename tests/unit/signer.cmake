@@ -3,7 +3,7 @@ roulette_test(NAME test_signer TIER unit
           signer_gate_test.cpp signer_drain_test.cpp signer_journal_test.cpp
           signer_adversary_test.cpp signer_quarantine_test.cpp
           signer_founding_test.cpp signer_lost_share_test.cpp signer_hsm_test.cpp
-          signer_client_test.cpp
+          signer_client_test.cpp signer_rounds_test.cpp
   LINK roulette_signer_core roulette_soft_ecdsa)
 roulette_test(NAME test_signer_token TIER unit
   SOURCES signer_token_test.cpp signer_token_faults_test.cpp signer_token_key_test.cpp

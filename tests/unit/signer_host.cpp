@@ -153,7 +153,7 @@ void SignerHost::provision_again(std::uint32_t share_epoch,
 void SignerHost::step(const Event& event) {
   if (crashed_in_step_) return;
   Effects effects;
-  signer_->step(Instant{}, event, entropy_, effects);
+  signer_->step(now, event, entropy_, effects);
   execute(effects);
   if (commit_at_once_ && !waiting_.empty()) make_durable();
 }
@@ -174,7 +174,7 @@ void SignerHost::execute(const Effects& effects) {
       inbox_.erase(close->connection);
     } else if (const auto* changed = std::get_if<StandingChanged>(&effect)) {
       standings_.push_back(changed->standing);
-    } else {
+    } else if (std::holds_alternative<Drained>(effect)) {
       drained_ += 1;
     }
   }

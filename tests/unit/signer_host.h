@@ -124,6 +124,8 @@ class SignerHost {
   [[nodiscard]] const std::vector<wire::JournalStanding>& standings() const { return standings_; }
   [[nodiscard]] std::uint64_t length() const { return durable_.size() + waiting_.size(); }
 
+  Instant now;  // of every step
+
  private:
   void start();
   void step(const Event& event);

@@ -185,7 +185,7 @@ TEST_CASE("every message decodes to what was encoded", "[wire]") {
   }
 }
 
-TEST_CASE("every message but the greeting has one way: from one role to one role", "[wire]") {
+TEST_CASE("a message that is no greeting or relay goes from one role to one role", "[wire]") {
   constexpr Role kRoles[] = {Role::Signer, Role::Coordinator, Role::Ledger, Role::Tool};
   for (std::size_t kind = 0; kind < std::variant_size_v<Message>; ++kind) {
     samples::Draw draw(1);
@@ -194,7 +194,9 @@ TEST_CASE("every message but the greeting has one way: from one role to one role
     for (const Role from : kRoles)
       for (const Role to : kRoles) ways += may_send(from, message, to) ? 1 : 0;
     INFO(message_name(message));
-    CHECK(ways == (std::holds_alternative<Hello>(message) ? 16 : 1));
+    const bool relayed = std::holds_alternative<SetupMessage>(message) ||
+                         std::holds_alternative<RoundMessage>(message);
+    CHECK(ways == (std::holds_alternative<Hello>(message) ? 16 : relayed ? 2 : 1));
   }
   CHECK(may_send(Role::Coordinator, SignRequest{}, Role::Signer));
   CHECK_FALSE(may_send(Role::Signer, SignRequest{}, Role::Coordinator));
@@ -297,7 +299,7 @@ TEST_CASE("a refusal has a known reason and a printable, bounded text", "[wire]"
   CHECK(accepted(kSignRefusal, refusal(1, good)));
   CHECK(accepted(kSignRefusal, refusal(14, good)));
   CHECK_FALSE(accepted(kSignRefusal, refusal(0, good)));
-  CHECK_FALSE(accepted(kSignRefusal, refusal(17, good)));
+  CHECK_FALSE(accepted(kSignRefusal, refusal(20, good)));
   CHECK_FALSE(accepted(kSignRefusal, refusal(~std::uint64_t{0}, good)));
   CHECK_FALSE(accepted(kSignRefusal, refusal(1, Bytes{'a', '\n'})));
   CHECK_FALSE(accepted(kSignRefusal, refusal(1, Bytes{0x1b, '['})));
@@ -331,7 +333,7 @@ TEST_CASE("byte fields of another size than fixed are refused wherever they stan
   CHECK(accepted(kSignResponse, response(32, 32, 32)));
   CHECK_FALSE(accepted(kSignResponse, response(31, 32, 32)));
   CHECK(accepted(kSignResponse, response(32, 64, 32)));
-  CHECK_FALSE(accepted(kSignResponse, response(32, 73, 32)));
+  CHECK_FALSE(accepted(kSignResponse, response(32, 130, 32)));
   CHECK_FALSE(accepted(kSignResponse, response(32, 32, 0)));
 }
 

@@ -295,22 +295,29 @@ inline Message message(Draw& d, std::size_t alternative) {
                    BootId(d.array<16>())};
     case 1: return SignerPing{d.number<std::uint64_t>()};
     case 2: return NonceRequest{d.number<std::uint32_t>()};
-    case 3: return sign_request(d);
+    case 3: {
+      SignRequest v = sign_request(d);
+      if (d.flag()) v.attempt = d.array<32>();
+      return v;
+    }
     case 4:
       return SignerStatus{d.number<std::uint64_t>(), BootId(d.array<16>()),
                           d.number<std::uint32_t>(), d.number<std::uint64_t>(), d.array<32>(),
                           d.flag(), d.one_of(JournalStanding::Unchecked, JournalStanding::Forked),
-                          d.array<32>(), d.flag()};
+                          d.array<32>(), d.flag(), d.list<SeedId>(limits::kMaxSigners, 3, [&] {
+                            return SeedId{SignerId(d.number<std::uint16_t>()), d.array<32>()};
+                          })};
     case 5: return NonceBatch{BootId(d.array<16>()),
                               d.bounded<PubNonce>(limits::kNoncePoolPerConnection)};
     case 6:
       return SignResponse{d.array<32>(),
                           d.bounded<PartialSignature>(limits::kMaxInputsPerTransaction),
                           d.bounded<PubNonce>(limits::kNoncePoolPerConnection),
-                          d.number<std::uint64_t>(), d.array<32>(), d.number<std::uint32_t>()};
+                          d.number<std::uint64_t>(), d.array<32>(), d.number<std::uint32_t>(),
+                          d.bounded<PubNonce>(limits::kMaxInputsPerTransaction)};
     case 7: {
       SignRefusal v{d.array<32>(),
-                    d.one_of(RefusalReason::StaleEpoch, RefusalReason::KeyUnavailable),
+                    d.one_of(RefusalReason::StaleEpoch, RefusalReason::SessionEnded),
                     d.human(), std::nullopt};
       if (d.flag()) v.blamed = SignerId(d.number<std::uint16_t>());
       return v;
@@ -364,6 +371,15 @@ inline Message message(Draw& d, std::size_t alternative) {
     case 19:
       return JournalAnswer{d.number<std::uint32_t>(), d.number<std::uint64_t>(),
                            d.one_of(JournalStanding::Holds, JournalStanding::Forked)};
+    case 20: return SetupRequest{SignerId(d.number<std::uint16_t>()), BootId(d.array<16>())};
+    case 21: return SessionCancel{d.array<32>()};
+    case 22:
+      return SetupMessage{SignerId(d.number<std::uint16_t>()), d.array<32>(),
+                          d.bytes(limits::kMaxSetupBytes)};
+    case 23:
+      return RoundMessage{d.array<32>(), d.one_of<std::uint8_t>(1, 2),
+                          SignerId(d.number<std::uint16_t>()),
+                          d.bytes(limits::kMaxRoundBytesPerInput)};
     default: return LedgerHeartbeat{d.number<std::uint64_t>(), d.flag(), d.flag()};
   }
 }

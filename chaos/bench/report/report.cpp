@@ -85,6 +85,7 @@ void print_steps(std::FILE* to, const bench::StepsReport& report) {
 
 const char* rounds_name(const bench::SigningRow& row) {
   const crypto::SchemeKind* kind = crypto::scheme_by_name(row.setup.scheme);
+  if (kind != nullptr && kind->facts().interactive) return "three rounds";
   if (kind != nullptr && kind->facts().nonce_size == 0) return "one round";
   return row.setup.rounds == bench::Rounds::Pooled ? "pooled" : "two rounds";
 }
@@ -108,7 +109,9 @@ json signing_json(const std::vector<bench::SigningRow>& rows) {
                    {"p50_us", row.latency_quantile_us(0.5)},
                    {"p99_us", row.latency_quantile_us(0.99)},
                    {"signers_cpu_us", rounded(row.signer_cpu_us)},
-                   {"coordinator_cpu_us", rounded(row.coordinator_cpu_us)}});
+                   {"coordinator_cpu_us", rounded(row.coordinator_cpu_us)},
+                   {"bytes", rounded(row.bytes)},
+                   {"seed_setup_cpu_us", rounded(row.seed_setup_cpu_us)}});
   }
   return out;
 }
@@ -116,16 +119,16 @@ json signing_json(const std::vector<bench::SigningRow>& rows) {
 void print_signing(std::FILE* to, const std::vector<bench::SigningRow>& rows) {
   std::fprintf(to,
                "\nA signature of real signer processes over mTLS, journals durable\n"
-               "%-10s %-8s %-12s %9s %11s %9s %9s %12s %12s\n",
+               "%-10s %-8s %-12s %9s %11s %9s %9s %11s %8s %8s\n",
                "scheme", "t-of-n", "rounds", "in flight", "signatures", "p50 us", "p99 us",
-               "per second", "CPU us");
+               "per second", "CPU us", "bytes");
   for (const bench::SigningRow& row : rows) {
     const std::string shape = std::to_string(row.setup.t) + "-of-" + std::to_string(row.setup.n);
-    std::fprintf(to, "%-10s %-8s %-12s %9u %11zu %9.0f %9.0f %12.0f %12.0f\n",
+    std::fprintf(to, "%-10s %-8s %-12s %9u %11zu %9.0f %9.0f %11.0f %8.0f %8.0f\n",
                  row.setup.scheme.c_str(), shape.c_str(), rounds_words(row).c_str(),
                  row.setup.in_flight, row.signatures, row.latency_quantile_us(0.5),
                  row.latency_quantile_us(0.99), row.per_second(),
-                 row.signer_cpu_us + row.coordinator_cpu_us);
+                 row.signer_cpu_us + row.coordinator_cpu_us, row.bytes);
   }
   const auto find = [&](const char* scheme, bench::Rounds rounds) -> const bench::SigningRow* {
     for (const bench::SigningRow& row : rows) {
@@ -137,6 +140,12 @@ void print_signing(std::FILE* to, const std::vector<bench::SigningRow>& rows) {
   const auto* single = find("single", bench::Rounds::Pooled);
   const auto* pooled = find("frost", bench::Rounds::Pooled);
   if (single == nullptr || pooled == nullptr) return;
+  if (const auto* ecdsa = find("dkls", bench::Rounds::Pooled)) {
+    std::fprintf(to, "dkls / frost, preprocessed, CPU of the signers: %.2f\n",
+                 ecdsa->signer_cpu_us / pooled->signer_cpu_us);
+    std::fprintf(to, "dkls seed set-up, not included above: %.0f us of CPU per pair of signers\n",
+                 2 * ecdsa->seed_setup_cpu_us / (ecdsa->setup.n * (ecdsa->setup.n - 1)));
+  }
   std::fprintf(to, "frost, preprocessed / single signer, p50: %.2f\n",
                pooled->latency_quantile_us(0.5) / single->latency_quantile_us(0.5));
   const std::size_t fewest = std::min(single->signatures, pooled->signatures);
@@ -163,7 +172,8 @@ std::vector<bench::SigningSetup> setups() {
           break;
         case crypto::SignerForm::AnyThreshold:
           out.push_back({scheme, 3, 5, bench::Rounds::Pooled, in_flight});
-          out.push_back({scheme, 3, 5, bench::Rounds::Two, in_flight});
+          if (!kind.facts().interactive)
+            out.push_back({scheme, 3, 5, bench::Rounds::Two, in_flight});
           break;
       }
     }

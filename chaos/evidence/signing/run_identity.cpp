@@ -16,8 +16,12 @@ json subject(const char* name, std::string_view text) {
   return {{"name", name}, {"digest", {{"sha256", to_hex(crypto::sha256(as_bytes(text)))}}}};
 }
 
+bool is_ecdsa(ByteSpan wallet_key) {
+  return wallet_key.size() == 33;
+}
+
 std::string key_id(ByteSpan wallet_key) {
-  return "BIP340:" + to_hex(wallet_key);
+  return (is_ecdsa(wallet_key) ? "ECDSA:" : "BIP340:") + to_hex(wallet_key);
 }
 
 }  // namespace
@@ -53,7 +57,8 @@ Status check_identity(std::string_view envelope, std::string_view journal,
     return wrong;
   const Hash32 message =
       crypto::tagged_hash(kRunIdentityTag, as_bytes(identity_message(opened->payload)));
-  const crypto::Scheme& scheme = crypto::scheme_of(crypto::SignatureForm::Bip340);
+  const crypto::Scheme& scheme = crypto::scheme_of(
+      is_ecdsa(wallet_key) ? crypto::SignatureForm::Ecdsa : crypto::SignatureForm::Bip340);
   if (!scheme.verify(wallet_key, message, opened->signatures.front().signature)) return wrong;
   return {};
 }

@@ -25,7 +25,7 @@ inline constexpr char kIdentityFile[] = "identity.dsse.json";
 [[nodiscard]] std::string identity_statement(std::string_view journal, std::string_view verdict);
 // What is hashed under kRunIdentityTag and signed.
 [[nodiscard]] std::string identity_message(const std::string& statement);
-// identity.dsse.json. `wallet_key`: 32 bytes, x-only.
+// identity.dsse.json. `wallet_key`: 32 bytes for BIP 340, 33 for ECDSA.
 [[nodiscard]] std::string identity_envelope(const std::string& statement, ByteSpan wallet_key,
                                             const Bytes& signature);
 // Corrupt, with what is wrong, unless `envelope` is that of these texts under this key.

@@ -90,6 +90,18 @@ const std::vector<NamedChecker>& all_checkers() {
   return checkers;
 }
 
+std::vector<NamedChecker> checkers_of(const crypto::SchemeFacts& scheme) {
+  using enum Needs;
+  std::vector<NamedChecker> out = all_checkers();
+  if (!scheme.interactive) return out;
+  // Before nonce-never-reused, which fails with it, so that a revealed key is the first finding.
+  out.insert(std::ranges::find(out, &check_nonce_reuse, &NamedChecker::check),
+             {"signature-nonce-unique", check_signature_nonces, {Events, Journals, Transactions}});
+  out.push_back({"session-id-unique", check_session_ids, {Events}});
+  out.push_back({"seeds-not-reused", check_seeds, {Events}});
+  return out;
+}
+
 InvariantResult NamedChecker::result(const History& history) const {
   Findings out(history, id);
   for (const Needs records : needs) need(records, history, out);

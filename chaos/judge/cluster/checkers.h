@@ -1,4 +1,4 @@
-// The fifteen invariants as functions of a run's records, and what they share.
+// The invariants as functions of a run's records, and what they share.
 //
 // Invariant: a checker says `pass` only after it compared something (`checked` > 0), every source
 // it needs was whole, and no comparison failed. docs/INVARIANTS.md says what each one compares,
@@ -28,6 +28,11 @@ void check_replicas_agree(const History& history, Findings& out);
 void check_books(const History& history, Findings& out);
 void check_chain_and_ledger(const History& history, Findings& out);
 void check_limits(const History& history, Findings& out);
+// Of an interactive scheme (rounds.cpp). The first is part of check_nonce_reuse().
+void check_nonce_points(const History& history, Findings& out);
+void check_signature_nonces(const History& history, Findings& out);
+void check_session_ids(const History& history, Findings& out);
+void check_seeds(const History& history, Findings& out);
 // Both snapshots that a trim named were spoken for: a majority of replicas reported one digest at
 // each index, in the log, as `checkpoint` commands.
 void check_trims(const History& history, Findings& out);
@@ -49,6 +54,8 @@ struct NamedChecker {
 };
 // In the order of docs/INVARIANTS.md.
 [[nodiscard]] const std::vector<NamedChecker>& all_checkers();
+// Those, and the further ones of this scheme.
+[[nodiscard]] std::vector<NamedChecker> checkers_of(const crypto::SchemeFacts& scheme);
 
 // Helpers over several records.
 [[nodiscard]] std::int64_t state_rank(

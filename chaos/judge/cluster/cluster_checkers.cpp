@@ -7,6 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/experiment/cluster_shape.h"
 #include "chaos/judge/cluster/checkers.h"
 #include "chaos/judge/cluster/ledger_model.h"
 #include "chaos/judge/cluster/restores.h"
@@ -49,7 +50,7 @@ std::optional<Finding> unconfirmed(const History& history, const FaultRecord& fa
 }
 
 void check_invariants(const History& history, Assessment& out) {
-  const std::vector<NamedChecker>& checkers = all_checkers();
+  const std::vector<NamedChecker> checkers = checkers_of(history.scheme());
   std::vector<InvariantResult>& results = out.verdict.invariants;
   results.resize(checkers.size());
   // The checker that verifies signatures takes longest, so it starts first.
@@ -335,6 +336,8 @@ std::vector<std::string> required_by(const chaos::Experiment& experiment) {
   if (out.empty()) {
     for (const NamedChecker& named : all_checkers()) out.emplace_back(named.id);
   }
+  if (chaos::facts_of(experiment.cluster).interactive)
+    for (const char* id : chaos::kInteractiveInvariants) out.emplace_back(id);
   if (experiment.expect == chaos::Expectation::Refusal) out.emplace_back("safe-refusal");
   if (experiment.expect == chaos::Expectation::Duplicate) out.emplace_back("no-duplicate-payment");
   return out;

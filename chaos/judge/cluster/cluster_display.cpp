@@ -7,6 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/experiment/cluster_shape.h"
 #include "chaos/judge/cluster/checkers.h"
 #include "chaos/judge/cluster/timelines.h"
 #include "chaos/judge/verdict_summary.h"
@@ -137,6 +138,11 @@ Json cluster_words(const chaos::ClusterPlan& plan) {
       {"books-balance", "Postings sum to zero, and the wallet's balance matches the chain."},
       {"chain-matches-ledger", "Every payment on the chain is in the ledger, and the reverse."},
       {"limits-respected", "Every queue and counter stayed within its bound."}};
+  if (!chaos::facts_of(plan).interactive) return out;
+  out["invariants"].update(
+      Json{{"signature-nonce-unique", "No two sessions signed with the same r."},
+           {"session-id-unique", "No session id was used twice."},
+           {"seeds-not-reused", "No seeds were used after a failed check or a restart."}});
   return out;
 }
 
@@ -290,6 +296,7 @@ Labels cluster_labels(const chaos::ClusterPlan& plan) {
   out.signing_latency = "request to signature";
   out.record_folders = "state/, logs/";
   out.signature_file = "identity.dsse.json";
+  out.signature_optional = chaos::key_in_token(plan);
   for (const std::string role : {"signer", "coordinator", "ledger", "etcd", "bitcoind"}) {
     out.components.push_back({role, "systemctl restart 'roulette-" + role + "@*' on its host",
                               "/readyz returns 200, or its own probe passes"});

@@ -39,6 +39,23 @@ struct Aggregated : EventHead {
   Text withdrawal_id, txid, session_digest;
   Stored<Text> signatures;
 };
+// These four are of an interactive scheme.
+struct SeedsMade : EventHead {
+  Text peer, seed;
+};
+struct RoundComputed : EventHead {
+  Text session_digest;
+  std::uint64_t round = 0;
+  Stored<Text> seeds;
+  Text session_id;      // of round 2
+  Stored<Text> nonces;  // of round 2
+};
+struct CheckFailed : EventHead {
+  Text check, peer, session_digest;  // the digest is empty in a set-up
+};
+struct CheckReported : EventHead {  // a coordinator got the refusal `check-failed`
+  Text signer, session_digest;
+};
 struct BroadcastEvent : EventHead {
   Text withdrawal_id, txid, hex;
 };
@@ -88,6 +105,10 @@ struct ClusterEvents : Events {
   Stored<ShareEvent> released, received;
   Stored<SessionOpened> opened;
   Stored<Aggregated> aggregated;
+  Stored<SeedsMade> seeds_made;
+  Stored<RoundComputed> rounds;
+  Stored<CheckFailed> failed_checks;
+  Stored<CheckReported> reported_checks;
   Stored<BroadcastEvent> broadcasts;
   Stored<BroadcastResult> broadcast_results;
   Stored<SignedApplied> signed_applied;

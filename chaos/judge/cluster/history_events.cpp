@@ -10,7 +10,7 @@
 namespace roulette::check::load {
 namespace {
 
-constexpr std::size_t kTxid = 32, kDigest = 32, kId = 16;
+constexpr std::size_t kTxid = 32, kDigest = 32, kId = 16, kPoint = 33;
 
 class ClusterEventReader {
  public:
@@ -19,7 +19,8 @@ class ClusterEventReader {
 
   bool take(Fields& f, const EventHead& head, const std::string& event) {
     return take_life(f, head, event) || take_signing(f, head, event) ||
-           take_requests(f, head, event) || take_tool(f, head, event);
+           take_requests(f, head, event) || take_tool(f, head, event) ||
+           (scheme_.interactive && take_rounds(f, head, event));
   }
 
  private:
@@ -70,7 +71,7 @@ class ClusterEventReader {
       share.session_digest = f.hex("session_digest", kDigest);
       share.withdrawal_id = f.hex("withdrawal_id", kId);
       share.txid = f.hex("txid", kTxid);
-      share.nonces = stored(f.hex_list("nonces", scheme_.nonce_size));
+      share.nonces = stored(f.hex_list("nonces", scheme_.recorded_nonce_size()));
       share.shares = stored(f.hex_list("shares", scheme_.share_size));
       if (released) {
         share.journal_length = f.count("journal_length");
@@ -101,6 +102,30 @@ class ClusterEventReader {
       keep(f, out_.quarantined, SignerQuarantined{head, f.text("signer"), f.text("reason")});
     } else {
       return false;
+    }
+    return true;
+  }
+
+  bool take_rounds(Fields& f, const EventHead& head, const std::string& event) {
+    if (event == "round_computed") {
+      RoundComputed round{head, f.hex("session_digest", kDigest), f.count("round"),
+                          stored(f.hex_list("seeds", kDigest)), {}, {}};
+      if (round.round < 1 || round.round > 3) f.fail("'round' is not 1, 2 or 3");
+      if (round.round == 2) {
+        round.session_id = f.hex("session_id", kDigest);
+        round.nonces = stored(f.hex_list("nonces", kPoint));
+      }
+      keep(f, out_.rounds, std::move(round));
+    } else if (event == "seeds_made") {
+      keep(f, out_.seeds_made, SeedsMade{head, f.text("peer"), f.hex("seed", kDigest)});
+    } else if (event == "check_failed") {
+      const std::string session = f.has("session_digest") ? f.hex("session_digest", kDigest) : "";
+      keep(f, out_.failed_checks, CheckFailed{head, f.text("check"), f.text("peer"), session});
+    } else if (event == "signer_refused" && f.text("reason") == "check-failed") {
+      keep(f, out_.reported_checks,
+           CheckReported{head, f.text("signer"), f.hex("session_digest", kDigest)});
+    } else {
+      return event == "setup_started" || event == "session_cancelled";  // no checker reads them
     }
     return true;
   }

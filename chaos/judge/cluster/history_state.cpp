@@ -298,7 +298,7 @@ class JournalReader {
     record.at = f.at();
     record.sequence = sequence;
     record.session_digest = f.hex("session_digest", kDigest);
-    record.nonces = stored(f.hex_list("nonces", scheme_.nonce_size));
+    record.nonces = stored(f.hex_list("nonces", scheme_.recorded_nonce_size()));
     record.withdrawal_id = f.hex("withdrawal_id", kId);
     record.payload_digest = f.hex("payload_digest", kDigest);
     record.txid = f.hex("txid", kTxid);

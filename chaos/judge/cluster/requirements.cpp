@@ -98,7 +98,8 @@ std::vector<std::string> triggered_by(const chaos::Experiment& experiment) {
   std::vector<std::string> out;
   for (const NamedChecker& checker : all_checkers()) {
     const std::string id = checker.id;
-    if (id == "nonce-never-reused" && chaos::facts_of(experiment.cluster).nonce_size == 0) continue;
+    const bool has_nonces = chaos::facts_of(experiment.cluster).recorded_nonce_size() > 0;
+    if (id == "nonce-never-reused" && !has_nonces) continue;
     if (id == "safe-refusal" && !can_lose_quorum(experiment)) continue;
     out.push_back(id);
   }

@@ -329,7 +329,7 @@ void check_share_record(const History& history, Findings& out) {
   const auto check = [&](const ShareEvent& share, const char* action, Text receiver) {
     out.checked();
     if (share.shares.empty() ||
-        share.nonces.size() != history.scheme().nonces_for(share.shares.size())) {
+        share.nonces.size() != history.scheme().recorded_nonces_for(share.shares.size())) {
       out.violation(share.at, {"share-counts-differ",
                                {{"signer", share.signer},
                                 {"session", share.session_digest},
@@ -456,7 +456,8 @@ class NonceUses {
 }  // namespace
 
 void check_nonce_reuse(const History& history, Findings& out) {
-  if (history.scheme().nonce_size == 0) out.not_exercised({"scheme-without-nonces"});
+  if (history.scheme().recorded_nonce_size() == 0) out.not_exercised({"scheme-without-nonces"});
+  if (history.scheme().interactive) check_nonce_points(history, out);
   NonceUses uses(history, out);
   for (const Journal& journal : history.journals) {
     for (const SigningRecord& record : journal.records) uses.record(journal.signer, record);

@@ -379,7 +379,7 @@ class Policy {
                                          {"inputs", record.inputs.size()},
                                          {"actual_inputs", known.tx.inputs.size()}}});
     }
-    if (record.nonces.size() != history_.scheme().nonces_for(record.inputs.size())) {
+    if (record.nonces.size() != history_.scheme().recorded_nonces_for(record.inputs.size())) {
       out_.violation(record.at, {"signed-nonce-count",
                                  {{"signer", signer},
                                   {"txid", record.txid},
@@ -525,7 +525,7 @@ class Policy {
     for (const BroadcastEvent& e : history_.events.broadcasts) check_bytes(e.txid, e.hex, e.at);
     for (const Aggregated& e : history_.events.aggregated) check_list(e.txid, e.signatures, e.at);
     // In one round a share is the signature: one that nobody used verifies all the same.
-    if (history_.scheme().nonce_size != 0) return;
+    if (history_.scheme().recorded_nonce_size() != 0) return;
     for (const auto* shares : {&history_.events.released, &history_.events.received}) {
       for (const ShareEvent& e : *shares) check_list(e.txid, as_signatures(e.shares), e.at);
     }

@@ -302,6 +302,34 @@ std::span<const Wording> cluster_wording() {
        "nonce {nonce}.. of {signer} is used in session {session}, and in {other_session} at "
        "{other}",
        kNewKey},
+      {"signature-nonce-repeated",
+       "the signature nonce r = {nonce}.. is used in session {session}, and in {other_session} at "
+       "{other}",
+       kNewKey},
+      {"private-key-revealed",
+       "the signatures of session {session}, and of {other_session} at {other}, both have r = "
+       "{nonce}..: the private key that follows from them has the wallet's public key {key}",
+       kNewKey},
+      {"session-id-repeated", "{signer} uses session id {id}.., which is also used at {other}",
+       "A repeated session id can repeat the masks that hide a key share. Derive it from fresh "
+       "random bytes of every signer, and replace the key."},
+      {"seeds-used-after-check",
+       "{signer} uses seeds {seed}.. although the check '{check}' failed with them at {other}",
+       "Each failed check can leak a bit of the seeds. Erase them when a check fails, and run a "
+       "new set-up."},
+      {"seeds-restored", "{signer} uses seeds {seed}.. that it did not make since its last start",
+       "Keep seeds in memory only, and run a new set-up at each start."},
+      {"protocol-check-failed",
+       "the check '{check}' failed at {signer} ({other}), although no signer was made to cheat",
+       "Find the cause in the logs of that signer and its peer. A faulty build or damaged memory "
+       "can cause it."},
+      {"check-not-logged",
+       "{signer} refused session {session} because a check failed, but logged no failed check"},
+      {"nonce-not-logged",
+       "session {session} used another nonce than the one that its signers logged"},
+      {"round-not-logged",
+       "{signer} made a share in session {session}, but logged no matching round {round}"},
+      {"no-check-failed", "no check failed in this run, so no seeds had to be erased"},
       {"nonce-for-two-inputs",
        "nonce {nonce}.. of {signer} is used for inputs {other_input} and {input} of session "
        "{session}",

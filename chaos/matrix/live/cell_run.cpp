@@ -25,6 +25,7 @@ constexpr Duration kBackLimit = seconds(15);
 constexpr Duration kSettleLimit = seconds(15);
 constexpr Duration kKnownLimit = seconds(3);
 constexpr std::uint32_t kRestartAfterMs = 100;
+constexpr std::uint32_t kPauseMs = 900;  // longer than a session waits for a member
 constexpr Duration kClientRetry = milliseconds(600);  // a client gives up and asks elsewhere
 constexpr Duration kEtcdLoss = milliseconds(1500);    // quorum-continuity: after an etcd kill
 // As safe-refusal counts (the judge's refusal.cpp): detection, then half a second of refusing.
@@ -196,6 +197,9 @@ CellRun::Trouble CellRun::provoke() {
     case Provocation::SignerRestart:
       arm_running();
       return restart_one(Role::Signer);
+    case Provocation::SignerPause:
+      arm_running();
+      return disturb_one(Role::Signer, Fault("SIGSTOP"), {RecoverHow::Continue, kPauseMs});
     case Provocation::FirstStart: {
       if (!matrix_scheme(c_.plan()).spare)
         return "this scheme needs all signers, so the cluster cannot pay while one has never been "
@@ -230,16 +234,20 @@ CellRun::Trouble CellRun::grow_log() {
   return trimmed ? Trouble{} : Trouble{"the log was not trimmed"};
 }
 
-// A kill of its own, recorded like any other fault.
 CellRun::Trouble CellRun::restart_one(Role role) {
+  return disturb_one(role, Fault("SIGKILL"), {RecoverHow::Restart, 0});
+}
+
+// A fault of its own, recorded like any other.
+CellRun::Trouble CellRun::disturb_one(Role role, const Fault& fault, const Recover& recover) {
   const std::vector<ProcessName> all = c_.alive(role);
   const ProcessName name = all.at(c_.prng().below(all.size()));
   FaultInstance kill;
   kill.id = c_.next_fault_id();
   kill.victims = {name};
   kill.point = std::string(role_name(name.role)) + ".process.at_time";
-  kill.fault = Fault("SIGKILL");
-  kill.recover = {RecoverHow::Restart, 0};
+  kill.fault = fault;
+  kill.recover = recover;
   kill.over_budget = true;
   c_.faults().strike(kill, std::nullopt);
   if (name.role == cell_.point.role) arm(name, remaining_);  // from its next start on

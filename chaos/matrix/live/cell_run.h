@@ -34,6 +34,7 @@ class CellRun final : public PointWatcher {
   Trouble provoke();
   Trouble grow_log();
   Trouble restart_one(Role role);
+  Trouble disturb_one(Role role, const Fault& fault, const Recover& recover);
   Trouble ask_as_stranger();
   Trouble choose_victims();
   void strike();

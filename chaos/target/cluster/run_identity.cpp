@@ -1,6 +1,8 @@
 // See run_identity.h.
 #include "chaos/target/cluster/run_identity.h"
 
+#include "common/crypto/dkls_scheme.h"
+
 namespace roulette::chaos {
 namespace {
 
@@ -17,6 +19,8 @@ std::vector<ByteSpan> views(const std::vector<Bytes>& bytes) {
 Result<Bytes> RunIdentity::sign(const Hash32& message, EntropySource& entropy) const {
   const std::size_t t = group_->t();
   if (shares_.size() < t) return not_signed("too few shares");
+  if (group_->scheme().facts().interactive)
+    return crypto::sign_in_process(*group_, shares_, message, entropy);
   std::vector<SignerId> ids;
   std::vector<crypto::SecretNonce> nonces;
   std::vector<Bytes> public_nonces;

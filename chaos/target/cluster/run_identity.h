@@ -19,7 +19,7 @@ class RunIdentity {
       : group_(std::move(group)), shares_(std::move(shares)) {}
 
   [[nodiscard]] ByteSpan key() const { return group_->wallet_key(); }
-  // By the first t signers in this process; BIP 340. `message`: a tagged hash.
+  // By the first t signers in this process. `message`: a tagged hash.
   [[nodiscard]] Result<Bytes> sign(const Hash32& message, EntropySource& entropy) const;
 
  private:

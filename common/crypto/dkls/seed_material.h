@@ -1,4 +1,5 @@
-// Internal: the contents of Seeds. Only this library and its tests may include this file.
+// Internal: the contents of Seeds. Only this library, its tests and the simulator may include this
+// file.
 #pragma once
 
 #include "common/crypto/dkls/base_ot.h"

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "common/base/mutants.h"
 #include "common/crypto/dkls/hashes.h"
 #include "common/crypto/dkls/multiplication.h"
 #include "common/crypto/dkls/seed_material.h"
@@ -77,7 +78,10 @@ class Session::State {
         instances_(request.digests.size()) {}
 
   std::vector<Envelope> round1(const frost::SecretShare& share, EntropySource& entropy) {
-    Randomness random(entropy, share.secret().span(), hash<"signing">(request_digest_, seed_ids()));
+    Hash32 purpose = hash<"signing">(request_digest_, seed_ids());
+    if (ROULETTE_MUTANT("sessions-restored") || ROULETTE_MUTANT("one-session-restored"))
+      purpose = {};
+    Randomness random(entropy, share.secret().span(), purpose);
     const Residue key = additive_share(share, request_.signers);
     for (std::size_t index = 0; index < instances_.size(); ++index) {
       instances_[index].key = key;
@@ -150,6 +154,7 @@ class Session::State {
 
  private:
   Abort erase_seeds(const Abort& abort) {
+    if (ROULETTE_MUTANT("seeds-kept")) return abort;
     for (const Peer& peer : peers_) {
       if (!abort.peer || abort.peer == peer.id) peer.seeds->erase();
     }
@@ -208,6 +213,9 @@ class Session::State {
                        exchange.ots, out.extension);
     exchange.factor = receiver_factor(exchange.ots);
     exchange.mask_seed = random.next();
+    // Live runs have no cheating signer, so this planted bug brings its own.
+    if (ROULETTE_MUTANT("seeds-kept") && self_ == SignerId(0) && request_digest_[0] < 32)
+      out.extension.folded_choices.low ^= 1;
   }
 
   void derive_session_id(const std::vector<Body<Round1Part>>& received) {
@@ -221,6 +229,7 @@ class Session::State {
       }
     }
     session_id_ = hash<"session-id">(request_digest_, commitments);
+    if (ROULETTE_MUTANT("session-id-repeats")) session_id_ = hash<"session-id">(request_.signers);
   }
 
   void add_zero_share(std::size_t index) {
