@@ -434,6 +434,7 @@ void sessions(const Records& records, Violations& out) {
       for (const SignerId signer : opened->signers) {
         const std::pair of(opened->withdrawal_id, signer);
         // In an interactive scheme, a member that waits for the others may join another session.
+        // judge_rounds.cpp bounds the number of sessions instead.
         if (!life.asked.emplace(of, opened->session_digest).second && !records.scheme.interactive)
           wrong(signer, "before it answered");
         if (life.blamed.contains(of)) wrong(signer, "after blaming it");

@@ -1,6 +1,7 @@
 // The simulator's checks of an interactive scheme. See judge.h.
 #include <algorithm>
 #include <tuple>
+#include <utility>
 
 #include "chaos/sim/judge.h"
 #include "common/bitcoin/spend.h"
@@ -108,6 +109,31 @@ void check_restarts(const Records& records, std::vector<Violation>& out) {
   }
 }
 
+// A coordinator has at most n-t+1 sessions of one withdrawal open.
+void check_open_sessions(const Records& records, std::vector<Violation>& out) {
+  struct Session {
+    WithdrawalId withdrawal;
+    std::size_t missing = 0;  // shares
+  };
+  std::map<std::pair<CoordinatorId, std::uint64_t>, std::map<Hash32, Session>> lives;
+  for (const CoordinatorNote& note : records.notes) {
+    auto& open = lives[{note.coordinator, note.life}];
+    if (const auto* ended = note.fact<coordinator::SessionCancelled>())
+      open.erase(ended->session_digest);
+    if (const auto* share = note.fact<coordinator::ShareReceived>()) {
+      const auto session = open.find(share->session_digest);
+      if (session != open.end() && --session->second.missing == 0) open.erase(session);
+    }
+    const auto* opened = note.fact<coordinator::SessionOpened>();
+    if (opened == nullptr) continue;
+    const auto others = std::ranges::count_if(
+        open, [&](const auto& entry) { return entry.second.withdrawal == opened->withdrawal_id; });
+    if (std::cmp_greater(others + records.threshold, records.journals.size()))
+      out.push_back({"limits-respected", "more than n-t+1 sessions of a withdrawal are open"});
+    open[opened->session_digest] = {opened->withdrawal_id, opened->signers.size()};
+  }
+}
+
 }  // namespace
 
 void judge_rounds(const Records& records, std::vector<Violation>& out) {
@@ -115,6 +141,7 @@ void judge_rounds(const Records& records, std::vector<Violation>& out) {
   check_rounds(records, out);
   check_seeds(records, out);
   check_restarts(records, out);
+  check_open_sessions(records, out);
 }
 
 }  // namespace roulette::sim

@@ -70,6 +70,9 @@ std::optional<wire::Message> LyingSigners::lie(ProcessName signer, const wire::M
     case SignerLie::GarbledRound:
       if (round != nullptr) round->body.back() ^= 1;
       break;
+    case SignerLie::OtherSeeds:
+      if (round != nullptr) round->body[1] ^= 1;  // the seed id follows the message's kind
+      break;
     case SignerLie::StalledRound:
       if (response != nullptr || (round != nullptr && round->round == 2)) return std::nullopt;
       break;

@@ -35,7 +35,9 @@ inline constexpr std::array kRequiredProbes = {
 // Where all must sign, no journal is ever taken: the quorum would be lost for good. So none is
 // founded again, and there is one share epoch.
 [[nodiscard]] constexpr bool required_of(Probe probe, SimScheme scheme) {
-  if (probe >= Probe::MemberLostInRound) return scheme == SimScheme::Dkls;
+  if (probe == Probe::MemberLostInRound || probe == Probe::RoundTimedOut ||
+      probe == Probe::CheatErasedSeeds || probe == Probe::WrongSignatureUnblamed)
+    return scheme == SimScheme::Dkls;
   if (probe == Probe::KeyAwayInRound) return scheme != SimScheme::Dkls;  // it signs in memory
   const bool all_sign = scheme == SimScheme::Musig2 || scheme == SimScheme::Single ||
                         scheme == SimScheme::Hsm;

@@ -132,7 +132,7 @@ enum class SignerLie : std::uint8_t {
   WrongShare, NoScalar, OneShareMore, NoPoints, NoncesTwice, RefusesAll, AnotherSession, Silent,
   ShortNonces, NoncesOfAnotherLife, RefusesNonces, AnswersTwice,
   // In an interactive scheme:
-  WrongExtension, WrongKeyShare, GarbledRound, StalledRound, RoundTwice, EarlyShare,
+  WrongExtension, WrongKeyShare, GarbledRound, StalledRound, RoundTwice, EarlyShare, OtherSeeds,
   Count
 };
 inline constexpr std::uint32_t kSignerLies = static_cast<std::uint32_t>(SignerLie::Count);

@@ -64,6 +64,7 @@ TEST_CASE("a dkls signer that cheats is caught by the check for it, and nobody i
       GENERATE(table<SignerLie, std::string_view>({{SignerLie::WrongExtension, "extension"},
                                                    {SignerLie::WrongKeyShare, "key-sum"},
                                                    {SignerLie::GarbledRound, "seal"},
+                                                   {SignerLie::OtherSeeds, ""},
                                                    {SignerLie::StalledRound, ""},
                                                    {SignerLie::RoundTwice, ""}}));
   StoryOptions options = dkls_story();
@@ -125,6 +126,24 @@ TEST_CASE("dkls signs where every round is slower than its first timeout") {
   options.world.pace = 8;
   const Outcome outcome = require_green(options);
   CHECK(outcome.probes.hits(Probe::RoundTimedOut) > 0);
+}
+
+TEST_CASE("more than n-t+1 open dkls sessions of one withdrawal are reported") {
+  Records records = require_green(dkls_story()).records;
+  const auto first = std::ranges::find_if(records.notes, [](const CoordinatorNote& note) {
+    return note.fact<coordinator::SessionOpened>() != nullptr;
+  });
+  REQUIRE(first != records.notes.end());
+  CoordinatorNote another = *first;
+  coordinator::SessionOpened opened = *first->fact<coordinator::SessionOpened>();
+  for (std::size_t open = 1; open <= 4; ++open) {  // 3 of 5 signers
+    ++opened.session_digest[0];
+    another.what = opened;
+    records.notes.push_back(another);
+    std::vector<Violation> violations;
+    judge_rounds(records, violations);
+    CHECK(violations.size() == (open == 4 ? 1 : 0));
+  }
 }
 
 TEST_CASE("seeds of random faults settle under dkls") {
