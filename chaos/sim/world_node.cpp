@@ -22,16 +22,19 @@ std::size_t payments(const ToyChain& chain) {
   return count;
 }
 
+// Three coins; the third withdrawal of the story needs change of the first two.
+std::vector<bitcoin::TxOut> deposits(const Bytes& wallet_script, std::size_t extra_coins) {
+  std::vector<bitcoin::TxOut> coins(2 + extra_coins, {1'000'000, wallet_script});
+  coins.push_back({60'000, wallet_script});
+  return coins;
+}
+
 }  // namespace
 
-// Three coins; the third withdrawal of the story needs change of the first two.
 Node::Node(Ground& ground, const Windows& windows)
     : Part(ground),
       windows_(windows),
-      chain_(std::vector<bitcoin::TxOut>{{1'000'000, genesis_.wallet_script},
-                                         {1'000'000, genesis_.wallet_script},
-                                         {60'000, genesis_.wallet_script}},
-             scheme_),
+      chain_(deposits(genesis_.wallet_script, plants_.extra_coins), scheme_),
       splits_(options_.shape.coordinators) {
   for (int i = 0; i < 3; ++i) chain_.mine();
   chain_.flush();

@@ -34,6 +34,7 @@ struct Plants {
   std::function<bool(ProcessName from, ProcessName to, const wire::Message&)> lose;
   std::function<bool(const coordinator::SendTransaction&)> swallow_send;  // "accepted", not done
   std::optional<Duration> books_close;  // the tool tells every replica to, since the start
+  std::size_t extra_coins = 0;          // each lets one more withdrawal be signed at a time
 };
 
 struct Counts {

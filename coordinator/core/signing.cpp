@@ -427,7 +427,10 @@ void Signing::signer_lost(Step& s, SignerId id) {
     const WithdrawalId job = sessions_.at(digest).job;
     release(digest);
     const auto at = jobs_.find(job);
-    if (at != jobs_.end()) want(at->second);
+    if (at == jobs_.end()) continue;
+    want(at->second);
+    // Long sessions are often lost, so such a job must not wait through the whole queue each time.
+    if (interactive_ && std::erase(wanted_, job) > 0) wanted_.push_front(job);
   }
 }
 

@@ -59,6 +59,33 @@ TEST_CASE("a dkls member that dies in any round costs milliseconds, and a paused
   CHECK(outcome.slowest_signing < milliseconds(blow == Blow::Pause ? 80 : 20));
 }
 
+TEST_CASE("a dkls session that lost a member starts again ahead of the withdrawals that wait") {
+  StoryOptions options = dkls_story();
+  options.world.shape.coordinators = 1;
+  options.world.disk = {milliseconds(30), milliseconds(30)};
+  options.payments = options.plants.extra_coins = 30;
+  options.think = {};
+  options.faults = {strike_at_place({Role::Signer, 1}, 4, false, seconds(3))};
+  options.faults[0].point = "send.round2";
+  const Outcome outcome = require_green(options);
+  std::set<WithdrawalId> begun, lost;
+  std::size_t losses = 0, begun_later = 0;
+  for (const CoordinatorNote& note : outcome.records.notes) {
+    const auto* ended = note.fact<coordinator::SessionCancelled>();
+    if (ended != nullptr && ended->why == "member-lost") {
+      lost.insert(ended->withdrawal_id);
+      ++losses;
+    }
+    const auto* opened = note.fact<coordinator::SessionOpened>();
+    if (opened == nullptr) continue;
+    lost.erase(opened->withdrawal_id);
+    if (!begun.insert(opened->withdrawal_id).second || losses == 0) continue;
+    ++begun_later;
+    CHECK(lost.empty());
+  }
+  CHECK(begun_later > 0);
+}
+
 TEST_CASE("a dkls signer that cheats is caught by the check for it, and nobody is blamed") {
   const auto [lie, check] =
       GENERATE(table<SignerLie, std::string_view>({{SignerLie::WrongExtension, "extension"},
