@@ -2087,6 +2087,8 @@ class Run:
                 self.signers = max(self.signers, int(event["name"][7:]) + 1)
         if kind in INTERACTIVE_EVENTS and not self.interactive:
             raise ValueError("%s in a run of scheme %s" % (kind, self.scheme))
+        if self.interactive:
+            kind = as_failed_check(kind, event)
         if kind not in EVENTS_KEPT or kind == "signer_refused" and \
                 event.get("reason") != "check-failed":
             return
@@ -3065,6 +3067,18 @@ def validate_round(event: Dict[str, Any]) -> None:
         raise ValueError("a malformed round")
 
 
+def as_failed_check(kind: str, event: Dict[str, Any]) -> str:
+    """Two more events report a failed check. Returns the kind under which the event is kept."""
+    if kind == "session_cancelled" and \
+            event["why"] not in ("member-lost", "refused", "timeout", "not-needed"):
+        event.update(check=event["why"], peer="")
+        return "check_failed"
+    if kind == "refused":
+        event["signer"] = event["process"]
+        return "signer_refused"
+    return kind
+
+
 def sum_of_points(points: Iterable[str]) -> Optional[str]:
     """All compressed, in hex. None if one is not a point, or the sum is the point at infinity."""
     total = None
@@ -3179,6 +3193,25 @@ def failed_checks(run: Run, check: Check) -> Table:
     return failed
 
 
+def check_rounds_fit(run: Run, check: Check, made: Table) -> None:
+    """Rounds follow each other, and round 3 has the seeds that each peer had in round 2."""
+    latest, used = Table(), Table()
+    for event in second_rounds(run):
+        for seed in event["seeds"]:
+            if (event["process"], seed) in made:
+                used.add((event["process"], made[event["process"], seed][1], seed,
+                          event["session_digest"]))
+    for event in run.events["round_computed"]:
+        signer, session, number = event["process"], event["session_digest"], event["round"]
+        if number not in (1, latest.get((event["boot"], session), 0) + 1):
+            check.violate(event["where"], "round %d is repeated or out of order" % number)
+        latest[event["boot"], session] = number
+        for seed in event["seeds"] if number == 3 else ():
+            peer = made.get((signer, seed), ("", signer))[1]
+            if peer == signer or (peer, signer, seed, session) not in used:
+                check.violate(event["where"], "no peer uses seeds %s.. in this session" % seed[:20])
+
+
 def seeds_not_reused(run: Run) -> Check:
     check = Check(run, "seeds-not-reused", "events")
     if check.open:
@@ -3187,7 +3220,8 @@ def seeds_not_reused(run: Run) -> Check:
     for event in run.events["seeds_made"]:
         if (event["process"], event["seed"]) in made:
             check.violate(event["where"], "seeds %s.. were made before" % event["seed"][:20])
-        made.setdefault((event["process"], event["seed"]), (event["boot"], event["peer"]))
+        made.setdefault((event["process"], event["seed"]),
+                        (event["boot"], event["peer"], event["seq"]))
     for event in run.events["round_computed"]:
         blamed, seq = failed.get((event["boot"], event["session_digest"]), (None, 0))
         for seed in event["seeds"] if blamed is not None else ():
@@ -3197,9 +3231,9 @@ def seeds_not_reused(run: Run) -> Check:
         peers = set()
         for seed in event["seeds"]:
             check.checked += 1
-            boot, peer = made.get((event["process"], seed), ("", seed))
+            boot, peer, seq = made.get((event["process"], seed), ("", seed, 0))
             peers.add(peer)
-            if boot != event["boot"]:
+            if boot != event["boot"] or seq > event["seq"]:
                 check.violate(event["where"], "seeds %s.. are not of this start" % seed[:20])
             if unsafe.get((event["boot"], seed), event["seq"]) < event["seq"]:
                 check.violate(event["where"], "seeds %s.. are used after a failed check" %
@@ -3210,6 +3244,7 @@ def seeds_not_reused(run: Run) -> Check:
         for number in (1, 2, 3):
             if (event["boot"], event["session_digest"], number) not in logged:
                 check.violate(event["where"], "its signer logged no matching round %d" % number)
+    check_rounds_fit(run, check, made)
     return check
 
 

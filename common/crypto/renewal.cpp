@@ -45,7 +45,8 @@ Failure wrong_shift(std::size_t member) {
 
 bool shares_one_key(std::string_view scheme) {
   const SchemeKind* kind = scheme_by_name(scheme);
-  return kind != nullptr && kind->facts().form == SignerForm::AnyThreshold;
+  return kind != nullptr && kind->facts().form == SignerForm::AnyThreshold &&
+         !kind->facts().interactive;
 }
 
 chilldkg::Outcome<Hash32> plan_hash(const KeyPlan& plan) {

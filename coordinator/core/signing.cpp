@@ -109,23 +109,27 @@ std::vector<WithdrawalId> Signing::jobs() const {
 
 // A job needs a session when none of its sessions can still be expected to complete soon.
 void Signing::want(Job& job) {
-  if (job.aggregated || job.given_up || job.queued) return;
+  if (job.aggregated || job.given_up) return;
+  // Sessions of several rounds are lost often. Their job does not wait through the queue each time.
+  bool first = interactive_ && job.had_session;
   for (const Hash32& digest : job.sessions) {
     const Session& session = sessions_.at(digest);
     if (session.alive && !session.overdue) return;
+    if (session.alive) first = false;
   }
-  job.queued = true;
-  wanted_.push_back(job.id);
+  if (job.queued && !first) return;
+  if (std::exchange(job.queued, true)) std::erase(wanted_, job.id);
+  wanted_.insert(first ? wanted_.begin() : wanted_.end(), job.id);
 }
 
 void Signing::open_wanted(Step& s) {
-  std::size_t tries = wanted_.size();
-  while (tries-- > 0) {
+  std::vector<WithdrawalId> passed_over;
+  while (!wanted_.empty()) {
     // With fewer than t signers that could answer at all, no job in the queue can be helped.
     std::size_t usable = 0;
     for (std::uint16_t i = 0; i < signers_.size(); ++i)
       usable += signers_.usable(SignerId(i), 1, s.now) ? 1 : 0;
-    if (usable < config_.group->t()) return;
+    if (usable < config_.group->t()) break;
     const WithdrawalId id = wanted_.front();
     wanted_.pop_front();
     const auto at = jobs_.find(id);
@@ -134,8 +138,10 @@ void Signing::open_wanted(Step& s) {
     if (at->second.aggregated || at->second.given_up) continue;
     if (open(s, at->second)) continue;
     at->second.queued = true;
-    wanted_.push_back(id);
+    passed_over.push_back(id);
   }
+  wanted_.insert(interactive_ ? wanted_.begin() : wanted_.end(), passed_over.begin(),
+                 passed_over.end());
 }
 
 std::vector<SignerId> Signing::candidates(const Job& job, Instant now) const {
@@ -205,6 +211,7 @@ bool Signing::open(Step& s, Job& job) {
   session.members.resize(chosen.size());
   sessions_.emplace(digest, std::move(session));
   job.sessions.push_back(digest);
+  job.had_session = true;
   expect(digest, s.now + patience_.now());
   ++opened_;
   s.fact(SessionOpened{job.id, job.plan.txid, digest, chosen});
@@ -427,10 +434,7 @@ void Signing::signer_lost(Step& s, SignerId id) {
     const WithdrawalId job = sessions_.at(digest).job;
     release(digest);
     const auto at = jobs_.find(job);
-    if (at == jobs_.end()) continue;
-    want(at->second);
-    // Long sessions are often lost, so such a job must not wait through the whole queue each time.
-    if (interactive_ && std::erase(wanted_, job) > 0) wanted_.push_front(job);
+    if (at != jobs_.end()) want(at->second);
   }
 }
 

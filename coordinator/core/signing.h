@@ -71,6 +71,7 @@ class Signing {
     bool aggregated = false;
     bool given_up = false;
     bool queued = false;  // in wanted_
+    bool had_session = false;
     // Of an interactive scheme: sets that failed without proof against anyone, and timeouts.
     std::set<std::set<SignerId>> failed_sets;
     Instant failed_at;

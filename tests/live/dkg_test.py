@@ -206,6 +206,7 @@ class Dkg(unittest.TestCase):
         """What does not go together is named."""
         runs = fresh_runs("dkg-refused")
         for flags, word in ((["--keys", "dkg", "--scheme", "musig2"], "requires scheme frost"),
+                            (["--keys", "dkg", "--scheme", "dkls"], "requires scheme frost"),
                             (["--keys", "dkg", "--vault", "token"], "set vault to file"),
                             (["--keys", "mine"], "dealt or dkg")):
             done = roulette("up", "--runs", runs, *flags)

@@ -82,6 +82,36 @@ def check_not_logged(events):
     events.of("share_received")[0].update(event="signer_refused", reason="check-failed", detail="")
 
 
+def own_refusal_not_logged(events):
+    events.of("setup_started")[0].update(event="refused", reason="check-failed",
+                                         session_digest=events.first)
+
+
+def wrong_signature_hidden_by_a_retry(events):
+    events.of("session_cancelled")[0]["why"] = "signature"
+
+
+def seeds_of_another_peer(events):
+    for last in events.of("round_computed", round=3):
+        for other in events.of("seeds_made", boot=last["boot"]):
+            if other["seq"] < last["seq"] and other["seed"] not in last["seeds"]:
+                last["seeds"][0] = other["seed"]
+                return
+    raise AssertionError("no signer has seeds with two peers")
+
+
+def seeds_used_before_their_set_up(events):
+    first, later = next((e, made) for e in events.of("round_computed", round=1)
+                        for made in events.of("seeds_made", boot=e["boot"])
+                        if made["seq"] > e["seq"])
+    first["seeds"] = [later["seed"]]
+
+
+def rounds_reversed(events):
+    for event in events.of("round_computed", session_digest=events.first):
+        event["round"] = 4 - event["round"]
+
+
 CASES = [  # the edit, the invariant, its status, and words of the finding
     (repeated_point, "nonce-never-reused", "fail", "is used in session"),
     (other_point_logged, "nonce-never-reused", "fail", "another nonce"),
@@ -94,6 +124,11 @@ CASES = [  # the edit, the invariant, its status, and words of the finding
     (seeds_kept_after_a_check, "seeds-not-reused", "fail", "the check 'extension' failed"),
     (check_failed_in_a_set_up, "seeds-not-reused", "inconclusive", "no signer was made to cheat"),
     (check_not_logged, "seeds-not-reused", "fail", "logged no failed check"),
+    (own_refusal_not_logged, "seeds-not-reused", "fail", "logged no failed check"),
+    (wrong_signature_hidden_by_a_retry, "seeds-not-reused", "inconclusive", "'signature' failed"),
+    (seeds_of_another_peer, "seeds-not-reused", "fail", "does not"),
+    (seeds_used_before_their_set_up, "seeds-not-reused", "fail", "since its last start"),
+    (rounds_reversed, "seeds-not-reused", "fail", "before an earlier round"),
 ]
 
 

@@ -72,7 +72,7 @@ TEST_CASE("a dkls session that lost a member starts again ahead of the withdrawa
   std::size_t losses = 0, begun_later = 0;
   for (const CoordinatorNote& note : outcome.records.notes) {
     const auto* ended = note.fact<coordinator::SessionCancelled>();
-    if (ended != nullptr && ended->why == "member-lost") {
+    if (ended != nullptr && ended->why != "not-needed") {
       lost.insert(ended->withdrawal_id);
       ++losses;
     }

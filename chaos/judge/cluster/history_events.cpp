@@ -124,8 +124,17 @@ class ClusterEventReader {
     } else if (event == "signer_refused" && f.text("reason") == "check-failed") {
       keep(f, out_.reported_checks,
            CheckReported{head, f.text("signer"), f.hex("session_digest", kDigest)});
+    } else if (event == "refused" && f.text_or_empty("reason") == "check-failed") {
+      keep(f, out_.reported_checks,
+           CheckReported{head, head.process, f.hex("session_digest", kDigest)});
+    } else if (event == "session_cancelled") {
+      // Any other reason is a check of the shares that failed at the coordinator.
+      static const std::set<std::string> usual{"member-lost", "refused", "timeout", "not-needed"};
+      const std::string why = f.text("why");
+      if (!usual.contains(why))
+        keep(f, out_.failed_checks, CheckFailed{head, why, "", f.hex("session_digest", kDigest)});
     } else {
-      return event == "setup_started" || event == "session_cancelled";  // no checker reads them
+      return event == "setup_started";  // no checker reads it
     }
     return true;
   }

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 #include <set>
+#include <utility>
 
 #include "chaos/judge/cluster/checkers.h"
 #include "common/bitcoin/spend.h"
@@ -186,6 +187,48 @@ void trace_rounds(const History& history,
   }
 }
 
+// A signer computes each round once, after the one before. A repeated request starts over.
+void check_round_order(const History& history, Findings& out) {
+  Index<std::pair<Text, Text>, std::uint64_t> latest;  // by boot and session
+  for (const RoundComputed& e : history.events.rounds) {
+    const std::uint64_t before = std::exchange(latest[{e.boot, e.session_digest}], e.round);
+    if (e.round == 1 || e.round == before + 1) continue;
+    out.violation(e.at,
+                  {"round-out-of-order",
+                   {{"signer", e.process}, {"session", e.session_digest}, {"round", e.round}}});
+  }
+}
+
+// Round 3 needs each peer's round 2, which that peer must have computed with the same seeds.
+void compare_seeds(const History& history,
+                   const Index<std::pair<Text, Text>, const SeedsMade*>& made, Findings& out) {
+  Set<std::pair<const SeedsMade*, Text>> used;  // with the session
+  for (const RoundComputed& e : history.events.rounds) {
+    if (e.round != 2) continue;
+    for (const Text seed : e.seeds) {
+      if (const auto own = made.find({e.process, seed}); own != made.end())
+        used.insert({own->second, e.session_digest});
+    }
+  }
+  for (const RoundComputed& e : history.events.rounds) {
+    if (e.round != 3) continue;
+    for (const Text seed : e.seeds) {
+      const auto own = made.find({e.process, seed});
+      if (own == made.end()) continue;  // seeds-restored
+      const Text peer = own->second->peer;
+      const auto other = made.find({peer, seed});
+      if (other != made.end() && other->second->peer == e.process && peer != e.process &&
+          used.contains({other->second, e.session_digest}))
+        continue;
+      out.violation(e.at, {"seeds-not-shared",
+                           {{"signer", e.process},
+                            {"seed", shortened(seed)},
+                            {"session", e.session_digest},
+                            {"peer", peer}}});
+    }
+  }
+}
+
 class NoncePoints {
  public:
   NoncePoints(const History& history, Findings& out) : history_(history), out_(out) {}
@@ -313,7 +356,8 @@ void check_seeds(const History& history, Findings& out) {
     for (const Text seed : e.seeds) {
       out.checked();
       const auto origin = made.find({e.process, seed});
-      if (origin == made.end() || origin->second->boot != e.boot)
+      if (origin == made.end() || origin->second->boot != e.boot ||
+          origin->second->at.line > e.at.line)
         out.violation(e.at, {"seeds-restored", {{"signer", e.process}, {"seed", shortened(seed)}}});
       const auto failed = unsafe.find({e.process, seed});
       if (failed == unsafe.end() || failed->second->at.line > e.at.line) continue;
@@ -325,6 +369,8 @@ void check_seeds(const History& history, Findings& out) {
     }
   }
   trace_rounds(history, made, out);
+  check_round_order(history, out);
+  compare_seeds(history, made, out);
   report_failed_checks(history, out);
 }
 

@@ -319,10 +319,14 @@ std::span<const Wording> cluster_wording() {
        "new set-up."},
       {"seeds-restored", "{signer} uses seeds {seed}.. that it did not make since its last start",
        "Keep seeds in memory only, and run a new set-up at each start."},
+      {"seeds-not-shared",
+       "{signer} uses seeds {seed}.. in session {session}, but {peer} does not"},
+      {"round-out-of-order",
+       "{signer} computes round {round} of session {session} twice, or before an earlier round"},
       {"protocol-check-failed",
        "the check '{check}' failed at {signer} ({other}), although no signer was made to cheat",
-       "Find the cause in the logs of that signer and its peer. A faulty build or damaged memory "
-       "can cause it."},
+       "Find the cause in the logs of the session's signers. A faulty build or damaged memory can "
+       "cause it."},
       {"check-not-logged",
        "{signer} refused session {session} because a check failed, but logged no failed check"},
       {"nonce-not-logged",
