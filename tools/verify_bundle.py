@@ -3914,6 +3914,7 @@ class OwnSystem(Run):
         self.archive, self.defects = archive, collections.defaultdict(list)
         self.rules, self.recorded_under = rules, recorded_under(archive)
         self.coordinators, self.spawned, self.signers = set(), set(), 0
+        self.scheme, self.interactive = "none", False
         self.client, self.keys, self.operations, self.faults = None, Table(), Table(), Spool()
         self.events, self.interrupted = collections.defaultdict(Spool), False
         self.doubts, self.proven, self.whole = Spool(), 0, False
