@@ -158,10 +158,10 @@ Result<check::Verdict> Run::judge() {
 // The verdict last: where something went wrong before it, there is none.
 Result<check::Verdict> Run::written_verdict() {
   Result<check::Verdict> verdict = judge_records();
-  // The run saw a violation that its final records do not show, so they cannot be relied on.
+  // The run saw a violation that the judge does not find in the final records.
   if (verdict && verdict->verdict != check::VerdictKind::Fail && !alarms_.empty()) {
     for (const std::string& alarm : alarms_)
-      facts_.problems.push_back("the records do not confirm the alarm " + alarm);
+      facts_.problems.push_back("no failed invariant explains the alarm " + alarm);
     verdict = judge_records();
   }
   if (!verdict) return verdict;

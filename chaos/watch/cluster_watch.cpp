@@ -14,6 +14,7 @@ class ClusterCheck {
     const std::string_view event = text_field(line, "event");
     if (event == "share_released") return take_share(line, raise);
     if (event == "broadcast") return take_broadcast(line, raise);
+    if (event == "blamed") return take_blame(line, raise);
     if (event == "checkpoint" || event == "diverged") {
       const std::string index = std::to_string(number_field(line, "index"));
       if (event == "diverged" || !digests_.agrees(index, text_field(line, "digest")))
@@ -24,6 +25,14 @@ class ClusterCheck {
   }
 
  private:
+  // No signer of a run is made to cheat. The coordinator signs again without this one, so the
+  // payment succeeds and no invariant shows the defect.
+  static void take_blame(std::string_view line, const Raise& raise) {
+    raise({"invalid-share", std::string(text_field(line, "signer")) + " sent " +
+                                std::string(text_field(line, "why")) + " in session " +
+                                std::string(text_field(line, "session_digest"))});
+  }
+
   void take_share(std::string_view line, const Raise& raise) {
     check_withdrawal(line, raise);
     const std::string signer(text_field(line, "process"));

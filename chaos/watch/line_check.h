@@ -1,6 +1,6 @@
 // Checks of single record lines, which show a violation while the run is still in progress.
 //
-// Invariant: a check only raises alarms. It may miss a violation, and no verdict depends on it.
+// Invariant: a check only raises alarms. It may miss a violation, and the judge never calls it.
 #pragma once
 
 #include <functional>

@@ -72,7 +72,7 @@ class Honesty(unittest.TestCase):
             os.kill(pid, signal.SIGCONT)
             code = tool.wait()
         self.assertEqual(code, 2, tool.errors())
-        doubt = ("the records do not confirm the alarm replicas-diverged: "
+        doubt = ("no failed invariant explains the alarm replicas-diverged: "
                  "the ledger replicas differ at log index 1")
         self.assertIn(doubt, verdict_of(run)["reasons"])
         self.assertIn(doubt, roulette("judge", run).stderr)

@@ -70,6 +70,15 @@ TEST_CASE("a broadcast raises an alarm for a second payment, not for change or a
   CHECK(alarms_of(check, broadcast("e", 5, 5, false)) == "invalid-signature");
 }
 
+TEST_CASE("a blamed signer raises an alarm, and a signer that refuses raises none") {
+  const LineCheck check = cluster_check();
+  const auto logged = [&](const char* event) {
+    return alarms_of(check, Fields().add("event", event).add("signer", "signer-1"));
+  };
+  CHECK(logged("signer_refused") == "");
+  CHECK(logged("blamed") == "invalid-share");
+}
+
 TEST_CASE("two digests at one log index raise an alarm") {
   const LineCheck check = cluster_check();
   const auto logged = [&](const char* event, int index, const char* hash) {
