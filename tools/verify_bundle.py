@@ -1342,6 +1342,22 @@ def pretty(value):
     return json.dumps(value, indent=2, sort_keys=True, ensure_ascii=False) + "\n"
 
 
+FRACTION = re.compile(rb"(?m)(?<= )-?(\d+(?:\.\d*[1-9])?)(?:e[-+]\d\d+)?(?=,?$)")
+
+
+def with_shortest_fractions(written: bytes) -> bytes:
+    """Indented JSON of the tool, with its fractions as Python writes them.
+
+    The tool writes at most 17 digits that read back as the same number, but not always the fewest.
+    """
+    def shortest(found: "re.Match[bytes]") -> bytes:
+        is_integer = found[0].lstrip(b"-").isdigit()
+        if is_integer or len(found[1].replace(b".", b"").lstrip(b"0")) > 17:
+            return found[0]
+        return repr(float(found[0])).encode()
+    return FRACTION.sub(shortest, written)
+
+
 def unlike_the_tools(archive, name, says):
     """Why a JSON file is not one that the tool wrote; empty when it is. Lines that were lost, moved
     or doubled show in the spelling, or in what it no longer says."""
@@ -1352,7 +1368,7 @@ def unlike_the_tools(archive, name, says):
         return name + " cannot be read"
     in_order = says is not VERDICT_SAYS  # which is written as a person reads it
     spelling = json.dumps(told, indent=2, sort_keys=in_order, ensure_ascii=False) + "\n"
-    if not isinstance(told, dict) or spelling.encode() != written:
+    if not isinstance(told, dict) or spelling.encode() != with_shortest_fractions(written):
         return name + " is not in the tool's canonical format"
     missing = sorted(says - set(told))
     return "%s lacks the key '%s'" % (name, missing[0]) if missing else ""

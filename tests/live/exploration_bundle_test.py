@@ -63,7 +63,9 @@ class ExplorationForger(Forger):
 
     def signed(self, verdict, views=auditor.VIEWS_NUMBER):
         self.stated["verdict"] = verdict
-        self.files["explore.json"] = (json.dumps(self.stated, indent=2) + "\n").encode()
+        # Left as it is when nothing changed: Python writes some fractions a digit shorter.
+        if self.stated != json.loads(self.files["explore.json"]):
+            self.files["explore.json"] = (json.dumps(self.stated, indent=2) + "\n").encode()
         self.list_files(views)
         tests = [{"id": cell["id"], "status": auditor.CELL_RESULTS[cell["status"]]}
                  for cell in self.stated["cells"]]

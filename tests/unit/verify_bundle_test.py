@@ -16,6 +16,7 @@ import json
 import lzma
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
@@ -207,6 +208,20 @@ class Accepts(Bundles):
             self.assertRegex(out, "checked: %s: [1-9]" % name)
         self.assertIn("not checked here: quorum-continuity\n", out)
         self.assertIn("checked: signature of the cluster's own key over", out)
+
+    def test_a_fraction_as_the_tool_writes_it(self):
+        def with_availability(number):
+            forger = self.forger()
+            forger.files["verdict.json"], changed = re.subn(
+                rb'(?<="availability": )[^,]+', number, forger.files["verdict.json"])
+            self.assertEqual(changed, 1)
+            return forger.remade().tar()
+        for number in (b"0.5323943661971831", b"0.532394366197183", b"1e-05", b"1.5e-05", b"0.0"):
+            _, out = self.judged(with_availability(number))
+            self.assertIn("identity.dsse.json: missing", out)  # which no forger can renew
+            self.assertIn("findings above: 1;", out)
+        for number in (b"0.50", b"5E-1", b"5e-1", b"0.532394366197183100001"):
+            self.found(with_availability(number), "verdict.json is not in the tool's canonical")
 
     def test_the_trusted_key_by_fingerprint_and_by_file(self):
         pem = pathlib.Path(self.folder.name) / "operator.pem"
