@@ -14,7 +14,7 @@ import tempfile
 import unittest
 
 import run_tool
-from released_test import unpack
+from released_samples import unpack
 from run_tool import ROOT, TOOL
 
 NO_PAGE = ("--web", "/nonexistent")

@@ -1,17 +1,39 @@
 # What earlier releases wrote, under today's programs. tool_test: see cli_tests.cmake.
-tool_test(NAME "records and bundles of earlier releases are judged and verified as they were"
+tool_test(NAME "every sample of an earlier release is read by a test" TIMEOUT 30
+  COMMAND released_corpus_test.py)
+tool_test(NAME "every command, flag, route, key and kill point of earlier releases is still taken"
+  TIMEOUT 120 COMMAND released_names_test.py ReleasedNames)
+
+tool_test(NAME "records of earlier releases are judged as they were"
   TIMEOUT 120 COMMAND released_test.py Released.test_records)
 tool_test(NAME "a cluster of an earlier release goes on under today's programs, and pays"
   TIMEOUT 180 COMMAND released_test.py Released.test_cluster)
-tool_test(NAME "every flag and route of earlier releases is still taken" TIMEOUT 120
-  COMMAND released_test.py Released.test_flags_and_routes)
+tool_test(NAME "a dkls deployment of an earlier release goes on under today's daemons, and pays"
+  TIMEOUT 180 COMMAND released_test.py Deployment)
+
 tool_test(NAME "passed and failed bundles of earlier releases are authentic to both verifiers"
-  TIMEOUT 120 COMMAND released_bundles_test.py ReleasedBundles.test_verify)
+  TIMEOUT 120 COMMAND released_bundles_test.py ReleasedRuns.test_verify ReleasedOthers)
 tool_test(NAME "a run of an earlier release is judged under its own rules and under today's"
-  TIMEOUT 120 COMMAND released_bundles_test.py ReleasedBundles.test_judge)
+  TIMEOUT 120 COMMAND released_bundles_test.py ReleasedRuns.test_judge)
 tool_test(NAME "a run of an earlier release can still be bundled"
-  TIMEOUT 180 COMMAND released_bundles_test.py ReleasedBundles.test_bundle_again)
+  TIMEOUT 180 COMMAND released_bundles_test.py ReleasedRuns.test_bundle_again)
 tool_test(NAME "a programme and a baseline count the worse result of an earlier release's bundle"
-  TIMEOUT 120 COMMAND released_bundles_test.py ReleasedBundles.test_worse_counts)
+  TIMEOUT 120 COMMAND released_bundles_test.py ReleasedRuns.test_worse_counts)
+
+tool_test(NAME "the governance folder of an earlier release is read and continued" TIMEOUT 60
+  COMMAND released_folders_test.py Governance)
+tool_test(NAME "the canary chain of an earlier release is continued" TIMEOUT 60
+  COMMAND released_folders_test.py Canary)
+
+add_executable(recode_frames recode_frames.cpp)
+target_link_libraries(recode_frames PRIVATE roulette_wire)
+set_target_properties(recode_frames PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+tool_test(NAME "the messages of an earlier release's daemons and agent are understood" TIMEOUT 60
+  COMMAND released_protocols_test.py ReleasedProtocols.test_daemons ReleasedProtocols.test_agent)
+tool_test(NAME "a signing driver for an earlier release still works" TIMEOUT 60
+  COMMAND released_protocols_test.py ReleasedProtocols.test_signing_driver)
+tool_test(NAME "a payment driver for an earlier release still works" TIMEOUT 120
+  COMMAND released_protocols_test.py ReleasedProtocols.test_payment_driver)
+
 tool_test(NAME "compressed records and bundles give the same results, and damage is refused"
   TIMEOUT 300 COMMAND compression_test.py)

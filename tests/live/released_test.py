@@ -1,13 +1,9 @@
-"""What earlier releases wrote is read as it was, and what was written for them still works.
+"""The run folders and clusters of earlier releases work under today's programs.
 
-tests/released/COMMIT holds what the build of that commit left: a run's folder and its bundle, the
-state of a cluster that had paid 24 withdrawals (signers' journals, the ledger's log and tables,
-group, clients and token files, the node's chain), and the flags and routes that it took. A
-release has only what changed since the one before it. Other bundles: released_bundles_test.py.
-
-Invariant: nothing in those folders is ever made anew. Certificates in them have run out, so the
-daemons live at the time when they were made (wall_clock.c).
+Invariant: nothing in tests/released is ever made anew. The certificates in cluster.tar.xz have run
+out, so its daemons live at the time when they were made (wall_clock.c).
 """
+import contextlib
 import json
 import os
 import pathlib
@@ -15,18 +11,16 @@ import re
 import shutil
 import struct
 import subprocess
-import sys
-import tarfile
-import tempfile
 import time
 import unittest
 
-import manual_test
+import deployed
 import run_tool
+import ssh_hosts
 from ports import free_ports
-from run_tool import ROOT, TOOL, NodeRpc, api_request, roulette, wait_for
+from released_samples import reads, unpack
+from run_tool import TOOL, NodeRpc, api_request, roulette, wait_for
 
-RELEASES = sorted(path for path in (ROOT / "tests/released").iterdir() if path.is_dir())
 DAEMONS = ("signer-0", "signer-1", "signer-2", "ledger-0", "coordinator-0")
 PATIENCE_S = 60
 
@@ -34,9 +28,9 @@ PATIENCE_S = 60
 class Restored:
     """The cluster of an earlier release under today's daemons, on ports of its own."""
 
-    def __init__(self, release, folder):
+    def __init__(self, archive, folder):
         self.folder, self.children = folder, []
-        unpack(release / "cluster.tar.xz", folder)
+        unpack(archive, folder)
         self.root = folder / "cluster"
         configs = {name: (self.root / name / "config.json").read_text() for name in DAEMONS}
         released = set(re.findall(r"127\.0\.0\.1:(\d+)", "".join(configs.values())))
@@ -97,18 +91,6 @@ class Restored:
                            "cluster_id": config["cluster_id"]}}
 
 
-def releases_with(name):
-    found = [release for release in RELEASES if (release / name).exists()]
-    assert found, name
-    return found
-
-
-def unpack(archive, folder):
-    with tarfile.open(archive) as tar:
-        tar.extractall(folder, filter="data") if hasattr(tarfile, "data_filter") \
-            else tar.extractall(folder)
-
-
 def answers(rpc):
     try:
         return rpc.call("getblockcount") > 0
@@ -116,79 +98,87 @@ def answers(rpc):
         return False
 
 
+def pay(test, up, rpc, payments):
+    """An old payment is remembered, a new one settles, and the chain has each of them once."""
+    blocks = rpc.call("getblockcount")
+
+    def ready():
+        try:
+            return api_request(up, "/readyz")[0] == 200
+        except OSError:
+            return False
+    wait_for(ready, PATIENCE_S, "the cluster is ready")
+    old = payments[0]
+    asked = {key: old[key] for key in ("account", "address", "amount_sat")}
+    test.assertEqual(api_request(up, "/v1/withdrawals", asked, old["key"], timeout=20)[1]["txid"],
+                     old["txid"])
+    new = dict(asked, amount_sat=54_321)
+    _, answer = api_request(up, "/v1/withdrawals", new, "after-the-upgrade", timeout=20)
+
+    def settled():
+        rpc.call("generatetodescriptor", 1, "raw(51)")
+        state = api_request(up, f"/v1/withdrawals/{answer['id']}")[1]["state"]
+        return state == "settled"
+    wait_for(settled, PATIENCE_S, "a new payment settles on the old books")
+    test.assertGreater(rpc.call("getblockcount"), blocks)
+    paid = rpc.payments()
+    test.assertEqual(sorted(paid[old["address"]]), [old["amount_sat"], 54_321])
+    for payment in payments[1:]:
+        test.assertEqual(paid[payment["address"]], [payment["amount_sat"]], payment["key"])
+
+
 class Released(unittest.TestCase):
-    def setUp(self):
-        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="released-"))
-        self.addCleanup(shutil.rmtree, self.folder)
-        self.assertGreater(len(RELEASES), 0)
+    @reads("run.tar.xz")
+    def test_records(self, archive, folder):
+        unpack(archive, folder)
+        stated = json.loads((folder / "run/verdict.json").read_text())
+        judged = roulette("judge", folder / "run", "--json")
+        self.assertEqual(judged.returncode, 0, judged.stdout + judged.stderr)
+        again = json.loads(judged.stdout)
+        self.assertEqual(again["verdict"], stated["verdict"])
+        for one in again["invariants"] + stated["invariants"]:
+            one["note"] = re.findall(r"\d+", one.get("note", ""))  # the wording may change
+        for key in ("invariants", "faults", "load"):
+            self.assertEqual(again[key], stated[key], key)
+        (folder / "run/identity.dsse.json").unlink()
+        unsigned = roulette("judge", folder / "run")
+        self.assertEqual(unsigned.returncode, 2, unsigned.stderr)
+        self.assertIn("signature of these records, is missing", unsigned.stderr)
 
-    def test_records(self):
-        for release in releases_with("run.tar.xz"):
-            with self.subTest(release=release.name):
-                unpack(release / "run.tar.xz", self.folder)
-                stated = json.loads((self.folder / "run/verdict.json").read_text())
-                judged = roulette("judge", self.folder / "run", "--json")
-                self.assertEqual(judged.returncode, 0, judged.stdout + judged.stderr)
-                again = json.loads(judged.stdout)
-                self.assertEqual(again["verdict"], stated["verdict"])
-                for one in again["invariants"] + stated["invariants"]:
-                    one["note"] = re.findall(r"\d+", one.get("note", ""))  # the wording may change
-                for key in ("invariants", "faults", "load"):
-                    self.assertEqual(again[key], stated[key], key)
-                (self.folder / "run/identity.dsse.json").unlink()
-                unsigned = roulette("judge", self.folder / "run")
-                self.assertEqual(unsigned.returncode, 2, unsigned.stderr)
-                self.assertIn("signature of these records, is missing", unsigned.stderr)
-                bundle = self.folder / "bundle.tar"
-                with open(bundle, "wb") as out:
-                    subprocess.run(["xz", "-dc", release / "bundle.tar.xz"], stdout=out, check=True,
-                                   timeout=20)
-                self.assertEqual(roulette("verify", bundle).returncode, 0)
-                alone = subprocess.run([sys.executable, "-B", ROOT / "tools/verify_bundle.py",
-                                        bundle], capture_output=True, text=True, timeout=100)
-                self.assertEqual(alone.returncode, 0, alone.stdout + alone.stderr)
+    @reads("cluster.tar.xz")
+    def test_cluster(self, archive, folder):
+        with Restored(archive, folder) as cluster:
+            pay(self, cluster.up(), cluster.start(), cluster.payments)
 
-    def test_cluster(self):
-        for release in releases_with("cluster.tar.xz"):
-            with self.subTest(release=release.name), Restored(release, self.folder) as cluster:
-                self.pay(cluster, cluster.start())
 
-    def pay(self, cluster, rpc):
-        up, blocks = cluster.up(), rpc.call("getblockcount")
+class Deployment(ssh_hosts.HostTest):
+    """In a network namespace, because the state of etcd's members contains their ports."""
 
-        def ready():
-            try:
-                return api_request(up, "/readyz")[0] == 200
-            except OSError:
-                return False
-        wait_for(ready, PATIENCE_S, "the cluster is ready")
-        old = cluster.payments[0]
-        asked = {key: old[key] for key in ("account", "address", "amount_sat")}
-        self.assertEqual(api_request(up, "/v1/withdrawals", asked, old["key"])[1]["txid"],
-                         old["txid"])
-        new = dict(asked, amount_sat=54_321)
-        _, answer = api_request(up, "/v1/withdrawals", new, "after-the-upgrade", timeout=20)
-
-        def settled():
-            rpc.call("generatetodescriptor", 1, "raw(51)")
-            state = api_request(up, f"/v1/withdrawals/{answer['id']}")[1]["state"]
-            return state == "settled"
-        wait_for(settled, PATIENCE_S, "a new payment settles on the old books")
-        self.assertGreater(rpc.call("getblockcount"), blocks)
-        paid = rpc.payments()
-        self.assertEqual(sorted(paid[old["address"]]), [old["amount_sat"], 54_321])
-        for payment in cluster.payments[1:]:
-            self.assertEqual(paid[payment["address"]], [payment["amount_sat"]], payment["key"])
-
-    def test_flags_and_routes(self):
-        now = {" ".join(words): flags for words, flags in manual_test.all_commands().items()}
-        routes = json.loads((ROOT / "docs/openapi.json").read_text())["paths"]
-        for release in releases_with("flags.json"):
-            for command, flags in json.loads((release / "flags.json").read_text()).items():
-                self.assertEqual(set(flags) - now.get(command, set()), set(), command)
-        for release in releases_with("routes.json"):
-            for path, methods in json.loads((release / "routes.json").read_text()).items():
-                self.assertEqual(set(methods) - set(routes.get(path, {})), set(), path)
+    @reads("deployment.tar.xz")
+    def test_deployment(self, archive, folder):
+        ssh_hosts.ip("link set lo up")
+        unpack(archive, folder)
+        root = folder / "deployment"
+        made = json.loads((root / "payments.json").read_text())
+        for pattern in ("client/client.json", "hosts/*/*/config.json", "hosts/*/*/command"):
+            for file in (root / "deploy").glob(pattern):
+                file.write_text(file.read_text().replace(made["made_in"], str(root)))
+        shutil.rmtree(root / "state/ledger-2")  # so that it replays the release's log
+        up = json.loads((root / "deploy/client/client.json").read_text())
+        rpc = NodeRpc(up["nodes"][0]["rpc"], up["nodes"][0]["cookie"])
+        processes = [deployed.Process(lambda host: [], one, folder)
+                     for one in sorted(root.glob("deploy/hosts/*/*"))]
+        daemons = [process for process in processes if process.role in deployed.ORDER]
+        with contextlib.ExitStack() as running:
+            def start(some):
+                for process in some:
+                    process.start()
+                    running.callback(process.kill)
+            start(process for process in processes if process not in daemons)
+            wait_for(lambda: answers(rpc), PATIENCE_S, "the node answers")
+            start(daemons)
+            wait_for(lambda: all([one.ready() for one in daemons]), PATIENCE_S, "all are ready")
+            pay(self, up, rpc, made["payments"])
 
 
 if __name__ == "__main__":

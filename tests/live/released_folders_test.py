@@ -1,0 +1,75 @@
+"""The governance folders and canary chains of earlier releases can be read and continued."""
+import json
+import lzma
+import unittest
+
+import run_tool
+from released_samples import call, move_to_free_ports, reads, unpack
+from run_tool import TOOL
+from time_authority import TimeStampAuthority
+
+
+class StoredAuthority(TimeStampAuthority):
+    def __init__(self, folder):
+        self.folder, self.certificate = folder, folder / "tsa.pem"
+        (folder / "config").write_text(self.CONFIG.format(folder=folder))
+
+
+class Folders(unittest.TestCase):
+    def expect(self, code, folder, *words):
+        done = call(folder, TOOL, *words)
+        self.assertEqual(done.returncode, code, done.said)
+        return done.stdout
+
+
+class Governance(Folders):
+    def governance(self, archive, folder):
+        unpack(archive, folder)
+        return folder / "governance", json.loads((folder / "governance/made.json").read_text())
+
+    @reads("governance.tar.xz")
+    def test_the_log_goes_on(self, *stored):
+        folder, made = self.governance(*stored)
+        rules, log = ("--govern", "rules"), folder / "rules/audit.ndjson"
+        before, stamps = log.read_text(), set(folder.glob("rules/stamps/*"))
+        self.assertIn(made["fingerprint"], self.expect(0, folder, "govern", "status", *rules))
+        file = folder / "rules/time-authority.json"
+        url = StoredAuthority(folder / "authority").serve(self)
+        file.write_text(file.read_text().replace(json.loads(file.read_text())["url"], url))
+        self.expect(0, folder, "govern", "approve", made["waiting_plan"], *rules,
+                    "--key", "carol.pem")
+        self.expect(0, folder, "govern", "checkpoint", *rules, "--key", "otto.pem")
+        self.expect(0, folder, "govern", "log", *rules)
+        self.assertTrue(log.read_text().startswith(before))
+        self.assertEqual([json.loads(line)["entry"]["act"]
+                          for line in log.read_text()[len(before):].splitlines()],
+                         ["approved", "checkpoint"])
+        self.assertEqual(len(set(folder.glob("rules/stamps/*")) - stamps), 1)
+
+    @reads("governance.tar.xz")
+    def test_a_programme_matches_log_and_bundles(self, archive, folder):
+        folder, made = self.governance(archive, folder)
+        for test in json.loads((folder / "programme.yaml").read_text())["tests"]:
+            packed = archive.with_name(test["bundle"] + ".xz").read_bytes()
+            (folder / test["bundle"]).write_bytes(lzma.decompress(packed))
+        self.expect(1, folder, "programme", ".", "--as-of", made["day"])
+        report = json.loads((folder / "programme.json").read_text())
+        concern, = report["concerns"]  # the failed run, which no finding names
+        self.assertIn("signer-fail.tar", concern["what"])
+        self.assertEqual([(test["approved_by"], test["date_confirmed"], test["counts"])
+                          for test in report["tests"]], [(["bob", "carol"], True, True)] * 3)
+
+
+class Canary(Folders):
+    @reads("canary-fail.tar.xz")
+    def test_a_chain_goes_on(self, archive, folder):
+        unpack(archive, folder)
+        move_to_free_ports(folder / "canary.yaml")
+        self.expect(0, folder, "canary", "canary.yaml", "--out", "canary-fail", "--segments", 1,
+                    "--key", "operator.pem")
+        self.assertEqual(len(list(folder.glob("canary-fail/chain/*"))), 3)
+        self.assertIn("segment 1: fail", self.expect(0, folder, "verify", "canary-fail"))
+
+
+if __name__ == "__main__":
+    run_tool.main()
