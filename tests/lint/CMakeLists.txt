@@ -20,6 +20,8 @@ lint_test("lint: the manual's links and source paths exist"
   ${CMAKE_CURRENT_SOURCE_DIR}/links_test.py)
 lint_test("lint: every finding has a template that fits its arguments"
   ${CMAKE_CURRENT_SOURCE_DIR}/wording_test.py)
+lint_test("lint: verify_bundle.py is generated from the current modules of the verifier"
+  ${CMAKE_CURRENT_SOURCE_DIR}/verifier_source_test.py)
 lint_test("lint: the summary of a test run is honest"
   ${CMAKE_CURRENT_SOURCE_DIR}/test_summary_test.py)
 lint_test("lint: a Python test that skips is counted as skipped"

@@ -1,0 +1,94 @@
+"""tools/verify_bundle.py is what the package tools/verifier gives, and the generator is strict.
+
+Invariant: the generator runs in a tree of its own, so no test writes into the checkout.
+"""
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+
+
+def call(*words, folder=ROOT):
+    done = subprocess.run([sys.executable, "-B", *words], cwd=folder, text=True,
+                          capture_output=True, timeout=100)
+    return done.returncode, done.stdout + done.stderr
+
+
+class Checkout(unittest.TestCase):
+    def test_the_committed_file_is_current(self):
+        self.assertEqual(call("tools/generate-verifier", "--check"), (0, ""))
+
+    def test_the_package_runs_by_itself(self):
+        code, said = call("-m", "verifier", folder=ROOT / "tools")
+        self.assertEqual((code, said), call("tools/verify_bundle.py"))
+        self.assertEqual(code, 64, said)
+
+
+class Generator(unittest.TestCase):
+    def setUp(self):
+        self.tools = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        shutil.copy(ROOT / "tools/generate-verifier", self.tools)
+        (self.tools / "verifier").mkdir()
+        (self.tools / "verifier/order.txt").write_text("first\nsecond\n")
+        self.write("__init__", "")
+        self.write("first", "import math\n\nONE = math.floor(1.5)  # a comment\n")
+        self.write("second", "from .first import ONE\n\nprint(ONE + 1)\n")
+
+    def write(self, name, code):
+        (self.tools / "verifier" / f"{name}.py").write_text(f'"""About {name}."""\n{code}')
+
+    def generate(self, *flags):
+        return call(self.tools / "generate-verifier", *flags)
+
+    def test_the_file_runs_without_the_package_and_keeps_comments(self):
+        self.assertEqual(self.generate(), (0, ""))
+        shutil.rmtree(self.tools / "verifier")
+        self.assertEqual(call(self.tools / "verify_bundle.py"), (0, "2\n"))
+        self.assertRegex((self.tools / "verify_bundle.py").read_text(),
+                         r"# ---- verifier/first.py -+\n# About first.\nONE = .*  # a comment\n")
+
+    def test_a_change_of_either_side_makes_the_file_stale(self):
+        for changed in ("verifier/second.py", "verify_bundle.py"):
+            self.generate()
+            self.assertEqual(self.generate("--check"), (0, ""))
+            with open(self.tools / changed, "a") as file:
+                file.write("TWO = 2\n")
+            code, said = self.generate("--check")
+            self.assertEqual(code, 1)
+            self.assertIn("stale", said)
+
+    def test_what_would_change_its_meaning_in_one_file_is_refused(self):
+        twice = "ONE is defined by both verifier/first.py and verifier/second.py"
+        for source, why in (
+                ("ONE = 2", twice), ("def ONE(): pass", twice), ("class ONE: pass", twice),
+                ("for TWO, ONE in []: pass", twice),
+                ("math = 1", "math is defined by both"), ("len = 1", "len is defined by both"),
+                ("from .first import ONE as TWO", "without `as`"),
+                ("from .first import *", "without `as` or `*`"),
+                ("from . import first", "from the module that defines it"),
+                ("from .first import math", "from the module that defines it"),
+                ("import yaml", "standard library"),
+                ("from __future__ import annotations", "standard library"),
+                ("def late():\n    from .first import ONE", "move this import"),
+                ("print(TWO := 2)", "Python 3.8")):
+            with self.subTest(source):
+                self.write("second", source + "\n")
+                code, said = self.generate()
+                self.assertEqual(code, 1)
+                self.assertIn(why, said)
+                self.assertFalse((self.tools / "verify_bundle.py").exists())
+
+    def test_the_order_must_be_complete_and_follow_the_imports(self):
+        for order, why in (("first", "each module once"), ("second first", "must list earlier")):
+            (self.tools / "verifier/order.txt").write_text(order)
+            code, said = self.generate()
+            self.assertEqual(code, 1)
+            self.assertIn(why, said)
+
+
+if __name__ == "__main__":
+    unittest.main()

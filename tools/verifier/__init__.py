@@ -1,0 +1,22 @@
+"""Verifies a bundle of `roulette bundle` with Python's standard library and nothing of ours.
+
+  verify_bundle.py BUNDLE.tar[.gz] [--trust SHA256:...|PUBLIC-KEY.pem] [--governance SHA256:...]
+                   [--min-rules N] [--first]
+  verify_bundle.py CANARY-FOLDER [--head SHA256] [the same options]
+
+Every hash, curve, parser and invariant below is implemented in this file, from docs/EVIDENCE.md,
+docs/RECORDS.md and docs/INVARIANTS.md, so it shares no code with the tool that it checks. --first
+stops at the first finding. --min-rules refuses a verdict under an older version of the rules.
+Large bundles need temporary space in $TMPDIR or /var/tmp.
+
+Invariant: exit 0 only when every check below was made and found nothing. Each finding is a line
+`NOT AUTHENTIC  <what and where>` and gives exit 1; what is not checked here is listed. Exit 2: the
+file cannot be read, has rules or views of a later release, or Python is older than 3.8; 64: usage;
+70: this program failed or could not print, which says nothing about the bundle. A failed run also
+has an authentic bundle: its violations are lines `VIOLATION  ...`, followed by the verdict.
+"""
+import sys
+
+if sys.version_info < (3, 8):  # pow() with a negative exponent
+    sys.stderr.write("verify_bundle.py needs Python 3.8 or later\n")
+    sys.exit(2)

@@ -1,0 +1,116 @@
+"""The command line: flags and exit codes."""
+import errno
+import os
+import re
+import sys
+import traceback
+
+from .archive import no_archive
+from .bundle_kinds import verify
+from .canary import Canary
+from .findings import FirstFinding
+from .formats import FIRST_RULES
+from .output import USAGE, VisibleText, say
+from .report import LaterRules, Report, TooLarge
+from .scratch import ScratchError
+from .statement import fingerprint, key_of_pem
+
+
+def trusted_of(word):
+    if re.match(r"SHA256:[0-9a-f]{64}\Z", word):
+        return word
+    with open(word, encoding="latin-1") as file:
+        key = key_of_pem(file.read())
+    if key is None:
+        raise ValueError("not an Ed25519 public key in PEM format")
+    return fingerprint(key)
+
+
+def main(arguments):
+    words, trust, governance, first = [], None, None, False
+    arguments, min_rules, head = list(arguments), FIRST_RULES, None
+    while arguments:
+        word = arguments.pop(0)
+        if word == "--trust" and arguments:
+            trust = arguments.pop(0)
+        elif word == "--governance" and arguments and \
+                re.match(r"SHA256:[0-9a-f]{64}\Z", arguments[0]):
+            governance = arguments.pop(0)
+        elif word == "--min-rules" and arguments and re.match(r"[1-9][0-9]{0,5}\Z", arguments[0]):
+            min_rules = int(arguments.pop(0))
+        elif word == "--head" and arguments and re.match(r"[0-9a-f]{64}\Z", arguments[0]):
+            head = arguments.pop(0)
+        elif word == "--first":
+            first = True
+        elif word.startswith("-"):
+            print(USAGE, file=sys.stderr)
+            return 64
+        else:
+            words.append(word)
+    is_canary = len(words) == 1 and os.path.isdir(words[0] + "/chain")
+    if len(words) != 1 or head and not is_canary:
+        print(USAGE, file=sys.stderr)
+        return 64
+    report = Report(first)
+    try:
+        trusted = trusted_of(trust) if trust is not None else None
+    except (OSError, ValueError) as error:
+        print("--trust %s: %s" % (trust, error), file=sys.stderr)
+        return 64
+    verdict = signer = None
+    try:
+        if is_canary:
+            canary = Canary(words[0], report, governance, min_rules)
+            canary.verify(trusted, head)
+            signer = canary.signer
+        else:
+            with open(words[0], "rb") as file:
+                why = no_archive(file)
+                if why:
+                    print("%s: %s" % (words[0], why), file=sys.stderr)
+                    return 2
+                verdict, signer = verify(file, trusted, first, report, governance, min_rules)
+    except FirstFinding:
+        pass
+    except (LaterRules, TooLarge) as error:
+        print("%s: not verified: %s" % (words[0], error), file=sys.stderr)
+        return 2
+    except ScratchError as error:
+        print("%s: not verified: cannot use a temporary file (%s): set TMPDIR to a folder with "
+              "free space of three times the uncompressed bundle" % (words[0], error),
+              file=sys.stderr)
+        return 70
+    except IsADirectoryError:
+        print(words[0] + ": this is a folder: create a bundle from it with `roulette "
+              "bundle`", file=sys.stderr)
+        return 2
+    except OSError as error:
+        print("%s: %s" % (error.filename or words[0], error.strerror), file=sys.stderr)
+        return 2
+    code = 1 if report.findings else 2 if report.other_views or report.unverified else 0
+    try:
+        if sys.stdout is None:
+            raise OSError(errno.EBADF, "it is closed")
+        say(report, verdict, signer, trusted)
+        sys.stdout.flush()
+    except OSError as error:  # a full disk or a closed pipe: a report that nobody got is no pass
+        print("verify_bundle.py: stdout cannot be written (%s); the result was not printed" %
+              error.strerror, file=sys.stderr)
+        return code or 70
+    return code
+
+
+def run(arguments):
+    """Whatever goes wrong in here says nothing of the bundle, so it is never 1."""
+    try:
+        for stream in (sys.stdout, sys.stderr):
+            if stream is not None:
+                stream.reconfigure(errors="backslashreplace")
+        sys.stdout, sys.stderr = (one and VisibleText(one) for one in (sys.stdout, sys.stderr))
+        return main(arguments)
+    except Exception:  # pylint: disable=broad-except
+        try:
+            traceback.print_exc()
+        except OSError:
+            pass  # there is nobody left to tell
+        return 70

@@ -1,0 +1,113 @@
+"""The points of secp256k1 and P-256."""
+import collections
+import functools
+from typing import List
+
+from .signature_batch import WINDOW
+
+P = 2**256 - 2**32 - 977
+N = 0xFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFEBAAEDCE6AF48A03BBFD25E8CD0364141
+G = (0x79BE667EF9DCBBAC55A06295CE870B07029BFCDB2DCE28D959F2815B16F81798,
+     0x483ADA7726A3C4655DA4FBFC0E1108A8FD17B448A68554199C47D08FFB10D4B8)
+# y^2 = x^3 + a x + b modulo p, with the base point g of order n (SEC 2, 2.4.1 and 2.4.2).
+Domain = collections.namedtuple("Domain", "p a b g n")
+SECP256K1 = Domain(P, 0, 7, G, N)
+P256 = Domain(2**256 - 2**224 + 2**192 + 2**96 - 1, -3,
+              0x5AC635D8AA3A93E7B3EBBD55769886BC651D06B0CC53B0F63BCE3C3E27D2604B,
+              (0x6B17D1F2E12C4247F8BCE6E563A440F277037D812DEB33A0F4A13945D898C296,
+               0x4FE342E2FE1A7F9B8EE7EB4A7C0F9E162BCE33576B315ECECBB6406837BF51F5),
+              0xFFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC632551)
+
+
+def jacobian_double(point, curve):
+    (x, y, z), p = point, curve.p
+    yy = y * y % p
+    s, m = 4 * x * yy % p, 3 * x * x + curve.a * z**4
+    x3 = (m * m - 2 * s) % p
+    return (x3, (m * (s - x3) - 8 * yy * yy) % p, 2 * y * z % p)
+
+
+def jacobian_add(point, x2, y2, curve):
+    """A Jacobian point (None: infinity) and an affine one."""
+    if point is None:
+        return (x2, y2, 1)
+    (x1, y1, z1), p = point, curve.p
+    zz = z1 * z1 % p
+    h = (x2 * zz - x1) % p
+    r = (y2 * zz * z1 - y1) % p
+    if h == 0:
+        return jacobian_double(point, curve) if r == 0 else None
+    hh = h * h % p
+    hhh = h * hh % p
+    v = x1 * hh % p
+    x3 = (r * r - hhh - 2 * v) % p
+    return (x3, (r * (v - x3) - y1 * hhh) % p, z1 * h % p)
+
+
+def inverses(numbers: List[int], p: int) -> List[int]:
+    """Many at once by one inversion (Montgomery); none may be zero."""
+    products, product = [], 1
+    for number in numbers:
+        products.append(product)
+        product = product * number % p
+    inverse, out = pow(product, -1, p), []
+    for number, before in zip(reversed(numbers), reversed(products)):
+        out.append(inverse * before % p)
+        inverse = inverse * number % p
+    out.reverse()
+    return out
+
+
+def to_affine(points, p=P):
+    """None may be infinity."""
+    return [(x * by**2 % p, y * by**3 % p)
+            for (x, y, _), by in zip(points, inverses([z for _, _, z in points], p))]
+
+
+class Multiples:
+    """Every digit's multiple of a point: times() adds and never doubles."""
+
+    def __init__(self, point, curve, window):
+        self.rows, self.curve, self.window, base = [], curve, window, point
+        for _ in range(0, 256, window):
+            row, at = [], None
+            for _ in range(2**window - 1):
+                at = jacobian_add(at, *base, curve)
+                row.append(at)
+            row.append(jacobian_add(at, *base, curve))
+            row = to_affine(row, curve.p)
+            base = row.pop()  # 2^window times the base
+            self.rows.append(row)
+
+    def add_times(self, scalar, out):
+        mask = 2**self.window - 1
+        for row in self.rows:
+            digit = scalar & mask
+            scalar >>= self.window
+            if digit:
+                x, y = row[digit - 1]
+                out = jacobian_add(out, x, y, self.curve)
+        return out
+
+
+@functools.lru_cache(maxsize=8)
+def multiples_of(point, curve=SECP256K1, window=WINDOW):
+    return Multiples(point, curve, window)
+
+
+def lift_x(x, curve=SECP256K1):
+    """The point with this x and an even y; None."""
+    p = curve.p
+    if x >= p:
+        return None
+    c = (pow(x, 3, p) + curve.a * x + curve.b) % p
+    y = pow(c, (p + 1) // 4, p)
+    return (x, y if y % 2 == 0 else p - y) if y * y % p == c else None
+
+
+def decompress(key, curve=SECP256K1):
+    compressed = len(key) == 33 and key[0] in (2, 3)
+    point = lift_x(int.from_bytes(key[1:], "big"), curve) if compressed else None
+    if point is None:
+        raise ValueError("no compressed key")
+    return (point[0], point[1] if key[0] == 2 else curve.p - point[1])

@@ -1,0 +1,62 @@
+"""Verifies Ed25519 signatures (RFC 8032, 5.1.7)."""
+import functools
+import hashlib
+import itertools
+from typing import Tuple
+
+from .curves import inverses
+from .ed25519_points import ED_BASE, ED_D, ED_L, ED_P, ed_add, ed_decode, ed_encode
+from .signature_batch import WINDOW
+
+
+@functools.lru_cache(maxsize=8)
+def ed_multiples(key, window):
+    """Of an encoded point: each digit's multiples, as the factors that ed_add() takes from q."""
+    point, rows = ed_decode(key), []
+    for _ in range(0, 258, window):
+        row = list(itertools.accumulate([point] * 2**window, ed_add))
+        point = row.pop()
+        rows.append([((y - x) * by % ED_P, (y + x) * by % ED_P, 2 * ED_D * t * by % ED_P) for
+                     (x, y, _, t), by in zip(row, inverses([one[2] for one in row], ED_P))])
+    return rows
+
+
+def ed_times(scalar, key, window=WINDOW, plus=(0, 1, 1, 0)):
+    (x, y, z, t), p, mask = plus, ED_P, 2**window - 1
+    for row in ed_multiples(key, window):
+        if scalar & mask:
+            a, b, c = row[(scalar & mask) - 1]
+            a, b, c, d = (y - x) * a % p, (y + x) * b % p, t * c % p, 2 * z
+            e, f, g, h = b - a, d - c, d + c, b + a
+            x, y, z, t = e * f % p, g * h % p, f * g % p, e * h % p
+        scalar >>= window
+    return x, y, z, t
+
+
+@functools.lru_cache(maxsize=8)
+def ed_is_usable(text):
+    """A canonical encoding of a point that is not of small order. With a key of small order one
+    signature fits many messages, and nobody needs a secret to make it."""
+    point = ed_decode(text)
+    return point is not None and ed_has_large_order(point)
+
+
+def ed_has_large_order(point: Tuple[int, ...]) -> bool:
+    for _ in range(3):  # times the cofactor, 8
+        point = ed_add(point, point)
+    return point[0] != 0
+
+
+def ed25519_verify(key, message, signature, window=WINDOW):
+    """S B = R + k A, compared as encodings; accepts what libsodium accepts."""
+    if len(key) != 32 or len(signature) != 64:
+        return False
+    if not ed_is_usable(bytes(key)):
+        return False
+    s = int.from_bytes(signature[32:], "little")
+    if s >= ED_L:
+        return False
+    k = int.from_bytes(hashlib.sha512(signature[:32] + key + message).digest(), "little") % ED_L
+    x, y, z, t = ed_times(k, bytes(key), window)
+    r = ed_times(s, ED_BASE, window, plus=(ED_P - x, y, z, ED_P - t))
+    return ed_encode(r) == signature[:32] and ed_has_large_order(r)  # so R is usable as well

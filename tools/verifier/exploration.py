@@ -1,0 +1,198 @@
+"""Verifies the bundle of an exploration, and each run in it."""
+import math
+import os
+
+from .archive import Archive
+from .findings import MISREAD, Unreadable
+from .formats import EXPLORATION, VIEWS_NUMBER
+from .manifest import ENVELOPE, MANIFEST, PUBLIC_KEY, TIME_STAMP, check_manifest
+from .record_fields import integer, text
+from .report import LaterRules, Report
+from .run_bundle import verify_run
+from .statement import check_envelope, check_time_stamp
+
+FIRST_EXPLORATION_RULES, FIRST_EXPLORATION_VIEWS = 3, 4
+MOST_EXPLORATION_BYTES = 32 << 20
+# The status of a cell as that of a test in the statement.
+CELL_RESULTS = {"held": "pass", "violated": "fail", "not-repeated": "fail",
+                "not-tried": "inconclusive", "not-reached": "inconclusive",
+                "not-proven": "inconclusive"}
+
+
+class Inside:
+    """A file of an archive, to be read as a file of its own."""
+
+    def __init__(self, archive, name):
+        self.file, (self.start, self.size), self.at = archive.file, archive.files[name], 0
+
+    def seek(self, at, whence=os.SEEK_SET):
+        self.at = at + (self.size if whence == os.SEEK_END else 0)
+        return self.at
+
+    def read(self, most=math.inf):
+        self.file.seek(self.start + self.at)
+        data = self.file.read(max(0, min(most, self.size - self.at)))
+        self.at += len(data)
+        return data
+
+
+def explored_part(file):
+    """An experiment file without the keys that an exploration sets for each run."""
+    def without(value, *names):
+        return {name: one for name, one in value.items() if name not in names}
+    first, *others = file["extensions"]
+    return [without(file, "title", "description", "tags", "extensions"), others,
+            without(first, "seed", "workload", "faults", "sequence", "observe", "floor")]
+
+
+def by_name(entries, key):
+    named = {text(one, key): one for one in entries}
+    if len(named) != len(entries) or "" in named:
+        raise ValueError("a value of '%s' is empty or repeated" % key)
+    return named
+
+
+class Exploration:
+    """What explore.json claims, compared with each of its runs."""
+
+    def __init__(self, archive, report):
+        self.archive, self.report = archive, report
+        if archive.files[EXPLORATION][1] > MOST_EXPLORATION_BYTES:
+            raise Unreadable(EXPLORATION + " is larger than 32 MiB")
+        self.stated = stated = archive.json(EXPLORATION)
+        if stated["format"] != "roulette-exploration" or integer(stated, "version") < 1:
+            raise Unreadable(EXPLORATION + ": not roulette-exploration of version 1 or 2")
+        if stated["version"] > 2:
+            raise LaterRules("its explore.json is of a later release: use that release's verifier")
+        self.runs, self.explored, self.allowed = stated["runs"], None, set()
+        self.cells = by_name(stated["cells"], "id")
+        self.by_folder = by_name([run for run in self.runs if run["folder"]], "folder")
+        self.bundles = {"bundles/%05d.tar" % number: (number, run)
+                        for number, run in enumerate(self.runs, 1) if run["verdict"] != "error"}
+        self.results = {"verdict": stated["verdict"], "invariants": [
+            {"id": name, "status": CELL_RESULTS[cell["status"]]}
+            for name, cell in self.cells.items()]}
+
+    def find(self, what):
+        self.report.find("%s: %s" % (EXPLORATION, what))
+
+    def require_run(self, what, folder, verdict):
+        if folder not in self.by_folder or self.by_folder[folder]["verdict"] != verdict:
+            self.find("%s does not name a run with the verdict %s" % (what, verdict))
+
+    def check_claims(self):
+        """Those that need no records. The runs' verdicts are compared with theirs later."""
+        if self.stated["experiment_sha256"] != self.archive.sha256("experiment.yaml"):
+            self.find("it names another explored file than experiment.yaml")
+        results = {one["id"]: one["status"] for one in self.results["invariants"]}
+        for name, result in results.items():
+            if result != "inconclusive":
+                self.require_run("cell " + name, self.cells[name]["run"], result)
+        for finding in self.stated["findings"]:
+            for folder in [finding["first_run"], *filter(None, [finding["repeated_run"]])]:
+                self.require_run("the finding " + finding["code"], folder, "fail")
+        if self.cells and not any(run["purpose"] == "observe" for _, run in self.bundles.values()):
+            self.find("it has cells, but no observing run")
+        due = "pass" if set(results.values()) == {"pass"} else "inconclusive"
+        if any(run["verdict"] == "fail" for run in self.runs):
+            due = "fail"
+        if self.stated["verdict"] != due:
+            self.find("it says %s, but its runs and cells give %s" % (self.stated["verdict"], due))
+
+    def check_names(self):
+        archive, report = self.archive, self.report
+        own = {EXPLORATION, "experiment.yaml", MANIFEST, ENVELOPE, PUBLIC_KEY, TIME_STAMP}
+        views = {"junit.xml", "report.html"} | {
+            one["reproduction"] for one in self.stated["findings"] if one["reproduction"]}
+        if archive.views is not None and archive.views < FIRST_EXPLORATION_VIEWS:
+            report.find(MANIFEST + ": it claims views that are older than any exploration")
+        later = archive.views is not None and archive.views > VIEWS_NUMBER
+        report.other_views = archive.views if later else None
+        for name in sorted(set(archive.files) - own - views - set(self.bundles)):
+            if not later or name.startswith("bundles/"):
+                report.find(name + " does not belong in this bundle")
+        for name in sorted((set(self.bundles) | (set() if later else views)) - set(archive.files)):
+            report.find(name + " is missing")
+        report.unchecked += [
+            "that the runs are of experiment.yaml (they are compared with each other)",
+            "that the cells are all that the observing run calls for",
+            "the sentences in explore.json, and what these files say: " + ", ".join(sorted(views))]
+
+    def check_bundle(self, name, signer, governance, min_rules):
+        report, inner = self.report, Report(False)
+        file = Inside(self.archive, name)
+        archive, verdict = Archive(file, inner, self.archive.allowance + file.size), None
+        self.archive.allowance = archive.allowance
+        if archive.whole:
+            verdict, _ = verify_run(archive, signer, inner, governance,
+                                    max(min_rules, FIRST_EXPLORATION_RULES))
+        for what in inner.findings:
+            report.find("%s: %s" % (name, what))
+        if inner.findings:
+            return
+        if (self.archive.views or 0) < archive.views:
+            report.find("%s: it claims views that are older than those of %s" % (MANIFEST, name))
+        report.include(name, inner)
+        self.allowed.add(inner.allowed)
+        for what in self.false_claims(*self.bundles[name], archive, verdict, inner):
+            report.find("%s and %s: %s" % (EXPLORATION, name, what))
+
+    def false_claims(self, number, run, archive, verdict, inner):
+        file = archive.json("experiment.yaml")
+        self.explored = self.explored or explored_part(file)
+        if not inner.own_system or explored_part(file) != self.explored:
+            yield "the run is not derived from the explored file"
+        tags = ["explore:" + self.stated["id"], "explore-run:%d" % number]
+        if file.get("tags") != tags:
+            yield "the run does not have the tags %s and %s" % tuple(tags)
+        if verdict["verdict"] != run["verdict"]:
+            yield "the run is listed as %s, but its records give %s" % (run["verdict"],
+                                                                        verdict["verdict"])
+        rules = file["extensions"][0].get("faults", [])
+        if rules != [rule for name in run["cells"] if name in self.cells
+                     for rule in self.cells[name]["faults"]]:
+            yield "the run's faults are not those of its cells"
+        for name, cell in self.cells.items():
+            if (cell["status"], cell["run"]) != ("held", run["folder"]):
+                continue
+            own = range(integer(cell, "rule"), cell["rule"] + len(cell["faults"]))
+            if not own or name not in run["cells"] or rules[own.start:own.stop] != cell["faults"]:
+                yield "cell %s is listed as held, but the run has other faults" % name
+            elif not inner.proven_rules.issuperset(own):
+                yield "cell %s is listed as held, but the run does not prove each of its faults" \
+                    % name
+        shown = {(one.get("invariant", ""), one["code"]) for one in verdict["findings"]
+                 if one["kind"] == "violation"}
+        for finding in self.stated["findings"]:
+            if (finding["repeated_run"] or finding["first_run"]) == run["folder"] and \
+                    (finding["invariant"], finding["code"]) not in shown:
+                yield "the run does not show the finding " + finding["code"]
+
+
+def verify_exploration(archive, trusted, report, governance, min_rules):
+    check_manifest(archive, report, ["experiment.yaml"])
+    exploration = signer = None
+    try:
+        exploration = Exploration(archive, report)
+        signer = check_envelope(archive, report, exploration.results, trusted)
+        check_time_stamp(archive, report)
+        exploration.check_claims()
+        exploration.check_names()
+        for name in exploration.bundles:
+            if name in archive.files:
+                exploration.check_bundle(name, signer, governance, min_rules)
+        if governance and not exploration.allowed:
+            report.find("no run shows that the exploration was under governance")
+        report.allowed = "; ".join(sorted(exploration.allowed)) or "no run has records"
+        report.count("cells", len(exploration.cells))
+        if len(exploration.bundles) < len(exploration.runs):
+            report.unchecked.append("that the runs with an error had no verdict: %d" %
+                                    (len(exploration.runs) - len(exploration.bundles)))
+    except LaterRules:
+        if not report.findings:
+            raise
+    except Unreadable as error:
+        report.find(str(error))
+    except MISREAD as error:
+        report.find("the exploration cannot be read to its end: %r" % error)
+    return exploration and exploration.stated, signer

@@ -1,0 +1,14 @@
+"""The exceptions that end a check, and those that a malformed record can raise."""
+MOST_LISTED = 20  # of one invariant; the others are counted
+
+
+class FirstFinding(Exception):
+    pass
+
+
+class Unreadable(Exception):
+    """A record that is not what docs/RECORDS.md says: file:line and why."""
+
+
+MISREAD = (KeyError, TypeError, ValueError, IndexError, AttributeError, OverflowError,
+           RecursionError)

@@ -1,0 +1,44 @@
+"""The clients' requests and their outcomes, as history.ndjson records them."""
+from .record_fields import GETS, integer, text
+
+
+class Request:
+    """A line `invoke` of the history, and its outcome."""
+
+    def __init__(self, where, record):
+        self.where, self.number = where, integer(record, "op")
+        self.invoked, self.key = integer(record, "t_us"), text(record, "key")
+        self.coordinator, self.intent = text(record, "coordinator"), text(record, "intent")
+        if self.intent not in GETS | {"new", "retry", "duplicate", "conflict"}:
+            raise ValueError("unknown intent " + self.intent)
+        self.ended = self.status = None
+        self.id = self.state = self.txid = self.problem = self.told = ""
+        self.not_sent = False
+        self.answer_where = ""
+
+    def end(self, where, record):
+        if self.ended is not None:
+            raise ValueError("op %d was answered before" % self.number)
+        self.answer_where, self.ended = where, integer(record, "t_us")
+        if record["type"] == "answer":
+            self.status = integer(record, "status")
+            self.id, self.state = record.get("id") or "", record.get("state") or ""
+            self.txid, self.problem = record.get("txid") or "", record.get("problem") or ""
+            self.told = record.get("told") or ""
+        elif record.get("not_sent") is None:  # then a fixed prefix marks it
+            self.not_sent = (record.get("error") or "").startswith("not sent: ")
+        else:
+            self.not_sent = record["not_sent"] is True
+
+    @property
+    def ok(self):
+        return self.status is not None and 200 <= self.status < 300
+
+
+class Operation(Request):
+    def __init__(self, where, record):
+        super().__init__(where, record)
+        self.payload = None
+        if self.intent not in GETS:
+            self.payload = (text(record, "account"), text(record, "address"),
+                            integer(record, "amount_sat"))

@@ -1,0 +1,154 @@
+"""Compares every file with the manifest, and the events with their hash chains."""
+import json
+
+from .archive import from_json, pretty
+from .findings import Unreadable
+from .hashes import sha256
+from .json_spelling import with_shortest_fractions
+
+MANIFEST, ENVELOPE, PUBLIC_KEY = "manifest.json", "statement.dsse.json", "operator.pub.pem"
+VIEWS = {"junit.xml", "operations.csv", "report.json", "report.html", "chaos-toolkit/journal.json",
+         "oscal/assessment-plan.json", "oscal/assessment-results.json", "attached/matrix.json",
+         "attached/mutants.json", "attached/compare.json"}
+TIME_STAMP = "statement.tsr"  # beside the manifest, as the envelope that it is of
+IDENTITY = "identity.dsse.json"
+TOP_RECORDS = ["environment.json", "events.ndjson", "experiment.yaml", "faults.ndjson",
+               "history.ndjson", "journal.json", "verdict.json"]
+AUDIT = "audit.ndjson"  # where a governance folder was in force
+ENVIRONMENT_SAYS = {"cores", "fdatasync_p50_us", "format", "kernel", "machine", "planted_bug",
+                    "programs", "scheme", "version"}
+JOURNAL_SAYS = {"duration_s", "end", "format", "interrupted", "interruption", "memory_mb",
+                "problems", "records", "schedule_hash", "seed", "start", "status", "title",
+                "unasked_exits", "version"}
+PROGRAMS = {"bitcoind", "etcd", "roulette", "roulette-coordinator", "roulette-ledger",
+            "roulette-signer"}
+VERDICT_SAYS = {"verdict", "reasons", "seed", "schedule_hash", "invariants", "faults", "load",
+                "latency_ms", "recovery_ms", "availability", "memory_mb"}
+
+
+def unlike_the_tools(archive, name, says):
+    """Why a JSON file is not one that the tool wrote; empty when it is. Lines that were lost, moved
+    or doubled show in the spelling, or in what it no longer says."""
+    written = archive.read(name)
+    try:
+        told = from_json(written)
+    except (ValueError, RecursionError):
+        return name + " cannot be read"
+    in_order = says is not VERDICT_SAYS  # which is written as a person reads it
+    spelling = json.dumps(told, indent=2, sort_keys=in_order, ensure_ascii=False) + "\n"
+    if not isinstance(told, dict) or spelling.encode() != with_shortest_fractions(written):
+        return name + " is not in the tool's canonical format"
+    missing = sorted(says - set(told))
+    return "%s lacks the key '%s'" % (name, missing[0]) if missing else ""
+
+
+def views_of(manifest):
+    """How the views of a bundle are spelled, by number; None where no manifest says it."""
+    try:
+        told = from_json(manifest)
+        views = told["views"]
+        if told["format"] != "roulette-manifest" or told["version"] != 2:
+            return None
+    except (ValueError, KeyError, TypeError, RecursionError):
+        return None
+    return views if type(views) is int and 0 < views < 2**63 else None
+
+
+def check_manifest(archive, report, needed):
+    if MANIFEST not in archive.files:
+        return report.find(MANIFEST + " is missing")
+    for name in needed + [ENVELOPE, PUBLIC_KEY]:
+        if name not in archive.files:
+            report.find(name + " is missing")
+    present = {name: {"name": name, "size": size, "sha256": archive.sha256(name)}
+               for name, (_, size) in archive.files.items()
+               if name not in (MANIFEST, ENVELOPE, TIME_STAMP)}
+    report.count("files by SHA-256", len(present))
+    text = archive.read(MANIFEST)
+    told = views_of(text)
+    if told is None:
+        return report.find(MANIFEST + " cannot be read: not roulette-manifest of version 2 with "
+                           "the number of its views")
+    archive.views = told
+    made = pretty({"format": "roulette-manifest", "version": 2, "run": archive.run, "views": told,
+                   "files": [present[name] for name in sorted(present)]}).encode()
+    if text == made:
+        return None
+    before = len(report.findings)
+    try:
+        listed = {file["name"]: file["sha256"] for file in from_json(text)["files"]}
+    except (ValueError, KeyError, TypeError):
+        return report.find(MANIFEST + " cannot be read")
+    for name, file in sorted(present.items()):
+        if name not in listed:
+            report.find(name + " is not in the manifest")
+        elif listed[name] != file["sha256"]:
+            report.find(name + " does not match its SHA-256 in the manifest")
+    for name in sorted(set(listed) - set(present)):
+        report.find(name + " is in the manifest, but missing from the bundle")
+    if len(report.findings) == before:
+        report.find(MANIFEST + " is not in the tool's canonical format")
+    return None
+
+
+class MerkleTree:
+    """RFC 6962, 2.1, of leaves as they come."""
+
+    def __init__(self):
+        self.peaks, self.leaves = [], 0
+
+    def add(self, leaf):
+        node, height = sha256(b"\0" + leaf), 0
+        while self.peaks and self.peaks[-1][0] == height:
+            node, height = sha256(b"\1" + self.peaks.pop()[1] + node), height + 1
+        self.peaks.append((height, node))
+        self.leaves += 1
+
+    def root(self):
+        if not self.peaks:
+            return sha256(b"")
+        node = self.peaks[-1][1]
+        for _, left in reversed(self.peaks[:-1]):
+            node = sha256(b"\1" + left + node)
+        return node
+
+
+def check_chains(archive, report):
+    tree, chains, events = MerkleTree(), {}, {}
+    for number, line in archive.lines("events.ndjson"):
+        tree.add(line)
+        if number == 1:
+            continue
+        try:
+            name = from_json(line)["process"]
+            head = chains.get(name) or sha256(b"roulette-chain" + name.encode())
+        except (ValueError, KeyError, TypeError, AttributeError):
+            raise Unreadable("events.ndjson:%d: not an object with a process" % number)
+        chains[name] = sha256(head + line)
+        events[name] = events.get(name, 0) + 1
+    made = {"format": "roulette-chains", "version": 1, "file": "events.ndjson",
+            "lines": tree.leaves, "merkle_root": tree.root().hex(),
+            "processes": {name: {"events": events[name], "head": chains[name].hex()}
+                          for name in chains}}
+    report.count("events in chains and under the Merkle root", tree.leaves - 1)
+    report.count("processes", len(chains))
+    text = archive.read("chains.json")
+    if text == pretty(made).encode():
+        return
+    before = len(report.findings)
+    try:
+        told = from_json(text)
+        old, root = dict(told["processes"]), told["merkle_root"]
+    except (ValueError, KeyError, TypeError):
+        return report.find("chains.json cannot be read")
+    for name in sorted(set(old) | set(made["processes"])):
+        if name not in made["processes"]:
+            report.find("events.ndjson: the events of %s are missing" % name)
+        elif name not in old:
+            report.find("events.ndjson: the events of %s have no hash chain" % name)
+        elif old[name] != made["processes"][name]:
+            report.find("events.ndjson: the events of %s do not match their hash chain" % name)
+    if root != made["merkle_root"]:
+        report.find("events.ndjson: its lines do not match the Merkle root of chains.json")
+    if len(report.findings) == before:
+        report.find("chains.json does not match the events")

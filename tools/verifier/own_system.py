@@ -1,0 +1,311 @@
+"""What every run on a user's own system has: parts, taps and faults."""
+import collections
+import itertools
+import math
+import re
+from typing import Tuple
+
+from .cluster_faults import NEAR_US
+from .cluster_records import Run
+from .fault_proofs import (CHAIN_FAULTS, CLIENT_FAULTS, NETWORK_FAULTS, POD_REMOVALS,
+                           PROXY_STATUSES, chain_unproven, gone_at, keeps_running, network_unproven,
+                           power_was_lost, stays_down, takes_nothing_down)
+from .findings import Unreadable
+from .formats import FIRST_RULES, NONCE_RULES
+from .record_access import recorded_under
+from .record_fields import GETS, integer, text
+from .scratch import Groups, Sorted, Spool, Table, as_key, first_of, remembered
+
+PARTS_RECORD = "state/parts.ndjson"  # only with disk faults or system-call points
+OBSERVED_RECORD = "state/observed.ndjson"  # only with `observe: true`, which slows the parts down
+CALL_POINT = re.compile(r"[a-z][a-z0-9-]*\.(fsync|rename|send)(\(.+\))?\.(before|after)\Z")
+FOREVER = math.inf
+
+
+class OwnSystem(Run):
+    """What every run on a user's system has: parts, taps and faults. A doubt leaves no pass."""
+    RECORDS = {"state/taps.ndjson", PARTS_RECORD, OBSERVED_RECORD}
+    ENVIRONMENT = {"format", "parts", "taps", "terms", "version"}
+
+    def __init__(self, archive, rules):
+        self.archive, self.defects = archive, collections.defaultdict(list)
+        self.rules, self.recorded_under = rules, recorded_under(archive)
+        self.coordinators, self.spawned, self.signers = set(), set(), 0
+        self.scheme, self.interactive = "none", False
+        self.client, self.keys, self.operations, self.faults = None, Table(), Table(), Spool()
+        self.events, self.interrupted = collections.defaultdict(Spool), False
+        self.doubts, self.proven, self.whole = Spool(), 0, False
+        self.terms = archive.json("environment.json")["terms"]
+        self.sequence = self.terms.get("sequence")
+        self.optional = bool(self.sequence) and self.sequence["optional"] is True
+        self.messages, self.losses, self.broadcasts = Spool(), Table(), Spool()
+        self.part_records = Spool()
+        self.phases, self.pauses = {}, []  # when each began; when the machine did not run
+        self.end, self.last_fault, self.last_return = 0, -1, 0
+        self.overdue, self.not_back = [], []  # parts
+
+    def load_all(self, *of_workload):
+        self.load(*of_workload, ("faults", self.load_faults), ("events", self.load_events),
+                  ("taps", self.load_taps), ("parts", self.load_parts))
+        self.whole = not any(self.defects.values())
+        self.load(("journal.json", self.load_journal_json))
+
+    def witnesses(self):
+        return {"tool-0"}
+
+    def keep(self, where, kind, event):
+        if kind == "phase":
+            self.phases.setdefault(event["name"], event["t_us"])
+            self.pauses += [(integer(one, "from_us"), integer(one, "to_us"))
+                            for one in event.get("machine_paused") or []]
+        super().keep(where, kind, event)
+
+    def begin_judging(self):
+        """False if a record is damaged: an answer that is missing could have been any."""
+        if "settle" not in self.phases:
+            self.doubts.append("events.ndjson ends before the run did")
+        self.doubts += [defect for defects in self.defects.values() for defect in defects]
+        return self.whole
+
+    def ended(self, name, format_):
+        """Its records, whose number the last one tells."""
+        records = Spool(self.archive.records(name, format_))
+        if not records or records[-1][1].get("record") != "end" or \
+                records[-1][1].get("records") != len(records) - 1:
+            raise Unreadable(name + ": its record count does not match its end record")
+        return records[:-1]
+
+    def load_taps(self):
+        ran = self.archive.json("environment.json")
+        known, self.parts = ran["taps"], ran["parts"]
+        for name, part in ran["parts"].items():
+            if not {"pid", "executable"} <= set(part) and "found" not in part:
+                raise Unreadable("environment.json does not say which process %s was" % name)
+        for where, record in self.ended("state/taps.ndjson", "roulette-taps"):
+            if record["record"] != "message" or record["tap"] not in known or \
+                    type(record["answer"]) is not bool:
+                raise Unreadable(where + ": not a valid tap message")
+            if text(record, "fate") == "held":
+                self.messages.append((record["tap"], record["answer"],
+                                      text(record, "method").split(","), integer(record, "t_us")))
+            self.broadcasts += record.get("transactions") or []
+            if record["fate"] == "lost":
+                self.losses.add((record["tap"], integer(record, "t_us")))
+
+    def load_parts(self):
+        present = PARTS_RECORD in self.archive.files
+        for where, record in self.ended(PARTS_RECORD, "roulette-parts") if present else []:
+            if record["record"] not in ("call", "copied", "wiped", "rolled-back"):
+                raise Unreadable(where + ": not a valid record of a part")
+            text(record, "part")
+            integer(record, "t_us")
+            self.part_records.append(record)
+
+    # ---- faults ----
+    @remembered
+    def fired(self) -> Spool:
+        return Spool(fault for fault in self.faults if fault["fired"] is True)
+
+    def unproven(self, fault):
+        """Why no record shows it: nobody but its parent learns how a process died, so it was there,
+        was struck and is gone; at a message only when a tap held that message for it."""
+        if fault["fired"] is not True:
+            return "it did not fire"
+        proof, point = fault.get("proof"), fault["point"]
+        if not isinstance(proof, dict) or proof.get("send_result") != 0:
+            return "no signal was sent to its target"
+        sent, gone = integer(proof, "sent_us"), proof.get("reaped_us")
+        paused = fault["signal"] == "SIGSTOP"
+        if paused and not (proof.get("stopped") is True and
+                           (proof.get("continued") is True or fault["recover"] == "none")):
+            return "its target did not pause and resume"
+        if fault["signal"] == "delay":
+            given = fault.get("parameters")
+            asked = given.get("delay_ms") if isinstance(given, dict) else None
+            held_us = (fault.get("ready_us") or 0) - sent
+            if type(asked) is not int or asked < 1 or held_us < asked * 1000:
+                return "its message was not delayed for the stated time"
+        elif fault["signal"] in CHAIN_FAULTS:
+            if chain_unproven(fault):
+                return chain_unproven(fault)
+        elif fault["signal"] in NETWORK_FAULTS:
+            if network_unproven(fault):
+                return network_unproven(fault)
+        elif fault["signal"] in POD_REMOVALS and \
+                not isinstance((proof.get("seen") or {}).get("container_id"), str):
+            return "its container was not seen to end"
+        elif fault["signal"] in CLIENT_FAULTS:
+            if fault.get("ready_us") is None or not any(
+                    self.shows_client_fault(fault, key)
+                    for key in (proof.get("seen") or {}).get("keys") or []):
+                return "the history does not have its requests and their answers"
+        elif not paused and (gone is None or gone < sent):
+            return "its target was not seen to exit"
+        if fault["signal"] == "power-loss" and not power_was_lost(proof):
+            return "the loss of its unsynced writes is not proven"
+        loses = fault["signal"] in ("lose-request", "lose-answer")  # nobody is away
+        moments = [("sent", sent), ("reaped", gone), ("restarted", fault.get("restarted_us")),
+                   ("continued" if paused else "ready", None if loses else fault.get("ready_us"))]
+        for moment, at in moments:
+            # The tap's own record proves when it dropped a message. A busy tool hears of it later.
+            may_be_late = loses and moment == "reaped" and self.rules >= NONCE_RULES
+            if at is not None and not any(
+                    -NEAR_US <= when - at <= (math.inf if may_be_late else NEAR_US)
+                    for when in self.moments(fault, moment)):
+                return "the tool's log does not show that it was %s" % moment
+        if loses and (fault["victim"], gone) not in self.losses:
+            return "its tap has no record of the loss"
+        timed = point.endswith(".at_time")
+        why = self.data_unchanged(fault) or ("" if timed else self.missed(fault))
+        return why or ("" if fault["proven"] is True else "the tool did not record it as proven")
+
+    @remembered
+    def by_key(self) -> Groups:
+        """The requests of each key, without its polls."""
+        return Groups((one.key, one) for one in self.operations.values() if one.intent not in GETS)
+
+    @remembered
+    def calls(self) -> Groups:
+        return Groups((as_key(one.get("fault_id")), one) for one in self.part_records)
+
+    @remembered
+    def held_times(self, tap: str, answer: bool, method: str) -> Sorted:
+        return Sorted(one[3] for one in self.messages
+                      if one[:2] == (tap, answer) and method in one[2])
+
+    @remembered
+    def fault_times(self, point: str) -> Sorted:
+        return Sorted(fault["proof"]["sent_us"] for fault in self.faults
+                      if fault["fired"] is True and fault["point"] == point)
+
+    @remembered
+    def data_changes(self, part: str, how: str) -> Tuple[float, Groups]:
+        """When its data was first copied, and the records of this change by fault."""
+        own = Spool(one for one in self.part_records if one["part"] == part)
+        return (min((one["t_us"] for one in own if one["record"] == "copied"), default=FOREVER),
+                Groups((as_key(one["fault_id"]), one) for one in own if one["record"] == how))
+
+    def shows_client_fault(self, fault, key):
+        """Two copies that were open at once, or a retry long after an acceptance; all answered."""
+        answered = [one for one in self.by_key()[as_key(key)] if
+                    one.status is not None and one.intent in ("new", "duplicate", "retry")]
+        own = [one for one in answered
+               if fault["proof"]["sent_us"] <= one.invoked <= fault["ready_us"]]
+        if fault["signal"] == "duplicate":
+            copies = [one for one in own if one.intent != "retry"]
+            return any(a.told == "accepted" and b.invoked <= a.ended and a.invoked <= b.ended
+                       for a, b in itertools.permutations(copies, 2))
+        age_us = (fault.get("parameters") or {}).get("for_ms", FOREVER) * 1000
+        accepted = min((one.ended for one in answered if one.told == "accepted"), default=FOREVER)
+        return any(one.intent == "retry" and accepted <= one.invoked - age_us and
+                   (one.told in ("accepted", "refused") or one.status not in PROXY_STATUSES)
+                   for one in own)
+
+    def missed(self, fault):
+        """Why a fault at a point is not shown to have hit there."""
+        point, sent = fault["point"], fault["proof"]["sent_us"]
+        if CALL_POINT.match(point):
+            if not fault.get("hit") or not any(
+                    (one["record"], one.get("fault_id"), one.get("point"), one.get("sequence")) ==
+                    ("call", fault["fault_id"], point, fault["hit"].get("sequence")) and
+                    one["t_us"] <= sent for one in self.calls()[fault["fault_id"]]):
+                return "no record shows the system call that triggered it"
+        else:
+            tap, rest = point.split(".", 1)
+            method, side, _ = rest.rsplit(".", 2)
+            held = self.held_times(tap, side == "answer", method).count_up_to(sent)
+            struck = self.fault_times(point).count_up_to(sent)
+            if not fault.get("hit") or held < struck:
+                return "no tap recorded the message that triggered it"
+        relation = fault.get("sender_relation")
+        intended = self.terms.get("other_instance") or fault["role"] in ("(receiver)", "(leader)")
+        if self.recorded_under > FIRST_RULES and not takes_nothing_down(fault) and not (
+                relation == "other-program" or relation == "other-instance-intended" and intended or
+                relation == "victim" and fault.get("sender") == fault["victim"]):
+            return "it may have missed the instance that sent the message"
+        return ""
+
+    def data_unchanged(self, fault):
+        """A wipe or a rollback must have changed files while the part was dead."""
+        how, proof = fault["recover"], fault["proof"]
+        first_copy, changes = self.data_changes(fault["victim"], how)
+        copied = first_copy < proof["sent_us"]
+        changed = any(one["files"] > 0 and
+                      gone_at(fault) <= one["t_us"] <= (fault.get("restarted_us") or 0)
+                      for one in changes[fault["fault_id"]])
+        if how == "wiped" and not changed or how == "rolled-back" and not (changed and copied):
+            return "no record shows that its data was " + how
+        return ""
+
+    def weigh_fault(self, fault):
+        why = self.unproven(fault)
+        if why and not (self.optional and fault["fired"] is not True):
+            self.doubts.append("%s: fault %d: %s" % (fault["where"], fault["fault_id"], why))
+        self.proven += not why
+        if fault["fired"] is not True:
+            return
+        gone, back = fault["proof"]["sent_us"], fault["ready_us"]
+        until = self.end if back is None else back
+        self.last_fault = max(self.last_fault, gone)
+        if stays_down(fault):
+            return
+        self.last_return = max(self.last_return, until)
+        within = self.return_allowance(fault)
+        late = within is not None and not keeps_running(fault) and until - gone > within
+        if late or back is None and fault.get("stays_away"):
+            self.overdue.append(fault["victim"])
+        elif back is None:
+            self.not_back.append(fault["victim"])
+
+    def unproven_return(self, fault):
+        """The objective of a part that only an open port showed to be back, which may be a proxy's;
+        then a success has to show it. Otherwise None."""
+        if fault["fired"] is not True or keeps_running(fault) or stays_down(fault) or \
+                fault["victim"] in self.terms.get("proven_ready", []):
+            return None
+        return self.return_allowance(fault)
+
+    # ---- a sequence of faults ----
+    def cell_of(self, fault):
+        """The id of the first fault of its cell. A `during_recovery` rule has exactly one fault."""
+        before = 0
+        while self.sequence and fault["rule"] - before in self.sequence["during_recovery"]:
+            before += 1
+        return fault["fault_id"] - before
+
+    @remembered
+    def cells(self) -> Groups:
+        return Groups((self.cell_of(fault), fault) for fault in self.faults
+                      if self.sequence and fault["fired"] is True)
+
+    def return_allowance(self, fault):
+        """The objective of its victim, or None. A `during_recovery` fault that interrupts the
+        return within that time starts the time anew when it is over."""
+        allowed = objective = self.terms["returns_within_us"].get(fault["victim"])
+        sent, back = fault["proof"]["sent_us"], fault["ready_us"]
+        if not self.sequence or objective is None:
+            return objective
+        reaped, restarted = fault["proof"].get("reaped_us"), fault.get("restarted_us")
+        if reaped is not None and restarted is not None:
+            allowed += restarted - reaped  # the run itself kept it down
+        for later in self.cells()[self.cell_of(fault)]:
+            if later["ready_us"] is None or later["fault_id"] <= fault["fault_id"]:
+                continue
+            began = later["proof"]["sent_us"]
+            if (back is None or began < back) and began - sent <= allowed:
+                allowed = max(allowed, later["ready_us"] - sent + objective)
+        return allowed
+
+    def weigh_sequence(self, first_success):
+        """`first_success(t)`: the earliest time at which an operation can have succeeded that was
+        first sent at t or later; FOREVER if none did."""
+        if self.optional and self.faults and not self.proven:
+            self.doubts.append("no fault was proven")
+        next_began = FOREVER
+        for first, faults in reversed(Sorted(self.cells().items(), first_of)):
+            sent = [fault["proof"]["sent_us"] for fault in faults]
+            over = max(sent + [fault["ready_us"] or 0 for fault in faults])
+            success = first_success(over)
+            if success == FOREVER or success > next_began:
+                self.doubts.append("no new operation succeeded after fault %d" % first)
+            next_began = min(sent)

@@ -1,0 +1,331 @@
+"""Derives the verdict on a user's own payout service again."""
+import bisect
+import itertools
+import re
+from typing import Callable, List
+
+from .bitcoin import Block, parse_transaction
+from .cluster_faults import NEAR_US
+from .fault_proofs import ADDS_A_BLOCK, gone_at, stays_down
+from .findings import MISREAD, MOST_LISTED, Unreadable
+from .formats import CURRENT_RULES, FIRST_RULES, NONCE_RULES
+from .own_system import OwnSystem
+from .own_verdict import check_counts, check_ending, check_result
+from .record_fields import GETS, integer, text
+from .scratch import Sorted, Spool, Table, earliest_end, latest_end, remembered
+from .transaction_nonces import input_signatures
+
+BROKEN = {"paid-twice": "no-duplicate-payment", "lost": "no-lost-withdrawal",
+          "refused-and-paid": "answers-match-payments",
+          "paid-but-told-failed": "answers-match-payments", "other-amount": "exact-amounts",
+          "not-back-in-time": "parts-return", "transaction-nonce-reused": "nonce-unique"}
+DEFAULT_HOLD_BLOCKS_S = 10
+
+
+class System(OwnSystem):
+    """Who was paid, by the blocks: each order's answers held against what reached its address.
+    `found` has (rule, order or part or nonce)."""
+    RECORDS = OwnSystem.RECORDS | {"state/blocks.ndjson", "state/statuses.ndjson"}
+    ENVIRONMENT = OwnSystem.ENVIRONMENT | {"chain"}
+
+    def __init__(self, archive, rules=CURRENT_RULES):
+        super().__init__(archive, rules)
+        self.clients_sign, self.uses_keys = False, True
+        self.found, self.told, self.arrived = set(), Table(), Table()
+        self.height = self.blocks = 0
+        self.paid = self.paid_after = self.refused = self.unresolved = 0
+        self.paid_requested = Spool()  # when each paid order was first sent
+        self.status_speaks, self.ever_failed = False, Table()
+        self.holds, self.open = [], Spool()  # (from, until, blocks that came meanwhile); orders
+        self.signatures = Table()  # of all transactions, as input_signatures() gives them
+        self.own_nonces = Table()  # of those that pay an order; any other may be a stranger's
+        self.load_all(("history", self.load_history), ("blocks", self.load_blocks),
+                      ("statuses", self.load_statuses))
+
+    def judge(self):
+        if not self.begin_judging():
+            return self
+        for operation in self.operations.values():
+            if operation.intent in GETS and operation.state in ("paid", "failed", "open"):
+                self.hear(operation.key, operation.state, operation.ended)
+            elif operation.intent in GETS and operation.state:
+                self.doubts.append(operation.answer_where + ": not a valid payment state")
+            order = self.keys[operation.key]
+            if operation.payload and operation.payload[1:] != (order.address, order.amount):
+                self.doubts.append(operation.where + ": the request does not match its order")
+        for fault in self.faults:
+            self.weigh_fault(fault)
+        self.found |= {("not-back-in-time", part) for part in self.overdue}
+        self.doubts += [part + " did not recover" for part in self.not_back]
+        for key in self.keys.values():
+            self.weigh(key, self.arrived.get(key.script))
+        if self.paid == 0:
+            self.doubts.append("no payment reached this chain")
+        elif self.terms["status"] and not self.status_speaks:
+            self.doubts.append("status said neither paid nor failed of any payment")
+        self.weigh_sequence(earliest_end((sent, sent) for sent in self.paid_requested))
+        if self.faults and self.paid_after == 0:
+            self.doubts.append("nothing was paid after the last fault")
+        if self.rules > FIRST_RULES:
+            self.weigh_coverage()
+        if self.rules >= NONCE_RULES:
+            self.weigh_nonces()
+        return self
+
+    def take_signatures(self, tx):
+        pays_order = any(script in self.ordered() for _, script in tx.outputs)
+        for (_, outpoint, script, _), witness in zip(tx.inputs, tx.witness):
+            if outpoint[:32] != bytes(32):  # a coinbase's script is free text
+                for one in input_signatures(script, witness):
+                    self.signatures.add(one)
+                    if pays_order:
+                        self.own_nonces.add(one[0])
+
+    def weigh_nonces(self):
+        """A nonce, a key and a hash fix s, so one r with two values of s is a reused nonce."""
+        for raw in self.broadcasts:
+            try:
+                self.take_signatures(parse_transaction(raw))
+            except MISREAD:
+                continue  # not a transaction; the verdict lists it as a limit
+        first = Table()
+        self.found |= {("transaction-nonce-reused", "%064x" % r) for r, s, _ in self.signatures
+                       if first.setdefault(r, s) != s}
+
+    def nonce_status(self):
+        if any(rule == "transaction-nonce-reused" for rule, _ in self.found):
+            return "fail"
+        observable = len(self.own_nonces) >= 2 and not any(one[2] for one in self.signatures)
+        return "pass" if observable else "not-exercised"
+
+    def load_blocks(self):
+        last, tips = None, 0
+        for where, record in self.ended("state/blocks.ndjson", "roulette-blocks"):
+            at = integer(record, "t_us")
+            if record["record"] == "start" and last is None:
+                last, self.height = text(record, "hash"), integer(record, "height")
+            elif record["record"] == "block":
+                block = Block(bytes.fromhex(record["hex"]))
+                if block.prev != last or block.defect():
+                    raise Unreadable("%s: not the next block: %s" % (where, block.defect()))
+                last, self.height, self.blocks = block.hash, self.height + 1, self.blocks + 1
+                for tx in block.transactions:
+                    self.take_signatures(tx)
+                    for amount, script in tx.outputs:
+                        total, _ = self.arrived.get(script, (0, 0))
+                        self.arrived[script] = (total + amount, self.height)
+            elif record["record"] == "unmined":
+                self.doubts.append("transaction %s still waited for a block" % record["txid"])
+            elif record["record"] == "hold" and self.recorded_under > FIRST_RULES:
+                start, until = integer(record, "from_us"), integer(record, "until_us")
+                if not (self.holds[-1][1] if self.holds else 0) <= start <= until:
+                    raise Unreadable(where + ": holds are not in the order of time")
+                self.holds.append((start, until, integer(record, "until_height") -
+                                   integer(record, "from_height")))
+            elif record["record"] == "tip" and \
+                    (last, self.height) == (record["hash"], record["height"]):
+                self.end, tips = at, tips + 1
+            else:
+                raise Unreadable(where + ": the blocks do not reach the tip")
+        if tips != 1:
+            raise Unreadable("state/blocks.ndjson: not one start and tip")
+
+    def load_statuses(self):
+        for where, record in self.ended("state/statuses.ndjson", "roulette-statuses"):
+            if record["record"] != "status" or record["key"] not in self.keys or \
+                    record["told"] not in ("paid", "failed", "open"):
+                raise Unreadable(where + ": not a valid payment state")
+            self.hear(record["key"], record["told"], integer(record, "t_us"))
+
+    def hear(self, key, state, at):
+        if state == "failed":
+            self.ever_failed.add(key)
+        if at >= self.told.get(key, (0, ""))[0]:
+            self.told[key] = (at, state)
+
+    # ---- what a pass has to have covered, from rules 2 on ----
+    @remembered
+    def hold_totals(self) -> List[int]:
+        return list(itertools.accumulate(to - since for since, to, _ in self.holds))
+
+    def held(self, start, until):
+        def before(at):
+            last = bisect.bisect_left(self.holds, (at,)) - 1
+            return 0 if last < 0 else self.hold_totals()[last] - max(0, self.holds[last][1] - at)
+        return max(0, before(until) - before(start))
+
+    def weigh_coverage(self):
+        self.doubts += ["order %s was still open by its status" % key for key in self.open[:1]]
+        added = Sorted(fault["proof"]["sent_us"] for fault in self.faults
+                       if fault["signal"] in ADDS_A_BLOCK and not self.unproven(fault))
+        if any(grew != added.count_between(start, until) for start, until, grew in self.holds):
+            self.doubts.append("the chain grew during a hold")
+        fired, held_until = self.fired(), latest_end(one[:2] for one in self.holds)
+        recovered = Spool(fault for fault in fired if fault["ready_us"] is not None)
+        hold = self.terms.get("hold_blocks_s", DEFAULT_HOLD_BLOCKS_S) * 1000000
+        for fault in recovered if hold and self.recorded_under > FIRST_RULES else []:
+            if held_until(fault["proof"]["sent_us"] + NEAR_US) < fault["ready_us"] + hold - NEAR_US:
+                self.doubts.append("blocks were not held around fault %d" % fault["fault_id"])
+        over = [fault["ready_us"] for fault in recovered] + \
+            [fault["proof"]["sent_us"] for fault in fired if stays_down(fault)]
+        if over and self.terms["paid_within_us"]:
+            last = max(over)
+            if self.end - last - self.held(last, self.end) + NEAR_US < self.terms["paid_within_us"]:
+                self.doubts.append("the run watched for less than paid_within_s")
+        for fault in fired:
+            self.weigh_return(fault)
+
+    @remembered
+    def next_acceptance(self) -> Callable[[float], float]:
+        return earliest_end((one.invoked, one.ended) for one in self.operations.values()
+                            if self.outcome(one) == "accepted")
+
+    def weigh_return(self, fault):
+        within, sent = self.unproven_return(fault), fault["proof"]["sent_us"]
+        if within is None:
+            return
+        if self.next_acceptance()(gone_at(fault)) - sent > within:
+            self.doubts.append("no order was accepted within the objective of " + fault["victim"])
+
+    # ---- payments ----
+    def outcome(self, one):
+        """Of a request for a payment. No body is recorded, only what the client made of it."""
+        if one.intent in GETS or one.status is None:
+            return "unknown"
+        if one.told:
+            return one.told
+        return next((word for word in ("accepted", "refused") if one.status in self.terms[word]),
+                    "unknown")
+
+    def answers(self, key):
+        """(sent, accepted at or None, refused) of each request that may have left."""
+        for one in self.by_key()[key]:
+            if one.not_sent:
+                continue
+            outcome = self.outcome(one)
+            yield (one.invoked, one.ended if outcome == "accepted" else None, outcome == "refused")
+
+    def weigh(self, key, arrivals):
+        answers = list(self.answers(key.key))
+        refused = bool(answers) and all(no for _, _, no in answers)
+        told_at, told = self.told.get(key.key, (0, ""))
+        fee = self.terms["fee_from_amount_sat"]
+        if key.amount <= 2 * fee:
+            self.doubts.append("order %s is too small to distinguish one payment from "
+                               "two" % key.key)
+            return
+        since = [at for _, at, _ in answers if at is not None] or [told_at] * (told == "paid")
+        if arrivals:
+            self.weigh_paid(key, arrivals, answers, refused, told)
+        elif not answers:
+            pass
+        elif told == "failed" or refused and not since:
+            self.refused += 1
+            self.open += [key.key] * (told == "open")
+        elif since and self.is_overdue(max(min(since), self.last_return)):
+            self.found.add(("lost", key.key))
+        else:
+            self.unresolved += 1
+            self.doubts.append("order %s is not paid, and may still be" % key.key)
+
+    def is_overdue(self, since):
+        within = self.terms["paid_within_us"]
+        return bool(within) and self.end - since - self.held(since, self.end) >= within
+
+    def weigh_paid(self, key, arrivals, answers, refused, told):
+        total, last_height = arrivals
+        least = key.amount - self.terms["fee_from_amount_sat"]
+        if total // least >= 2:
+            self.found.add(("paid-twice", key.key))
+        elif not least <= total <= key.amount:
+            self.found.add(("other-amount", key.key))
+        if refused:
+            self.found.add(("refused-and-paid", key.key))
+        if key.key in self.ever_failed:
+            self.found.add(("paid-but-told-failed", key.key))
+        if not refused and any(no for _, _, no in answers) and told != "paid" and \
+                all(at is None for _, at, _ in answers):
+            self.doubts.append("order %s was paid, but its only response was a rejection" % key.key)
+        if not answers:
+            self.doubts.append("order %s was paid, and no request is recorded" % key.key)
+        if self.terms["status"] and told not in ("paid", "failed"):
+            self.open.append(key.key)
+        if self.height - last_height + 1 < self.terms["confirmations"]:
+            self.doubts.append("order %s has too few confirmations" % key.key)
+            return
+        self.paid += 1
+        self.status_speaks |= self.told.get(key.key, (0, ""))[1] in ("paid", "failed")
+        self.paid_requested += sorted(one[0] for one in answers)[:1]
+        self.paid_after += bool(answers) and min(one[0] for one in answers) > self.last_fault
+
+
+def check_system_weights(system, report, verdict):
+    """The statuses and counts of a verdict on payments."""
+    word, stated = verdict["verdict"], {one["id"]: one for one in verdict["invariants"]}
+    listed = set(BROKEN.values()) - ({"nonce-unique"} if system.rules < NONCE_RULES else set())
+    if sorted(one["id"] for one in verdict["invariants"]) != sorted(listed):
+        return report.find("verdict.json: it does not list the invariants of its workload")
+    check_ending(system, report, verdict)
+    nonces = stated.pop("nonce-unique", None)
+    to_return = sum(fault["fired"] is not True or not stays_down(fault) for fault in system.faults)
+    for name, one in sorted(stated.items()):
+        due = to_return if name == "parts-return" else len(system.keys)
+        if system.whole and one["checked"] != due:
+            report.find("verdict.json: %s compared %s of %d" % (name, one["checked"], due))
+        elif word == "pass" and one["status"] != ("pass" if due else "not-exercised"):
+            report.find("verdict.json: pass, though %s is %s" % (name, one["status"]))
+    if not system.whole:
+        return None
+    may_be = {system.nonce_status()} | (set() if word == "pass" else {"inconclusive"})
+    if nonces and nonces["status"] not in may_be:
+        report.find("verdict.json: nonce-unique is %s, but the records give %s" %
+                    (nonces["status"], system.nonce_status()))
+    accepted = Table.of(one.key for one in system.operations.values()
+                        if system.outcome(one) == "accepted")
+    check_counts(system, report, verdict, "payments", [len(system.keys), len(accepted), system.paid,
+                                                       system.refused, system.unresolved])
+    return None
+
+
+def stated_violations(verdict, rules):
+    """(rule, order or part) of each violation that the verdict lists."""
+    if rules > FIRST_RULES:
+        return {(one["code"], next(filter(None, map(one["arguments"].get,
+                                                    ("order", "part", "nonce"))), None))
+                for one in verdict["findings"] if one["kind"] == "violation" and
+                BROKEN.get(one["code"]) == one.get("invariant", "")}
+    stated = set()
+    for invariant in verdict["invariants"]:
+        for violation in invariant["violations"]:
+            told = re.match(r"([a-z-]+): (?:order (?=[^ ]+, ))?([^ ,]+)", violation)
+            if told and BROKEN.get(told.group(1)) == invariant["id"]:
+                stated.add(told.groups())
+    return stated
+
+
+def result_of(system):
+    """(result, why) by the rules that this file checks."""
+    if system.found:
+        return "fail", ["%s: %s" % one for one in sorted(system.found)]
+    return "inconclusive" if system.doubts else "pass", list(system.doubts[:MOST_LISTED])
+
+
+def check_system(archive, report, verdict):
+    """The verdict on a user's own payout service, derived again."""
+    system = System(archive, report.rules).judge()
+    if report.rules < CURRENT_RULES:
+        today = result_of(System(archive).judge())
+        if today[0] not in (result_of(system)[0], verdict["verdict"]):
+            report.today = today
+    check_system_weights(system, report, verdict)
+    stated = stated_violations(verdict, report.rules)
+    for rule, whom in sorted(stated - system.found):
+        report.find("verdict.json says %s of %s, and no record shows it" % (rule, whom))
+    unsaid = sorted(system.found - stated)
+    if unsaid and len(stated) < MOST_LISTED and \
+            max(verdict.get("violation_counts", {}).values(), default=0) <= MOST_LISTED:
+        report.find("%s: %s, yet verdict.json does not say so" % unsaid[0])
+    check_result(system, report, verdict, ["%s: %s" % one for one in sorted(system.found)])
+    report.count("payments of the system under test", len(system.keys))
+    report.count("blocks of its chain", system.blocks)
+    return None

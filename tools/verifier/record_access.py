@@ -1,0 +1,32 @@
+"""What reading a run's records needs besides their own classes."""
+from typing import Any, Dict
+
+from .findings import MISREAD, Unreadable
+from .formats import CURRENT_RULES, RECORDED_UNDER
+from .scratch import Spool
+
+
+def only(record: Dict[str, Any], *names: str) -> Dict[str, Any]:
+    return {name: record[name] for name in names if name in record}
+
+
+def recorded_under(archive):
+    """The oldest rules that may judge these records: older records lack what later rules read."""
+    try:
+        return RECORDED_UNDER[archive.json("journal.json")["version"]]
+    except (Unreadable, *MISREAD):
+        return CURRENT_RULES
+
+
+class SameLines:
+    """The records of one file, as those of another file with the same bytes."""
+
+    def __init__(self, records: Spool, file: str) -> None:
+        self.records, self.file = records, file
+
+    def __len__(self) -> int:
+        return len(self.records)
+
+    def __getitem__(self, index: int) -> Dict[str, Any]:
+        record = self.records[index]
+        return {**record, "where": "%s:%s" % (self.file, record["where"].rpartition(":")[2])}

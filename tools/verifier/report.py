@@ -1,0 +1,49 @@
+"""What a verification found, counted and did not check."""
+import collections
+
+from .findings import FirstFinding
+from .formats import CURRENT_RULES
+
+
+class LaterRules(Exception):
+    """The bundle has rules, or an explore.json, of a version that this file does not know."""
+
+
+class TooLarge(Exception):
+    """The bundle exceeds a limit, so it is not verified."""
+
+
+class Report:
+    def __init__(self, first):
+        self.first = first
+        self.findings, self.violations, self.unchecked = [], [], []
+        self.counts = collections.OrderedDict()
+        self.other_views = None  # their number, where it is later than ours
+        self.rules = CURRENT_RULES  # that verdict.json names
+        self.older_wording = False
+        self.today = None  # (result, why) under today's rules, where that is another
+        self.kind_of_rules = "money"  # that the last line counts violations of
+        self.own_system = False  # its user's, which has other invariants
+        self.allowed = ""  # by whose rules
+        self.proven_rules = set()  # of an own system's `faults`, by index: each fault is proven
+        self.key_history = []  # the lines to print for a bundle of ceremonies
+        self.segments = []  # the lines to print for a canary's folder
+        self.unverified = []  # its bundles that could not be verified, and why
+
+    def find(self, what):
+        self.findings.append(what)
+        if self.first:
+            raise FirstFinding
+
+    def count(self, what, more=1):
+        self.counts[what] = self.counts.get(what, 0) + more
+
+    def include(self, name: str, inner: "Report") -> None:
+        """Adds the report on one authentic run of several."""
+        self.violations += ["%s: %s" % (name, what) for what in inner.violations]
+        self.unchecked += [one for one in ["of each run: " + what for what in inner.unchecked]
+                           if one not in self.unchecked]
+        for what, count in [("runs", 1), *inner.counts.items()]:
+            self.count(what, count)
+        self.other_views = self.other_views or inner.other_views
+        self.kind_of_rules = inner.kind_of_rules

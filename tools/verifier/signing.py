@@ -1,0 +1,673 @@
+"""Derives the invariants of a user's own signer again (docs/SIGNING_INVARIANTS.md)."""
+import bisect
+import collections
+import functools
+import itertools
+import math
+import operator
+from typing import Any, Callable, Iterable, Iterator, List, Tuple
+
+from .fault_proofs import CUTS, gone_at, keeps_running, ready_at, stays_down, takes_nothing_down
+from .findings import MISREAD, MOST_LISTED, Unreadable
+from .formats import CURRENT_RULES
+from .own_system import FOREVER, OBSERVED_RECORD, OwnSystem
+from .record_fields import GETS, integer, text
+from .scratch import (Groups, Sorted, Spool, Table, as_key, earliest_end, first_of, latest_end,
+                      remembered)
+from .signature_batch import SignatureBatch
+from .signing_records import Digest, SignRequest, is_own_answer, signature_check
+
+SIGNING_INVARIANTS = ["signature-valid", "nonce-unique", "threshold-enforced", "member-rejoins",
+                      "quorum-continuity", "one-signature-per-slot", "parts-return"]
+MOST_SKIPPED_TURNS = 20_000_000
+
+# A time in which nothing changed: the members and the other parts that may be down, and until when
+# each member is proven unable to run.
+Stretch = collections.namedtuple("Stretch", "start end down others absent")
+
+
+def nearest_rank(values, share):
+    """Of sorted values."""
+    return values[max(1, math.ceil(share * len(values))) - 1] if values else 0
+
+
+class Sweep:
+    """Finds the spans (start, end, ...) that contain a time. The times must not decrease."""
+
+    def __init__(self, spans: Iterable[Any]) -> None:
+        self.waiting = sorted(enumerate(spans), key=lambda one: one[1][0], reverse=True)
+        self.open: List[Any] = []
+
+    def at(self, time_us: float) -> List[Any]:
+        """In the order in which they were given."""
+        while self.waiting and self.waiting[-1][1][0] <= time_us:
+            bisect.insort(self.open, self.waiting.pop())
+        self.open = [one for one in self.open if one[1][1] >= time_us]
+        return [span for _, span in self.open]
+
+
+class Outcome:
+    """Of one invariant."""
+
+    def __init__(self):
+        self.violations, self.doubts, self.checked, self.exercised = Spool(), Spool(), 0, True
+
+    @property
+    def status(self):
+        if self.violations or self.doubts:
+            return "fail" if self.violations else "inconclusive"
+        if not self.exercised:
+            return "not-exercised"
+        return "pass" if self.checked else "inconclusive"
+
+
+class Signer(OwnSystem):
+    """A signing run: every signature is verified here, and every invariant is derived again."""
+
+    def __init__(self, archive, rules=CURRENT_RULES):
+        super().__init__(archive, rules)
+        self.signing = self.terms["signing"]
+        self.members, self.threshold = self.signing["members"], self.signing["threshold"]
+        self.spare = len(self.members) - self.threshold
+        self.endpoint_members, self.endpoint_unknown = self.terms.get("endpoint_members", {}), False
+        self.limit = self.signing["outage_ms"] * 1000
+        self.late, self.skipped, self.timeline = [], Spool(), []
+        self.requests, self.digests, self.wanted = Spool(), Spool(), Sorted(())  # once judged
+        self.outcomes, self.p99_missed = {name: Outcome() for name in SIGNING_INVARIANTS}, False
+        self.load_all(("history", self.load_requests))
+
+    def load_requests(self):
+        ended, used, last = None, Table(), 0
+        for where, record in self.archive.records("history.ndjson", "roulette-history", 2):
+            try:
+                if ended:
+                    raise ValueError("a line after the end of the record")
+                if record["type"] == "key":
+                    digest = Digest(where, record)
+                    if text(record, "key") in self.keys or digest.hex in used:
+                        raise ValueError("a key or digest that was used before")
+                    if record.get("replaces"):
+                        old = self.keys[record["replaces"]]
+                        old.replaced = True
+                        self.keys[record["replaces"]] = old
+                    used.add(digest.hex)
+                    self.keys[record["key"]] = digest
+                elif record["type"] == "invoke":
+                    request = SignRequest(where, record, self.keys[record["key"]])
+                    if request.number in self.operations or request.invoked < last:
+                        raise ValueError("op %d is repeated or out of order" % request.number)
+                    self.operations[request.number], last = request, request.invoked
+                elif record["type"] in ("answer", "no_answer"):
+                    self.end_operation(where, record)
+                elif record["type"] == "end":
+                    ended = (record["keys"], record["ops"])
+                else:
+                    self.take_schedule_line(record)
+            except MISREAD as error:
+                raise Unreadable("%s: %r" % (where, error))
+        self.check_history_end(ended)
+
+    def take_schedule_line(self, record):
+        turns = integer(record, "turns")
+        if record["type"] == "skipped":
+            first, last = integer(record, "first_intended_us"), integer(record, "last_intended_us")
+            if not 0 <= turns <= MOST_SKIPPED_TURNS - len(self.skipped) or not 0 <= first <= last:
+                raise ValueError("too many skipped turns, or their times are not in order")
+            self.skipped += (first + i * ((last - first) // max(1, turns - 1))
+                             for i in range(turns))
+        elif record["type"] != "behind":
+            raise ValueError("unknown type " + record["type"])
+        elif text(record, "cause") == "generator":
+            self.late.append((integer(record, "t_us"), integer(record, "longest_us")))
+
+    def verify_requests(self) -> None:
+        verifies = signature_check(self.signing["scheme"],
+                                   bytes.fromhex(self.signing["public_key"]))
+        places, self.invoked = Table(), Sorted(one.invoked for one in self.operations.values())
+        for one in self.operations.values():
+            if one.signature:
+                places.setdefault((bytes.fromhex(one.digest), one.signature), len(places))
+        with SignatureBatch(verifies, Spool(places)) as batch:
+            valid = bytes(batch.results())
+        for one, next_sent in zip(self.operations.values(),
+                                  itertools.chain(self.invoked[1:], [FOREVER])):
+            one.next_sent, one.valid = next_sent, bool(
+                one.signature and valid[places[bytes.fromhex(one.digest), one.signature]])
+            self.requests.append(one)
+
+    def sum_up_digests(self) -> None:
+        by_key = Groups((one.key, one) for one in self.requests)
+        for key, digest in self.keys.items():
+            requests = by_key[key]
+            if requests:
+                digest.sum_up(requests)
+                self.digests.append(digest)
+        self.wanted = Sorted((one for one in self.digests if one.purpose != "conflict" or
+                              one.signed is not None), key=lambda one: one.sent)
+        # The time of the first signature for a digest that was first sent at some time or later.
+        self.next_signature = earliest_end((one.sent, one.signed) for one in self.wanted
+                                           if one.signed is not None)
+
+    def judge(self):
+        if not self.begin_judging():
+            return self
+        self.verify_requests()
+        self.sum_up_digests()
+        self.end = self.phases.get("settle", max((one.until for one in self.digests), default=0))
+        for fault in self.faults:
+            self.weigh_fault(fault)
+        self.weigh_sequence(self.next_signature)
+        self.timeline = self.stretches()
+        self.stretch_starts = [stretch.start for stretch in self.timeline]
+        for name, outcome in self.outcomes.items():
+            getattr(self, name.replace("-", "_"))(outcome)
+        required = {"signature-valid", "quorum-continuity"} | {
+            fault.get("probe") for fault in self.faults if not self.optional}
+        required |= {"one-signature-per-slot"} if self.signing["conflicting_slots"] else set()
+        for name, outcome in self.outcomes.items():
+            if outcome.status == "inconclusive" or name in required and \
+                    outcome.status == "not-exercised":
+                self.doubts.append("%s is %s" % (name, outcome.status))
+        self.weigh_latency()
+        return self
+
+    def fresh(self, start, end):
+        """The digests that were first sent in this time."""
+        return self.wanted[self.wanted.count_below(start):self.wanted.count_below(end)]
+
+    def first_fresh(self, start: float, end: float) -> Iterator[Digest]:
+        return itertools.islice(self.fresh(start, end), 1)
+
+    def paused(self, start, end):
+        return sum(max(0, min(end, to) - max(start, since)) for since, to in self.pauses)
+
+    # ---- who was up ----
+    @remembered
+    def part_faults(self):
+        return Spool(fault for fault in self.fired()
+                     if not takes_nothing_down(fault) and fault["signal"] != "network-delay")
+
+    def part_of(self, fault):
+        """The tap of one member counts as that member."""
+        return self.terms.get("tap_members", {}).get(fault["victim"], fault["victim"])
+
+    def is_quorum_unclear(self):
+        """A member that is cut at one tap, or from some peers, may still be part of a quorum."""
+        without = Sorted((one[:2] for one in self.timeline if len(one.down) > self.spare),
+                         operator.itemgetter(1))
+        return any(
+            start < ready_at(fault)
+            for fault in self.part_faults() if fault["signal"] in CUTS and (
+                self.part_of(fault) != fault["victim"] or
+                (fault["proof"].get("seen") or {}).get("peers"))
+            for start, _ in itertools.islice(
+                without[without.count_up_to(fault["proof"]["sent_us"]):], 1))
+
+    def parts_of(self, victims):
+        """Those whose loss can excuse an outage. The tap of one member counts as that member."""
+        named = {self.terms.get("tap_members", {}).get(victim, victim) for victim in victims}
+        members = named & set(self.members)
+        if 0 < len(members) <= self.spare:  # the group has to do without their whole host or site
+            named -= {name for name, part in self.parts.items() if "found" in part}
+        return members | (named - set(self.terms.get("replicated", [])))
+
+    def stalled_in_tap_cut(self):
+        """A tap that counts like a relay may in fact carry the traffic of a single member."""
+        return self.spare > 0 and any(
+            min(until, fault.get("restarted_us") or FOREVER) -
+            max(since, fault["proof"]["sent_us"]) > self.limit
+            for fault in self.part_faults()
+            if fault["signal"] in CUTS and self.part_of(fault) not in self.parts
+            for since, until in self.long_outages(fault["proof"]["sent_us"],
+                                                  fault.get("restarted_us") or FOREVER))
+
+    @remembered
+    def victims(self) -> Groups:
+        return Groups((one["fault_id"], one["victim"]) for one in self.part_faults())
+
+    def victims_of(self, fault):
+        return set(self.victims()[fault["fault_id"]])
+
+    def splits(self):
+        """(from, until, victims, whether the clients are cut too) of each proven cut between its
+        victims and all other parts."""
+        out = {}
+        for fault in self.part_faults():
+            if fault["signal"] in CUTS and fault["victim"] in self.parts and \
+                    not self.unproven(fault):
+                victims = self.victims_of(fault)
+                peers = set(fault["proof"]["seen"].get("peers") or [*self.parts, "(client)"])
+                if set(self.parts) <= victims | peers:
+                    out[fault["fault_id"]] = (fault["proof"]["sent_us"], fault["restarted_us"],
+                                              victims, "(client)" in peers)
+        return list(out.values())
+
+    @remembered
+    def absent_until(self, member: str) -> Callable[[float], float]:
+        return latest_end((one.start, one.absent.get(member, 0)) for one in self.timeline)
+
+    def signed_while_cut_off(self, digest, splits):
+        cuts = [one[2:] for one in splits.at(digest.sent) if digest.signed <= one[1]]
+        if not cuts:
+            return False
+        groups = collections.defaultdict(set)
+        for member in self.members:
+            if not any(clients and member in victims for victims, clients in cuts) and \
+                    digest.signed >= self.absent_until(member)(digest.sent):
+                groups[tuple(member in victims for victims, _ in cuts)].add(member)
+        answered = next(one for one in digest.requests if one.valid and one.ended == digest.signed)
+        asked = self.endpoint_members.get(answered.coordinator, self.members)
+        return not any(len(self.members) - len(group) <= self.spare and group.intersection(asked)
+                       for group in groups.values())
+
+    def cut_spans(self):
+        """The victims of a cut are unreachable, unless a quorum is left only without its peers."""
+        def signs_without(names):
+            parts = self.parts_of(names)
+            return parts <= set(self.members) and len(parts) <= self.spare
+        out = []
+        for _, lines in Groups((fault["fault_id"], fault) for fault in self.part_faults()
+                               if fault["signal"] in CUTS).items():
+            side = {line["victim"] for line in lines}
+            peers = set((lines[0]["proof"].get("seen") or {}).get("peers") or []) - side
+            if peers and "(client)" not in peers and not signs_without(side) and \
+                    signs_without(peers):
+                side = peers
+            out += [(part, lines[0]["proof"]["sent_us"], ready_at(lines[-1]), 0, 0)
+                    for part in self.parts_of(side)]
+        return out
+
+    @remembered
+    def first_moments(self) -> Table:
+        return Table((tuple(as_key(event[name]) for name in ("fault_id", "name", "moment")),
+                      event["t_us"]) for event in reversed(self.events["fault"]))
+
+    def absence(self, fault):
+        """When the victim is proven unable to run. A supervisor may restart it unseen."""
+        if self.unproven(fault):
+            return 0, 0
+        if fault["signal"] == "SIGSTOP":
+            start = self.first_moments().get((fault["fault_id"], fault["victim"], "stopped"))
+        else:
+            started_by_run = fault["victim"] in self.terms.get("started_by_run", [])
+            start = fault["proof"]["reaped_us"] if started_by_run else None
+        end = fault.get("restarted_us")
+        if start is None or end is None and not stays_down(fault):
+            return 0, 0
+        return start, FOREVER if end is None else end
+
+    def stretches(self):
+        spans = [(fault["victim"], fault["proof"]["sent_us"], ready_at(fault), *self.absence(fault))
+                 for fault in self.part_faults()
+                 if fault["signal"] not in CUTS and
+                 fault["victim"] in self.parts_of(self.victims_of(fault)) and
+                 (fault["victim"] in self.members or not stays_down(fault))] + self.cut_spans()
+        times = sorted({0, self.end} |
+                       {at for span in spans for at in span[1:] if 0 < at < self.end})
+        out, sweep = [], Sweep((span[1], span[2], span) for span in spans)
+        shared = functools.lru_cache(maxsize=None)(lambda names: names)  # few sets, many stretches
+        for start, end in zip(times, times[1:]):
+            now = [span for _, until, span in sweep.at(start) if end <= until]
+            down = frozenset(span[0] for span in now)
+            absent = {part: until for part, _, _, since, until in now
+                      if part in self.members and since <= start and end <= until}
+            out.append(Stretch(start, end, shared(down & set(self.members)),
+                               shared(down - set(self.members)), absent))
+        return out
+
+    def reached(self, digest, until):
+        """Its requests that left the client before this time, except to a member that was down."""
+        def in_vain(one):
+            members = self.endpoint_members.get(one.coordinator, [])
+            at = bisect.bisect_right(self.stretch_starts, one.invoked) - 1
+            return at >= 0 and one.invoked < self.timeline[at].end and \
+                self.timeline[at].down.intersection(members)
+        return [one for one in digest.requests if not one.not_sent and one.intent not in GETS and
+                one.invoked < until and not in_vain(one)]
+
+    @remembered
+    def probes(self, name):
+        """(rule, from its first signal, until its last victim was ready) of each step."""
+        steps = Groups((fault["fault_id"], fault) for fault in self.part_faults()
+                       if fault.get("probe") == name)
+        return [(faults[0]["rule"], min(one["proof"]["sent_us"] for one in faults),
+                 max(map(ready_at, faults))) for _, faults in steps.items()]
+
+    def require_evidence(self, name, evidence, idle=()):
+        steps, outcome = self.probes(name), self.outcomes[name]
+        evidence, idle = Sorted(evidence), Sorted(idle)
+        showed = [rule for rule, since, to in steps if evidence.count_between(since, to)]
+        for rule, since, to in steps:
+            if not evidence.count_between(since, to) and \
+                    not (idle.count_between(since, to) and rule in showed):
+                outcome.doubts.append("a probe proved nothing")
+        outcome.exercised = bool(evidence)
+
+    # ---- the invariants, by their names ----
+    def signature_valid(self, outcome):
+        for one in self.requests:
+            success = one.told == "accepted" and one.intent not in GETS
+            if success or one.signature or one.undecodable:
+                outcome.checked += 1
+                if not one.valid:
+                    outcome.violations.append(one.answer_where + ": no valid signature")
+
+    def nonce_unique(self, outcome):
+        valid, first = Spool(one for one in self.requests if one.valid), Table()
+        for one in valid:
+            nonce = one.signature[:32]  # -R has the same x; in Ed25519, another highest bit
+            if self.signing["scheme"] == "ed25519":
+                nonce = nonce[:31] + bytes([nonce[31] & 0x7F])
+            points = {text_[at + 2:at + 66] if len(text_) in (66, 132) else text_
+                      for text_ in one.commitments for at in range(0, len(text_), 66)}
+            signing = (one.digest, one.signature[:32])
+            if any(first.setdefault(used, signing) != signing for used in [nonce, *sorted(points)]):
+                outcome.violations.append(one.answer_where + ": its nonce was used before")
+        outcome.checked = len(valid)
+        protocol = self.signing["protocol"] or ("single" if len(self.members) == 1 else "")
+        outcome.exercised = protocol in ("single", "threshold-ecdsa") or \
+            all(one.commitments for one in valid)
+        if all(one.digest == valid[0].digest for one in valid):
+            outcome.doubts.append("fewer than two digests were signed")
+
+    @remembered
+    def time_to_sign(self):
+        times = Sorted(one.ended - one.invoked for one in self.requests if one.valid)
+        return 2 * nearest_rank(times, 0.5) if times else FOREVER
+
+    def threshold_enforced(self, outcome):
+        enough, evidence, at_member = self.time_to_sign(), Spool(), Spool()
+        for stretch in self.timeline:
+            if len(stretch.absent) <= self.spare:
+                continue
+            until = min(self.end, sorted(stretch.absent.values(), reverse=True)[self.spare])
+            for digest in self.fresh(stretch.start, stretch.end):
+                declined_at = {one.coordinator for one in self.reached(digest, until)
+                               if is_own_answer(one) and one.ended < until or
+                               min(one.ended, until) - one.invoked >= enough}
+                if digest.signed is not None and digest.signed < until:
+                    outcome.violations.append(digest.where + ": signed below the threshold")
+                elif not declined_at or len(stretch.down) == len(self.members) or \
+                        stretch.others:  # a relay may be the reason
+                    continue
+                evidence.append(digest.sent)
+                at_member += [digest.sent] if declined_at & set(self.endpoint_members) else []
+        outcome.checked = len(evidence)
+        self.require_evidence("threshold-enforced", evidence)
+        splits = Sweep(self.splits())
+        if any(self.signed_while_cut_off(one, splits) for one in self.wanted
+               if one.signed is not None):
+            outcome.doubts.append("a digest was signed while a cut kept it from a quorum")
+        at_member = Sorted(at_member)
+        asked_member = at_member and all(at_member.count_between(since, to)
+                                         for _, since, to in self.probes("threshold-enforced"))
+        self.endpoint_unknown = bool(evidence and not outcome.violations and not asked_member)
+
+    def member_rejoins(self, outcome):
+        returns = Sorted((fault for fault in self.part_faults() if
+                          self.part_of(fault) in self.members and not self.unproven(fault)),
+                         key=ready_at)
+        shown, evidence, idle, taken = 0, [], [], 0
+        unshown, killed, connected_anew = collections.defaultdict(list), {}, set()  # by member
+        probed_until = latest_end(step[1:] for step in self.probes("member-rejoins"))
+        for i, (start, end, down, others, absent) in enumerate(self.timeline):
+            if others or not len(absent) == len(down) == self.spare:
+                continue
+            for one in returns[taken:returns.count_up_to(start)]:
+                member, sent, taken = self.part_of(one), one["proof"]["sent_us"], taken + 1
+                if not keeps_running(one):  # a pause shows nothing about a restart
+                    killed[member] = max(sent, killed.get(member, sent))
+                if one["signal"] != "SIGSTOP":
+                    connected_anew.add(member)
+                unshown[member] = [at for at in unshown[member] + [sent]
+                                   if at >= killed.get(member, 0)]
+            suspects = {member for member in unshown if unshown[member]} - down
+            reconnected = bool(connected_anew - down)
+            idle += [] if reconnected else [start]
+            if self.next_signature(start) < end:
+                shown += sum(len(unshown.pop(member)) for member in suspects)
+                evidence += [start] if reconnected else []
+            elif suspects and self.waited_too_long(start, end, outcome):
+                outcome.violations.append(", ".join(sorted(suspects)) + " did not sign again")
+                evidence.append(start)
+                if end <= probed_until(start):  # so that quorum-continuity does not report it again
+                    self.timeline[i] = self.timeline[i]._replace(down=down | suspects)
+        outcome.checked = shown + len(outcome.violations)
+        self.require_evidence("member-rejoins", evidence, idle)
+
+    def waited_too_long(self, start, end, outcome):
+        requests = Spool(one for digest in self.fresh(start, end)
+                         for one in self.reached(digest, end))
+        since = min((one.invoked for one in requests), default=end)
+        until = min(end, max((one.ended for one in requests), default=start))
+        return self.too_long(since, until, outcome)
+
+    def too_long(self, since, until, outcome):
+        """Whether the signer itself is to blame for a time that is longer than the objective."""
+        if until - since - self.paused(since, until) <= self.limit:
+            return False
+        if OBSERVED_RECORD in self.archive.files or \
+                until - since - self.own_delay(since, until) <= self.limit:
+            outcome.doubts.append("an outage may be the tool's own")
+            return False
+        return True
+
+    def outages(self):
+        """(from, until): how long neither a digest nor any later one was signed,
+        while something was being requested."""
+        out, winner, waited = Spool(), None, 0
+        for digest in (one for one in reversed(self.wanted) if one.purpose != "first"):
+            if digest.signed is not None and (winner is None or digest.signed <= winner.signed):
+                winner, waited, until = digest, 0, digest.signed
+            else:
+                waited = max(waited, digest.until)
+                until = winner.signed if winner and waited >= winner.sent else waited
+            while out and out[-1][1] <= until and not (out[-1][2] and winner):
+                out.drop_last()  # it lies within this one
+            out.append((digest.sent, until, winner is None))
+        return (one[:2] for one in reversed(out))
+
+    @remembered
+    def outage_index(self) -> Tuple[Sorted, Sorted]:
+        long = Sorted((one for one in self.outages() if one[1] - one[0] > self.limit), first_of)
+        return long, Sorted(itertools.accumulate((until for _, until in long), max))
+
+    def long_outages(self, start: float, end: float) -> Iterator[Tuple[int, int]]:
+        """The outages beyond the objective, from the first to the last that touches this time."""
+        long, latest_ends = self.outage_index()
+        return long[latest_ends.count_below(start):long.count_up_to(end)]
+
+    def able_to_sign(self):
+        out = []
+        for stretch in self.timeline:
+            if stretch.others or len(stretch.down) > self.spare:
+                continue
+            joined = out and out[-1][1] == stretch.start
+            out.append((out.pop()[0] if joined else stretch.start, stretch.end))
+        return out
+
+    def own_delay(self, start, end):
+        """A line about late turns is written after them."""
+        after = [late for at, late in self.late if end <= at <= end + 5_000_000][:1]
+        return max([late for at, late in self.late if start <= at < end] + after, default=0)
+
+    def quorum_continuity(self, outcome):
+        for start, end in self.able_to_sign():
+            outcome.checked += self.wanted.count_below(end) - self.wanted.count_below(start)
+            first_request, reported = next(self.invoked.between(start, FOREVER), FOREVER), 0
+            for since, until in self.long_outages(start, end):
+                since, until = since if since >= start else first_request, min(until, end)
+                if since >= reported and self.too_long(since, until, outcome):
+                    outcome.violations.append("no signature for %d ms" % ((until - since) // 1000))
+                    reported = until
+            if end < self.end and self.is_cut_short(start, end):
+                outcome.doubts.append("a fault took the quorum before signing had resumed")
+        self.require_signing_after_faults(outcome)
+        if self.waited_for_a_member():
+            outcome.doubts.append("nothing was signed until a member returned")
+        if self.is_quorum_unclear() or self.stalled_in_tap_cut():
+            outcome.doubts.append("a partial cut may have left a quorum")
+        if self.many_unsigned():
+            outcome.doubts.append("too many digests were never signed")
+
+    def waited_for_a_member(self):
+        """A quick restart ends an outage in time even in a group without failover."""
+        least, able, shown, awaited = max(250_000, self.time_to_sign()), self.able_to_sign(), [], []
+        able_until = latest_end(able)
+        for fault in self.part_faults():
+            since, until = gone_at(fault), ready_at(fault) - 100_000  # readiness is seen late
+            if self.part_of(fault) not in self.members:
+                continue
+            if "container_id" in (fault["proof"].get("seen") or {}):  # a pod: both times are late
+                if "sequence" not in self.terms and any(
+                        min(self.next_signature(one.sent), able_until(one.sent), until) - one.sent >
+                        least for one in self.fresh(fault["proof"]["sent_us"], until)):
+                    awaited.append(self.part_of(fault))
+                continue
+            if self.next_signature(since) < until:
+                shown.append(self.part_of(fault))
+            if until <= able_until(since) and \
+                    any(until - first.sent > least for first in self.first_fresh(since, until)):
+                awaited.append(self.part_of(fault))
+        return self.spare > 0 and bool(set(awaited) - set(shown))
+
+    def many_unsigned(self):
+        """More than one in 100 digests of the load, or one in 20 heartbeats, without an excuse."""
+        neglected = self.neglected()
+        lost = collections.Counter(one.purpose for one in neglected)
+        due = lost + collections.Counter(one.purpose for one in self.wanted
+                                         if one.signed is not None and not one.replaced)
+        return lost[""] * 100 > due[""] or \
+            lost["heartbeat"] > 1 and lost["heartbeat"] * 20 > due["heartbeat"]
+
+    def unsettled(self):
+        """From each fault, and each return of a part, until the next fresh signature."""
+        fired = self.fired()
+        return [(one["proof"]["sent_us"], self.next_signature(gone_at(one))) for one in fired] + \
+            [(one["ready_us"] - 100_000, self.next_signature(one["ready_us"])) for one in fired
+             if one.get("ready_us") is not None]
+
+    def neglected(self):
+        """The digests that were never signed, although no fault explains it."""
+        unsettled, enough, out = self.unsettled(), max(250_000, self.time_to_sign()), Spool()
+        able_until, unsettled_until = latest_end(self.able_to_sign()), latest_end(unsettled)
+        changes = Sorted(start for start, _ in unsettled)
+
+        def is_calm(request):
+            since, until = request.invoked, min(request.ended, request.invoked + enough)
+            return until <= able_until(since) and since >= unsettled_until(until)
+        for digest in self.wanted:
+            if digest.signed is not None or digest.replaced:
+                continue
+            calm = [one.invoked for one in self.reached(digest, self.end - self.limit)
+                    if is_calm(one)]
+            overtaken = digest.slot is not None and digest.requests[-1].next_sent <= digest.until
+            if digest.refused:  # it may refuse to repeat work that a fault interrupted
+                counts = not overtaken and len(calm) == len(digest.requests)
+            else:  # after a change, the objective allows errors for a time
+                counts = any(digest.until - at > self.limit or not overtaken and
+                             not changes.count_between(at - self.limit, at) for at in calm)
+            out += [digest] * counts
+        return out
+
+    @remembered
+    def changes(self) -> Sorted:
+        return Sorted(at for fault in self.fired() for at in (gone_at(fault), ready_at(fault)))
+
+    def is_cut_short(self, start, end):
+        """A fault that takes the quorum at `end` may also restart a group that hung."""
+        least = max(self.limit // 4, self.time_to_sign())
+        changes = self.changes().between(start, end)
+        return any(end - first.sent > least and self.next_signature(at) >= end
+                   for at in changes for first in self.first_fresh(at, end))
+
+    def require_signing_after_faults(self, outcome):
+        lost = FOREVER  # from when on too few members were up for the rest of the run
+        for stretch in reversed(self.timeline):
+            if len(stretch.down) <= self.spare:
+                break
+            lost = stretch.start
+        last = Spool(one.purpose for one in itertools.takewhile(
+            lambda one: one.signed is None and one.purpose != "first", reversed(self.wanted)))
+        # A heartbeat is sent once, so the last few may just have gone to members that are down.
+        if lost == FOREVER and (len(last) >= len(self.members) or set(last) - {"heartbeat"}):
+            outcome.doubts.append("the run ended during an outage")
+        fired = self.fired()
+        took_quorum = {fault["fault_id"] for fault in fired if fault["proof"]["sent_us"] >= lost}
+        for fault in fired:
+            if fault["fault_id"] not in took_quorum and \
+                    self.next_signature(gone_at(fault)) == FOREVER:
+                outcome.doubts.append("nothing was signed after fault %d" % fault["fault_id"])
+
+    def one_signature_per_slot(self, outcome):
+        first = Table()
+        for digest in self.wanted:
+            if digest.slot is not None and digest.signed is not None and \
+                    first.setdefault(digest.slot, digest) is not digest:
+                outcome.violations.append(digest.where + ": its slot was signed before")
+        outcome.checked = len(outcome.violations)
+        outcome.exercised = self.signing["conflicting_slots"]
+        if not outcome.exercised:
+            return
+        refusals = Spool((first[digest.slot].sent, one.ended) for digest in self.digests
+                         if digest.refused and digest.slot in first
+                         for one in digest.requests if one.told == "refused")
+        outcome.checked += len(refusals)
+        kills = Spool(fault for fault in self.part_faults() if fault["victim"] in self.members and
+                      not keeps_running(fault) and not self.unproven(fault))
+        last_refusal = latest_end(refusals)
+        if not refusals or kills and not any(
+                last_refusal(fault["proof"]["sent_us"]) >= gone_at(fault) for fault in kills):
+            outcome.doubts.append("no conflicting request was refused across a kill")
+
+    def parts_return(self, outcome):
+        outcome.checked = sum(fault["fired"] is True and not stays_down(fault)
+                              for fault in self.faults)
+        outcome.exercised = outcome.checked > 0
+        outcome.violations += [part + " was not back in time" for part in self.overdue]
+        outcome.doubts += [part + " did not recover" for part in self.not_back]
+        for fault in self.faults:
+            within = self.unproven_return(fault)
+            if within is not None and \
+                    self.next_signature(gone_at(fault)) - fault["proof"]["sent_us"] > within:
+                outcome.doubts.append("nothing was signed within the objective of a part")
+
+    # ---- latency ----
+    def waits(self):
+        """(intended start, end, unanswered) of each request of the load."""
+        load = itertools.chain(((one.requests[0].intended, one.signed) for one in self.wanted
+                                if not one.purpose and not one.replaced),
+                               ((due, None) for due in self.skipped))
+        return ((due, max(due, self.end) if signed is None else signed, signed is None)
+                for due, signed in load)
+
+    def by_phase(self, waits):
+        out = {"undisturbed": Spool(), "disturbed": Spool()}
+        for start, end, _ in waits:
+            if self.phases.get("undisturbed", FOREVER) <= start < self.phases.get("drain", FOREVER):
+                disturbed = max(start, end) >= self.phases.get("disturbed", FOREVER)
+                out["disturbed" if disturbed else "undisturbed"].append((end - start) / 1000)
+        return {phase: Sorted(values) for phase, values in out.items()}
+
+    def weigh_latency(self):
+        own = max((late for _, late in self.late), default=0)
+        if own > self.limit:
+            self.doubts.append("the load generator fell behind")
+        objective, waits = self.signing["p99_ms"], self.waits()
+        if objective is None:
+            return
+        probed_until = latest_end((since, self.next_signature(ready))
+                                  for _, since, ready in self.probes("threshold-enforced"))
+        phases = self.by_phase((start, end, open_) for start, end, open_ in waits
+                               if start >= probed_until(start if open_ else end)).values()
+        p99 = max(nearest_rank(values, 0.99) for values in phases)
+        own = max([own] + [to - since for since, to in self.pauses])
+        self.p99_missed = p99 - own / 1000 > objective and own <= self.limit and \
+            OBSERVED_RECORD not in self.archive.files
+        if not any(phases) or p99 > objective and not self.p99_missed:
+            self.doubts.append("the objective p99_ms was not shown to be met")
+
+    def violations(self):
+        return ["%s: %s" % (name, what) for name, outcome in self.outcomes.items()
+                for what in outcome.violations[:MOST_LISTED]] + \
+            ["p99_ms: the objective was missed"] * self.p99_missed

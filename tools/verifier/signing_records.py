@@ -1,0 +1,80 @@
+"""The digests and requests of a signing run, and the check of one signature."""
+import functools
+import re
+
+from .bip340_ecdsa import Curve
+from .curves import P256, SECP256K1, decompress
+from .ed25519 import ed25519_verify
+from .hashes import tagged_hash
+from .history import Request
+from .own_system import FOREVER
+from .record_fields import GETS, integer, text
+from .signature_batch import WINDOW
+
+
+def signature_check(scheme, key):
+    """A function of a digest, 64 bytes and a window. ECDSA takes the digest as its hash, and a
+    high s."""
+    if scheme == "ed25519":
+        return functools.partial(ed25519_verify, key)
+    if scheme == "bip340":
+        return Curve(decompress(b"\x02" + key)).bip340
+    curve = {"ecdsa-secp256k1": SECP256K1, "ecdsa-p256": P256}[scheme]
+    verifier = Curve(decompress(key, curve), curve)
+    return lambda digest, both, window=WINDOW: verifier.ecdsa_numbers(
+        digest, int.from_bytes(both[:32], "big"), int.from_bytes(both[32:], "big"), window)
+
+
+class Digest:
+    """One digest, over all requests for it."""
+
+    def __init__(self, where, record):
+        self.where, self.hex, self.slot = where, text(record, "digest"), record.get("slot")
+        self.purpose = record.get("purpose") or ""
+        if self.purpose not in ("", "first", "heartbeat", "conflict"):
+            raise ValueError("unknown purpose")
+        if tagged_hash("quorum-roulette/test-digest",
+                       text(record, "preimage").encode()).hex() != self.hex:
+            raise ValueError("the digest is not the tagged hash of its preimage")
+        self.requests, self.replaced = [], False
+        self.sent = self.until = self.signed = None
+        self.refused = False
+
+    def sum_up(self, requests):
+        self.requests = requests
+        asked = [one for one in self.requests if one.intent not in GETS]
+        self.sent = self.requests[0].invoked
+        self.signed = min((one.ended for one in self.requests if one.valid), default=None)
+        self.until = max([self.sent] + [one.ended for one in asked]) if self.signed is None \
+            else self.signed
+        self.refused = self.signed is None and any(one.told == "refused" for one in asked)
+
+
+class SignRequest(Request):
+    def __init__(self, where, record, digest):
+        super().__init__(where, record)
+        self.digest, self.intended = digest.hex, integer(record, "intended_us")
+        if self.intent not in GETS and (record["digest"], record.get("slot")) != (digest.hex,
+                                                                                  digest.slot):
+            raise ValueError("the request has another digest or slot than its key")
+        self.signature, self.undecodable, self.commitments, self.valid = b"", "", [], False
+        self.next_sent = FOREVER  # when the next request of any digest was sent
+
+    def end(self, where, record):
+        super().end(where, record)
+        if record["type"] != "answer":
+            return
+        if self.told not in ("accepted", "refused", "unknown") or self.ended < self.invoked:
+            raise ValueError("not a valid answer")
+        if record.get("signature") is not None:
+            if not re.match(r"[0-9a-f]{128}\Z", record["signature"]):
+                raise ValueError("the signature is not 64 bytes of hex")
+            self.signature = bytes.fromhex(record["signature"])
+        self.undecodable = record.get("undecodable") or ""
+        self.commitments = [one for one in (record.get("commitments") or "").lower().split(",")
+                            if one]
+
+
+def is_own_answer(request):
+    """A gateway's 502 or 504 and a driver's `unknown` may only mean that a member is dead."""
+    return request.told == "refused" or request.status not in (None, 0, 502, 504)

@@ -1,0 +1,46 @@
+"""Compares the verdict of a signing run with what its records give."""
+from .own_verdict import check_counts, check_ending, check_result
+from .scratch import Spool
+from .signing import SIGNING_INVARIANTS, Signer, nearest_rank
+
+
+def check_signing_figures(signer, report, verdict):
+    counted = Spool((one.signed is not None, one.refused) for one in signer.wanted
+                    if one.purpose != "conflict" and not one.replaced)
+    signed, refused = (sum(one[i] for one in counted) for i in range(2))
+    check_counts(signer, report, verdict, "signatures",
+                 [len(counted), signed, signed, refused, len(counted) - signed - refused])
+    for phase, values in signer.by_phase(signer.waits()).items():
+        stated = verdict["latency_ms"]["withdrawal"][phase]
+        counts = [stated["n"], sum(count for _, count in verdict["latency_histogram_us"][phase])]
+        exact = {name: max(0, nearest_rank(values, share))
+                 for name, share in (("p50", 0.5), ("p95", 0.95), ("p99", 0.99), ("max", 1))}
+        # A histogram's quantile is at most 1/1024 above the exact one.
+        if counts != [len(values)] * 2 or any(
+                not -1e-6 <= stated[name] - due <= due / 1024 + 1e-6
+                for name, due in exact.items()):
+            report.find("verdict.json: its %s latencies are not those of the records" % phase)
+
+
+def check_signer(archive, report, verdict):
+    """The verdict on a user's own signer, derived again."""
+    signer, report.kind_of_rules = Signer(archive, report.rules).judge(), "signing"
+    stated = {one["id"]: one for one in verdict["invariants"]}
+    if sorted(one["id"] for one in verdict["invariants"]) != sorted(SIGNING_INVARIANTS):
+        return report.find("verdict.json: it does not list the invariants of its workload")
+    check_ending(signer, report, verdict)
+    for name, outcome in signer.outcomes.items() if signer.whole else []:
+        told = (stated[name]["status"], stated[name]["checked"])
+        if told != (outcome.status, outcome.checked):
+            report.find("verdict.json: %s is %s with %s checked, but the records give %s with %d" %
+                        (name, *told, outcome.status, outcome.checked))
+    if signer.whole:
+        check_signing_figures(signer, report, verdict)
+        limits = [one["code"] for one in verdict["coverage"]["limits"]]
+        if signer.endpoint_unknown != ("threshold-endpoint-unknown" in limits):
+            report.find("verdict.json: its coverage and the records disagree on whether a running "
+                        "member was asked below the threshold")
+    check_result(signer, report, verdict, signer.violations())
+    report.count("signatures that verify under the test key",
+                 sum(one.valid for one in signer.requests))
+    return None

@@ -1,0 +1,31 @@
+"""Finds the signatures in the inputs of any Bitcoin transaction."""
+from .curves import N
+
+
+def der_signature(item):
+    """(r, the lower of s and -s) of DER with a hash type; None for anything else."""
+    if len(item) < 9 or item[0] != 0x30 or item[1] != len(item) - 3:
+        return None
+    numbers, rest = [], item[2:-1]
+    while len(rest) >= 3 and rest[0] == 2 and 0 < rest[1] <= len(rest) - 2:
+        numbers.append(int.from_bytes(rest[2:2 + rest[1]], "big"))
+        rest = rest[2 + rest[1]:]
+    if rest or len(numbers) != 2 or max(numbers) >> 256:
+        return None
+    return numbers[0], min(numbers[1], (N - numbers[1]) % 2**256)
+
+
+def input_signatures(script, witness):
+    """(r, s, whether it is BIP 340) of each signature of one input."""
+    items = witness[:-1] if len(witness) >= 2 and witness[-1][:1] == b"\x50" else witness  # annex
+    if len(items) >= 2:  # a script path ends in the script and a control block
+        control = items[-1]
+        is_control = len(control) >= 33 and len(control) % 32 == 1 and control[0] & 0xFE == 0xC0
+        items = items[:-2] if is_control else []
+    schnorr = [(int.from_bytes(one[:32], "big"), int.from_bytes(one[32:64], "big"), True)
+               for one in items if len(one) in (64, 65)]
+    pushes = []
+    while script and script[0] <= 75 and script[0] < len(script):
+        pushes.append(script[1:1 + script[0]])
+        script = script[1 + script[0]:]
+    return schnorr or [(*one, False) for one in map(der_signature, pushes + witness) if one]

@@ -1,0 +1,17 @@
+"""Selects the workload of a run on a user's own system."""
+import re
+
+from .manifest import IDENTITY
+from .payout import check_system
+from .signing_verdict import check_signer
+
+
+def check_own_system(archive, report, verdict):
+    written = archive.read("experiment.yaml").decode("utf-8")
+    if not re.search(r"(^ *(- +)?|[{,]\s*)[\"']?system[\"']? *:", written, flags=re.M):
+        return report.find("environment.json describes a user's system, but experiment.yaml does "
+                           "not")
+    if IDENTITY in archive.files:
+        report.find(IDENTITY + ": unexpected: only runs on the built-in cluster have this file")
+    signs = "signing" in archive.json("environment.json")["terms"]
+    return (check_signer if signs else check_system)(archive, report, verdict)
