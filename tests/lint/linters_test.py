@@ -70,6 +70,19 @@ class Linters(unittest.TestCase):
         self.assertEqual(code, 1, said)
         self.assertIn("annotation", said)
 
+    def test_types_in_a_package_with_an_older_module(self):
+        self.older("tools/linters", "tools/package/old.py")
+        self.plant("tools/package/__init__.py", "")
+        self.plant("tools/package/old.py", TYPES[1])
+        self.plant("tools/package/old.pyi", "def planted(x: int) -> int: ...\n")
+        self.plant("tools/package/new.py", "from .old import planted\n\nplanted(1)\n")
+        code, said = self.lint("python")
+        self.assertEqual(code, 0, said)
+        self.plant("tools/package/unused.py", "from .old import planted\n\nplanted('1')\n")
+        code, said = self.lint("python")
+        self.assertEqual(code, 1, said)
+        self.assertEqual(said.count("incompatible type"), 1, said)
+
 
 if __name__ == "__main__":
     unittest.main()
