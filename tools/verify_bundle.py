@@ -50,7 +50,9 @@ import tempfile
 import time
 import traceback
 import zlib
-from typing import (Any, Callable, Dict, Iterable, Iterator, List, Optional, Set, Tuple)
+from typing import (Any, BinaryIO, Callable, Dict, FrozenSet, Generic, Iterable, Iterator, List,
+                    Mapping, NamedTuple, Optional, Protocol, Sequence, Set, TextIO, Tuple, TypeVar,
+                    TypedDict, Union, cast, overload)
 
 
 # ---- verifier/hashes.py --------------------------------------------------------------------------
@@ -178,6 +180,142 @@ def is_whole(number):
     return type(number) is int and number >= 0
 
 
+# ---- verifier/record_types.py --------------------------------------------------------------------
+# The shapes of the records in docs/RECORDS.md, as far as the typed modules read them.
+#
+# They are for the type checker, and validate nothing. A record of another shape raises one of
+# MISREAD where it is used, which becomes a finding.
+# A JSON object that is still to be validated, or whose keys depend on its kind.
+Record = Dict[str, Any]
+Span = Tuple[float, float]  # from and until, in microseconds
+
+
+class Proof(TypedDict, total=False):
+    send_result: Optional[int]
+    sent_us: int
+    reaped_us: Optional[int]
+    exit_code: Optional[int]
+    wtermsig: Optional[int]
+    token_calls: int
+    token_back_us: int
+    stopped: bool
+    continued: bool
+    writes_seen: Optional[int]
+    syncs_seen: Optional[int]
+    dropped: Optional[Record]
+    doubt: Optional[str]
+    seen: Record  # by the kind of fault
+
+
+class Fault(TypedDict, total=False):
+    """A line of faults.ndjson. Only a fault that fired has a proof."""
+    where: str
+    fault_id: int
+    rule: int
+    role: str
+    point: str
+    victim: str
+    signal: str
+    recover: str
+    probe: str
+    parameters: Dict[str, int]
+    fired: bool
+    proven: bool
+    proof: Proof
+    hit: Record
+    sender: str
+    sender_relation: str
+    restarted_us: Optional[int]
+    ready_us: Optional[int]
+    stays_away: bool
+
+
+class SigningTerms(TypedDict):
+    scheme: str
+    protocol: str
+    public_key: str
+    members: List[str]
+    threshold: int
+    outage_ms: int
+    p99_ms: Optional[float]
+    conflicting_slots: bool
+
+
+class SequenceTerms(TypedDict):
+    optional: bool
+    during_recovery: List[int]
+
+
+class Terms(TypedDict, total=False):
+    """`terms` in environment.json: what the experiment demands of a user's own system."""
+    returns_within_us: Dict[str, int]
+    proven_ready: List[str]
+    other_instance: bool
+    sequence: SequenceTerms
+    # Payments:
+    accepted: List[int]
+    refused: List[int]
+    status: bool
+    confirmations: int
+    fee_from_amount_sat: int
+    paid_within_us: int
+    hold_blocks_s: int
+    # Signing:
+    signing: SigningTerms
+    endpoint_members: Dict[str, List[str]]
+    tap_members: Dict[str, str]
+    replicated: List[str]
+    started_by_run: List[str]
+
+
+class StatedInvariant(TypedDict, total=False):
+    id: str
+    status: str
+    checked: int
+    violations: List[str]
+
+
+class StatedFinding(TypedDict, total=False):
+    kind: str
+    code: str
+    invariant: str
+    arguments: Record  # by the code
+
+
+class StatedFaults(TypedDict):
+    requested: int
+    fired: int
+    proven: int
+    by_point: Dict[str, int]
+
+
+class StatedCoverage(TypedDict):
+    points_tested: Dict[str, int]
+    limits: List[StatedFinding]
+
+
+class Results(TypedDict):
+    """What the operator's statement says of any kind of bundle."""
+    verdict: str
+    invariants: List[StatedInvariant]
+
+
+class Verdict(Results, total=False):
+    """verdict.json"""
+    rules: int
+    wording: int
+    seed: int
+    schedule_hash: str
+    reasons: List[str]
+    findings: List[StatedFinding]
+    violation_counts: Dict[str, int]
+    coverage: StatedCoverage
+    faults: StatedFaults
+    load: Dict[str, int]
+    latency_ms: Dict[str, Dict[str, Dict[str, float]]]  # by operation, phase and quantile
+    latency_histogram_us: Dict[str, List[Tuple[int, int]]]  # by phase
+
+
 # ---- verifier/formats.py -------------------------------------------------------------------------
 # The versions of rules and views that this file knows, and the files that mark a kind of bundle.
 # docs/EVIDENCE.md lists what each version changed. A verdict.json of the first names none.
@@ -202,28 +340,32 @@ class TooLarge(Exception):
 
 
 class Report:
-    def __init__(self, first):
+    def __init__(self, first: bool) -> None:
         self.first = first
-        self.findings, self.violations, self.unchecked = [], [], []
-        self.counts = collections.OrderedDict()
-        self.other_views = None  # their number, where it is later than ours
+        self.findings: List[str] = []
+        self.violations: List[str] = []
+        self.unchecked: List[str] = []
+        self.counts: Dict[str, int] = collections.OrderedDict()
+        self.other_views: Optional[int] = None  # their number, where it is later than ours
         self.rules = CURRENT_RULES  # that verdict.json names
         self.older_wording = False
-        self.today = None  # (result, why) under today's rules, where that is another
+        # (result, why) under today's rules, where that is another
+        self.today: Optional[Tuple[str, List[str]]] = None
         self.kind_of_rules = "money"  # that the last line counts violations of
         self.own_system = False  # its user's, which has other invariants
         self.allowed = ""  # by whose rules
-        self.proven_rules = set()  # of an own system's `faults`, by index: each fault is proven
-        self.key_history = []  # the lines to print for a bundle of ceremonies
-        self.segments = []  # the lines to print for a canary's folder
-        self.unverified = []  # its bundles that could not be verified, and why
+        # Of an own system's `faults`, by index: each fault is proven.
+        self.proven_rules: Set[int] = set()
+        self.key_history: List[str] = []  # the lines to print for a bundle of ceremonies
+        self.segments: List[str] = []  # the lines to print for a canary's folder
+        self.unverified: List[str] = []  # its bundles that could not be verified, and why
 
-    def find(self, what):
+    def find(self, what: str) -> None:
         self.findings.append(what)
         if self.first:
             raise FirstFinding
 
-    def count(self, what, more=1):
+    def count(self, what: str, more: int = 1) -> None:
         self.counts[what] = self.counts.get(what, 0) + more
 
     def include(self, name: str, inner: "Report") -> None:
@@ -249,8 +391,12 @@ ITEM_BYTES = 64  # what an item counts beyond its encoding
 BATCH_ROWS = 32  # of a Table that are read together
 FILTER_BITS = 1 << 22
 DATABASE_CACHE_KIB = 16 << 10
-ABSENT = object()
+ABSENT: Any = object()  # in place of a value of any type
 first_of = operator.itemgetter(0)
+T = TypeVar("T")
+K = TypeVar("K")
+V = TypeVar("V")
+Method = TypeVar("Method", bound=Callable[..., object])
 
 
 class ScratchError(Exception):
@@ -261,7 +407,7 @@ class Scratch:
     """A temporary database. SQLite unlinks its file on opening it, so no exit leaves it behind."""
 
     def __init__(self) -> None:
-        self.cursor: Any = None
+        self.cursor: Any = None  # of sqlite3, which is imported late
         self.numbers = itertools.count()
         self.unused: List[str] = []  # the tables of collections that no longer exist
 
@@ -284,9 +430,9 @@ class Scratch:
         self.query("CREATE TEMP TABLE %s (place INTEGER PRIMARY KEY, hash, data)" % name)
         return name
 
-    def query(self, statement: str, *values: Any) -> List[Any]:
+    def query(self, statement: str, *values: object) -> List[Any]:
         try:
-            return self.cursor.execute(statement, values).fetchall()
+            return cast("List[Any]", self.cursor.execute(statement, values).fetchall())
         except self.errors as error:
             raise ScratchError(error) from error
 
@@ -320,23 +466,23 @@ class Stored:
             self.scratch.unused.append(self.table)
 
 
-class Spool(Stored):
+class Spool(Stored, Generic[T]):
     """A list. A slice of it is an iterator."""
 
-    def __init__(self, items: Iterable[Any] = ()) -> None:
+    def __init__(self, items: Iterable[T] = ()) -> None:
         self.starts = array.array("q", [0])  # the index of each page's first item
         self.last_page: List[bytes] = []
         self.recent: Dict[int, List[bytes]] = {}
         self.extend(items)
 
-    def extend(self, items: Iterable[Any]) -> "Spool":
+    def extend(self, items: Iterable[T]) -> "Spool[T]":
         for item in items:
             self.append(item)
         return self
 
     __iadd__ = extend
 
-    def append(self, item: Any) -> None:
+    def append(self, item: T) -> None:
         self.append_frozen(freeze(item))
 
     def append_frozen(self, data: bytes) -> None:
@@ -367,15 +513,20 @@ class Spool(Stored):
                 "SELECT data FROM %s WHERE place = ?" % self.table, number)[0][0])
         return self.recent[number]
 
-    def part(self, start: int, stop: int) -> Iterator[Any]:
+    def part(self, start: int, stop: int) -> Iterator[T]:
         while start < stop:
             number = bisect.bisect_right(self.starts, start) - 1
             items = self.page(number)[start - self.starts[number]:stop - self.starts[number]]
             yield from map(thaw, items)
             start += len(items)
 
-    def __iter__(self) -> Iterator[Any]:
+    def __iter__(self) -> Iterator[T]:
         return self.part(0, self.length)
+
+    @overload
+    def __getitem__(self, index: int) -> T: ...
+    @overload
+    def __getitem__(self, index: slice) -> Iterator[T]: ...
 
     def __getitem__(self, index: Any) -> Any:
         index = range(self.length)[index]
@@ -385,12 +536,15 @@ class Spool(Stored):
         return thaw(self.page(number)[index - self.starts[number]])
 
 
-class Sorted(Spool):
+class Sorted(Spool[T]):
     """What sorted() returns, by an external merge sort, with searches by key."""
 
-    def __init__(self, items: Iterable[Any], key: Callable[[Any], Any] = lambda one: one) -> None:
+    def __init__(self, items: Iterable[T], key: Callable[[T], Any] = lambda one: one) -> None:
         super().__init__()
-        self.keys, runs, levels, run, size = Spool(), [], [], [], 0
+        self.keys: Spool[Any] = Spool()
+        runs: List[Spool[Tuple[Any, bytes]]] = []
+        levels: List[int] = []
+        run, size = [], 0
         for item in items:
             run.append((key(item), freeze(item)))
             size += len(run[-1][1]) + 2 * ITEM_BYTES
@@ -405,33 +559,33 @@ class Sorted(Spool):
             self.append_frozen(data)
         self.marks = [self.keys[start] for start in self.keys.starts[1:]]
 
-    def count_below(self, value: Any, search: Callable[..., int] = bisect.bisect_left) -> int:
+    def count_below(self, value: float, search: Callable[..., int] = bisect.bisect_left) -> int:
         page, starts = search(self.marks, value), self.keys.starts
         return search(self.keys, value, starts[page], starts[page] + len(self.keys.page(page)))
 
-    def count_up_to(self, value: Any) -> int:
+    def count_up_to(self, value: float) -> int:
         return self.count_below(value, bisect.bisect_right)
 
-    def count_between(self, least: Any, most: Any) -> int:
+    def count_between(self, least: float, most: float) -> int:
         return max(0, self.count_up_to(most) - self.count_below(least))
 
-    def between(self, least: Any, most: Any) -> Iterator[Any]:
+    def between(self, least: float, most: float) -> Iterator[T]:
         return self.part(self.count_below(least), self.count_up_to(most))
 
 
-class Table(Stored):
+class Table(Stored, Generic[K, V]):
     """A dict in the order of insertion, or a set. Keys are compared in full, not by their hash."""
 
-    def __init__(self, items: Iterable[Tuple[Any, Any]] = ()) -> None:
-        self.recent: Dict[Any, Tuple[int, Any]] = {}  # key -> place, value
+    def __init__(self, items: Iterable[Tuple[K, V]] = ()) -> None:
+        self.recent: Dict[K, Tuple[int, V]] = {}  # key -> place, value
         self.unwritten: Dict[int, Tuple[int, int, bytes]] = {}  # by place
         self.reads: Dict[int, int] = {}  # recent reads of single rows, by batch
         for key, value in items:
             self[key] = value
 
     @classmethod
-    def of(cls, keys: Iterable[Any]) -> "Table":
-        return cls((key, None) for key in keys)
+    def of(cls, keys: Iterable[K]) -> "Table[K, V]":
+        return cls(cast("Iterable[Tuple[K, V]]", ((key, None) for key in keys)))
 
     def flush(self) -> None:
         if not self.table:
@@ -444,7 +598,7 @@ class Table(Stored):
         self.scratch.write(self.table, self.unwritten.values())
         self.recent, self.unwritten, self.reads, self.held_bytes = {}, {}, {}, 0
 
-    def find(self, key: Any) -> Tuple[int, Any]:
+    def find(self, key: K) -> Tuple[int, V]:
         """Its place and value; for a new key, the next free place and ABSENT."""
         if self.held_bytes > TABLE_BYTES:
             self.flush()
@@ -477,43 +631,48 @@ class Table(Stored):
                 self.recent.setdefault(key, (place, value))  # a changed value stays
                 self.held_bytes += len(data) + ITEM_BYTES
 
-    def put(self, place: int, key: Any, value: Any) -> None:
+    def put(self, place: int, key: K, value: Any) -> None:
         data = freeze((key, value))
         self.recent[key], self.unwritten[place] = (place, value), (place, hash(key), data)
         self.held_bytes += len(data) + ITEM_BYTES
         self.length += place == self.length
 
-    def __setitem__(self, key: Any, value: Any) -> None:
+    def __setitem__(self, key: K, value: V) -> None:
         self.put(self.find(key)[0], key, value)
 
-    def setdefault(self, key: Any, default: Any) -> Any:
+    def setdefault(self, key: K, default: V) -> V:
         place, value = self.find(key)
         if value is not ABSENT:
             return value
         self.put(place, key, default)
         return default
 
-    def add(self, key: Any) -> bool:
+    def add(self, key: K) -> bool:
         """Whether it is new."""
         place, value = self.find(key)
         if value is ABSENT:
             self.put(place, key, None)
         return value is ABSENT
 
-    def get(self, key: Any, default: Any = None) -> Any:
+    @overload
+    def get(self, key: K) -> Optional[V]: ...
+    @overload
+    def get(self, key: K, default: V) -> V: ...
+
+    def get(self, key: K, default: Optional[V] = None) -> Optional[V]:
         value = self.find(key)[1]
         return default if value is ABSENT else value
 
-    def __getitem__(self, key: Any) -> Any:
+    def __getitem__(self, key: K) -> V:
         value = self.find(key)[1]
         if value is ABSENT:
             raise KeyError(key)
         return value
 
-    def __contains__(self, key: Any) -> bool:
+    def __contains__(self, key: K) -> bool:
         return self.find(key)[1] is not ABSENT
 
-    def items(self) -> Iterator[Tuple[Any, Any]]:
+    def items(self) -> Iterator[Tuple[K, V]]:
         if not self.table:
             yield from (thaw(data) for _, _, data in self.unwritten.values())
             return
@@ -522,63 +681,64 @@ class Table(Stored):
             for _, data in self.batch(start):
                 yield thaw(data)
 
-    def values(self) -> Iterator[Any]:
+    def values(self) -> Iterator[V]:
         return map(operator.itemgetter(1), self.items())
 
-    def __iter__(self) -> Iterator[Any]:
+    def __iter__(self) -> Iterator[K]:
         return map(first_of, self.items())
 
 
-class Groups:
+class Groups(Generic[K, V]):
     """The values of each key, in their order. An unknown key has none."""
 
-    def __init__(self, items: Iterable[Tuple[Any, Any]]) -> None:
-        self.firsts, self.others = Table(), Table()
+    def __init__(self, items: Iterable[Tuple[K, V]]) -> None:
+        self.firsts: Table[K, Tuple[int, Any]] = Table()  # the count, and the first value if any
+        self.others: Table[Tuple[K, int], V] = Table()
         for key, value in items:
             count, first = self.firsts.get(key, (0, value))
             self.firsts[key] = (count + 1, first)
             if count:
                 self.others[key, count] = value
 
-    def group(self, key: Any, count: int, first: Any) -> List[Any]:
+    def group(self, key: K, count: int, first: V) -> List[V]:
         return [self.others[key, i] if i else first for i in range(count)]
 
-    def __getitem__(self, key: Any) -> List[Any]:
+    def __getitem__(self, key: K) -> List[V]:
         return self.group(key, *self.firsts.get(key, (0, None)))
 
-    def items(self) -> Iterator[Tuple[Any, List[Any]]]:
+    def items(self) -> Iterator[Tuple[K, List[V]]]:
         return ((key, self.group(key, *found)) for key, found in self.firsts.items())
 
 
-def as_key(value: Any) -> Any:
+def as_key(value: object) -> object:
     """Any JSON value as the key of an index. Compare what the index returns with the value."""
     return None if isinstance(value, (list, dict)) else value
 
 
-def remembered(method: Callable[..., Any]) -> Callable[..., Any]:
+def remembered(method: Method) -> Method:
     """Calls a method once for each object and arguments. The results end with the object."""
-    def recall(self: Any, *arguments: Any) -> Any:
+    def recall(self: object, *arguments: object) -> object:
         results = vars(self).setdefault("results", {})
         if (method, arguments) not in results:
             results[method, arguments] = method(self, *arguments)
         return results[method, arguments]
-    return recall
+    return cast(Method, recall)
 
 
-def latest_end(spans: Iterable[Tuple[float, float]]) -> Callable[[float], float]:
+def latest_end(spans: Iterable[Span]) -> Callable[[float], float]:
     """A function of a time: the latest end of the spans that have started by then."""
     ordered = Sorted(spans, first_of)
     ends = Spool(itertools.accumulate((end for _, end in ordered), max, initial=-math.inf))
     return lambda at: ends[ordered.count_up_to(at)]
 
 
-def earliest_end(spans: Iterable[Tuple[float, float]]) -> Callable[[float], float]:
+def earliest_end(spans: Iterable[Span]) -> Callable[[float], float]:
     """A function of a time: the earliest end of the spans that start then or later."""
     mirrored = latest_end((-start, -end) for start, end in spans)
     return lambda at: -mirrored(-at)
 
 
-def scratch_file(parts: Iterable[bytes]) -> Any:
+def scratch_file(parts: Iterable[bytes]) -> BinaryIO:
     """A file without a name that holds these parts, open for reading, in SQLite's folder."""
     def checked(call: Callable[..., Any], *arguments: Any, **options: Any) -> Any:
         try:
@@ -608,7 +768,7 @@ class SignatureBatch:
     from the first item. results() works backwards until the two meet, so it is complete even if
     the child fails or never starts."""
 
-    def __init__(self, verifies: Callable[..., bool], items: Spool) -> None:
+    def __init__(self, verifies: Callable[..., bool], items: Spool[Any]) -> None:
         self.verifies, self.items, self.child = verifies, items, 0
         self.window = WIDE_WINDOW if len(items) >= MANY_SIGNATURES else WINDOW
         self.states = mmap.mmap(-1, len(items) + 1)  # shared; the last byte stops the child
@@ -619,7 +779,7 @@ class SignatureBatch:
                 self.start_child(file)
         return self
 
-    def start_child(self, file: Any) -> None:
+    def start_child(self, file: BinaryIO) -> None:
         parent = os.getpid()
         try:
             self.child = os.fork()
@@ -635,13 +795,13 @@ class SignatureBatch:
         finally:
             os._exit(0)
 
-    def __exit__(self, *_: Any) -> None:
+    def __exit__(self, *_: object) -> None:
         self.states[-1] = 1
         if self.child:
             with contextlib.suppress(ChildProcessError):  # if SIGCHLD is ignored
                 os.waitpid(self.child, 0)
 
-    def settle(self, i: int, item: Any) -> None:
+    def settle(self, i: int, item: Iterable[object]) -> None:
         self.states[i] = VALID if self.verifies(*item, self.window) else INVALID
 
     def results(self) -> Iterator[bool]:
@@ -657,8 +817,19 @@ P = 2**256 - 2**32 - 977
 N = 0xFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFEBAAEDCE6AF48A03BBFD25E8CD0364141
 G = (0x79BE667EF9DCBBAC55A06295CE870B07029BFCDB2DCE28D959F2815B16F81798,
      0x483ADA7726A3C4655DA4FBFC0E1108A8FD17B448A68554199C47D08FFB10D4B8)
-# y^2 = x^3 + a x + b modulo p, with the base point g of order n (SEC 2, 2.4.1 and 2.4.2).
-Domain = collections.namedtuple("Domain", "p a b g n")
+Affine = Tuple[int, int]
+Jacobian = Tuple[int, int, int]
+
+
+class Domain(NamedTuple):
+    """y^2 = x^3 + a x + b modulo p, with the base point g of order n (SEC 2, 2.4.1 and 2.4.2)."""
+    p: int
+    a: int
+    b: int
+    g: Affine
+    n: int
+
+
 SECP256K1 = Domain(P, 0, 7, G, N)
 P256 = Domain(2**256 - 2**224 + 2**192 + 2**96 - 1, -3,
               0x5AC635D8AA3A93E7B3EBBD55769886BC651D06B0CC53B0F63BCE3C3E27D2604B,
@@ -667,7 +838,7 @@ P256 = Domain(2**256 - 2**224 + 2**192 + 2**96 - 1, -3,
               0xFFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC632551)
 
 
-def jacobian_double(point, curve):
+def jacobian_double(point: Jacobian, curve: Domain) -> Jacobian:
     (x, y, z), p = point, curve.p
     yy = y * y % p
     s, m = 4 * x * yy % p, 3 * x * x + curve.a * z**4
@@ -675,7 +846,7 @@ def jacobian_double(point, curve):
     return (x3, (m * (s - x3) - 8 * yy * yy) % p, 2 * y * z % p)
 
 
-def jacobian_add(point, x2, y2, curve):
+def jacobian_add(point: Optional[Jacobian], x2: int, y2: int, curve: Domain) -> Optional[Jacobian]:
     """A Jacobian point (None: infinity) and an affine one."""
     if point is None:
         return (x2, y2, 1)
@@ -706,7 +877,7 @@ def inverses(numbers: List[int], p: int) -> List[int]:
     return out
 
 
-def to_affine(points, p=P):
+def to_affine(points: Sequence[Jacobian], p: int = P) -> List[Affine]:
     """None may be infinity."""
     return [(x * by**2 % p, y * by**3 % p)
             for (x, y, _), by in zip(points, inverses([z for _, _, z in points], p))]
@@ -715,19 +886,20 @@ def to_affine(points, p=P):
 class Multiples:
     """Every digit's multiple of a point: times() adds and never doubles."""
 
-    def __init__(self, point, curve, window):
-        self.rows, self.curve, self.window, base = [], curve, window, point
+    def __init__(self, point: Affine, curve: Domain, window: int) -> None:
+        self.rows: List[List[Affine]] = []
+        self.curve, self.window, base = curve, window, point
         for _ in range(0, 256, window):
             row, at = [], None
             for _ in range(2**window - 1):
                 at = jacobian_add(at, *base, curve)
                 row.append(at)
             row.append(jacobian_add(at, *base, curve))
-            row = to_affine(row, curve.p)
-            base = row.pop()  # 2^window times the base
-            self.rows.append(row)
+            affine = to_affine(cast("List[Jacobian]", row), curve.p)  # none is infinity
+            base = affine.pop()  # 2^window times the base
+            self.rows.append(affine)
 
-    def add_times(self, scalar, out):
+    def add_times(self, scalar: int, out: Optional[Jacobian]) -> Optional[Jacobian]:
         mask = 2**self.window - 1
         for row in self.rows:
             digit = scalar & mask
@@ -739,11 +911,11 @@ class Multiples:
 
 
 @functools.lru_cache(maxsize=8)
-def multiples_of(point, curve=SECP256K1, window=WINDOW):
+def multiples_of(point: Affine, curve: Domain = SECP256K1, window: int = WINDOW) -> Multiples:
     return Multiples(point, curve, window)
 
 
-def lift_x(x, curve=SECP256K1):
+def lift_x(x: int, curve: Domain = SECP256K1) -> Optional[Affine]:
     """The point with this x and an even y; None."""
     p = curve.p
     if x >= p:
@@ -753,7 +925,7 @@ def lift_x(x, curve=SECP256K1):
     return (x, y if y % 2 == 0 else p - y) if y * y % p == c else None
 
 
-def decompress(key, curve=SECP256K1):
+def decompress(key: bytes, curve: Domain = SECP256K1) -> Affine:
     compressed = len(key) == 33 and key[0] in (2, 3)
     point = lift_x(int.from_bytes(key[1:], "big"), curve) if compressed else None
     if point is None:
@@ -809,11 +981,13 @@ ED_BASE = (4 * pow(5, -1, ED_P) % ED_P).to_bytes(32, "little")
 
 # ---- verifier/ed25519.py -------------------------------------------------------------------------
 # Verifies Ed25519 signatures (RFC 8032, 5.1.7).
+EdPoint = Tuple[int, int, int, int]  # extended coordinates
+
 
 @functools.lru_cache(maxsize=8)
-def ed_multiples(key, window):
+def ed_multiples(key: bytes, window: int) -> List[List[Tuple[int, int, int]]]:
     """Of an encoded point: each digit's multiples, as the factors that ed_add() takes from q."""
-    point, rows = ed_decode(key), []
+    point, rows = cast(EdPoint, ed_decode(key)), []  # the caller has checked the key
     for _ in range(0, 258, window):
         row = list(itertools.accumulate([point] * 2**window, ed_add))
         point = row.pop()
@@ -822,7 +996,8 @@ def ed_multiples(key, window):
     return rows
 
 
-def ed_times(scalar, key, window=WINDOW, plus=(0, 1, 1, 0)):
+def ed_times(scalar: int, key: bytes, window: int = WINDOW,
+             plus: EdPoint = (0, 1, 1, 0)) -> EdPoint:
     (x, y, z, t), p, mask = plus, ED_P, 2**window - 1
     for row in ed_multiples(key, window):
         if scalar & mask:
@@ -835,20 +1010,20 @@ def ed_times(scalar, key, window=WINDOW, plus=(0, 1, 1, 0)):
 
 
 @functools.lru_cache(maxsize=8)
-def ed_is_usable(text):
+def ed_is_usable(text: bytes) -> bool:
     """A canonical encoding of a point that is not of small order. With a key of small order one
     signature fits many messages, and nobody needs a secret to make it."""
     point = ed_decode(text)
     return point is not None and ed_has_large_order(point)
 
 
-def ed_has_large_order(point: Tuple[int, ...]) -> bool:
+def ed_has_large_order(point: EdPoint) -> bool:
     for _ in range(3):  # times the cofactor, 8
         point = ed_add(point, point)
     return point[0] != 0
 
 
-def ed25519_verify(key, message, signature, window=WINDOW):
+def ed25519_verify(key: bytes, message: bytes, signature: bytes, window: int = WINDOW) -> bool:
     """S B = R + k A, compared as encodings; accepts what libsodium accepts."""
     if len(key) != 32 or len(signature) != 64:
         return False
@@ -897,7 +1072,7 @@ class Curve:
         return numbers is not None and numbers[1] <= N // 2 and \
             self.ecdsa_numbers(digest, *numbers, window)
 
-    def ecdsa_numbers(self, digest, r, s, window=WINDOW):
+    def ecdsa_numbers(self, digest: bytes, r: int, s: int, window: int = WINDOW) -> bool:
         n = self.curve.n
         if not 0 < r < n or not 0 < s < n:
             return False
@@ -1165,11 +1340,18 @@ OUR_GZIP = bytes.fromhex("1f8b0800000000000003")
 EXPANDS_TOO_FAR = "it expands to more than 100 times its size plus 64 MiB"
 
 
+class Readable(Protocol):
+    """An open file, or a file within an archive."""
+
+    def seek(self, __at: int, __whence: int = ...) -> int: ...
+    def read(self, __most: int = ...) -> bytes: ...
+
+
 def most_expanded(stored: int) -> int:
     return (64 << 20) + 100 * stored
 
 
-def is_compressed(file: Any) -> bool:
+def is_compressed(file: Readable) -> bool:
     file.seek(0)
     begin = file.read(len(OUR_GZIP))
     file.seek(0)
@@ -1368,7 +1550,7 @@ def pretty(value):
 # ---- verifier/compression.py ---------------------------------------------------------------------
 # Opens a bundle that may be compressed with gzip.
 
-def expand(file: Any, allowance: int) -> Iterator[bytes]:
+def expand(file: Readable, allowance: int) -> Iterator[bytes]:
     """The content of a file that is exactly one gzip member (RFC 1952)."""
     stream = zlib.decompressobj(16 + zlib.MAX_WBITS)
     file.seek(0)
@@ -1389,16 +1571,17 @@ def expand(file: Any, allowance: int) -> Iterator[bytes]:
 
 
 @contextlib.contextmanager
-def open_archive(file: Any, report: Report) -> Iterator[Optional["Archive"]]:
+def open_archive(file: Readable, report: Report) -> Iterator[Optional[Archive]]:
     """The archive in a plain or compressed file; None after a finding."""
     allowance = most_expanded(file.seek(0, os.SEEK_END))
     with contextlib.ExitStack() as stack:
         try:
             if is_compressed(file):
                 file = stack.enter_context(scratch_file(expand(file, allowance)))
-            archive = Archive(file, report, allowance)
+            archive: Optional[Archive] = Archive(file, report, allowance)
         except Unreadable as error:
-            archive = report.find(str(error))
+            report.find(str(error))
+            archive = None
         yield archive if archive and archive.whole else None
 
 
@@ -1670,19 +1853,20 @@ def check_time_stamp(archive, report):
 class Request:
     """A line `invoke` of the history, and its outcome."""
 
-    def __init__(self, where, record):
+    def __init__(self, where: str, record: Record) -> None:
         self.where, self.number = where, integer(record, "op")
         self.invoked, self.key = integer(record, "t_us"), text(record, "key")
         self.coordinator, self.intent = text(record, "coordinator"), text(record, "intent")
         if self.intent not in GETS | {"new", "retry", "duplicate", "conflict"}:
             raise ValueError("unknown intent " + self.intent)
-        self.ended = self.status = None
+        self.ended = cast(int, None)  # until end(); a history that leaves it so is not judged
+        self.status: Optional[int] = None
         self.id = self.state = self.txid = self.problem = self.told = ""
         self.not_sent = False
         self.answer_where = ""
 
-    def end(self, where, record):
-        if self.ended is not None:
+    def end(self, where: str, record: Record) -> None:
+        if self.answer_where:
             raise ValueError("op %d was answered before" % self.number)
         self.answer_where, self.ended = where, integer(record, "t_us")
         if record["type"] == "answer":
@@ -1696,14 +1880,14 @@ class Request:
             self.not_sent = record["not_sent"] is True
 
     @property
-    def ok(self):
+    def ok(self) -> bool:
         return self.status is not None and 200 <= self.status < 300
 
 
 class Operation(Request):
-    def __init__(self, where, record):
+    def __init__(self, where: str, record: Record) -> None:
         super().__init__(where, record)
-        self.payload = None
+        self.payload: Optional[Tuple[str, str, int]] = None
         if self.intent not in GETS:
             self.payload = (text(record, "account"), text(record, "address"),
                             integer(record, "amount_sat"))
@@ -1712,11 +1896,11 @@ class Operation(Request):
 # ---- verifier/record_access.py -------------------------------------------------------------------
 # What reading a run's records needs besides their own classes.
 
-def only(record: Dict[str, Any], *names: str) -> Dict[str, Any]:
+def only(record: Record, *names: str) -> Record:
     return {name: record[name] for name in names if name in record}
 
 
-def recorded_under(archive):
+def recorded_under(archive: Archive) -> int:
     """The oldest rules that may judge these records: older records lack what later rules read."""
     try:
         return RECORDED_UNDER[archive.json("journal.json")["version"]]
@@ -1727,13 +1911,13 @@ def recorded_under(archive):
 class SameLines:
     """The records of one file, as those of another file with the same bytes."""
 
-    def __init__(self, records: Spool, file: str) -> None:
+    def __init__(self, records: Spool[Record], file: str) -> None:
         self.records, self.file = records, file
 
     def __len__(self) -> int:
         return len(self.records)
 
-    def __getitem__(self, index: int) -> Dict[str, Any]:
+    def __getitem__(self, index: int) -> Record:
         record = self.records[index]
         return {**record, "where": "%s:%s" % (self.file, record["where"].rpartition(":")[2])}
 
@@ -1744,7 +1928,7 @@ INTERACTIVE_EVENTS = {"seeds_made", "round_computed", "check_failed", "setup_sta
                       "session_cancelled"}
 
 
-def validate_round(event: Dict[str, Any]) -> None:
+def validate_round(event: Record) -> None:
     fields = [(seed, 32) for seed in event["seeds"] + [event["session_digest"]]]
     if event["round"] == 2:
         fields += [(event["session_id"], 32)] + [(point, 33) for point in event["nonces"]]
@@ -1753,7 +1937,7 @@ def validate_round(event: Dict[str, Any]) -> None:
         raise ValueError("a malformed round")
 
 
-def as_failed_check(kind: str, event: Dict[str, Any]) -> str:
+def as_failed_check(kind: str, event: Record) -> str:
     """Two more events report a failed check. Returns the kind under which the event is kept."""
     if kind == "session_cancelled" and \
             event["why"] not in ("member-lost", "refused", "timeout", "not-needed"):
@@ -2148,7 +2332,7 @@ class Run:
                 "a" if self.client else "no", "sign" if self.clients_sign else "need not sign"))
         self.check_history_end(ended)
 
-    def check_history_end(self, ended):
+    def check_history_end(self, ended: Optional[Tuple[int, int]]) -> None:
         if ended != (len(self.keys), len(self.operations)):
             raise Unreadable("history.ndjson: the counts in its end record do not match its "
                              "contents")
@@ -2319,7 +2503,7 @@ class Run:
         return 3
 
     @remembered
-    def ordered(self) -> Table:
+    def ordered(self) -> Table[bytes, str]:
         """script -> key, once the history is loaded."""
         return Table((key.script, key.key) for key in self.keys.values())
 
@@ -2332,18 +2516,18 @@ class Run:
                       if script in asked)
 
     @remembered
-    def wallet_spends(self) -> Spool:
+    def wallet_spends(self) -> Spool[Transaction]:
         return Spool(filter(self.spends_wallet, self.chain.order))
 
     @remembered
-    def by_time(self, kind: str) -> Sorted:
+    def by_time(self, kind: str) -> Sorted[Record]:
         return Sorted(self.events[kind], operator.itemgetter("t_us"))
 
     @remembered
-    def by_fault(self) -> Groups:
+    def by_fault(self) -> Groups[object, Record]:
         return Groups((as_key(event.get("fault_id")), event) for event in self.events["fault"])
 
-    def moments(self, fault: Dict[str, Any], moment: str) -> List[int]:
+    def moments(self, fault: Fault, moment: str) -> List[int]:
         """When the tool logged this moment of a fault."""
         return [event["t_us"] for event in self.by_fault()[fault["fault_id"]]
                 if event.get("name") == fault["victim"] and event.get("moment") == moment]
@@ -3047,9 +3231,12 @@ class Conflicts:
 # The invariants of threshold ECDSA. A recorded nonce is the signer's own point, then the sum R.
 INTERACTIVE_INVARIANTS = ["signature-nonce-unique", "session-id-unique", "seeds-not-reused"]
 CHECKS_WITHOUT_SEEDS = ("request", "order", "seeds", "delivery", "seal", "session-id")
+FailedChecks = Table[Tuple[str, Optional[str]], Tuple[Optional[str], int]]
+# (signer, seed) -> boot, peer, seq
+SeedsMade = Table[Tuple[str, str], Tuple[str, Optional[str], int]]
 
 
-def second_rounds(run: Run) -> Iterator[Dict[str, Any]]:
+def second_rounds(run: Run) -> Iterator[Record]:
     return (event for event in run.events["round_computed"] if event["round"] == 2)
 
 
@@ -3069,7 +3256,9 @@ def sum_of_points(points: Iterable[str]) -> Optional[str]:
 
 
 def check_nonce_points(run: Run, check: Check) -> None:
-    uses, members, sums = Table(), Table(), Table()
+    uses: Table[str, Tuple[Tuple[Any, ...], str]] = Table()  # point -> its first use, and where
+    members: Table[Tuple[str, int, str], Tuple[str, ...]] = Table()
+    sums: Table[Tuple[str, int, str], Optional[str]] = Table()
     for event in second_rounds(run):
         for i, point in enumerate(event["nonces"]):
             check.checked += 1
@@ -3080,7 +3269,7 @@ def check_nonce_points(run: Run, check: Check) -> None:
                 check.violate(event["where"], "nonce %s.. of %s is used again (first at %s)" %
                               (point[:20], event["process"], where))
 
-    def session_ids(signer: str, record: Dict[str, Any]) -> Iterator[Tuple[int, str, str]]:
+    def session_ids(signer: str, record: Record) -> Iterator[Tuple[int, str, str]]:
         """For each input whose own point was logged: its number, the session id, and R."""
         for i, nonce in enumerate(record["nonces"]):
             logged = uses.get(nonce[:66], ((), ""))[0]
@@ -3107,7 +3296,8 @@ def signature_nonce_unique(run: Run) -> Check:
     check = Check(run, "signature-nonce-unique", "events", "journals", "transactions")
     if check.open:
         return check
-    uses, recorded = Table(), Table()
+    uses: Table[str, Tuple[Tuple[str, int], str]] = Table()
+    recorded: Table[str, None] = Table()
 
     def use(r: int, session: str, i: int, where: str) -> None:
         check.checked += 1
@@ -3135,7 +3325,8 @@ def session_id_unique(run: Run) -> Check:
     check = Check(run, "session-id-unique", "events")
     if check.open:
         return check
-    requests, own = Table(), Table()
+    requests: Table[str, str] = Table()
+    own: Table[Tuple[str, str], str] = Table()
     for event in second_rounds(run):
         check.checked += 1
         session, request = event["session_id"], event["session_digest"]
@@ -3150,9 +3341,10 @@ def session_id_unique(run: Run) -> Check:
     return check
 
 
-def failed_checks(run: Run, check: Check) -> Table:
+def failed_checks(run: Run, check: Check) -> FailedChecks:
     """(boot, session) -> peer and seq of a failed check that concerns seeds."""
-    logged, failed = Table(), Table()
+    logged: Table[Tuple[str, Optional[str]], None] = Table()
+    failed: FailedChecks = Table()
     for event in run.events["check_failed"]:
         if not check.open:
             check.open.append("%s: a check failed, although no signer was made to cheat" %
@@ -3167,9 +3359,10 @@ def failed_checks(run: Run, check: Check) -> Table:
     return failed
 
 
-def check_rounds_fit(run: Run, check: Check, made: Table) -> None:
+def check_rounds_fit(run: Run, check: Check, made: SeedsMade) -> None:
     """Rounds follow each other, and round 3 has the seeds that each peer had in round 2."""
-    latest, used = Table(), Table()
+    latest: Table[Tuple[str, str], int] = Table()
+    used: Table[Tuple[Optional[str], Optional[str], str, str], None] = Table()
     for event in second_rounds(run):
         for seed in event["seeds"]:
             if (event["process"], seed) in made:
@@ -3181,7 +3374,7 @@ def check_rounds_fit(run: Run, check: Check, made: Table) -> None:
             check.violate(event["where"], "round %d is repeated or out of order" % number)
         latest[event["boot"], session] = number
         for seed in event["seeds"] if number == 3 else ():
-            peer = made.get((signer, seed), ("", signer))[1]
+            peer = made.get((signer, seed), ("", signer, 0))[1]
             if peer == signer or (peer, signer, seed, session) not in used:
                 check.violate(event["where"], "no peer uses seeds %s.. in this session" % seed[:20])
 
@@ -3190,7 +3383,10 @@ def seeds_not_reused(run: Run) -> Check:
     check = Check(run, "seeds-not-reused", "events")
     if check.open:
         return check
-    made, unsafe, logged, failed = Table(), Table(), Table(), failed_checks(run, check)
+    made: SeedsMade = Table()
+    unsafe: Table[Tuple[str, str], int] = Table()
+    logged: Table[Tuple[str, str, int], None] = Table()
+    failed = failed_checks(run, check)
     for event in run.events["seeds_made"]:
         if (event["process"], event["seed"]) in made:
             check.violate(event["where"], "seeds %s.. were made before" % event["seed"][:20])
@@ -3199,7 +3395,7 @@ def seeds_not_reused(run: Run) -> Check:
     for event in run.events["round_computed"]:
         blamed, seq = failed.get((event["boot"], event["session_digest"]), (None, 0))
         for seed in event["seeds"] if blamed is not None else ():
-            if blamed in ("", made.get((event["process"], seed), ("", blamed))[1]):
+            if blamed in ("", made.get((event["process"], seed), ("", blamed, 0))[1]):
                 unsafe[event["boot"], seed] = min(seq, unsafe.get((event["boot"], seed), seq))
     for event in run.events["round_computed"]:
         peers = set()
@@ -3599,18 +3795,20 @@ def books_balance(run):
 # ---- verifier/cluster_invariants.py --------------------------------------------------------------
 # Runs the checks of the built-in cluster.
 
-def judgements(run):
+def judgements(run: Run) -> List[Check]:
     """The signatures are collected first, and verified while the other invariants are checked."""
-    def verifies(by, message, signature, window):
+    def verifies(by: str, message: bytes, signature: bytes, window: int) -> bool:
         if by == "client":
-            return ed25519_verify(run.client[2], message, signature, window)
+            client = cast("Tuple[str, str, bytes]", run.client)  # Policy asks only if there is one
+            return ed25519_verify(client[2], message, signature, window)
         return (run.curve.ecdsa if run.ecdsa else run.curve.bip340)(message, signature, window)
     first = Policy(run)
     try:
-        policy = first.judge()
+        policy: Optional[Check] = first.judge()
     except MISREAD:
         policy = None  # it is raised again below, after the errors of the invariants before it
-    assumed, first = first.assumed, None
+    assumed = first.assumed
+    del first  # frees its tables
     with SignatureBatch(verifies, assumed) as batch:
         checks = [no_duplicate_payment(run), no_lost_withdrawal(run),
                   PartialTransactions(run).judge(), Idempotency(run).judge(),
@@ -3624,13 +3822,20 @@ def judgements(run):
 
 # ---- verifier/fault_proofs.py --------------------------------------------------------------------
 # What each kind of fault does to its victim, and which records prove it.
+NEAR_US = 250_000
+HANG_SLACK_US = 1_000_000  # how late the end of a signer may be seen whose token hung
+
+# A token's fault, and what its PKCS#11 module wrote down of each call that met it.
+TOKEN_ANSWERS = {"token-removed": "removed", "token-session-lost": "session-lost",
+                 "token-refusing": "refuse", "token-slow": "slow", "token-hangs": "hang"}
+
 CUTS = ("partition", "outbound-partition", "inbound-partition", "connection-reset", "black-hole",
         "lose-node")
 NETWORK_FAULTS = (*CUTS, "network-delay")
 POD_REMOVALS = ("evict-pod", "delete-pod")
 
 
-def network_unproven(fault):
+def network_unproven(fault: Fault) -> str:
     """Why the counted traffic does not show a network fault; or ""."""
     seen, given = fault["proof"].get("seen"), fault.get("parameters")
     if not isinstance(seen, dict) or not isinstance(given, dict) or "problem" in seen:
@@ -3639,8 +3844,9 @@ def network_unproven(fault):
     if any(type(one) is not int for one in counts) or counts[0] <= 0 or \
             counts[1] < (given.get("delay_ms", 0) - given.get("jitter_ms", 0)) * 1000:
         return "no traffic of the system was seen to meet it"
-    if fault.get("restarted_us") is None or fault.get("ready_us") is None or \
-            fault["restarted_us"] - fault["proof"]["sent_us"] < given.get("for_ms", 0) * 1000:
+    restarted = fault.get("restarted_us")
+    if restarted is None or fault.get("ready_us") is None or \
+            restarted - fault["proof"]["sent_us"] < given.get("for_ms", 0) * 1000:
         return "it was shorter than stated"
     return ""
 
@@ -3651,18 +3857,18 @@ CLIENT_FAULTS = ("duplicate", "late-retry")
 PROXY_STATUSES = (0, 408, 429, 502, 503, 504)  # which need not come from the service
 
 
-def takes_nothing_down(fault):
+def takes_nothing_down(fault: Fault) -> bool:
     """It affects one message at a tap, the chain or a client."""
     return fault["signal"] in ("lose-request", "lose-answer", "delay", *CHAIN_FAULTS,
                                *CLIENT_FAULTS)
 
 
-def keeps_running(fault):
+def keeps_running(fault: Fault) -> bool:
     """It takes its victim out for a time, and no new process is started."""
     return fault["signal"] in ("SIGSTOP", *NETWORK_FAULTS)
 
 
-def chain_unproven(fault):
+def chain_unproven(fault: Fault) -> str:
     """Why the node's answers before, during and after a chain fault do not show it; or ""."""
     seen, given = fault["proof"].get("seen"), fault.get("parameters")
     if not isinstance(seen, dict) or not isinstance(given, dict) or "problem" in seen:
@@ -3671,8 +3877,9 @@ def chain_unproven(fault):
     if not all(isinstance(one, list) and one for one in (payments, seen.get("orders"))):
         return "it affected no payment of this run"
     kinds = {"tip": str, "height": int, "mempool": list, "mined": list}
-    before, during, after = answers = [{name: seen.get(moment + name) for name in kinds}
-                                       for moment in ("before_", "during_", "after_")]
+    answers: List[Record] = [{name: seen.get(moment + name) for name in kinds}
+                             for moment in ("before_", "during_", "after_")]
+    before, during, after = answers
     if any(type(one[name]) is not kind for one in answers for name, kind in kinds.items()) or \
             any(one["height"] < 0 for one in answers):
         return "the node's answers are incomplete"
@@ -3689,47 +3896,99 @@ def chain_unproven(fault):
                      before["height"] - during["height"] == given.get("depth", 0))}
     if not shown[fault["signal"]]:
         return "the node's answers do not show its effect on the payments"
-    if fault.get("ready_us") is None or \
-            fault["ready_us"] - fault["proof"]["sent_us"] < given.get("for_ms", 0) * 1000:
+    ready = fault.get("ready_us")
+    if ready is None or ready - fault["proof"]["sent_us"] < given.get("for_ms", 0) * 1000:
         return "it was shorter than stated"
     return ""
 
 
-def stays_down(fault):
+def stays_down(fault: Fault) -> bool:
     return fault["recover"] == "none" and not takes_nothing_down(fault) and \
         fault.get("ready_us") is None
 
 
-def gone_at(fault):
+def gone_at(fault: Fault) -> int:
     """From then on, no request can have been served by the process that the fault hit."""
     gone = fault["proof"].get("reaped_us")
     return fault["proof"]["sent_us"] if gone is None else gone
 
 
-def ready_at(fault):
-    return math.inf if fault.get("ready_us") is None else fault["ready_us"]
+def ready_at(fault: Fault) -> float:
+    ready = fault.get("ready_us")
+    return math.inf if ready is None else ready
 
 
-def power_was_lost(proof):
+def power_was_lost(proof: Proof) -> bool:
     watched = (proof.get("writes_seen") or 0) + (proof.get("syncs_seen") or 0)
     return isinstance(proof.get("dropped"), dict) and not proof.get("doubt") and watched > 0
 
 
 @remembered
-def token_calls(run: Run, signer: str, answer: str) -> Sorted:
+def token_calls(run: Run, signer: str, answer: str) -> Sorted[Tuple[int, int]]:
     """(time, position in the file) of each call that a signer's token answered in this way."""
     records = run.archive.records("state/token-%s.ndjson" % signer, "roulette-token")
     return Sorted(((record["t_us"], i) for i, (_, record) in enumerate(records)
                    if record["answer"] == answer), first_of)
 
 
+def untold(run: Run, fault: Fault) -> str:
+    """Whether the tool's own log tells the fault's moments at these times."""
+    victim, proof = fault["victim"], fault["proof"]
+
+    def told(kind: str, at: int, fits: Callable[[Record], Any]) -> bool:
+        return any(event.get("name") == victim and fits(event)
+                   for event in run.by_time(kind).between(at - NEAR_US, at + NEAR_US))
+
+    def logged(moment: str, at: int) -> bool:
+        return any(abs(when - at) <= NEAR_US for when in run.moments(fault, moment))
+    if not logged("sent", proof["sent_us"]):
+        return "the tool's log has no signal at that time"
+    if fault["signal"] in TOKEN_ANSWERS:
+        if "state/token-%s.ndjson" % victim not in run.archive.files:
+            return "there is no record of its token"
+        calls = token_calls(run, victim, TOKEN_ANSWERS[fault["signal"]])
+        met = [at for at, _ in sorted(calls.between(proof["sent_us"], proof["token_back_us"]),
+                                      key=operator.itemgetter(1))]
+        if len(met) != proof["token_calls"]:
+            return "its token recorded %d affected calls" % len(met)
+        if not logged("token_back", proof["token_back_us"]):
+            return "the tool's log has no recovery of its token at that time"
+        late = proof["token_back_us"] + HANG_SLACK_US
+        if fault["signal"] == "token-hangs" and late - met[0] >= \
+                run.patience_us + 2 * HANG_SLACK_US and not any(
+                    event.get("name") == victim
+                    for event in run.by_time("exited").between(met[0], late)):
+            return "its signer waited longer than its timeout"
+    lost = ("dropped", "writes_seen", "syncs_seen", "doubt")
+    if fault["signal"] == "power-loss" and not any(
+            event.get("name") == victim and
+            all(event.get(field) == proof.get(field) for field in lost)
+            for event in run.by_time("exited").between(proof["sent_us"], math.inf)):
+        return "the tool's log has no matching data loss when its target exited"
+    if fault.get("restarted_us") is not None and \
+            not logged("restarted", cast(int, fault["restarted_us"])):
+        return "the tool's log has no restart at that time"
+    code = proof["exit_code"] if proof.get("exit_code") is not None else -1
+    if proof.get("reaped_us") is not None and not told(
+            "exited", cast(int, proof["reaped_us"]), lambda event: event["signal"] ==
+            (proof.get("wtermsig") or 0) and event["code"] == code):
+        return "the tool's log has no matching exit of its target at that time"
+    if fault["signal"] in NETWORK_FAULTS and logged("ready", cast(int, fault["ready_us"])):
+        return ""
+    if fault.get("ready_us") is not None and \
+            not told("up", cast(int, fault["ready_us"]), lambda _: True):
+        return "the tool's log has no recovery of its target at that time"
+    return ""
+
+
 @remembered
 def last_used_share(run: Run, signer: str) -> float:
     """When it last released a share of a signature that the ledger applied."""
     journal = run.journals[signer]
-    used = Table.of((command["txid"], one["length"])
-                    for command in run.signed_commands(run.reference) for one in command["journals"]
-                    if one["signer"] == signer and journal.holds(one["length"], one["head"]))
+    used: Table[Tuple[str, int], None] = Table.of(
+        (command["txid"], one["length"])
+        for command in run.signed_commands(run.reference) for one in command["journals"]
+        if one["signer"] == signer and journal.holds(one["length"], one["head"]))
     return max((share["t_us"] for share in run.events["share_released"] if
                 share["process"] == signer and (share["txid"], share["journal_length"]) in used),
                default=-math.inf)
@@ -3737,13 +3996,6 @@ def last_used_share(run: Run, signer: str) -> float:
 
 # ---- verifier/cluster_faults.py ------------------------------------------------------------------
 # Checks that each fault in the built-in cluster has a proof.
-NEAR_US = 250_000
-HANG_SLACK_US = 1_000_000  # how late the end of a signer may be seen whose token hung
-
-# A token's fault, and what its PKCS#11 module wrote down of each call that met it.
-TOKEN_ANSWERS = {"token-removed": "removed", "token-session-lost": "session-lost",
-                 "token-refusing": "refuse", "token-slow": "slow", "token-hangs": "hang"}
-
 
 def proof_defect(fault):
     """By kind, from the proof's own fields; what the tool calls proven is not believed alone."""
@@ -3773,54 +4025,6 @@ def proof_defect(fault):
         right = signal == "SIGSTOP" and proof.get("stopped") is True and (
             proof.get("continued") is True or fault["recover"] == "none")
     return "" if right and fault.get("proven") is True else "it does not prove " + signal
-
-
-def untold(run, fault):
-    """Whether the tool's own log tells the fault's moments at these times."""
-    victim, proof = fault["victim"], fault["proof"]
-
-    def told(kind, at, fits):
-        return any(event.get("name") == victim and fits(event)
-                   for event in run.by_time(kind).between(at - NEAR_US, at + NEAR_US))
-
-    def logged(moment, at):
-        return any(abs(when - at) <= NEAR_US for when in run.moments(fault, moment))
-    if not logged("sent", proof["sent_us"]):
-        return "the tool's log has no signal at that time"
-    if fault["signal"] in TOKEN_ANSWERS:
-        if "state/token-%s.ndjson" % victim not in run.archive.files:
-            return "there is no record of its token"
-        calls = token_calls(run, victim, TOKEN_ANSWERS[fault["signal"]])
-        met = [at for at, _ in sorted(calls.between(proof["sent_us"], proof["token_back_us"]),
-                                      key=operator.itemgetter(1))]
-        if len(met) != proof["token_calls"]:
-            return "its token recorded %d affected calls" % len(met)
-        if not logged("token_back", proof["token_back_us"]):
-            return "the tool's log has no recovery of its token at that time"
-        late = proof["token_back_us"] + HANG_SLACK_US
-        if fault["signal"] == "token-hangs" and late - met[0] >= \
-                run.patience_us + 2 * HANG_SLACK_US and not any(
-                    event.get("name") == victim
-                    for event in run.by_time("exited").between(met[0], late)):
-            return "its signer waited longer than its timeout"
-    lost = ("dropped", "writes_seen", "syncs_seen", "doubt")
-    if fault["signal"] == "power-loss" and not any(
-            event.get("name") == victim and
-            all(event.get(field) == proof.get(field) for field in lost)
-            for event in run.by_time("exited").between(proof["sent_us"], math.inf)):
-        return "the tool's log has no matching data loss when its target exited"
-    if fault.get("restarted_us") is not None and not logged("restarted", fault["restarted_us"]):
-        return "the tool's log has no restart at that time"
-    code = proof["exit_code"] if proof.get("exit_code") is not None else -1
-    if proof.get("reaped_us") is not None and not told(
-            "exited", proof["reaped_us"], lambda event: event["signal"] ==
-            (proof.get("wtermsig") or 0) and event["code"] == code):
-        return "the tool's log has no matching exit of its target at that time"
-    if fault["signal"] in NETWORK_FAULTS and logged("ready", fault["ready_us"]):
-        return ""
-    if fault.get("ready_us") is not None and not told("up", fault["ready_us"], lambda _: True):
-        return "the tool's log has no recovery of its target at that time"
-    return ""
 
 
 def unrestored(run, fault):
@@ -3865,7 +4069,7 @@ def check_faults(run, report, verdict):
 # ---- verifier/verdict_rules.py -------------------------------------------------------------------
 # Which version of the rules a verdict may name, and whether its findings fit its result.
 
-def check_rules(archive, report, verdict, least):
+def check_rules(archive: Archive, report: Report, verdict: Verdict, least: int) -> None:
     """Which rules the verdict names, and whether it may."""
     rules = verdict.get("rules", FIRST_RULES)
     if type(rules) is not int or rules < FIRST_RULES:
@@ -3894,7 +4098,7 @@ def check_rules(archive, report, verdict, least):
     return None
 
 
-def check_findings(report, verdict):
+def check_findings(report: Report, verdict: Verdict) -> None:
     """From rules 2 on: the findings and the coverage fit the result, statuses and counts."""
     kinds = collections.Counter(one["kind"] for one in verdict["findings"])
     due = "fail" if kinds["violation"] else "inconclusive" if kinds["doubt"] else "pass"
@@ -3911,7 +4115,7 @@ def check_findings(report, verdict):
         report.find("verdict.json: the points in its coverage do not match its proven faults")
 
 
-def admits_change(verdict, rules, record):
+def admits_change(verdict: Verdict, rules: int, record: str) -> bool:
     """Whether the verdict itself says that this record is not the one of the run's end."""
     if verdict["verdict"] != "inconclusive":
         return False
@@ -3932,8 +4136,18 @@ class OwnSystem(Run):
     """What every run on a user's system has: parts, taps and faults. A doubt leaves no pass."""
     RECORDS = {"state/taps.ndjson", PARTS_RECORD, OBSERVED_RECORD}
     ENVIRONMENT = {"format", "parts", "taps", "terms", "version"}
+    doubts: Spool[str]
+    messages: Spool[Tuple[str, bool, List[str], int]]  # held: tap, whether an answer, names, time
+    losses: Table[Tuple[str, Optional[int]], None]  # tap, time
+    broadcasts: Spool[str]
+    part_records: Spool[Record]
+    parts: Dict[str, Record]
+    phases: Dict[str, int]
+    pauses: List[Tuple[int, int]]
+    overdue: List[str]
+    not_back: List[str]
 
-    def __init__(self, archive, rules):
+    def __init__(self, archive: Archive, rules: int) -> None:
         self.archive, self.defects = archive, collections.defaultdict(list)
         self.rules, self.recorded_under = rules, recorded_under(archive)
         self.coordinators, self.spawned, self.signers = set(), set(), 0
@@ -3941,39 +4155,39 @@ class OwnSystem(Run):
         self.client, self.keys, self.operations, self.faults = None, Table(), Table(), Spool()
         self.events, self.interrupted = collections.defaultdict(Spool), False
         self.doubts, self.proven, self.whole = Spool(), 0, False
-        self.terms = archive.json("environment.json")["terms"]
+        self.terms: Terms = archive.json("environment.json")["terms"]
         self.sequence = self.terms.get("sequence")
-        self.optional = bool(self.sequence) and self.sequence["optional"] is True
+        self.optional = self.sequence["optional"] is True if self.sequence else False
         self.messages, self.losses, self.broadcasts = Spool(), Table(), Spool()
         self.part_records = Spool()
         self.phases, self.pauses = {}, []  # when each began; when the machine did not run
         self.end, self.last_fault, self.last_return = 0, -1, 0
         self.overdue, self.not_back = [], []  # parts
 
-    def load_all(self, *of_workload):
+    def load_all(self, *of_workload: Tuple[str, Callable[[], None]]) -> None:
         self.load(*of_workload, ("faults", self.load_faults), ("events", self.load_events),
                   ("taps", self.load_taps), ("parts", self.load_parts))
         self.whole = not any(self.defects.values())
         self.load(("journal.json", self.load_journal_json))
 
-    def witnesses(self):
+    def witnesses(self) -> Set[str]:
         return {"tool-0"}
 
-    def keep(self, where, kind, event):
+    def keep(self, where: str, kind: str, event: Record) -> None:
         if kind == "phase":
             self.phases.setdefault(event["name"], event["t_us"])
             self.pauses += [(integer(one, "from_us"), integer(one, "to_us"))
                             for one in event.get("machine_paused") or []]
         super().keep(where, kind, event)
 
-    def begin_judging(self):
+    def begin_judging(self) -> bool:
         """False if a record is damaged: an answer that is missing could have been any."""
         if "settle" not in self.phases:
             self.doubts.append("events.ndjson ends before the run did")
         self.doubts += [defect for defects in self.defects.values() for defect in defects]
         return self.whole
 
-    def ended(self, name, format_):
+    def ended(self, name: str, format_: str) -> Iterator[Tuple[str, Record]]:
         """Its records, whose number the last one tells."""
         records = Spool(self.archive.records(name, format_))
         if not records or records[-1][1].get("record") != "end" or \
@@ -3981,7 +4195,7 @@ class OwnSystem(Run):
             raise Unreadable(name + ": its record count does not match its end record")
         return records[:-1]
 
-    def load_taps(self):
+    def load_taps(self) -> None:
         ran = self.archive.json("environment.json")
         known, self.parts = ran["taps"], ran["parts"]
         for name, part in ran["parts"].items():
@@ -3998,7 +4212,7 @@ class OwnSystem(Run):
             if record["fate"] == "lost":
                 self.losses.add((record["tap"], integer(record, "t_us")))
 
-    def load_parts(self):
+    def load_parts(self) -> None:
         present = PARTS_RECORD in self.archive.files
         for where, record in self.ended(PARTS_RECORD, "roulette-parts") if present else []:
             if record["record"] not in ("call", "copied", "wiped", "rolled-back"):
@@ -4009,10 +4223,10 @@ class OwnSystem(Run):
 
     # ---- faults ----
     @remembered
-    def fired(self) -> Spool:
+    def fired(self) -> Spool[Fault]:
         return Spool(fault for fault in self.faults if fault["fired"] is True)
 
-    def unproven(self, fault):
+    def unproven(self, fault: Fault) -> str:
         """Why no record shows it: nobody but its parent learns how a process died, so it was there,
         was struck and is gone; at a message only when a tap held that message for it."""
         if fault["fired"] is not True:
@@ -4066,37 +4280,37 @@ class OwnSystem(Run):
         return why or ("" if fault["proven"] is True else "the tool did not record it as proven")
 
     @remembered
-    def by_key(self) -> Groups:
+    def by_key(self) -> Groups[object, Request]:
         """The requests of each key, without its polls."""
         return Groups((one.key, one) for one in self.operations.values() if one.intent not in GETS)
 
     @remembered
-    def calls(self) -> Groups:
+    def calls(self) -> Groups[object, Record]:
         return Groups((as_key(one.get("fault_id")), one) for one in self.part_records)
 
     @remembered
-    def held_times(self, tap: str, answer: bool, method: str) -> Sorted:
+    def held_times(self, tap: str, answer: bool, method: str) -> Sorted[int]:
         return Sorted(one[3] for one in self.messages
                       if one[:2] == (tap, answer) and method in one[2])
 
     @remembered
-    def fault_times(self, point: str) -> Sorted:
+    def fault_times(self, point: str) -> Sorted[int]:
         return Sorted(fault["proof"]["sent_us"] for fault in self.faults
                       if fault["fired"] is True and fault["point"] == point)
 
     @remembered
-    def data_changes(self, part: str, how: str) -> Tuple[float, Groups]:
+    def data_changes(self, part: str, how: str) -> Tuple[float, Groups[object, Record]]:
         """When its data was first copied, and the records of this change by fault."""
         own = Spool(one for one in self.part_records if one["part"] == part)
         return (min((one["t_us"] for one in own if one["record"] == "copied"), default=FOREVER),
                 Groups((as_key(one["fault_id"]), one) for one in own if one["record"] == how))
 
-    def shows_client_fault(self, fault, key):
+    def shows_client_fault(self, fault: Fault, key: object) -> bool:
         """Two copies that were open at once, or a retry long after an acceptance; all answered."""
         answered = [one for one in self.by_key()[as_key(key)] if
                     one.status is not None and one.intent in ("new", "duplicate", "retry")]
         own = [one for one in answered
-               if fault["proof"]["sent_us"] <= one.invoked <= fault["ready_us"]]
+               if fault["proof"]["sent_us"] <= one.invoked <= ready_at(fault)]
         if fault["signal"] == "duplicate":
             copies = [one for one in own if one.intent != "retry"]
             return any(a.told == "accepted" and b.invoked <= a.ended and a.invoked <= b.ended
@@ -4107,7 +4321,7 @@ class OwnSystem(Run):
                    (one.told in ("accepted", "refused") or one.status not in PROXY_STATUSES)
                    for one in own)
 
-    def missed(self, fault):
+    def missed(self, fault: Fault) -> str:
         """Why a fault at a point is not shown to have hit there."""
         point, sent = fault["point"], fault["proof"]["sent_us"]
         if CALL_POINT.match(point):
@@ -4131,7 +4345,7 @@ class OwnSystem(Run):
             return "it may have missed the instance that sent the message"
         return ""
 
-    def data_unchanged(self, fault):
+    def data_unchanged(self, fault: Fault) -> str:
         """A wipe or a rollback must have changed files while the part was dead."""
         how, proof = fault["recover"], fault["proof"]
         first_copy, changes = self.data_changes(fault["victim"], how)
@@ -4143,7 +4357,7 @@ class OwnSystem(Run):
             return "no record shows that its data was " + how
         return ""
 
-    def weigh_fault(self, fault):
+    def weigh_fault(self, fault: Fault) -> None:
         why = self.unproven(fault)
         if why and not (self.optional and fault["fired"] is not True):
             self.doubts.append("%s: fault %d: %s" % (fault["where"], fault["fault_id"], why))
@@ -4163,7 +4377,7 @@ class OwnSystem(Run):
         elif back is None:
             self.not_back.append(fault["victim"])
 
-    def unproven_return(self, fault):
+    def unproven_return(self, fault: Fault) -> Optional[int]:
         """The objective of a part that only an open port showed to be back, which may be a proxy's;
         then a success has to show it. Otherwise None."""
         if fault["fired"] is not True or keeps_running(fault) or stays_down(fault) or \
@@ -4172,7 +4386,7 @@ class OwnSystem(Run):
         return self.return_allowance(fault)
 
     # ---- a sequence of faults ----
-    def cell_of(self, fault):
+    def cell_of(self, fault: Fault) -> int:
         """The id of the first fault of its cell. A `during_recovery` rule has exactly one fault."""
         before = 0
         while self.sequence and fault["rule"] - before in self.sequence["during_recovery"]:
@@ -4180,17 +4394,18 @@ class OwnSystem(Run):
         return fault["fault_id"] - before
 
     @remembered
-    def cells(self) -> Groups:
+    def cells(self) -> Groups[int, Fault]:
         return Groups((self.cell_of(fault), fault) for fault in self.faults
                       if self.sequence and fault["fired"] is True)
 
-    def return_allowance(self, fault):
+    def return_allowance(self, fault: Fault) -> Optional[int]:
         """The objective of its victim, or None. A `during_recovery` fault that interrupts the
         return within that time starts the time anew when it is over."""
-        allowed = objective = self.terms["returns_within_us"].get(fault["victim"])
+        objective = self.terms["returns_within_us"].get(fault["victim"])
         sent, back = fault["proof"]["sent_us"], fault["ready_us"]
         if not self.sequence or objective is None:
             return objective
+        allowed = objective
         reaped, restarted = fault["proof"].get("reaped_us"), fault.get("restarted_us")
         if reaped is not None and restarted is not None:
             allowed += restarted - reaped  # the run itself kept it down
@@ -4202,7 +4417,7 @@ class OwnSystem(Run):
                 allowed = max(allowed, later["ready_us"] - sent + objective)
         return allowed
 
-    def weigh_sequence(self, first_success):
+    def weigh_sequence(self, first_success: Callable[[float], float]) -> None:
         """`first_success(t)`: the earliest time at which an operation can have succeeded that was
         first sent at t or later; FOREVER if none did."""
         if self.optional and self.faults and not self.proven:
@@ -4220,7 +4435,7 @@ class OwnSystem(Run):
 # ---- verifier/own_verdict.py ---------------------------------------------------------------------
 # The checks of a verdict that every workload on a user's own system shares.
 
-def check_ending(system, report, verdict):
+def check_ending(system: OwnSystem, report: Report, verdict: Verdict) -> None:
     """What a verdict may say at all, given its own invariants and the run's end."""
     word = verdict["verdict"]
     if word not in ("pass", "fail", "inconclusive"):
@@ -4241,11 +4456,12 @@ def check_ending(system, report, verdict):
             report.find("verdict.json: pass, but the run did not end normally (journal.json)")
 
 
-def check_counts(system, report, verdict, operations, due):
+def check_counts(system: OwnSystem, report: Report, verdict: Verdict, operations: str,
+                 due: List[int]) -> None:
     load, faults = verdict["load"], verdict["faults"]
     told = [load[name] for name in ("requested", "acknowledged", "settled", "rejected",
                                     "indeterminate")]
-    told += [faults[name] for name in ("requested", "fired", "proven")]
+    told += [faults["requested"], faults["fired"], faults["proven"]]
     due = due + [len(system.faults), sum(fault["fired"] is True for fault in system.faults),
                  system.proven]
     points = collections.Counter(fault["point"] for fault in system.faults
@@ -4255,7 +4471,8 @@ def check_counts(system, report, verdict, operations, due):
                     (operations, told, due))
 
 
-def check_result(system, report, verdict, violations):
+def check_result(system: OwnSystem, report: Report, verdict: Verdict,
+                 violations: List[str]) -> None:
     """A failure needs a violation, and a pass needs records without a doubt."""
     if (verdict["verdict"] == "fail") != bool(violations):
         report.find("verdict.json says %s; violations found here: %d" %
@@ -4278,7 +4495,7 @@ def check_result(system, report, verdict, violations):
 # ---- verifier/transaction_nonces.py --------------------------------------------------------------
 # Finds the signatures in the inputs of any Bitcoin transaction.
 
-def der_signature(item):
+def der_signature(item: bytes) -> Optional[Tuple[int, int]]:
     """(r, the lower of s and -s) of DER with a hash type; None for anything else."""
     if len(item) < 9 or item[0] != 0x30 or item[1] != len(item) - 3:
         return None
@@ -4291,7 +4508,7 @@ def der_signature(item):
     return numbers[0], min(numbers[1], (N - numbers[1]) % 2**256)
 
 
-def input_signatures(script, witness):
+def input_signatures(script: bytes, witness: List[bytes]) -> List[Tuple[int, int, bool]]:
     """(r, s, whether it is BIP 340) of each signature of one input."""
     items = witness[:-1] if len(witness) >= 2 and witness[-1][:1] == b"\x50" else witness  # annex
     if len(items) >= 2:  # a script path ends in the script and a control block
@@ -4314,6 +4531,7 @@ BROKEN = {"paid-twice": "no-duplicate-payment", "lost": "no-lost-withdrawal",
           "paid-but-told-failed": "answers-match-payments", "other-amount": "exact-amounts",
           "not-back-in-time": "parts-return", "transaction-nonce-reused": "nonce-unique"}
 DEFAULT_HOLD_BLOCKS_S = 10
+Answer = Tuple[int, Optional[int], bool]  # sent, accepted at, refused
 
 
 class System(OwnSystem):
@@ -4321,8 +4539,19 @@ class System(OwnSystem):
     `found` has (rule, order or part or nonce)."""
     RECORDS = OwnSystem.RECORDS | {"state/blocks.ndjson", "state/statuses.ndjson"}
     ENVIRONMENT = OwnSystem.ENVIRONMENT | {"chain"}
+    keys: Table[str, Key]
+    operations: Table[int, Operation]
+    found: Set[Tuple[str, str]]
+    told: Table[str, Tuple[int, str]]  # order -> when its status was last heard, and which
+    arrived: Table[bytes, Tuple[int, int]]  # script -> the sum paid to it, and the last height
+    holds: List[Tuple[int, int, int]]
+    open: Spool[str]
+    paid_requested: Spool[int]
+    ever_failed: Table[str, None]
+    signatures: Table[Tuple[int, int, bool], None]
+    own_nonces: Table[int, None]
 
-    def __init__(self, archive, rules=CURRENT_RULES):
+    def __init__(self, archive: Archive, rules: int = CURRENT_RULES) -> None:
         super().__init__(archive, rules)
         self.clients_sign, self.uses_keys = False, True
         self.found, self.told, self.arrived = set(), Table(), Table()
@@ -4336,7 +4565,7 @@ class System(OwnSystem):
         self.load_all(("history", self.load_history), ("blocks", self.load_blocks),
                       ("statuses", self.load_statuses))
 
-    def judge(self):
+    def judge(self) -> "System":
         if not self.begin_judging():
             return self
         for operation in self.operations.values():
@@ -4366,7 +4595,7 @@ class System(OwnSystem):
             self.weigh_nonces()
         return self
 
-    def take_signatures(self, tx):
+    def take_signatures(self, tx: Transaction) -> None:
         pays_order = any(script in self.ordered() for _, script in tx.outputs)
         for (_, outpoint, script, _), witness in zip(tx.inputs, tx.witness):
             if outpoint[:32] != bytes(32):  # a coinbase's script is free text
@@ -4375,24 +4604,24 @@ class System(OwnSystem):
                     if pays_order:
                         self.own_nonces.add(one[0])
 
-    def weigh_nonces(self):
+    def weigh_nonces(self) -> None:
         """A nonce, a key and a hash fix s, so one r with two values of s is a reused nonce."""
         for raw in self.broadcasts:
             try:
                 self.take_signatures(parse_transaction(raw))
             except MISREAD:
                 continue  # not a transaction; the verdict lists it as a limit
-        first = Table()
+        first: Table[int, int] = Table()
         self.found |= {("transaction-nonce-reused", "%064x" % r) for r, s, _ in self.signatures
                        if first.setdefault(r, s) != s}
 
-    def nonce_status(self):
+    def nonce_status(self) -> str:
         if any(rule == "transaction-nonce-reused" for rule, _ in self.found):
             return "fail"
         observable = len(self.own_nonces) >= 2 and not any(one[2] for one in self.signatures)
         return "pass" if observable else "not-exercised"
 
-    def load_blocks(self):
+    def load_blocks(self) -> None:
         last, tips = None, 0
         for where, record in self.ended("state/blocks.ndjson", "roulette-blocks"):
             at = integer(record, "t_us")
@@ -4424,14 +4653,14 @@ class System(OwnSystem):
         if tips != 1:
             raise Unreadable("state/blocks.ndjson: not one start and tip")
 
-    def load_statuses(self):
+    def load_statuses(self) -> None:
         for where, record in self.ended("state/statuses.ndjson", "roulette-statuses"):
             if record["record"] != "status" or record["key"] not in self.keys or \
                     record["told"] not in ("paid", "failed", "open"):
                 raise Unreadable(where + ": not a valid payment state")
             self.hear(record["key"], record["told"], integer(record, "t_us"))
 
-    def hear(self, key, state, at):
+    def hear(self, key: str, state: str, at: int) -> None:
         if state == "failed":
             self.ever_failed.add(key)
         if at >= self.told.get(key, (0, ""))[0]:
@@ -4442,25 +4671,26 @@ class System(OwnSystem):
     def hold_totals(self) -> List[int]:
         return list(itertools.accumulate(to - since for since, to, _ in self.holds))
 
-    def held(self, start, until):
-        def before(at):
+    def held(self, start: int, until: int) -> int:
+        def before(at: int) -> int:
             last = bisect.bisect_left(self.holds, (at,)) - 1
             return 0 if last < 0 else self.hold_totals()[last] - max(0, self.holds[last][1] - at)
         return max(0, before(until) - before(start))
 
-    def weigh_coverage(self):
+    def weigh_coverage(self) -> None:
         self.doubts += ["order %s was still open by its status" % key for key in self.open[:1]]
         added = Sorted(fault["proof"]["sent_us"] for fault in self.faults
                        if fault["signal"] in ADDS_A_BLOCK and not self.unproven(fault))
         if any(grew != added.count_between(start, until) for start, until, grew in self.holds):
             self.doubts.append("the chain grew during a hold")
         fired, held_until = self.fired(), latest_end(one[:2] for one in self.holds)
-        recovered = Spool(fault for fault in fired if fault["ready_us"] is not None)
+        recovered: Spool[Tuple[Fault, int]] = Spool((fault, fault["ready_us"]) for fault in fired
+                                                    if fault["ready_us"] is not None)
         hold = self.terms.get("hold_blocks_s", DEFAULT_HOLD_BLOCKS_S) * 1000000
-        for fault in recovered if hold and self.recorded_under > FIRST_RULES else []:
-            if held_until(fault["proof"]["sent_us"] + NEAR_US) < fault["ready_us"] + hold - NEAR_US:
+        for fault, ready in iter(recovered) if hold and self.recorded_under > FIRST_RULES else []:
+            if held_until(fault["proof"]["sent_us"] + NEAR_US) < ready + hold - NEAR_US:
                 self.doubts.append("blocks were not held around fault %d" % fault["fault_id"])
-        over = [fault["ready_us"] for fault in recovered] + \
+        over = [ready for _, ready in recovered] + \
             [fault["proof"]["sent_us"] for fault in fired if stays_down(fault)]
         if over and self.terms["paid_within_us"]:
             last = max(over)
@@ -4474,7 +4704,7 @@ class System(OwnSystem):
         return earliest_end((one.invoked, one.ended) for one in self.operations.values()
                             if self.outcome(one) == "accepted")
 
-    def weigh_return(self, fault):
+    def weigh_return(self, fault: Fault) -> None:
         within, sent = self.unproven_return(fault), fault["proof"]["sent_us"]
         if within is None:
             return
@@ -4482,16 +4712,17 @@ class System(OwnSystem):
             self.doubts.append("no order was accepted within the objective of " + fault["victim"])
 
     # ---- payments ----
-    def outcome(self, one):
+    def outcome(self, one: Request) -> str:
         """Of a request for a payment. No body is recorded, only what the client made of it."""
         if one.intent in GETS or one.status is None:
             return "unknown"
         if one.told:
             return one.told
-        return next((word for word in ("accepted", "refused") if one.status in self.terms[word]),
-                    "unknown")
+        if one.status in self.terms["accepted"]:
+            return "accepted"
+        return "refused" if one.status in self.terms["refused"] else "unknown"
 
-    def answers(self, key):
+    def answers(self, key: str) -> Iterator[Answer]:
         """(sent, accepted at or None, refused) of each request that may have left."""
         for one in self.by_key()[key]:
             if one.not_sent:
@@ -4499,7 +4730,7 @@ class System(OwnSystem):
             outcome = self.outcome(one)
             yield (one.invoked, one.ended if outcome == "accepted" else None, outcome == "refused")
 
-    def weigh(self, key, arrivals):
+    def weigh(self, key: Key, arrivals: Optional[Tuple[int, int]]) -> None:
         answers = list(self.answers(key.key))
         refused = bool(answers) and all(no for _, _, no in answers)
         told_at, told = self.told.get(key.key, (0, ""))
@@ -4522,11 +4753,12 @@ class System(OwnSystem):
             self.unresolved += 1
             self.doubts.append("order %s is not paid, and may still be" % key.key)
 
-    def is_overdue(self, since):
+    def is_overdue(self, since: int) -> bool:
         within = self.terms["paid_within_us"]
         return bool(within) and self.end - since - self.held(since, self.end) >= within
 
-    def weigh_paid(self, key, arrivals, answers, refused, told):
+    def weigh_paid(self, key: Key, arrivals: Tuple[int, int], answers: List[Answer], refused: bool,
+                   told: str) -> None:
         total, last_height = arrivals
         least = key.amount - self.terms["fee_from_amount_sat"]
         if total // least >= 2:
@@ -4553,7 +4785,7 @@ class System(OwnSystem):
         self.paid_after += bool(answers) and min(one[0] for one in answers) > self.last_fault
 
 
-def check_system_weights(system, report, verdict):
+def check_system_weights(system: System, report: Report, verdict: Verdict) -> None:
     """The statuses and counts of a verdict on payments."""
     word, stated = verdict["verdict"], {one["id"]: one for one in verdict["invariants"]}
     listed = set(BROKEN.values()) - ({"nonce-unique"} if system.rules < NONCE_RULES else set())
@@ -4574,14 +4806,14 @@ def check_system_weights(system, report, verdict):
     if nonces and nonces["status"] not in may_be:
         report.find("verdict.json: nonce-unique is %s, but the records give %s" %
                     (nonces["status"], system.nonce_status()))
-    accepted = Table.of(one.key for one in system.operations.values()
-                        if system.outcome(one) == "accepted")
+    accepted: Table[str, None] = Table.of(one.key for one in system.operations.values()
+                                          if system.outcome(one) == "accepted")
     check_counts(system, report, verdict, "payments", [len(system.keys), len(accepted), system.paid,
                                                        system.refused, system.unresolved])
     return None
 
 
-def stated_violations(verdict, rules):
+def stated_violations(verdict: Verdict, rules: int) -> Set[Tuple[str, Any]]:
     """(rule, order or part) of each violation that the verdict lists."""
     if rules > FIRST_RULES:
         return {(one["code"], next(filter(None, map(one["arguments"].get,
@@ -4593,18 +4825,18 @@ def stated_violations(verdict, rules):
         for violation in invariant["violations"]:
             told = re.match(r"([a-z-]+): (?:order (?=[^ ]+, ))?([^ ,]+)", violation)
             if told and BROKEN.get(told.group(1)) == invariant["id"]:
-                stated.add(told.groups())
+                stated.add(cast("Tuple[str, str]", told.groups()))
     return stated
 
 
-def result_of(system):
+def result_of(system: System) -> Tuple[str, List[str]]:
     """(result, why) by the rules that this file checks."""
     if system.found:
         return "fail", ["%s: %s" % one for one in sorted(system.found)]
     return "inconclusive" if system.doubts else "pass", list(system.doubts[:MOST_LISTED])
 
 
-def check_system(archive, report, verdict):
+def check_system(archive: Archive, report: Report, verdict: Verdict) -> None:
     """The verdict on a user's own payout service, derived again."""
     system = System(archive, report.rules).judge()
     if report.rules < CURRENT_RULES:
@@ -4628,7 +4860,7 @@ def check_system(archive, report, verdict):
 # ---- verifier/signing_records.py -----------------------------------------------------------------
 # The digests and requests of a signing run, and the check of one signature.
 
-def signature_check(scheme, key):
+def signature_check(scheme: str, key: bytes) -> Callable[..., bool]:
     """A function of a digest, 64 bytes and a window. ECDSA takes the digest as its hash, and a
     high s."""
     if scheme == "ed25519":
@@ -4643,8 +4875,9 @@ def signature_check(scheme, key):
 
 class Digest:
     """One digest, over all requests for it."""
+    requests: List["SignRequest"]
 
-    def __init__(self, where, record):
+    def __init__(self, where: str, record: Record) -> None:
         self.where, self.hex, self.slot = where, text(record, "digest"), record.get("slot")
         self.purpose = record.get("purpose") or ""
         if self.purpose not in ("", "first", "heartbeat", "conflict"):
@@ -4653,10 +4886,11 @@ class Digest:
                        text(record, "preimage").encode()).hex() != self.hex:
             raise ValueError("the digest is not the tagged hash of its preimage")
         self.requests, self.replaced = [], False
-        self.sent = self.until = self.signed = None
+        self.sent = self.until = 0  # until sum_up()
+        self.signed: Optional[int] = None
         self.refused = False
 
-    def sum_up(self, requests):
+    def sum_up(self, requests: List["SignRequest"]) -> None:
         self.requests = requests
         asked = [one for one in self.requests if one.intent not in GETS]
         self.sent = self.requests[0].invoked
@@ -4667,7 +4901,9 @@ class Digest:
 
 
 class SignRequest(Request):
-    def __init__(self, where, record, digest):
+    commitments: List[str]
+
+    def __init__(self, where: str, record: Record, digest: Digest) -> None:
         super().__init__(where, record)
         self.digest, self.intended = digest.hex, integer(record, "intended_us")
         if self.intent not in GETS and (record["digest"], record.get("slot")) != (digest.hex,
@@ -4676,7 +4912,7 @@ class SignRequest(Request):
         self.signature, self.undecodable, self.commitments, self.valid = b"", "", [], False
         self.next_sent = FOREVER  # when the next request of any digest was sent
 
-    def end(self, where, record):
+    def end(self, where: str, record: Record) -> None:
         super().end(where, record)
         if record["type"] != "answer":
             return
@@ -4691,7 +4927,7 @@ class SignRequest(Request):
                             if one]
 
 
-def is_own_answer(request):
+def is_own_answer(request: Request) -> bool:
     """A gateway's 502 or 504 and a driver's `unknown` may only mean that a member is dead."""
     return request.told == "refused" or request.status not in (None, 0, 502, 504)
 
@@ -4702,24 +4938,36 @@ SIGNING_INVARIANTS = ["signature-valid", "nonce-unique", "threshold-enforced", "
                       "quorum-continuity", "one-signature-per-slot", "parts-return"]
 MOST_SKIPPED_TURNS = 20_000_000
 
-# A time in which nothing changed: the members and the other parts that may be down, and until when
-# each member is proven unable to run.
-Stretch = collections.namedtuple("Stretch", "start end down others absent")
+Number = TypeVar("Number", int, float)
+Spanning = TypeVar("Spanning", bound=Tuple[Any, ...])  # start, end and more
+Split = Tuple[int, int, Set[str], bool]  # see Signer.splits()
+# A part, from and until when it may be down, and from and until when it is proven unable to run.
+Downtime = Tuple[str, float, float, float, float]
 
 
-def nearest_rank(values, share):
+class Stretch(NamedTuple):
+    """A time in which nothing changed."""
+    start: float
+    end: float
+    down: FrozenSet[str]  # the members that may be down
+    others: FrozenSet[str]  # the other parts that may be down
+    absent: Dict[str, float]  # until when each member is proven unable to run
+
+
+def nearest_rank(values: Sorted[Number], share: float) -> Number:
     """Of sorted values."""
     return values[max(1, math.ceil(share * len(values))) - 1] if values else 0
 
 
-class Sweep:
+class Sweep(Generic[Spanning]):
     """Finds the spans (start, end, ...) that contain a time. The times must not decrease."""
 
-    def __init__(self, spans: Iterable[Any]) -> None:
-        self.waiting = sorted(enumerate(spans), key=lambda one: one[1][0], reverse=True)
-        self.open: List[Any] = []
+    def __init__(self, spans: Iterable[Spanning]) -> None:
+        self.waiting = sorted(enumerate(spans), key=lambda one: cast(float, one[1][0]),
+                              reverse=True)
+        self.open: List[Tuple[int, Spanning]] = []
 
-    def at(self, time_us: float) -> List[Any]:
+    def at(self, time_us: float) -> List[Spanning]:
         """In the order in which they were given."""
         while self.waiting and self.waiting[-1][1][0] <= time_us:
             bisect.insort(self.open, self.waiting.pop())
@@ -4729,12 +4977,14 @@ class Sweep:
 
 class Outcome:
     """Of one invariant."""
+    violations: Spool[str]
+    doubts: Spool[str]
 
-    def __init__(self):
+    def __init__(self) -> None:
         self.violations, self.doubts, self.checked, self.exercised = Spool(), Spool(), 0, True
 
     @property
-    def status(self):
+    def status(self) -> str:
         if self.violations or self.doubts:
             return "fail" if self.violations else "inconclusive"
         if not self.exercised:
@@ -4744,8 +4994,16 @@ class Outcome:
 
 class Signer(OwnSystem):
     """A signing run: every signature is verified here, and every invariant is derived again."""
+    keys: Table[str, Digest]
+    operations: Table[int, SignRequest]
+    late: List[Tuple[int, int]]  # when the load generator fell behind, and by how much
+    skipped: Spool[int]
+    timeline: List[Stretch]
+    requests: Spool[SignRequest]
+    digests: Spool[Digest]
+    wanted: Sorted[Digest]
 
-    def __init__(self, archive, rules=CURRENT_RULES):
+    def __init__(self, archive: Archive, rules: int = CURRENT_RULES) -> None:
         super().__init__(archive, rules)
         self.signing = self.terms["signing"]
         self.members, self.threshold = self.signing["members"], self.signing["threshold"]
@@ -4757,8 +5015,9 @@ class Signer(OwnSystem):
         self.outcomes, self.p99_missed = {name: Outcome() for name in SIGNING_INVARIANTS}, False
         self.load_all(("history", self.load_requests))
 
-    def load_requests(self):
-        ended, used, last = None, Table(), 0
+    def load_requests(self) -> None:
+        used: Table[str, None] = Table()
+        ended, last = None, 0
         for where, record in self.archive.records("history.ndjson", "roulette-history", 2):
             try:
                 if ended:
@@ -4788,7 +5047,7 @@ class Signer(OwnSystem):
                 raise Unreadable("%s: %r" % (where, error))
         self.check_history_end(ended)
 
-    def take_schedule_line(self, record):
+    def take_schedule_line(self, record: Record) -> None:
         turns = integer(record, "turns")
         if record["type"] == "skipped":
             first, last = integer(record, "first_intended_us"), integer(record, "last_intended_us")
@@ -4804,7 +5063,8 @@ class Signer(OwnSystem):
     def verify_requests(self) -> None:
         verifies = signature_check(self.signing["scheme"],
                                    bytes.fromhex(self.signing["public_key"]))
-        places, self.invoked = Table(), Sorted(one.invoked for one in self.operations.values())
+        places: Table[Tuple[bytes, bytes], int] = Table()
+        self.invoked: Sorted[float] = Sorted(one.invoked for one in self.operations.values())
         for one in self.operations.values():
             if one.signature:
                 places.setdefault((bytes.fromhex(one.digest), one.signature), len(places))
@@ -4829,7 +5089,7 @@ class Signer(OwnSystem):
         self.next_signature = earliest_end((one.sent, one.signed) for one in self.wanted
                                            if one.signed is not None)
 
-    def judge(self):
+    def judge(self) -> "Signer":
         if not self.begin_judging():
             return self
         self.verify_requests()
@@ -4852,27 +5112,27 @@ class Signer(OwnSystem):
         self.weigh_latency()
         return self
 
-    def fresh(self, start, end):
+    def fresh(self, start: float, end: float) -> Iterator[Digest]:
         """The digests that were first sent in this time."""
         return self.wanted[self.wanted.count_below(start):self.wanted.count_below(end)]
 
     def first_fresh(self, start: float, end: float) -> Iterator[Digest]:
         return itertools.islice(self.fresh(start, end), 1)
 
-    def paused(self, start, end):
+    def paused(self, start: float, end: float) -> float:
         return sum(max(0, min(end, to) - max(start, since)) for since, to in self.pauses)
 
     # ---- who was up ----
     @remembered
-    def part_faults(self):
+    def part_faults(self) -> Spool[Fault]:
         return Spool(fault for fault in self.fired()
                      if not takes_nothing_down(fault) and fault["signal"] != "network-delay")
 
-    def part_of(self, fault):
+    def part_of(self, fault: Fault) -> str:
         """The tap of one member counts as that member."""
         return self.terms.get("tap_members", {}).get(fault["victim"], fault["victim"])
 
-    def is_quorum_unclear(self):
+    def is_quorum_unclear(self) -> bool:
         """A member that is cut at one tap, or from some peers, may still be part of a quorum."""
         without = Sorted((one[:2] for one in self.timeline if len(one.down) > self.spare),
                          operator.itemgetter(1))
@@ -4884,7 +5144,7 @@ class Signer(OwnSystem):
             for start, _ in itertools.islice(
                 without[without.count_up_to(fault["proof"]["sent_us"]):], 1))
 
-    def parts_of(self, victims):
+    def parts_of(self, victims: Set[str]) -> Set[str]:
         """Those whose loss can excuse an outage. The tap of one member counts as that member."""
         named = {self.terms.get("tap_members", {}).get(victim, victim) for victim in victims}
         members = named & set(self.members)
@@ -4892,7 +5152,7 @@ class Signer(OwnSystem):
             named -= {name for name, part in self.parts.items() if "found" in part}
         return members | (named - set(self.terms.get("replicated", [])))
 
-    def stalled_in_tap_cut(self):
+    def stalled_in_tap_cut(self) -> bool:
         """A tap that counts like a relay may in fact carry the traffic of a single member."""
         return self.spare > 0 and any(
             min(until, fault.get("restarted_us") or FOREVER) -
@@ -4903,13 +5163,13 @@ class Signer(OwnSystem):
                                                   fault.get("restarted_us") or FOREVER))
 
     @remembered
-    def victims(self) -> Groups:
+    def victims(self) -> Groups[int, str]:
         return Groups((one["fault_id"], one["victim"]) for one in self.part_faults())
 
-    def victims_of(self, fault):
+    def victims_of(self, fault: Fault) -> Set[str]:
         return set(self.victims()[fault["fault_id"]])
 
-    def splits(self):
+    def splits(self) -> List[Split]:
         """(from, until, victims, whether the clients are cut too) of each proven cut between its
         victims and all other parts."""
         out = {}
@@ -4919,7 +5179,8 @@ class Signer(OwnSystem):
                 victims = self.victims_of(fault)
                 peers = set(fault["proof"]["seen"].get("peers") or [*self.parts, "(client)"])
                 if set(self.parts) <= victims | peers:
-                    out[fault["fault_id"]] = (fault["proof"]["sent_us"], fault["restarted_us"],
+                    out[fault["fault_id"]] = (fault["proof"]["sent_us"],
+                                              cast(int, fault["restarted_us"]),  # as it is proven
                                               victims, "(client)" in peers)
         return list(out.values())
 
@@ -4927,26 +5188,27 @@ class Signer(OwnSystem):
     def absent_until(self, member: str) -> Callable[[float], float]:
         return latest_end((one.start, one.absent.get(member, 0)) for one in self.timeline)
 
-    def signed_while_cut_off(self, digest, splits):
-        cuts = [one[2:] for one in splits.at(digest.sent) if digest.signed <= one[1]]
+    def signed_while_cut_off(self, digest: Digest, splits: Sweep[Split]) -> bool:
+        signed = cast(int, digest.signed)  # only a signed digest is passed
+        cuts = [one[2:] for one in splits.at(digest.sent) if signed <= one[1]]
         if not cuts:
             return False
         groups = collections.defaultdict(set)
         for member in self.members:
             if not any(clients and member in victims for victims, clients in cuts) and \
-                    digest.signed >= self.absent_until(member)(digest.sent):
+                    signed >= self.absent_until(member)(digest.sent):
                 groups[tuple(member in victims for victims, _ in cuts)].add(member)
         answered = next(one for one in digest.requests if one.valid and one.ended == digest.signed)
         asked = self.endpoint_members.get(answered.coordinator, self.members)
         return not any(len(self.members) - len(group) <= self.spare and group.intersection(asked)
                        for group in groups.values())
 
-    def cut_spans(self):
+    def cut_spans(self) -> List[Downtime]:
         """The victims of a cut are unreachable, unless a quorum is left only without its peers."""
-        def signs_without(names):
+        def signs_without(names: Set[str]) -> bool:
             parts = self.parts_of(names)
             return parts <= set(self.members) and len(parts) <= self.spare
-        out = []
+        out: List[Downtime] = []
         for _, lines in Groups((fault["fault_id"], fault) for fault in self.part_faults()
                                if fault["signal"] in CUTS).items():
             side = {line["victim"] for line in lines}
@@ -4959,11 +5221,11 @@ class Signer(OwnSystem):
         return out
 
     @remembered
-    def first_moments(self) -> Table:
+    def first_moments(self) -> Table[Tuple[object, ...], int]:
         return Table((tuple(as_key(event[name]) for name in ("fault_id", "name", "moment")),
                       event["t_us"]) for event in reversed(self.events["fault"]))
 
-    def absence(self, fault):
+    def absence(self, fault: Fault) -> Span:
         """When the victim is proven unable to run. A supervisor may restart it unseen."""
         if self.unproven(fault):
             return 0, 0
@@ -4977,7 +5239,7 @@ class Signer(OwnSystem):
             return 0, 0
         return start, FOREVER if end is None else end
 
-    def stretches(self):
+    def stretches(self) -> List[Stretch]:
         spans = [(fault["victim"], fault["proof"]["sent_us"], ready_at(fault), *self.absence(fault))
                  for fault in self.part_faults()
                  if fault["signal"] not in CUTS and
@@ -4986,7 +5248,8 @@ class Signer(OwnSystem):
         times = sorted({0, self.end} |
                        {at for span in spans for at in span[1:] if 0 < at < self.end})
         out, sweep = [], Sweep((span[1], span[2], span) for span in spans)
-        shared = functools.lru_cache(maxsize=None)(lambda names: names)  # few sets, many stretches
+        # There are few sets, and many stretches.
+        shared = functools.lru_cache(maxsize=None)(lambda names: cast("FrozenSet[str]", names))
         for start, end in zip(times, times[1:]):
             now = [span for _, until, span in sweep.at(start) if end <= until]
             down = frozenset(span[0] for span in now)
@@ -4996,9 +5259,9 @@ class Signer(OwnSystem):
                                shared(down - set(self.members)), absent))
         return out
 
-    def reached(self, digest, until):
+    def reached(self, digest: Digest, until: float) -> List[SignRequest]:
         """Its requests that left the client before this time, except to a member that was down."""
-        def in_vain(one):
+        def in_vain(one: SignRequest) -> object:
             members = self.endpoint_members.get(one.coordinator, [])
             at = bisect.bisect_right(self.stretch_starts, one.invoked) - 1
             return at >= 0 and one.invoked < self.timeline[at].end and \
@@ -5007,14 +5270,15 @@ class Signer(OwnSystem):
                 one.invoked < until and not in_vain(one)]
 
     @remembered
-    def probes(self, name):
+    def probes(self, name: str) -> List[Tuple[int, int, float]]:
         """(rule, from its first signal, until its last victim was ready) of each step."""
         steps = Groups((fault["fault_id"], fault) for fault in self.part_faults()
                        if fault.get("probe") == name)
         return [(faults[0]["rule"], min(one["proof"]["sent_us"] for one in faults),
                  max(map(ready_at, faults))) for _, faults in steps.items()]
 
-    def require_evidence(self, name, evidence, idle=()):
+    def require_evidence(self, name: str, evidence: Iterable[float],
+                         idle: Iterable[float] = ()) -> None:
         steps, outcome = self.probes(name), self.outcomes[name]
         evidence, idle = Sorted(evidence), Sorted(idle)
         showed = [rule for rule, since, to in steps if evidence.count_between(since, to)]
@@ -5025,7 +5289,7 @@ class Signer(OwnSystem):
         outcome.exercised = bool(evidence)
 
     # ---- the invariants, by their names ----
-    def signature_valid(self, outcome):
+    def signature_valid(self, outcome: Outcome) -> None:
         for one in self.requests:
             success = one.told == "accepted" and one.intent not in GETS
             if success or one.signature or one.undecodable:
@@ -5033,8 +5297,9 @@ class Signer(OwnSystem):
                 if not one.valid:
                     outcome.violations.append(one.answer_where + ": no valid signature")
 
-    def nonce_unique(self, outcome):
-        valid, first = Spool(one for one in self.requests if one.valid), Table()
+    def nonce_unique(self, outcome: Outcome) -> None:
+        valid = Spool(one for one in self.requests if one.valid)
+        first: Table[Sequence[object], Tuple[str, bytes]] = Table()
         for one in valid:
             nonce = one.signature[:32]  # -R has the same x; in Ed25519, another highest bit
             if self.signing["scheme"] == "ed25519":
@@ -5052,12 +5317,14 @@ class Signer(OwnSystem):
             outcome.doubts.append("fewer than two digests were signed")
 
     @remembered
-    def time_to_sign(self):
+    def time_to_sign(self) -> float:
         times = Sorted(one.ended - one.invoked for one in self.requests if one.valid)
         return 2 * nearest_rank(times, 0.5) if times else FOREVER
 
-    def threshold_enforced(self, outcome):
-        enough, evidence, at_member = self.time_to_sign(), Spool(), Spool()
+    def threshold_enforced(self, outcome: Outcome) -> None:
+        enough = self.time_to_sign()
+        evidence: Spool[int] = Spool()
+        at_member: Spool[int] = Spool()
         for stretch in self.timeline:
             if len(stretch.absent) <= self.spare:
                 continue
@@ -5084,12 +5351,14 @@ class Signer(OwnSystem):
                                          for _, since, to in self.probes("threshold-enforced"))
         self.endpoint_unknown = bool(evidence and not outcome.violations and not asked_member)
 
-    def member_rejoins(self, outcome):
+    def member_rejoins(self, outcome: Outcome) -> None:
         returns = Sorted((fault for fault in self.part_faults() if
                           self.part_of(fault) in self.members and not self.unproven(fault)),
                          key=ready_at)
         shown, evidence, idle, taken = 0, [], [], 0
-        unshown, killed, connected_anew = collections.defaultdict(list), {}, set()  # by member
+        unshown: Dict[str, List[int]] = collections.defaultdict(list)  # by member
+        killed: Dict[str, int] = {}
+        connected_anew = set()
         probed_until = latest_end(step[1:] for step in self.probes("member-rejoins"))
         for i, (start, end, down, others, absent) in enumerate(self.timeline):
             if others or not len(absent) == len(down) == self.spare:
@@ -5116,14 +5385,14 @@ class Signer(OwnSystem):
         outcome.checked = shown + len(outcome.violations)
         self.require_evidence("member-rejoins", evidence, idle)
 
-    def waited_too_long(self, start, end, outcome):
+    def waited_too_long(self, start: float, end: float, outcome: Outcome) -> bool:
         requests = Spool(one for digest in self.fresh(start, end)
                          for one in self.reached(digest, end))
         since = min((one.invoked for one in requests), default=end)
         until = min(end, max((one.ended for one in requests), default=start))
         return self.too_long(since, until, outcome)
 
-    def too_long(self, since, until, outcome):
+    def too_long(self, since: float, until: float, outcome: Outcome) -> bool:
         """Whether the signer itself is to blame for a time that is longer than the objective."""
         if until - since - self.paused(since, until) <= self.limit:
             return False
@@ -5133,33 +5402,36 @@ class Signer(OwnSystem):
             return False
         return True
 
-    def outages(self):
+    def outages(self) -> Iterator[Tuple[int, int]]:
         """(from, until): how long neither a digest nor any later one was signed,
         while something was being requested."""
-        out, winner, waited = Spool(), None, 0
+        out: Spool[Tuple[int, int, bool]] = Spool()
+        winner: Optional[Digest] = None
+        waited = 0
         for digest in (one for one in reversed(self.wanted) if one.purpose != "first"):
-            if digest.signed is not None and (winner is None or digest.signed <= winner.signed):
+            if digest.signed is not None and (winner is None or
+                                              digest.signed <= cast(int, winner.signed)):
                 winner, waited, until = digest, 0, digest.signed
             else:
                 waited = max(waited, digest.until)
-                until = winner.signed if winner and waited >= winner.sent else waited
+                until = cast(int, winner.signed) if winner and waited >= winner.sent else waited
             while out and out[-1][1] <= until and not (out[-1][2] and winner):
                 out.drop_last()  # it lies within this one
             out.append((digest.sent, until, winner is None))
         return (one[:2] for one in reversed(out))
 
     @remembered
-    def outage_index(self) -> Tuple[Sorted, Sorted]:
+    def outage_index(self) -> Tuple[Sorted[Tuple[int, int]], Sorted[int]]:
         long = Sorted((one for one in self.outages() if one[1] - one[0] > self.limit), first_of)
         return long, Sorted(itertools.accumulate((until for _, until in long), max))
 
-    def long_outages(self, start: float, end: float) -> Iterator[Tuple[int, int]]:
+    def long_outages(self, start: float, end: float) -> Iterator[Span]:
         """The outages beyond the objective, from the first to the last that touches this time."""
         long, latest_ends = self.outage_index()
         return long[latest_ends.count_below(start):long.count_up_to(end)]
 
-    def able_to_sign(self):
-        out = []
+    def able_to_sign(self) -> List[Span]:
+        out: List[Span] = []
         for stretch in self.timeline:
             if stretch.others or len(stretch.down) > self.spare:
                 continue
@@ -5167,15 +5439,16 @@ class Signer(OwnSystem):
             out.append((out.pop()[0] if joined else stretch.start, stretch.end))
         return out
 
-    def own_delay(self, start, end):
+    def own_delay(self, start: float, end: float) -> int:
         """A line about late turns is written after them."""
         after = [late for at, late in self.late if end <= at <= end + 5_000_000][:1]
         return max([late for at, late in self.late if start <= at < end] + after, default=0)
 
-    def quorum_continuity(self, outcome):
+    def quorum_continuity(self, outcome: Outcome) -> None:
         for start, end in self.able_to_sign():
             outcome.checked += self.wanted.count_below(end) - self.wanted.count_below(start)
-            first_request, reported = next(self.invoked.between(start, FOREVER), FOREVER), 0
+            first_request = next(self.invoked.between(start, FOREVER), FOREVER)
+            reported: float = 0
             for since, until in self.long_outages(start, end):
                 since, until = since if since >= start else first_request, min(until, end)
                 if since >= reported and self.too_long(since, until, outcome):
@@ -5191,7 +5464,7 @@ class Signer(OwnSystem):
         if self.many_unsigned():
             outcome.doubts.append("too many digests were never signed")
 
-    def waited_for_a_member(self):
+    def waited_for_a_member(self) -> bool:
         """A quick restart ends an outage in time even in a group without failover."""
         least, able, shown, awaited = max(250_000, self.time_to_sign()), self.able_to_sign(), [], []
         able_until = latest_end(able)
@@ -5212,7 +5485,7 @@ class Signer(OwnSystem):
                 awaited.append(self.part_of(fault))
         return self.spare > 0 and bool(set(awaited) - set(shown))
 
-    def many_unsigned(self):
+    def many_unsigned(self) -> bool:
         """More than one in 100 digests of the load, or one in 20 heartbeats, without an excuse."""
         neglected = self.neglected()
         lost = collections.Counter(one.purpose for one in neglected)
@@ -5221,20 +5494,22 @@ class Signer(OwnSystem):
         return lost[""] * 100 > due[""] or \
             lost["heartbeat"] > 1 and lost["heartbeat"] * 20 > due["heartbeat"]
 
-    def unsettled(self):
+    def unsettled(self) -> List[Span]:
         """From each fault, and each return of a part, until the next fresh signature."""
         fired = self.fired()
-        return [(one["proof"]["sent_us"], self.next_signature(gone_at(one))) for one in fired] + \
-            [(one["ready_us"] - 100_000, self.next_signature(one["ready_us"])) for one in fired
-             if one.get("ready_us") is not None]
+        out: List[Span] = [(one["proof"]["sent_us"], self.next_signature(gone_at(one)))
+                           for one in fired]
+        return out + [(ready_at(one) - 100_000, self.next_signature(ready_at(one))) for one in fired
+                      if one.get("ready_us") is not None]
 
-    def neglected(self):
+    def neglected(self) -> Spool[Digest]:
         """The digests that were never signed, although no fault explains it."""
-        unsettled, enough, out = self.unsettled(), max(250_000, self.time_to_sign()), Spool()
+        unsettled, enough = self.unsettled(), max(250_000, self.time_to_sign())
+        out: Spool[Digest] = Spool()
         able_until, unsettled_until = latest_end(self.able_to_sign()), latest_end(unsettled)
         changes = Sorted(start for start, _ in unsettled)
 
-        def is_calm(request):
+        def is_calm(request: SignRequest) -> bool:
             since, until = request.invoked, min(request.ended, request.invoked + enough)
             return until <= able_until(since) and since >= unsettled_until(until)
         for digest in self.wanted:
@@ -5252,17 +5527,17 @@ class Signer(OwnSystem):
         return out
 
     @remembered
-    def changes(self) -> Sorted:
+    def changes(self) -> Sorted[float]:
         return Sorted(at for fault in self.fired() for at in (gone_at(fault), ready_at(fault)))
 
-    def is_cut_short(self, start, end):
+    def is_cut_short(self, start: float, end: float) -> bool:
         """A fault that takes the quorum at `end` may also restart a group that hung."""
         least = max(self.limit // 4, self.time_to_sign())
         changes = self.changes().between(start, end)
         return any(end - first.sent > least and self.next_signature(at) >= end
                    for at in changes for first in self.first_fresh(at, end))
 
-    def require_signing_after_faults(self, outcome):
+    def require_signing_after_faults(self, outcome: Outcome) -> None:
         lost = FOREVER  # from when on too few members were up for the rest of the run
         for stretch in reversed(self.timeline):
             if len(stretch.down) <= self.spare:
@@ -5280,8 +5555,8 @@ class Signer(OwnSystem):
                     self.next_signature(gone_at(fault)) == FOREVER:
                 outcome.doubts.append("nothing was signed after fault %d" % fault["fault_id"])
 
-    def one_signature_per_slot(self, outcome):
-        first = Table()
+    def one_signature_per_slot(self, outcome: Outcome) -> None:
+        first: Table[object, Digest] = Table()
         for digest in self.wanted:
             if digest.slot is not None and digest.signed is not None and \
                     first.setdefault(digest.slot, digest) is not digest:
@@ -5301,7 +5576,7 @@ class Signer(OwnSystem):
                 last_refusal(fault["proof"]["sent_us"]) >= gone_at(fault) for fault in kills):
             outcome.doubts.append("no conflicting request was refused across a kill")
 
-    def parts_return(self, outcome):
+    def parts_return(self, outcome: Outcome) -> None:
         outcome.checked = sum(fault["fired"] is True and not stays_down(fault)
                               for fault in self.faults)
         outcome.exercised = outcome.checked > 0
@@ -5314,7 +5589,7 @@ class Signer(OwnSystem):
                 outcome.doubts.append("nothing was signed within the objective of a part")
 
     # ---- latency ----
-    def waits(self):
+    def waits(self) -> Iterator[Tuple[int, int, bool]]:
         """(intended start, end, unanswered) of each request of the load."""
         load = itertools.chain(((one.requests[0].intended, one.signed) for one in self.wanted
                                 if not one.purpose and not one.replaced),
@@ -5322,15 +5597,15 @@ class Signer(OwnSystem):
         return ((due, max(due, self.end) if signed is None else signed, signed is None)
                 for due, signed in load)
 
-    def by_phase(self, waits):
-        out = {"undisturbed": Spool(), "disturbed": Spool()}
+    def by_phase(self, waits: Iterable[Tuple[int, int, bool]]) -> Dict[str, Sorted[float]]:
+        out: Dict[str, Spool[float]] = {"undisturbed": Spool(), "disturbed": Spool()}
         for start, end, _ in waits:
             if self.phases.get("undisturbed", FOREVER) <= start < self.phases.get("drain", FOREVER):
                 disturbed = max(start, end) >= self.phases.get("disturbed", FOREVER)
                 out["disturbed" if disturbed else "undisturbed"].append((end - start) / 1000)
         return {phase: Sorted(values) for phase, values in out.items()}
 
-    def weigh_latency(self):
+    def weigh_latency(self) -> None:
         own = max((late for _, late in self.late), default=0)
         if own > self.limit:
             self.doubts.append("the load generator fell behind")
@@ -5348,7 +5623,7 @@ class Signer(OwnSystem):
         if not any(phases) or p99 > objective and not self.p99_missed:
             self.doubts.append("the objective p99_ms was not shown to be met")
 
-    def violations(self):
+    def violations(self) -> List[str]:
         return ["%s: %s" % (name, what) for name, outcome in self.outcomes.items()
                 for what in outcome.violations[:MOST_LISTED]] + \
             ["p99_ms: the objective was missed"] * self.p99_missed
@@ -5357,7 +5632,7 @@ class Signer(OwnSystem):
 # ---- verifier/signing_verdict.py -----------------------------------------------------------------
 # Compares the verdict of a signing run with what its records give.
 
-def check_signing_figures(signer, report, verdict):
+def check_signing_figures(signer: Signer, report: Report, verdict: Verdict) -> None:
     counted = Spool((one.signed is not None, one.refused) for one in signer.wanted
                     if one.purpose != "conflict" and not one.replaced)
     signed, refused = (sum(one[i] for one in counted) for i in range(2))
@@ -5375,7 +5650,7 @@ def check_signing_figures(signer, report, verdict):
             report.find("verdict.json: its %s latencies are not those of the records" % phase)
 
 
-def check_signer(archive, report, verdict):
+def check_signer(archive: Archive, report: Report, verdict: Verdict) -> None:
     """The verdict on a user's own signer, derived again."""
     signer, report.kind_of_rules = Signer(archive, report.rules).judge(), "signing"
     stated = {one["id"]: one for one in verdict["invariants"]}
@@ -5402,7 +5677,7 @@ def check_signer(archive, report, verdict):
 # ---- verifier/workloads.py -----------------------------------------------------------------------
 # Selects the workload of a run on a user's own system.
 
-def check_own_system(archive, report, verdict):
+def check_own_system(archive: Archive, report: Report, verdict: Verdict) -> None:
     written = archive.read("experiment.yaml").decode("utf-8")
     if not re.search(r"(^ *(- +)?|[{,]\s*)[\"']?system[\"']? *:", written, flags=re.M):
         return report.find("environment.json describes a user's system, but experiment.yaml does "
@@ -5533,17 +5808,35 @@ def check_run(archive, report, verdict):
 
 # ---- verifier/permissions.py ---------------------------------------------------------------------
 # What each role may log, and which runs the plan of an exploration allows.
-MAY = {"viewer": set(), "auditor": {"checkpoint"},
-       "approver": {"approved", "checkpoint", "lever-released"},
-       "operator": {"planned", "ordered", "ran", "stopped", "ended", "judged", "provisioned",
-                    "tokens-changed", "lever-released"}}
+MAY: Dict[str, Set[str]] = {
+    "viewer": set(), "auditor": {"checkpoint"},
+    "approver": {"approved", "checkpoint", "lever-released"},
+    "operator": {"planned", "ordered", "ran", "stopped", "ended", "judged", "provisioned",
+                 "tokens-changed", "lever-released"}}
 LOAD_BOUNDS = (("clients", "clients"), ("rate_per_1000_s", "rate_per_s"),
                ("duplicates_per_1000", "duplicate_share"), ("max_amount_sat", "max_amount_sat"))
 
 
-def states_bounds(facts, name):
+class Bounds(TypedDict):
+    basis: str
+    parts: List[str]
+    kinds: Dict[str, int]  # the longest duration of each kind of fault, in ms
+    load: Dict[str, int]
+
+
+class Deed(TypedDict, total=False):
+    """The facts of a plan, which has `explore`, or of a run, which has `footprint`."""
+    kind: str
+    place: str
+    duration_s: int
+    blast_radius: Dict[str, int]
+    explore: Bounds
+    footprint: Bounds
+
+
+def states_bounds(facts: Mapping[str, object], name: str) -> bool:
     """Whether a plan's `explore` or a run's `footprint` is well formed."""
-    def counts(values):
+    def counts(values: object) -> bool:
         return isinstance(values, dict) and all(map(is_whole, values.values()))
     bounds = facts.get(name)
     return isinstance(bounds, dict) and isinstance(bounds.get("basis"), str) and \
@@ -5554,9 +5847,9 @@ def states_bounds(facts, name):
         counts(facts.get("blast_radius")) and is_whole(facts.get("duration_s"))
 
 
-def exploration_defect(plan, run, remaining_s):
+def exploration_defect(plan: Deed, run: Deed, remaining_s: int) -> str:
     """Why the plan of an exploration does not allow this run; empty if it does."""
-    allowed, footprint = plan["explore"], run.get("footprint")
+    allowed, footprint = plan["explore"], cast(Bounds, run.get("footprint"))  # checked next
     if not states_bounds(run, "footprint") or footprint["basis"] != allowed["basis"] or \
             run.get("kind") != plan["kind"]:
         return "explores another file: a run may change only its faults, load, seed and floor"
@@ -5965,7 +6258,7 @@ class Governance:
         if run["ended"]:
             run["took_s"] = entry["at"] - run["at"]
 
-    def take_verdict(self, entry):
+    def take_verdict(self, entry: Record) -> None:
         number, verdict, digest = map(entry["facts"].get, ("run", "verdict", "journal"))
         run = self.runs.get(number) if is_whole(number) else None
         if not run or run["who"] != entry["who"] or not run["ended"]:
@@ -6046,7 +6339,8 @@ def check_governance(archive, report, asked):
 # ---- verifier/run_bundle.py ----------------------------------------------------------------------
 # Verifies the bundle of one run, and lists what is not checked.
 
-def verify_run(archive, trusted, report, governance, min_rules):
+def verify_run(archive: Archive, trusted: Optional[str], report: Report, governance: Optional[str],
+               min_rules: int) -> Tuple[Optional[Verdict], Optional[str]]:
     check_manifest(archive, report, TOP_RECORDS + ["chains.json"])
     verdict = signer = None
     try:
@@ -6096,35 +6390,71 @@ MOST_EXPLORATION_BYTES = 32 << 20
 CELL_RESULTS = {"held": "pass", "violated": "fail", "not-repeated": "fail",
                 "not-tried": "inconclusive", "not-reached": "inconclusive",
                 "not-proven": "inconclusive"}
+Entry = TypeVar("Entry", bound=Mapping[str, object])
+
+
+class ListedRun(TypedDict):
+    folder: str
+    purpose: str
+    verdict: str
+    cells: List[str]
+
+
+class ListedCell(TypedDict):
+    id: str
+    status: str
+    run: str
+    rule: int
+    faults: List[Record]
+
+
+class ListedFinding(TypedDict):
+    invariant: str
+    code: str
+    first_run: str
+    repeated_run: str
+    reproduction: str
+
+
+class Explored(TypedDict):
+    """explore.json"""
+    format: str
+    version: int
+    id: str
+    experiment_sha256: str
+    verdict: str
+    runs: List[ListedRun]
+    cells: List[ListedCell]
+    findings: List[ListedFinding]
 
 
 class Inside:
     """A file of an archive, to be read as a file of its own."""
 
-    def __init__(self, archive, name):
+    def __init__(self, archive: Archive, name: str) -> None:
         self.file, (self.start, self.size), self.at = archive.file, archive.files[name], 0
 
-    def seek(self, at, whence=os.SEEK_SET):
+    def seek(self, at: int, whence: int = os.SEEK_SET) -> int:
         self.at = at + (self.size if whence == os.SEEK_END else 0)
         return self.at
 
-    def read(self, most=math.inf):
+    def read(self, most: int = sys.maxsize) -> bytes:
         self.file.seek(self.start + self.at)
         data = self.file.read(max(0, min(most, self.size - self.at)))
         self.at += len(data)
         return data
 
 
-def explored_part(file):
+def explored_part(file: Record) -> List[object]:
     """An experiment file without the keys that an exploration sets for each run."""
-    def without(value, *names):
+    def without(value: Record, *names: str) -> Record:
         return {name: one for name, one in value.items() if name not in names}
     first, *others = file["extensions"]
     return [without(file, "title", "description", "tags", "extensions"), others,
             without(first, "seed", "workload", "faults", "sequence", "observe", "floor")]
 
 
-def by_name(entries, key):
+def by_name(entries: List[Entry], key: str) -> Dict[str, Entry]:
     named = {text(one, key): one for one in entries}
     if len(named) != len(entries) or "" in named:
         raise ValueError("a value of '%s' is empty or repeated" % key)
@@ -6133,8 +6463,13 @@ def by_name(entries, key):
 
 class Exploration:
     """What explore.json claims, compared with each of its runs."""
+    stated: Explored
+    runs: List[ListedRun]
+    cells: Dict[str, ListedCell]
+    explored: Optional[List[object]]
+    allowed: Set[str]
 
-    def __init__(self, archive, report):
+    def __init__(self, archive: Archive, report: Report) -> None:
         self.archive, self.report = archive, report
         if archive.files[EXPLORATION][1] > MOST_EXPLORATION_BYTES:
             raise Unreadable(EXPLORATION + " is larger than 32 MiB")
@@ -6148,18 +6483,18 @@ class Exploration:
         self.by_folder = by_name([run for run in self.runs if run["folder"]], "folder")
         self.bundles = {"bundles/%05d.tar" % number: (number, run)
                         for number, run in enumerate(self.runs, 1) if run["verdict"] != "error"}
-        self.results = {"verdict": stated["verdict"], "invariants": [
+        self.results: Results = {"verdict": stated["verdict"], "invariants": [
             {"id": name, "status": CELL_RESULTS[cell["status"]]}
             for name, cell in self.cells.items()]}
 
-    def find(self, what):
+    def find(self, what: str) -> None:
         self.report.find("%s: %s" % (EXPLORATION, what))
 
-    def require_run(self, what, folder, verdict):
+    def require_run(self, what: str, folder: str, verdict: str) -> None:
         if folder not in self.by_folder or self.by_folder[folder]["verdict"] != verdict:
             self.find("%s does not name a run with the verdict %s" % (what, verdict))
 
-    def check_claims(self):
+    def check_claims(self) -> None:
         """Those that need no records. The runs' verdicts are compared with theirs later."""
         if self.stated["experiment_sha256"] != self.archive.sha256("experiment.yaml"):
             self.find("it names another explored file than experiment.yaml")
@@ -6178,7 +6513,7 @@ class Exploration:
         if self.stated["verdict"] != due:
             self.find("it says %s, but its runs and cells give %s" % (self.stated["verdict"], due))
 
-    def check_names(self):
+    def check_names(self) -> None:
         archive, report = self.archive, self.report
         own = {EXPLORATION, "experiment.yaml", MANIFEST, ENVELOPE, PUBLIC_KEY, TIME_STAMP}
         views = {"junit.xml", "report.html"} | {
@@ -6197,7 +6532,8 @@ class Exploration:
             "that the cells are all that the observing run calls for",
             "the sentences in explore.json, and what these files say: " + ", ".join(sorted(views))]
 
-    def check_bundle(self, name, signer, governance, min_rules):
+    def check_bundle(self, name: str, signer: Optional[str], governance: Optional[str],
+                     min_rules: int) -> None:
         report, inner = self.report, Report(False)
         file = Inside(self.archive, name)
         archive, verdict = Archive(file, inner, self.archive.allowance + file.size), None
@@ -6209,14 +6545,16 @@ class Exploration:
             report.find("%s: %s" % (name, what))
         if inner.findings:
             return
-        if (self.archive.views or 0) < archive.views:
+        # Without a finding, the bundle has a number of its views and a verdict.
+        if (self.archive.views or 0) < cast(int, archive.views):
             report.find("%s: it claims views that are older than those of %s" % (MANIFEST, name))
         report.include(name, inner)
         self.allowed.add(inner.allowed)
-        for what in self.false_claims(*self.bundles[name], archive, verdict, inner):
+        for what in self.false_claims(*self.bundles[name], archive, cast(Verdict, verdict), inner):
             report.find("%s and %s: %s" % (EXPLORATION, name, what))
 
-    def false_claims(self, number, run, archive, verdict, inner):
+    def false_claims(self, number: int, run: ListedRun, archive: Archive, verdict: Verdict,
+                     inner: Report) -> Iterator[str]:
         file = archive.json("experiment.yaml")
         self.explored = self.explored or explored_part(file)
         if not inner.own_system or explored_part(file) != self.explored:
@@ -6248,7 +6586,9 @@ class Exploration:
                 yield "the run does not show the finding " + finding["code"]
 
 
-def verify_exploration(archive, trusted, report, governance, min_rules):
+def verify_exploration(archive: Archive, trusted: Optional[str], report: Report,
+                       governance: Optional[str],
+                       min_rules: int) -> Tuple[Optional[Explored], Optional[str]]:
     check_manifest(archive, report, ["experiment.yaml"])
     exploration = signer = None
     try:
@@ -6274,13 +6614,35 @@ def verify_exploration(archive, trusted, report, governance, min_rules):
         report.find(str(error))
     except MISREAD as error:
         report.find("the exploration cannot be read to its end: %r" % error)
-    return exploration and exploration.stated, signer
+    return exploration.stated if exploration else None, signer
 
 
 # ---- verifier/ceremonies.py ----------------------------------------------------------------------
 # Verifies a bundle of key ceremonies (docs/CEREMONY_BUNDLES.md).
 MOST_CEREMONY_BYTES, MOST_EPOCHS, MOST_MEMBERS, LATEST_TIME = 32 << 20, 10000, 128, 253402300799
-Point = Optional[Tuple[int, int]]  # None: infinity
+Point = Optional[Affine]  # None: infinity
+
+
+class StatedCeremony(TypedDict):
+    share_epoch: int
+    recovery: str
+    acknowledgements: List[str]
+    test_signatures: List[str]
+
+
+class RestoreReceipt(TypedDict):
+    signer: int
+    share_epoch: int
+    time: int
+    signature: str
+
+
+class StatedCeremonies(TypedDict):
+    """ceremonies.json"""
+    threshold_key: str
+    configured_epochs: List[int]
+    ceremonies: List[StatedCeremony]
+    restores: List[RestoreReceipt]
 
 
 def require(holds: object, otherwise: str) -> None:
@@ -6295,7 +6657,7 @@ def pieces(data: bytes, size: int) -> List[bytes]:
 def times_plus(factor: int, point: Point, term: Point) -> Point:
     """factor * point + term"""
     require(factor < N, "a scalar is out of range")
-    out = None
+    out: Optional[Jacobian] = None
     for bit in bin(factor)[2:]:
         out = out and jacobian_double(out, SECP256K1)
         if point and bit == "1":
@@ -6312,7 +6674,7 @@ def compress(point: Point) -> bytes:
 
 def signed_by(key: bytes, message: bytes, signature: bytes) -> bool:
     """BIP 340, under the x of a compressed key."""
-    return Curve(lift_x(decompress(key)[0])).bip340(message, signature)
+    return Curve(cast(Affine, lift_x(decompress(key)[0]))).bip340(message, signature)
 
 
 class Ceremony:
@@ -6366,7 +6728,7 @@ class Ceremony:
                 "a test signature is missing or does not verify")
 
 
-def canonical_history(stated: Any) -> Dict[str, Any]:
+def canonical_history(stated: Record) -> Record:
     """ceremonies.json as the tool would write these values."""
     def epoch(value: int) -> int:
         return min(max(int(value), 1), MOST_EPOCHS)
@@ -6390,11 +6752,11 @@ def canonical_history(stated: Any) -> Dict[str, Any]:
 class KeyHistory:
     """Checks every signature in ceremonies.json. Raises ValueError at the first that fails."""
 
-    def __init__(self, stated: Dict[str, Any]) -> None:
+    def __init__(self, stated: StatedCeremonies) -> None:
         require(stated["ceremonies"], "there is no ceremony")
         self.key = bytes.fromhex(stated["threshold_key"])
         self.lines = ["wallet output key: " + taproot_output(self.key).hex()]
-        self.tests: List[Dict[str, str]] = []
+        self.tests: List[StatedInvariant] = []
         self.sessions: Set[bytes] = set()
         self.shares: Dict[int, List[bytes]] = {}
         proofs = {one["share_epoch"]: one for one in stated["ceremonies"]}
@@ -6409,10 +6771,10 @@ class KeyHistory:
         self.lines += ["share epochs in the signers' configurations, as the operator states: " +
                        (", ".join(map(str, stated["configured_epochs"])) or "unknown"),
                        "share epochs without a ceremony: %d" % (last - len(proofs))]
-        self.results = {"verdict": "pass" if last == len(proofs) else "inconclusive",
-                        "invariants": self.tests}
+        self.results: Results = {"verdict": "pass" if last == len(proofs) else "inconclusive",
+                                 "invariants": self.tests}
 
-    def add_epoch(self, epoch: int, proof: Optional[Dict[str, Any]]) -> None:
+    def add_epoch(self, epoch: int, proof: Optional[StatedCeremony]) -> None:
         name = "share epoch %d" % epoch
         self.tests.append({"id": name, "status": "pass" if proof else "inconclusive"})
         if not proof:
@@ -6431,7 +6793,7 @@ class KeyHistory:
         self.lines += ["  host key of signer-%d: %s" % (i, key.hex())
                        for i, key in enumerate(ceremony.host_keys)]
 
-    def add_restore(self, receipt: Dict[str, Any]) -> None:
+    def add_restore(self, receipt: RestoreReceipt) -> None:
         signer, epoch, at = receipt["signer"], receipt["share_epoch"], receipt["time"]
         name = "restore of signer-%d in share epoch %d at %s" % (
             signer, epoch, time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime(at)))
@@ -6480,17 +6842,36 @@ VERDICTS = ("pass", "fail", "inconclusive")
 SEGMENT_RESULTS = (*VERDICTS, "error", "interrupted")
 
 
-def open_regular(path: str) -> Any:
+class Link(TypedDict):
+    """What the canary signed about one segment, and the SHA-256 of that link."""
+    chain: str
+    segment: int
+    previous: str
+    experiment: str
+    run: str
+    seed: int
+    started: int
+    ended: int
+    result: str
+    reason: str
+    alarms: int
+    bundle: str
+    pruned_through: int
+    hash: str
+
+
+def open_regular(path: str) -> BinaryIO:
     if not stat.S_ISREG(os.stat(path).st_mode):  # opening a pipe would wait for a writer
         raise OSError(errno.EINVAL, "not a regular file", path)
     return open(path, "rb")
 
 
-def open_link(data: bytes, key: bytes) -> Dict[str, Any]:
+def open_link(data: bytes, key: bytes) -> Link:
     """What a link that this key signed states about its segment."""
     require(len(data) <= MOST_LINK_BYTES, "larger than 64 KiB")
     opened = open_envelope(data)
-    require(not isinstance(opened, str), opened)
+    if isinstance(opened, str):
+        raise ValueError(opened)
     payload, signatures = opened
     require([name for name, _ in signatures] == [fingerprint(key)] and
             ed25519_verify(key, pre_authentication(payload), signatures[0][1]),
@@ -6499,8 +6880,8 @@ def open_link(data: bytes, key: bytes) -> Dict[str, Any]:
     if text(statement, "predicateType") != SEGMENT_TYPE:
         raise LaterRules("a link is not of type %s: use a later verify_bundle.py" % SEGMENT_TYPE)
     stated, digest = statement["predicate"], text(statement["subject"][0]["digest"], "sha256")
-    link = {name: max(0, integer(stated, name))
-            for name in ("segment", "started", "ended", "seed", "alarms", "pruned_through")}
+    link: Record = {name: max(0, integer(stated, name)) for name in
+                    ("segment", "started", "ended", "seed", "alarms", "pruned_through")}
     link.update((name, text(stated, name))
                 for name in ("chain", "previous", "run", "result", "reason", "bundle"))
     due = {"_type": "https://in-toto.io/Statement/v1", "predicateType": SEGMENT_TYPE,
@@ -6508,11 +6889,12 @@ def open_link(data: bytes, key: bytes) -> Dict[str, Any]:
            "predicate": link}
     require(statement == due and link["result"] in SEGMENT_RESULTS and
             link["pruned_through"] < link["segment"], "it has an unknown key or value")
-    return {**link, "hash": sha256(data).hex(), "experiment": digest}
+    return cast(Link, {**link, "hash": sha256(data).hex(), "experiment": digest})
 
 
 class Canary:
     """The folder of `roulette canary`: a chain of signed links, and the bundles that they name."""
+    links: Spool[Link]
 
     def __init__(self, folder: str, report: Report, governance: Optional[str],
                  min_rules: int) -> None:
@@ -6580,8 +6962,8 @@ class Canary:
                     self.report.find("%s: %s" % (name, defect))
                 self.links.append(link)
 
-    def link_defects(self, name: str, link: Dict[str, Any]) -> Iterator[str]:
-        before = self.links[-1] if self.links else {"segment": 0, "hash": ""}
+    def link_defects(self, name: str, link: Link) -> Iterator[str]:
+        before = self.links[-1] if self.links else cast(Link, {"segment": 0, "hash": ""})
         if name != "chain/%08d.dsse.json" % link["segment"]:
             yield "it is the link of segment %d" % link["segment"]
         elif link["segment"] != before["segment"] + 1:
@@ -6595,7 +6977,7 @@ class Canary:
         if link["result"] == "pass" and (not link["bundle"] or link["alarms"]):
             yield "it states a pass without a bundle, or despite an alarm"
 
-    def check_bundle(self, link: Dict[str, Any], pruned_through: int) -> None:
+    def check_bundle(self, link: Link, pruned_through: int) -> None:
         name, inner = "bundles/%08d.tar.gz" % link["segment"], Report(self.report.first)
         try:
             with open_regular(os.path.join(self.folder, name)) as file:
@@ -6616,7 +6998,7 @@ class Canary:
         if not inner.findings:
             self.report.include(name, inner)
 
-    def check_run(self, link: Dict[str, Any], file: Any, report: Report) -> None:
+    def check_run(self, link: Link, file: BinaryIO, report: Report) -> None:
         digest = hashlib.sha256()
         for part in iter(lambda: file.read(READ_BYTES), b""):
             digest.update(part)
@@ -6629,6 +7011,7 @@ class Canary:
             verdict, _ = verify_run(archive, self.signer, report, self.governance, self.min_rules)
         if report.findings:
             return
+        verdict = cast(Verdict, verdict)  # a bundle without one has a finding
         if (archive.run, verdict.get("seed")) != (link["run"], link["seed"]):
             report.find("its link names another run or seed")
         if verdict["verdict"] != link["result"] and \
@@ -6639,8 +7022,12 @@ class Canary:
 
 # ---- verifier/bundle_kinds.py --------------------------------------------------------------------
 # Selects the checks for a bundle by the files that it holds.
+Stated = Union[Verdict, Explored, None]
 
-def verify(file, trusted, first, report, governance=None, min_rules=FIRST_RULES):
+
+def verify(file: Readable, trusted: Optional[str], first: bool, report: Report,
+           governance: Optional[str] = None,
+           min_rules: int = FIRST_RULES) -> Tuple[Stated, Optional[str]]:
     """The verdict as stated, and the fingerprint of the signer; None where there is none."""
     with open_archive(file, report) as archive:
         if not archive:
@@ -6655,7 +7042,7 @@ def verify(file, trusted, first, report, governance=None, min_rules=FIRST_RULES)
 # ---- verifier/output.py --------------------------------------------------------------------------
 # Prints the result.
 
-def say(report, verdict, signer, trusted):
+def say(report: Report, verdict: Stated, signer: Optional[str], trusted: Optional[str]) -> None:
     for finding in report.findings:
         print("NOT AUTHENTIC  " + finding)
     for violation in report.violations:
@@ -6668,14 +7055,16 @@ def say(report, verdict, signer, trusted):
         print("NOT AUTHENTIC: findings above: %d; do not rely on this bundle" %
               len(report.findings))
         return
-    signed = "signed by the trusted key" if trusted else "consistent, signer not pinned: " + signer
+    # Without a finding there is a signer, and a run or an exploration has a verdict.
+    signed = "signed by the trusted key" if trusted else \
+        "consistent, signer not pinned: " + cast(str, signer)
     if report.key_history:
         print(signed, *report.key_history, sep="\n")
         return
     if report.segments:
         print(signed, *report.segments, sep="\n")
     else:
-        say_verdict(report, verdict, signed)
+        say_verdict(report, cast("Union[Verdict, Explored]", verdict), signed)
     for why in report.unverified:
         print("CHECKED IN PART: " + why)
     if report.other_views is not None:
@@ -6684,7 +7073,7 @@ def say(report, verdict, signer, trusted):
               (report.other_views, VIEWS_NUMBER))
 
 
-def say_verdict(report: Report, verdict: Dict[str, Any], signed: str) -> None:
+def say_verdict(report: Report, verdict: Union[Verdict, Explored], signed: str) -> None:
     print("rules: %d" % report.rules)
     if report.rules < CURRENT_RULES or report.older_wording:
         print("written by an earlier release: its wording and its views are covered by the "
@@ -6710,11 +7099,11 @@ class VisibleText:
     ACTIVE = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e"
                         r"\u2066-\u2069]")
 
-    def __init__(self, stream):
+    def __init__(self, stream: TextIO) -> None:
         self.stream = stream
         self.flush = stream.flush
 
-    def write(self, text):
+    def write(self, text: str) -> int:
         return self.stream.write(self.ACTIVE.sub(lambda found: "\\u%04x" % ord(found[0]), text))
 
 

@@ -2,6 +2,7 @@
 
 Invariant: the generator runs in a tree of its own, so no test writes into the checkout.
 """
+import ast
 import pathlib
 import shutil
 import subprocess
@@ -10,12 +11,34 @@ import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+PACKAGE = ROOT / "tools/verifier"
+OLDER = [ROOT / name for name in (ROOT / "tests/lint/older_sources.txt").read_text().split()
+         if name.startswith("tools/verifier/")]
 
 
 def call(*words, folder=ROOT):
     done = subprocess.run([sys.executable, "-B", *words], cwd=folder, text=True,
                           capture_output=True, timeout=100)
     return done.returncode, done.stdout + done.stderr
+
+
+def definitions(path):
+    """The top-level names of a module, and its methods as CLASS.METHOD, with their nodes."""
+    found = {}
+    for node in ast.parse(path.read_text()).body:
+        if isinstance(node, (ast.FunctionDef, ast.ClassDef)):
+            found[node.name] = node
+        for target in [node.target] if isinstance(node, ast.AnnAssign) else \
+                getattr(node, "targets", []):
+            found.update((one.id, node) for one in ast.walk(target) if isinstance(one, ast.Name))
+        if isinstance(node, ast.ClassDef):
+            found.update((f"{node.name}.{one.name}", one) for one in node.body
+                         if isinstance(one, ast.FunctionDef))
+    return found
+
+
+def parameters(function):
+    return [one.arg for one in function.args.args], len(function.args.defaults)
 
 
 class Checkout(unittest.TestCase):
@@ -26,6 +49,35 @@ class Checkout(unittest.TestCase):
         code, said = call("-m", "verifier", folder=ROOT / "tools")
         self.assertEqual((code, said), call("tools/verify_bundle.py"))
         self.assertEqual(code, 64, said)
+
+    def test_the_exempt_modules_get_no_new_definition(self):
+        """New code belongs in a module that the linters check. These numbers may only fall."""
+        found = [item for path in OLDER for item in definitions(path).items()]
+        self.assertLessEqual(sum("." not in name for name, _ in found), 137)
+        self.assertLessEqual(sum("." in name for name, _ in found), 152)
+
+    def test_each_stub_matches_its_module(self):
+        stubs = sorted(PACKAGE.glob("*.pyi"))
+        self.assertTrue(stubs)
+        for stub in stubs:
+            self.assertIn(stub.with_suffix(".py"), OLDER, "a stub would hide it from mypy")
+            real = definitions(stub.with_suffix(".py"))
+            for name, node in definitions(stub).items():
+                if not name.startswith("_"):
+                    self.assertIn(name, real, stub.name)
+                if isinstance(node, ast.FunctionDef):
+                    self.assertEqual(parameters(node), parameters(real[name]), name)
+
+    def test_all_annotated_code_has_valid_types_for_python_3_8(self):
+        """Without the stubs. This also covers the newer methods of the exempt modules' classes."""
+        mypy = shutil.which("mypy", path="/usr/bin") or "mypy"
+        with tempfile.TemporaryDirectory() as cache:
+            done = subprocess.run(
+                [mypy, "--strict", "--python-version=3.8",
+                 "--allow-untyped-defs", "--allow-untyped-calls", "--no-check-untyped-defs",
+                 "--no-warn-return-any", f"--cache-dir={cache}", ROOT / "tools/verify_bundle.py"],
+                text=True, capture_output=True, timeout=100)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
 
 class Generator(unittest.TestCase):

@@ -1,5 +1,5 @@
 """How much an archive may hold, and how far a compressed one may expand."""
-from typing import Any
+from typing import Protocol
 
 READ_BYTES = 1 << 20
 MOST_FILES = 100_000
@@ -8,11 +8,18 @@ OUR_GZIP = bytes.fromhex("1f8b0800000000000003")
 EXPANDS_TOO_FAR = "it expands to more than 100 times its size plus 64 MiB"
 
 
+class Readable(Protocol):
+    """An open file, or a file within an archive."""
+
+    def seek(self, __at: int, __whence: int = ...) -> int: ...
+    def read(self, __most: int = ...) -> bytes: ...
+
+
 def most_expanded(stored: int) -> int:
     return (64 << 20) + 100 * stored
 
 
-def is_compressed(file: Any) -> bool:
+def is_compressed(file: Readable) -> bool:
     file.seek(0)
     begin = file.read(len(OUR_GZIP))
     file.seek(0)

@@ -35,7 +35,7 @@ class Curve:
         return numbers is not None and numbers[1] <= N // 2 and \
             self.ecdsa_numbers(digest, *numbers, window)
 
-    def ecdsa_numbers(self, digest, r, s, window=WINDOW):
+    def ecdsa_numbers(self, digest: bytes, r: int, s: int, window: int = WINDOW) -> bool:
         n = self.curve.n
         if not 0 < r < n or not 0 < s < n:
             return False

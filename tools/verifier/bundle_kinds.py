@@ -1,12 +1,21 @@
 """Selects the checks for a bundle by the files that it holds."""
+from typing import Optional, Tuple, Union
+
+from .archive_limits import Readable
 from .ceremonies import verify_ceremonies
 from .compression import open_archive
-from .exploration import verify_exploration
+from .exploration import Explored, verify_exploration
 from .formats import CEREMONIES, EXPLORATION, FIRST_RULES
+from .record_types import Verdict
+from .report import Report
 from .run_bundle import verify_run
 
+Stated = Union[Verdict, Explored, None]
 
-def verify(file, trusted, first, report, governance=None, min_rules=FIRST_RULES):
+
+def verify(file: Readable, trusted: Optional[str], first: bool, report: Report,
+           governance: Optional[str] = None,
+           min_rules: int = FIRST_RULES) -> Tuple[Stated, Optional[str]]:
     """The verdict as stated, and the fingerprint of the signer; None where there is none."""
     with open_archive(file, report) as archive:
         if not archive:

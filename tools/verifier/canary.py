@@ -6,7 +6,7 @@ import itertools
 import os
 import re
 import stat
-from typing import Any, Dict, Iterator, List, Optional
+from typing import BinaryIO, Iterator, List, Optional, TypedDict, cast
 
 from .archive import from_json
 from .archive_limits import READ_BYTES
@@ -17,6 +17,7 @@ from .findings import MISREAD, FirstFinding
 from .hashes import sha256
 from .manifest import PUBLIC_KEY
 from .record_fields import integer, text
+from .record_types import Record, Verdict
 from .report import LaterRules, Report, TooLarge
 from .run_bundle import verify_run
 from .scratch import Spool
@@ -28,17 +29,36 @@ VERDICTS = ("pass", "fail", "inconclusive")
 SEGMENT_RESULTS = (*VERDICTS, "error", "interrupted")
 
 
-def open_regular(path: str) -> Any:
+class Link(TypedDict):
+    """What the canary signed about one segment, and the SHA-256 of that link."""
+    chain: str
+    segment: int
+    previous: str
+    experiment: str
+    run: str
+    seed: int
+    started: int
+    ended: int
+    result: str
+    reason: str
+    alarms: int
+    bundle: str
+    pruned_through: int
+    hash: str
+
+
+def open_regular(path: str) -> BinaryIO:
     if not stat.S_ISREG(os.stat(path).st_mode):  # opening a pipe would wait for a writer
         raise OSError(errno.EINVAL, "not a regular file", path)
     return open(path, "rb")
 
 
-def open_link(data: bytes, key: bytes) -> Dict[str, Any]:
+def open_link(data: bytes, key: bytes) -> Link:
     """What a link that this key signed states about its segment."""
     require(len(data) <= MOST_LINK_BYTES, "larger than 64 KiB")
     opened = open_envelope(data)
-    require(not isinstance(opened, str), opened)
+    if isinstance(opened, str):
+        raise ValueError(opened)
     payload, signatures = opened
     require([name for name, _ in signatures] == [fingerprint(key)] and
             ed25519_verify(key, pre_authentication(payload), signatures[0][1]),
@@ -47,8 +67,8 @@ def open_link(data: bytes, key: bytes) -> Dict[str, Any]:
     if text(statement, "predicateType") != SEGMENT_TYPE:
         raise LaterRules("a link is not of type %s: use a later verify_bundle.py" % SEGMENT_TYPE)
     stated, digest = statement["predicate"], text(statement["subject"][0]["digest"], "sha256")
-    link = {name: max(0, integer(stated, name))
-            for name in ("segment", "started", "ended", "seed", "alarms", "pruned_through")}
+    link: Record = {name: max(0, integer(stated, name)) for name in
+                    ("segment", "started", "ended", "seed", "alarms", "pruned_through")}
     link.update((name, text(stated, name))
                 for name in ("chain", "previous", "run", "result", "reason", "bundle"))
     due = {"_type": "https://in-toto.io/Statement/v1", "predicateType": SEGMENT_TYPE,
@@ -56,11 +76,12 @@ def open_link(data: bytes, key: bytes) -> Dict[str, Any]:
            "predicate": link}
     require(statement == due and link["result"] in SEGMENT_RESULTS and
             link["pruned_through"] < link["segment"], "it has an unknown key or value")
-    return {**link, "hash": sha256(data).hex(), "experiment": digest}
+    return cast(Link, {**link, "hash": sha256(data).hex(), "experiment": digest})
 
 
 class Canary:
     """The folder of `roulette canary`: a chain of signed links, and the bundles that they name."""
+    links: Spool[Link]
 
     def __init__(self, folder: str, report: Report, governance: Optional[str],
                  min_rules: int) -> None:
@@ -128,8 +149,8 @@ class Canary:
                     self.report.find("%s: %s" % (name, defect))
                 self.links.append(link)
 
-    def link_defects(self, name: str, link: Dict[str, Any]) -> Iterator[str]:
-        before = self.links[-1] if self.links else {"segment": 0, "hash": ""}
+    def link_defects(self, name: str, link: Link) -> Iterator[str]:
+        before = self.links[-1] if self.links else cast(Link, {"segment": 0, "hash": ""})
         if name != "chain/%08d.dsse.json" % link["segment"]:
             yield "it is the link of segment %d" % link["segment"]
         elif link["segment"] != before["segment"] + 1:
@@ -143,7 +164,7 @@ class Canary:
         if link["result"] == "pass" and (not link["bundle"] or link["alarms"]):
             yield "it states a pass without a bundle, or despite an alarm"
 
-    def check_bundle(self, link: Dict[str, Any], pruned_through: int) -> None:
+    def check_bundle(self, link: Link, pruned_through: int) -> None:
         name, inner = "bundles/%08d.tar.gz" % link["segment"], Report(self.report.first)
         try:
             with open_regular(os.path.join(self.folder, name)) as file:
@@ -164,7 +185,7 @@ class Canary:
         if not inner.findings:
             self.report.include(name, inner)
 
-    def check_run(self, link: Dict[str, Any], file: Any, report: Report) -> None:
+    def check_run(self, link: Link, file: BinaryIO, report: Report) -> None:
         digest = hashlib.sha256()
         for part in iter(lambda: file.read(READ_BYTES), b""):
             digest.update(part)
@@ -177,6 +198,7 @@ class Canary:
             verdict, _ = verify_run(archive, self.signer, report, self.governance, self.min_rules)
         if report.findings:
             return
+        verdict = cast(Verdict, verdict)  # a bundle without one has a finding
         if (archive.run, verdict.get("seed")) != (link["run"], link["seed"]):
             report.find("its link names another run or seed")
         if verdict["verdict"] != link["result"] and \

@@ -1,21 +1,45 @@
 """Verifies a bundle of key ceremonies (docs/CEREMONY_BUNDLES.md)."""
 import math
 import time
-from typing import Any, Dict, List, Optional, Set, Tuple
+from typing import Dict, List, Optional, Set, TypedDict, cast
 
 from .archive import Archive, pretty
 from .bip340_ecdsa import Curve, taproot_output
-from .curves import G, N, SECP256K1, decompress, jacobian_add, jacobian_double, lift_x, to_affine
+from .curves import (G, N, SECP256K1, Affine, Jacobian, decompress, jacobian_add, jacobian_double,
+                     lift_x, to_affine)
 from .findings import MISREAD, Unreadable
 from .formats import CEREMONIES
 from .hashes import tagged_hash
 from .manifest import ENVELOPE, MANIFEST, PUBLIC_KEY, TIME_STAMP, check_manifest
 from .record_fields import canonical, is_whole
+from .record_types import Record, Results, StatedInvariant
 from .report import LaterRules, Report
 from .statement import check_envelope, check_time_stamp
 
 MOST_CEREMONY_BYTES, MOST_EPOCHS, MOST_MEMBERS, LATEST_TIME = 32 << 20, 10000, 128, 253402300799
-Point = Optional[Tuple[int, int]]  # None: infinity
+Point = Optional[Affine]  # None: infinity
+
+
+class StatedCeremony(TypedDict):
+    share_epoch: int
+    recovery: str
+    acknowledgements: List[str]
+    test_signatures: List[str]
+
+
+class RestoreReceipt(TypedDict):
+    signer: int
+    share_epoch: int
+    time: int
+    signature: str
+
+
+class StatedCeremonies(TypedDict):
+    """ceremonies.json"""
+    threshold_key: str
+    configured_epochs: List[int]
+    ceremonies: List[StatedCeremony]
+    restores: List[RestoreReceipt]
 
 
 def require(holds: object, otherwise: str) -> None:
@@ -30,7 +54,7 @@ def pieces(data: bytes, size: int) -> List[bytes]:
 def times_plus(factor: int, point: Point, term: Point) -> Point:
     """factor * point + term"""
     require(factor < N, "a scalar is out of range")
-    out = None
+    out: Optional[Jacobian] = None
     for bit in bin(factor)[2:]:
         out = out and jacobian_double(out, SECP256K1)
         if point and bit == "1":
@@ -47,7 +71,7 @@ def compress(point: Point) -> bytes:
 
 def signed_by(key: bytes, message: bytes, signature: bytes) -> bool:
     """BIP 340, under the x of a compressed key."""
-    return Curve(lift_x(decompress(key)[0])).bip340(message, signature)
+    return Curve(cast(Affine, lift_x(decompress(key)[0]))).bip340(message, signature)
 
 
 class Ceremony:
@@ -101,7 +125,7 @@ class Ceremony:
                 "a test signature is missing or does not verify")
 
 
-def canonical_history(stated: Any) -> Dict[str, Any]:
+def canonical_history(stated: Record) -> Record:
     """ceremonies.json as the tool would write these values."""
     def epoch(value: int) -> int:
         return min(max(int(value), 1), MOST_EPOCHS)
@@ -125,11 +149,11 @@ def canonical_history(stated: Any) -> Dict[str, Any]:
 class KeyHistory:
     """Checks every signature in ceremonies.json. Raises ValueError at the first that fails."""
 
-    def __init__(self, stated: Dict[str, Any]) -> None:
+    def __init__(self, stated: StatedCeremonies) -> None:
         require(stated["ceremonies"], "there is no ceremony")
         self.key = bytes.fromhex(stated["threshold_key"])
         self.lines = ["wallet output key: " + taproot_output(self.key).hex()]
-        self.tests: List[Dict[str, str]] = []
+        self.tests: List[StatedInvariant] = []
         self.sessions: Set[bytes] = set()
         self.shares: Dict[int, List[bytes]] = {}
         proofs = {one["share_epoch"]: one for one in stated["ceremonies"]}
@@ -144,10 +168,10 @@ class KeyHistory:
         self.lines += ["share epochs in the signers' configurations, as the operator states: " +
                        (", ".join(map(str, stated["configured_epochs"])) or "unknown"),
                        "share epochs without a ceremony: %d" % (last - len(proofs))]
-        self.results = {"verdict": "pass" if last == len(proofs) else "inconclusive",
-                        "invariants": self.tests}
+        self.results: Results = {"verdict": "pass" if last == len(proofs) else "inconclusive",
+                                 "invariants": self.tests}
 
-    def add_epoch(self, epoch: int, proof: Optional[Dict[str, Any]]) -> None:
+    def add_epoch(self, epoch: int, proof: Optional[StatedCeremony]) -> None:
         name = "share epoch %d" % epoch
         self.tests.append({"id": name, "status": "pass" if proof else "inconclusive"})
         if not proof:
@@ -166,7 +190,7 @@ class KeyHistory:
         self.lines += ["  host key of signer-%d: %s" % (i, key.hex())
                        for i, key in enumerate(ceremony.host_keys)]
 
-    def add_restore(self, receipt: Dict[str, Any]) -> None:
+    def add_restore(self, receipt: RestoreReceipt) -> None:
         signer, epoch, at = receipt["signer"], receipt["share_epoch"], receipt["time"]
         name = "restore of signer-%d in share epoch %d at %s" % (
             signer, epoch, time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime(at)))

@@ -1,15 +1,5 @@
 """Checks that each fault in the built-in cluster has a proof."""
-import math
-import operator
-
-from .fault_proofs import NETWORK_FAULTS, last_used_share, network_unproven, token_calls
-
-NEAR_US = 250_000
-HANG_SLACK_US = 1_000_000  # how late the end of a signer may be seen whose token hung
-
-# A token's fault, and what its PKCS#11 module wrote down of each call that met it.
-TOKEN_ANSWERS = {"token-removed": "removed", "token-session-lost": "session-lost",
-                 "token-refusing": "refuse", "token-slow": "slow", "token-hangs": "hang"}
+from .fault_proofs import NETWORK_FAULTS, TOKEN_ANSWERS, last_used_share, network_unproven, untold
 
 
 def proof_defect(fault):
@@ -40,54 +30,6 @@ def proof_defect(fault):
         right = signal == "SIGSTOP" and proof.get("stopped") is True and (
             proof.get("continued") is True or fault["recover"] == "none")
     return "" if right and fault.get("proven") is True else "it does not prove " + signal
-
-
-def untold(run, fault):
-    """Whether the tool's own log tells the fault's moments at these times."""
-    victim, proof = fault["victim"], fault["proof"]
-
-    def told(kind, at, fits):
-        return any(event.get("name") == victim and fits(event)
-                   for event in run.by_time(kind).between(at - NEAR_US, at + NEAR_US))
-
-    def logged(moment, at):
-        return any(abs(when - at) <= NEAR_US for when in run.moments(fault, moment))
-    if not logged("sent", proof["sent_us"]):
-        return "the tool's log has no signal at that time"
-    if fault["signal"] in TOKEN_ANSWERS:
-        if "state/token-%s.ndjson" % victim not in run.archive.files:
-            return "there is no record of its token"
-        calls = token_calls(run, victim, TOKEN_ANSWERS[fault["signal"]])
-        met = [at for at, _ in sorted(calls.between(proof["sent_us"], proof["token_back_us"]),
-                                      key=operator.itemgetter(1))]
-        if len(met) != proof["token_calls"]:
-            return "its token recorded %d affected calls" % len(met)
-        if not logged("token_back", proof["token_back_us"]):
-            return "the tool's log has no recovery of its token at that time"
-        late = proof["token_back_us"] + HANG_SLACK_US
-        if fault["signal"] == "token-hangs" and late - met[0] >= \
-                run.patience_us + 2 * HANG_SLACK_US and not any(
-                    event.get("name") == victim
-                    for event in run.by_time("exited").between(met[0], late)):
-            return "its signer waited longer than its timeout"
-    lost = ("dropped", "writes_seen", "syncs_seen", "doubt")
-    if fault["signal"] == "power-loss" and not any(
-            event.get("name") == victim and
-            all(event.get(field) == proof.get(field) for field in lost)
-            for event in run.by_time("exited").between(proof["sent_us"], math.inf)):
-        return "the tool's log has no matching data loss when its target exited"
-    if fault.get("restarted_us") is not None and not logged("restarted", fault["restarted_us"]):
-        return "the tool's log has no restart at that time"
-    code = proof["exit_code"] if proof.get("exit_code") is not None else -1
-    if proof.get("reaped_us") is not None and not told(
-            "exited", proof["reaped_us"], lambda event: event["signal"] ==
-            (proof.get("wtermsig") or 0) and event["code"] == code):
-        return "the tool's log has no matching exit of its target at that time"
-    if fault["signal"] in NETWORK_FAULTS and logged("ready", fault["ready_us"]):
-        return ""
-    if fault.get("ready_us") is not None and not told("up", fault["ready_us"], lambda _: True):
-        return "the tool's log has no recovery of its target at that time"
-    return ""
 
 
 def unrestored(run, fault):

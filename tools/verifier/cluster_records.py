@@ -4,11 +4,11 @@ import copy
 import functools
 import operator
 import re
-from typing import Any, Dict, List
+from typing import Any, Dict, List, Optional, Tuple
 
 from .archive import from_json, is_dropping
 from .bip340_ecdsa import Curve, taproot_output
-from .bitcoin import REGTEST_GENESIS, Block, parse_transaction, script_of_address
+from .bitcoin import REGTEST_GENESIS, Block, Transaction, parse_transaction, script_of_address
 from .curves import decompress, lift_x
 from .ecdsa_events import INTERACTIVE_EVENTS, as_failed_check, validate_round
 from .findings import MISREAD, Unreadable
@@ -18,6 +18,7 @@ from .history import Operation
 from .manifest import AUDIT
 from .record_access import SameLines, recorded_under
 from .record_fields import integer, text
+from .record_types import Fault, Record
 from .scratch import Groups, Sorted, Spool, Table, as_key, remembered
 
 EVENTS_KEPT = {"share_released", "share_received", "session_opened", "aggregated", "broadcast",
@@ -401,7 +402,7 @@ class Run:
                 "a" if self.client else "no", "sign" if self.clients_sign else "need not sign"))
         self.check_history_end(ended)
 
-    def check_history_end(self, ended):
+    def check_history_end(self, ended: Optional[Tuple[int, int]]) -> None:
         if ended != (len(self.keys), len(self.operations)):
             raise Unreadable("history.ndjson: the counts in its end record do not match its "
                              "contents")
@@ -572,7 +573,7 @@ class Run:
         return 3
 
     @remembered
-    def ordered(self) -> Table:
+    def ordered(self) -> Table[bytes, str]:
         """script -> key, once the history is loaded."""
         return Table((key.script, key.key) for key in self.keys.values())
 
@@ -585,18 +586,18 @@ class Run:
                       if script in asked)
 
     @remembered
-    def wallet_spends(self) -> Spool:
+    def wallet_spends(self) -> Spool[Transaction]:
         return Spool(filter(self.spends_wallet, self.chain.order))
 
     @remembered
-    def by_time(self, kind: str) -> Sorted:
+    def by_time(self, kind: str) -> Sorted[Record]:
         return Sorted(self.events[kind], operator.itemgetter("t_us"))
 
     @remembered
-    def by_fault(self) -> Groups:
+    def by_fault(self) -> Groups[object, Record]:
         return Groups((as_key(event.get("fault_id")), event) for event in self.events["fault"])
 
-    def moments(self, fault: Dict[str, Any], moment: str) -> List[int]:
+    def moments(self, fault: Fault, moment: str) -> List[int]:
         """When the tool logged this moment of a fault."""
         return [event["t_us"] for event in self.by_fault()[fault["fault_id"]]
                 if event.get("name") == fault["victim"] and event.get("moment") == moment]

@@ -2,16 +2,16 @@
 import contextlib
 import os
 import zlib
-from typing import Any, Iterator, Optional
+from typing import Iterator, Optional
 
 from .archive import CUT_SHORT, Archive
-from .archive_limits import EXPANDS_TOO_FAR, READ_BYTES, is_compressed, most_expanded
+from .archive_limits import EXPANDS_TOO_FAR, READ_BYTES, Readable, is_compressed, most_expanded
 from .findings import Unreadable
 from .report import Report, TooLarge
 from .scratch import scratch_file
 
 
-def expand(file: Any, allowance: int) -> Iterator[bytes]:
+def expand(file: Readable, allowance: int) -> Iterator[bytes]:
     """The content of a file that is exactly one gzip member (RFC 1952)."""
     stream = zlib.decompressobj(16 + zlib.MAX_WBITS)
     file.seek(0)
@@ -32,14 +32,15 @@ def expand(file: Any, allowance: int) -> Iterator[bytes]:
 
 
 @contextlib.contextmanager
-def open_archive(file: Any, report: Report) -> Iterator[Optional["Archive"]]:
+def open_archive(file: Readable, report: Report) -> Iterator[Optional[Archive]]:
     """The archive in a plain or compressed file; None after a finding."""
     allowance = most_expanded(file.seek(0, os.SEEK_END))
     with contextlib.ExitStack() as stack:
         try:
             if is_compressed(file):
                 file = stack.enter_context(scratch_file(expand(file, allowance)))
-            archive = Archive(file, report, allowance)
+            archive: Optional[Archive] = Archive(file, report, allowance)
         except Unreadable as error:
-            archive = report.find(str(error))
+            report.find(str(error))
+            archive = None
         yield archive if archive and archive.whole else None

@@ -1,7 +1,6 @@
 """The points of secp256k1 and P-256."""
-import collections
 import functools
-from typing import List
+from typing import List, NamedTuple, Optional, Sequence, Tuple, cast
 
 from .signature_batch import WINDOW
 
@@ -9,8 +8,19 @@ P = 2**256 - 2**32 - 977
 N = 0xFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFEBAAEDCE6AF48A03BBFD25E8CD0364141
 G = (0x79BE667EF9DCBBAC55A06295CE870B07029BFCDB2DCE28D959F2815B16F81798,
      0x483ADA7726A3C4655DA4FBFC0E1108A8FD17B448A68554199C47D08FFB10D4B8)
-# y^2 = x^3 + a x + b modulo p, with the base point g of order n (SEC 2, 2.4.1 and 2.4.2).
-Domain = collections.namedtuple("Domain", "p a b g n")
+Affine = Tuple[int, int]
+Jacobian = Tuple[int, int, int]
+
+
+class Domain(NamedTuple):
+    """y^2 = x^3 + a x + b modulo p, with the base point g of order n (SEC 2, 2.4.1 and 2.4.2)."""
+    p: int
+    a: int
+    b: int
+    g: Affine
+    n: int
+
+
 SECP256K1 = Domain(P, 0, 7, G, N)
 P256 = Domain(2**256 - 2**224 + 2**192 + 2**96 - 1, -3,
               0x5AC635D8AA3A93E7B3EBBD55769886BC651D06B0CC53B0F63BCE3C3E27D2604B,
@@ -19,7 +29,7 @@ P256 = Domain(2**256 - 2**224 + 2**192 + 2**96 - 1, -3,
               0xFFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC632551)
 
 
-def jacobian_double(point, curve):
+def jacobian_double(point: Jacobian, curve: Domain) -> Jacobian:
     (x, y, z), p = point, curve.p
     yy = y * y % p
     s, m = 4 * x * yy % p, 3 * x * x + curve.a * z**4
@@ -27,7 +37,7 @@ def jacobian_double(point, curve):
     return (x3, (m * (s - x3) - 8 * yy * yy) % p, 2 * y * z % p)
 
 
-def jacobian_add(point, x2, y2, curve):
+def jacobian_add(point: Optional[Jacobian], x2: int, y2: int, curve: Domain) -> Optional[Jacobian]:
     """A Jacobian point (None: infinity) and an affine one."""
     if point is None:
         return (x2, y2, 1)
@@ -58,7 +68,7 @@ def inverses(numbers: List[int], p: int) -> List[int]:
     return out
 
 
-def to_affine(points, p=P):
+def to_affine(points: Sequence[Jacobian], p: int = P) -> List[Affine]:
     """None may be infinity."""
     return [(x * by**2 % p, y * by**3 % p)
             for (x, y, _), by in zip(points, inverses([z for _, _, z in points], p))]
@@ -67,19 +77,20 @@ def to_affine(points, p=P):
 class Multiples:
     """Every digit's multiple of a point: times() adds and never doubles."""
 
-    def __init__(self, point, curve, window):
-        self.rows, self.curve, self.window, base = [], curve, window, point
+    def __init__(self, point: Affine, curve: Domain, window: int) -> None:
+        self.rows: List[List[Affine]] = []
+        self.curve, self.window, base = curve, window, point
         for _ in range(0, 256, window):
             row, at = [], None
             for _ in range(2**window - 1):
                 at = jacobian_add(at, *base, curve)
                 row.append(at)
             row.append(jacobian_add(at, *base, curve))
-            row = to_affine(row, curve.p)
-            base = row.pop()  # 2^window times the base
-            self.rows.append(row)
+            affine = to_affine(cast("List[Jacobian]", row), curve.p)  # none is infinity
+            base = affine.pop()  # 2^window times the base
+            self.rows.append(affine)
 
-    def add_times(self, scalar, out):
+    def add_times(self, scalar: int, out: Optional[Jacobian]) -> Optional[Jacobian]:
         mask = 2**self.window - 1
         for row in self.rows:
             digit = scalar & mask
@@ -91,11 +102,11 @@ class Multiples:
 
 
 @functools.lru_cache(maxsize=8)
-def multiples_of(point, curve=SECP256K1, window=WINDOW):
+def multiples_of(point: Affine, curve: Domain = SECP256K1, window: int = WINDOW) -> Multiples:
     return Multiples(point, curve, window)
 
 
-def lift_x(x, curve=SECP256K1):
+def lift_x(x: int, curve: Domain = SECP256K1) -> Optional[Affine]:
     """The point with this x and an even y; None."""
     p = curve.p
     if x >= p:
@@ -105,7 +116,7 @@ def lift_x(x, curve=SECP256K1):
     return (x, y if y % 2 == 0 else p - y) if y * y % p == c else None
 
 
-def decompress(key, curve=SECP256K1):
+def decompress(key: bytes, curve: Domain = SECP256K1) -> Affine:
     compressed = len(key) == 33 and key[0] in (2, 3)
     point = lift_x(int.from_bytes(key[1:], "big"), curve) if compressed else None
     if point is None:

@@ -1,12 +1,13 @@
 """The events that only threshold ECDSA has."""
 import re
-from typing import Any, Dict
+
+from .record_types import Record
 
 INTERACTIVE_EVENTS = {"seeds_made", "round_computed", "check_failed", "setup_started",
                       "session_cancelled"}
 
 
-def validate_round(event: Dict[str, Any]) -> None:
+def validate_round(event: Record) -> None:
     fields = [(seed, 32) for seed in event["seeds"] + [event["session_digest"]]]
     if event["round"] == 2:
         fields += [(event["session_id"], 32)] + [(point, 33) for point in event["nonces"]]
@@ -15,7 +16,7 @@ def validate_round(event: Dict[str, Any]) -> None:
         raise ValueError("a malformed round")
 
 
-def as_failed_check(kind: str, event: Dict[str, Any]) -> str:
+def as_failed_check(kind: str, event: Record) -> str:
     """Two more events report a failed check. Returns the kind under which the event is kept."""
     if kind == "session_cancelled" and \
             event["why"] not in ("member-lost", "refused", "timeout", "not-needed"):

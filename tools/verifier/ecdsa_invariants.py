@@ -1,17 +1,21 @@
 """The invariants of threshold ECDSA. A recorded nonce is the signer's own point, then the sum R."""
-from typing import Any, Dict, Iterable, Iterator, Optional, Tuple
+from typing import Any, Iterable, Iterator, Optional, Tuple
 
 from .bip340_ecdsa import der_numbers
 from .cluster_check import Check
 from .cluster_records import Run
 from .curves import SECP256K1, decompress, jacobian_add, to_affine
+from .record_types import Record
 from .scratch import Table
 
 INTERACTIVE_INVARIANTS = ["signature-nonce-unique", "session-id-unique", "seeds-not-reused"]
 CHECKS_WITHOUT_SEEDS = ("request", "order", "seeds", "delivery", "seal", "session-id")
+FailedChecks = Table[Tuple[str, Optional[str]], Tuple[Optional[str], int]]
+# (signer, seed) -> boot, peer, seq
+SeedsMade = Table[Tuple[str, str], Tuple[str, Optional[str], int]]
 
 
-def second_rounds(run: Run) -> Iterator[Dict[str, Any]]:
+def second_rounds(run: Run) -> Iterator[Record]:
     return (event for event in run.events["round_computed"] if event["round"] == 2)
 
 
@@ -31,7 +35,9 @@ def sum_of_points(points: Iterable[str]) -> Optional[str]:
 
 
 def check_nonce_points(run: Run, check: Check) -> None:
-    uses, members, sums = Table(), Table(), Table()
+    uses: Table[str, Tuple[Tuple[Any, ...], str]] = Table()  # point -> its first use, and where
+    members: Table[Tuple[str, int, str], Tuple[str, ...]] = Table()
+    sums: Table[Tuple[str, int, str], Optional[str]] = Table()
     for event in second_rounds(run):
         for i, point in enumerate(event["nonces"]):
             check.checked += 1
@@ -42,7 +48,7 @@ def check_nonce_points(run: Run, check: Check) -> None:
                 check.violate(event["where"], "nonce %s.. of %s is used again (first at %s)" %
                               (point[:20], event["process"], where))
 
-    def session_ids(signer: str, record: Dict[str, Any]) -> Iterator[Tuple[int, str, str]]:
+    def session_ids(signer: str, record: Record) -> Iterator[Tuple[int, str, str]]:
         """For each input whose own point was logged: its number, the session id, and R."""
         for i, nonce in enumerate(record["nonces"]):
             logged = uses.get(nonce[:66], ((), ""))[0]
@@ -69,7 +75,8 @@ def signature_nonce_unique(run: Run) -> Check:
     check = Check(run, "signature-nonce-unique", "events", "journals", "transactions")
     if check.open:
         return check
-    uses, recorded = Table(), Table()
+    uses: Table[str, Tuple[Tuple[str, int], str]] = Table()
+    recorded: Table[str, None] = Table()
 
     def use(r: int, session: str, i: int, where: str) -> None:
         check.checked += 1
@@ -97,7 +104,8 @@ def session_id_unique(run: Run) -> Check:
     check = Check(run, "session-id-unique", "events")
     if check.open:
         return check
-    requests, own = Table(), Table()
+    requests: Table[str, str] = Table()
+    own: Table[Tuple[str, str], str] = Table()
     for event in second_rounds(run):
         check.checked += 1
         session, request = event["session_id"], event["session_digest"]
@@ -112,9 +120,10 @@ def session_id_unique(run: Run) -> Check:
     return check
 
 
-def failed_checks(run: Run, check: Check) -> Table:
+def failed_checks(run: Run, check: Check) -> FailedChecks:
     """(boot, session) -> peer and seq of a failed check that concerns seeds."""
-    logged, failed = Table(), Table()
+    logged: Table[Tuple[str, Optional[str]], None] = Table()
+    failed: FailedChecks = Table()
     for event in run.events["check_failed"]:
         if not check.open:
             check.open.append("%s: a check failed, although no signer was made to cheat" %
@@ -129,9 +138,10 @@ def failed_checks(run: Run, check: Check) -> Table:
     return failed
 
 
-def check_rounds_fit(run: Run, check: Check, made: Table) -> None:
+def check_rounds_fit(run: Run, check: Check, made: SeedsMade) -> None:
     """Rounds follow each other, and round 3 has the seeds that each peer had in round 2."""
-    latest, used = Table(), Table()
+    latest: Table[Tuple[str, str], int] = Table()
+    used: Table[Tuple[Optional[str], Optional[str], str, str], None] = Table()
     for event in second_rounds(run):
         for seed in event["seeds"]:
             if (event["process"], seed) in made:
@@ -143,7 +153,7 @@ def check_rounds_fit(run: Run, check: Check, made: Table) -> None:
             check.violate(event["where"], "round %d is repeated or out of order" % number)
         latest[event["boot"], session] = number
         for seed in event["seeds"] if number == 3 else ():
-            peer = made.get((signer, seed), ("", signer))[1]
+            peer = made.get((signer, seed), ("", signer, 0))[1]
             if peer == signer or (peer, signer, seed, session) not in used:
                 check.violate(event["where"], "no peer uses seeds %s.. in this session" % seed[:20])
 
@@ -152,7 +162,10 @@ def seeds_not_reused(run: Run) -> Check:
     check = Check(run, "seeds-not-reused", "events")
     if check.open:
         return check
-    made, unsafe, logged, failed = Table(), Table(), Table(), failed_checks(run, check)
+    made: SeedsMade = Table()
+    unsafe: Table[Tuple[str, str], int] = Table()
+    logged: Table[Tuple[str, str, int], None] = Table()
+    failed = failed_checks(run, check)
     for event in run.events["seeds_made"]:
         if (event["process"], event["seed"]) in made:
             check.violate(event["where"], "seeds %s.. were made before" % event["seed"][:20])
@@ -161,7 +174,7 @@ def seeds_not_reused(run: Run) -> Check:
     for event in run.events["round_computed"]:
         blamed, seq = failed.get((event["boot"], event["session_digest"]), (None, 0))
         for seed in event["seeds"] if blamed is not None else ():
-            if blamed in ("", made.get((event["process"], seed), ("", blamed))[1]):
+            if blamed in ("", made.get((event["process"], seed), ("", blamed, 0))[1]):
                 unsafe[event["boot"], seed] = min(seq, unsafe.get((event["boot"], seed), seq))
     for event in run.events["round_computed"]:
         peers = set()

@@ -2,17 +2,19 @@
 import functools
 import hashlib
 import itertools
-from typing import Tuple
+from typing import List, Tuple, cast
 
 from .curves import inverses
 from .ed25519_points import ED_BASE, ED_D, ED_L, ED_P, ed_add, ed_decode, ed_encode
 from .signature_batch import WINDOW
 
+EdPoint = Tuple[int, int, int, int]  # extended coordinates
+
 
 @functools.lru_cache(maxsize=8)
-def ed_multiples(key, window):
+def ed_multiples(key: bytes, window: int) -> List[List[Tuple[int, int, int]]]:
     """Of an encoded point: each digit's multiples, as the factors that ed_add() takes from q."""
-    point, rows = ed_decode(key), []
+    point, rows = cast(EdPoint, ed_decode(key)), []  # the caller has checked the key
     for _ in range(0, 258, window):
         row = list(itertools.accumulate([point] * 2**window, ed_add))
         point = row.pop()
@@ -21,7 +23,8 @@ def ed_multiples(key, window):
     return rows
 
 
-def ed_times(scalar, key, window=WINDOW, plus=(0, 1, 1, 0)):
+def ed_times(scalar: int, key: bytes, window: int = WINDOW,
+             plus: EdPoint = (0, 1, 1, 0)) -> EdPoint:
     (x, y, z, t), p, mask = plus, ED_P, 2**window - 1
     for row in ed_multiples(key, window):
         if scalar & mask:
@@ -34,20 +37,20 @@ def ed_times(scalar, key, window=WINDOW, plus=(0, 1, 1, 0)):
 
 
 @functools.lru_cache(maxsize=8)
-def ed_is_usable(text):
+def ed_is_usable(text: bytes) -> bool:
     """A canonical encoding of a point that is not of small order. With a key of small order one
     signature fits many messages, and nobody needs a secret to make it."""
     point = ed_decode(text)
     return point is not None and ed_has_large_order(point)
 
 
-def ed_has_large_order(point: Tuple[int, ...]) -> bool:
+def ed_has_large_order(point: EdPoint) -> bool:
     for _ in range(3):  # times the cofactor, 8
         point = ed_add(point, point)
     return point[0] != 0
 
 
-def ed25519_verify(key, message, signature, window=WINDOW):
+def ed25519_verify(key: bytes, message: bytes, signature: bytes, window: int = WINDOW) -> bool:
     """S B = R + k A, compared as encodings; accepts what libsodium accepts."""
     if len(key) != 32 or len(signature) != 64:
         return False

@@ -1,12 +1,14 @@
 """Verifies the bundle of an exploration, and each run in it."""
-import math
 import os
+import sys
+from typing import Dict, Iterator, List, Mapping, Optional, Set, Tuple, TypeVar, TypedDict, cast
 
 from .archive import Archive
 from .findings import MISREAD, Unreadable
 from .formats import EXPLORATION, VIEWS_NUMBER
 from .manifest import ENVELOPE, MANIFEST, PUBLIC_KEY, TIME_STAMP, check_manifest
 from .record_fields import integer, text
+from .record_types import Record, Results, Verdict
 from .report import LaterRules, Report
 from .run_bundle import verify_run
 from .statement import check_envelope, check_time_stamp
@@ -17,35 +19,71 @@ MOST_EXPLORATION_BYTES = 32 << 20
 CELL_RESULTS = {"held": "pass", "violated": "fail", "not-repeated": "fail",
                 "not-tried": "inconclusive", "not-reached": "inconclusive",
                 "not-proven": "inconclusive"}
+Entry = TypeVar("Entry", bound=Mapping[str, object])
+
+
+class ListedRun(TypedDict):
+    folder: str
+    purpose: str
+    verdict: str
+    cells: List[str]
+
+
+class ListedCell(TypedDict):
+    id: str
+    status: str
+    run: str
+    rule: int
+    faults: List[Record]
+
+
+class ListedFinding(TypedDict):
+    invariant: str
+    code: str
+    first_run: str
+    repeated_run: str
+    reproduction: str
+
+
+class Explored(TypedDict):
+    """explore.json"""
+    format: str
+    version: int
+    id: str
+    experiment_sha256: str
+    verdict: str
+    runs: List[ListedRun]
+    cells: List[ListedCell]
+    findings: List[ListedFinding]
 
 
 class Inside:
     """A file of an archive, to be read as a file of its own."""
 
-    def __init__(self, archive, name):
+    def __init__(self, archive: Archive, name: str) -> None:
         self.file, (self.start, self.size), self.at = archive.file, archive.files[name], 0
 
-    def seek(self, at, whence=os.SEEK_SET):
+    def seek(self, at: int, whence: int = os.SEEK_SET) -> int:
         self.at = at + (self.size if whence == os.SEEK_END else 0)
         return self.at
 
-    def read(self, most=math.inf):
+    def read(self, most: int = sys.maxsize) -> bytes:
         self.file.seek(self.start + self.at)
         data = self.file.read(max(0, min(most, self.size - self.at)))
         self.at += len(data)
         return data
 
 
-def explored_part(file):
+def explored_part(file: Record) -> List[object]:
     """An experiment file without the keys that an exploration sets for each run."""
-    def without(value, *names):
+    def without(value: Record, *names: str) -> Record:
         return {name: one for name, one in value.items() if name not in names}
     first, *others = file["extensions"]
     return [without(file, "title", "description", "tags", "extensions"), others,
             without(first, "seed", "workload", "faults", "sequence", "observe", "floor")]
 
 
-def by_name(entries, key):
+def by_name(entries: List[Entry], key: str) -> Dict[str, Entry]:
     named = {text(one, key): one for one in entries}
     if len(named) != len(entries) or "" in named:
         raise ValueError("a value of '%s' is empty or repeated" % key)
@@ -54,8 +92,13 @@ def by_name(entries, key):
 
 class Exploration:
     """What explore.json claims, compared with each of its runs."""
+    stated: Explored
+    runs: List[ListedRun]
+    cells: Dict[str, ListedCell]
+    explored: Optional[List[object]]
+    allowed: Set[str]
 
-    def __init__(self, archive, report):
+    def __init__(self, archive: Archive, report: Report) -> None:
         self.archive, self.report = archive, report
         if archive.files[EXPLORATION][1] > MOST_EXPLORATION_BYTES:
             raise Unreadable(EXPLORATION + " is larger than 32 MiB")
@@ -69,18 +112,18 @@ class Exploration:
         self.by_folder = by_name([run for run in self.runs if run["folder"]], "folder")
         self.bundles = {"bundles/%05d.tar" % number: (number, run)
                         for number, run in enumerate(self.runs, 1) if run["verdict"] != "error"}
-        self.results = {"verdict": stated["verdict"], "invariants": [
+        self.results: Results = {"verdict": stated["verdict"], "invariants": [
             {"id": name, "status": CELL_RESULTS[cell["status"]]}
             for name, cell in self.cells.items()]}
 
-    def find(self, what):
+    def find(self, what: str) -> None:
         self.report.find("%s: %s" % (EXPLORATION, what))
 
-    def require_run(self, what, folder, verdict):
+    def require_run(self, what: str, folder: str, verdict: str) -> None:
         if folder not in self.by_folder or self.by_folder[folder]["verdict"] != verdict:
             self.find("%s does not name a run with the verdict %s" % (what, verdict))
 
-    def check_claims(self):
+    def check_claims(self) -> None:
         """Those that need no records. The runs' verdicts are compared with theirs later."""
         if self.stated["experiment_sha256"] != self.archive.sha256("experiment.yaml"):
             self.find("it names another explored file than experiment.yaml")
@@ -99,7 +142,7 @@ class Exploration:
         if self.stated["verdict"] != due:
             self.find("it says %s, but its runs and cells give %s" % (self.stated["verdict"], due))
 
-    def check_names(self):
+    def check_names(self) -> None:
         archive, report = self.archive, self.report
         own = {EXPLORATION, "experiment.yaml", MANIFEST, ENVELOPE, PUBLIC_KEY, TIME_STAMP}
         views = {"junit.xml", "report.html"} | {
@@ -118,7 +161,8 @@ class Exploration:
             "that the cells are all that the observing run calls for",
             "the sentences in explore.json, and what these files say: " + ", ".join(sorted(views))]
 
-    def check_bundle(self, name, signer, governance, min_rules):
+    def check_bundle(self, name: str, signer: Optional[str], governance: Optional[str],
+                     min_rules: int) -> None:
         report, inner = self.report, Report(False)
         file = Inside(self.archive, name)
         archive, verdict = Archive(file, inner, self.archive.allowance + file.size), None
@@ -130,14 +174,16 @@ class Exploration:
             report.find("%s: %s" % (name, what))
         if inner.findings:
             return
-        if (self.archive.views or 0) < archive.views:
+        # Without a finding, the bundle has a number of its views and a verdict.
+        if (self.archive.views or 0) < cast(int, archive.views):
             report.find("%s: it claims views that are older than those of %s" % (MANIFEST, name))
         report.include(name, inner)
         self.allowed.add(inner.allowed)
-        for what in self.false_claims(*self.bundles[name], archive, verdict, inner):
+        for what in self.false_claims(*self.bundles[name], archive, cast(Verdict, verdict), inner):
             report.find("%s and %s: %s" % (EXPLORATION, name, what))
 
-    def false_claims(self, number, run, archive, verdict, inner):
+    def false_claims(self, number: int, run: ListedRun, archive: Archive, verdict: Verdict,
+                     inner: Report) -> Iterator[str]:
         file = archive.json("experiment.yaml")
         self.explored = self.explored or explored_part(file)
         if not inner.own_system or explored_part(file) != self.explored:
@@ -169,7 +215,9 @@ class Exploration:
                 yield "the run does not show the finding " + finding["code"]
 
 
-def verify_exploration(archive, trusted, report, governance, min_rules):
+def verify_exploration(archive: Archive, trusted: Optional[str], report: Report,
+                       governance: Optional[str],
+                       min_rules: int) -> Tuple[Optional[Explored], Optional[str]]:
     check_manifest(archive, report, ["experiment.yaml"])
     exploration = signer = None
     try:
@@ -195,4 +243,4 @@ def verify_exploration(archive, trusted, report, governance, min_rules):
         report.find(str(error))
     except MISREAD as error:
         report.find("the exploration cannot be read to its end: %r" % error)
-    return exploration and exploration.stated, signer
+    return exploration.stated if exploration else None, signer

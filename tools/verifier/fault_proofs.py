@@ -1,8 +1,18 @@
 """What each kind of fault does to its victim, and which records prove it."""
 import math
+import operator
+from typing import Any, Callable, List, Tuple, cast
 
 from .cluster_records import Run
+from .record_types import Fault, Proof, Record
 from .scratch import Sorted, Table, first_of, remembered
+
+NEAR_US = 250_000
+HANG_SLACK_US = 1_000_000  # how late the end of a signer may be seen whose token hung
+
+# A token's fault, and what its PKCS#11 module wrote down of each call that met it.
+TOKEN_ANSWERS = {"token-removed": "removed", "token-session-lost": "session-lost",
+                 "token-refusing": "refuse", "token-slow": "slow", "token-hangs": "hang"}
 
 CUTS = ("partition", "outbound-partition", "inbound-partition", "connection-reset", "black-hole",
         "lose-node")
@@ -10,7 +20,7 @@ NETWORK_FAULTS = (*CUTS, "network-delay")
 POD_REMOVALS = ("evict-pod", "delete-pod")
 
 
-def network_unproven(fault):
+def network_unproven(fault: Fault) -> str:
     """Why the counted traffic does not show a network fault; or ""."""
     seen, given = fault["proof"].get("seen"), fault.get("parameters")
     if not isinstance(seen, dict) or not isinstance(given, dict) or "problem" in seen:
@@ -19,8 +29,9 @@ def network_unproven(fault):
     if any(type(one) is not int for one in counts) or counts[0] <= 0 or \
             counts[1] < (given.get("delay_ms", 0) - given.get("jitter_ms", 0)) * 1000:
         return "no traffic of the system was seen to meet it"
-    if fault.get("restarted_us") is None or fault.get("ready_us") is None or \
-            fault["restarted_us"] - fault["proof"]["sent_us"] < given.get("for_ms", 0) * 1000:
+    restarted = fault.get("restarted_us")
+    if restarted is None or fault.get("ready_us") is None or \
+            restarted - fault["proof"]["sent_us"] < given.get("for_ms", 0) * 1000:
         return "it was shorter than stated"
     return ""
 
@@ -31,18 +42,18 @@ CLIENT_FAULTS = ("duplicate", "late-retry")
 PROXY_STATUSES = (0, 408, 429, 502, 503, 504)  # which need not come from the service
 
 
-def takes_nothing_down(fault):
+def takes_nothing_down(fault: Fault) -> bool:
     """It affects one message at a tap, the chain or a client."""
     return fault["signal"] in ("lose-request", "lose-answer", "delay", *CHAIN_FAULTS,
                                *CLIENT_FAULTS)
 
 
-def keeps_running(fault):
+def keeps_running(fault: Fault) -> bool:
     """It takes its victim out for a time, and no new process is started."""
     return fault["signal"] in ("SIGSTOP", *NETWORK_FAULTS)
 
 
-def chain_unproven(fault):
+def chain_unproven(fault: Fault) -> str:
     """Why the node's answers before, during and after a chain fault do not show it; or ""."""
     seen, given = fault["proof"].get("seen"), fault.get("parameters")
     if not isinstance(seen, dict) or not isinstance(given, dict) or "problem" in seen:
@@ -51,8 +62,9 @@ def chain_unproven(fault):
     if not all(isinstance(one, list) and one for one in (payments, seen.get("orders"))):
         return "it affected no payment of this run"
     kinds = {"tip": str, "height": int, "mempool": list, "mined": list}
-    before, during, after = answers = [{name: seen.get(moment + name) for name in kinds}
-                                       for moment in ("before_", "during_", "after_")]
+    answers: List[Record] = [{name: seen.get(moment + name) for name in kinds}
+                             for moment in ("before_", "during_", "after_")]
+    before, during, after = answers
     if any(type(one[name]) is not kind for one in answers for name, kind in kinds.items()) or \
             any(one["height"] < 0 for one in answers):
         return "the node's answers are incomplete"
@@ -69,47 +81,99 @@ def chain_unproven(fault):
                      before["height"] - during["height"] == given.get("depth", 0))}
     if not shown[fault["signal"]]:
         return "the node's answers do not show its effect on the payments"
-    if fault.get("ready_us") is None or \
-            fault["ready_us"] - fault["proof"]["sent_us"] < given.get("for_ms", 0) * 1000:
+    ready = fault.get("ready_us")
+    if ready is None or ready - fault["proof"]["sent_us"] < given.get("for_ms", 0) * 1000:
         return "it was shorter than stated"
     return ""
 
 
-def stays_down(fault):
+def stays_down(fault: Fault) -> bool:
     return fault["recover"] == "none" and not takes_nothing_down(fault) and \
         fault.get("ready_us") is None
 
 
-def gone_at(fault):
+def gone_at(fault: Fault) -> int:
     """From then on, no request can have been served by the process that the fault hit."""
     gone = fault["proof"].get("reaped_us")
     return fault["proof"]["sent_us"] if gone is None else gone
 
 
-def ready_at(fault):
-    return math.inf if fault.get("ready_us") is None else fault["ready_us"]
+def ready_at(fault: Fault) -> float:
+    ready = fault.get("ready_us")
+    return math.inf if ready is None else ready
 
 
-def power_was_lost(proof):
+def power_was_lost(proof: Proof) -> bool:
     watched = (proof.get("writes_seen") or 0) + (proof.get("syncs_seen") or 0)
     return isinstance(proof.get("dropped"), dict) and not proof.get("doubt") and watched > 0
 
 
 @remembered
-def token_calls(run: Run, signer: str, answer: str) -> Sorted:
+def token_calls(run: Run, signer: str, answer: str) -> Sorted[Tuple[int, int]]:
     """(time, position in the file) of each call that a signer's token answered in this way."""
     records = run.archive.records("state/token-%s.ndjson" % signer, "roulette-token")
     return Sorted(((record["t_us"], i) for i, (_, record) in enumerate(records)
                    if record["answer"] == answer), first_of)
 
 
+def untold(run: Run, fault: Fault) -> str:
+    """Whether the tool's own log tells the fault's moments at these times."""
+    victim, proof = fault["victim"], fault["proof"]
+
+    def told(kind: str, at: int, fits: Callable[[Record], Any]) -> bool:
+        return any(event.get("name") == victim and fits(event)
+                   for event in run.by_time(kind).between(at - NEAR_US, at + NEAR_US))
+
+    def logged(moment: str, at: int) -> bool:
+        return any(abs(when - at) <= NEAR_US for when in run.moments(fault, moment))
+    if not logged("sent", proof["sent_us"]):
+        return "the tool's log has no signal at that time"
+    if fault["signal"] in TOKEN_ANSWERS:
+        if "state/token-%s.ndjson" % victim not in run.archive.files:
+            return "there is no record of its token"
+        calls = token_calls(run, victim, TOKEN_ANSWERS[fault["signal"]])
+        met = [at for at, _ in sorted(calls.between(proof["sent_us"], proof["token_back_us"]),
+                                      key=operator.itemgetter(1))]
+        if len(met) != proof["token_calls"]:
+            return "its token recorded %d affected calls" % len(met)
+        if not logged("token_back", proof["token_back_us"]):
+            return "the tool's log has no recovery of its token at that time"
+        late = proof["token_back_us"] + HANG_SLACK_US
+        if fault["signal"] == "token-hangs" and late - met[0] >= \
+                run.patience_us + 2 * HANG_SLACK_US and not any(
+                    event.get("name") == victim
+                    for event in run.by_time("exited").between(met[0], late)):
+            return "its signer waited longer than its timeout"
+    lost = ("dropped", "writes_seen", "syncs_seen", "doubt")
+    if fault["signal"] == "power-loss" and not any(
+            event.get("name") == victim and
+            all(event.get(field) == proof.get(field) for field in lost)
+            for event in run.by_time("exited").between(proof["sent_us"], math.inf)):
+        return "the tool's log has no matching data loss when its target exited"
+    if fault.get("restarted_us") is not None and \
+            not logged("restarted", cast(int, fault["restarted_us"])):
+        return "the tool's log has no restart at that time"
+    code = proof["exit_code"] if proof.get("exit_code") is not None else -1
+    if proof.get("reaped_us") is not None and not told(
+            "exited", cast(int, proof["reaped_us"]), lambda event: event["signal"] ==
+            (proof.get("wtermsig") or 0) and event["code"] == code):
+        return "the tool's log has no matching exit of its target at that time"
+    if fault["signal"] in NETWORK_FAULTS and logged("ready", cast(int, fault["ready_us"])):
+        return ""
+    if fault.get("ready_us") is not None and \
+            not told("up", cast(int, fault["ready_us"]), lambda _: True):
+        return "the tool's log has no recovery of its target at that time"
+    return ""
+
+
 @remembered
 def last_used_share(run: Run, signer: str) -> float:
     """When it last released a share of a signature that the ledger applied."""
     journal = run.journals[signer]
-    used = Table.of((command["txid"], one["length"])
-                    for command in run.signed_commands(run.reference) for one in command["journals"]
-                    if one["signer"] == signer and journal.holds(one["length"], one["head"]))
+    used: Table[Tuple[str, int], None] = Table.of(
+        (command["txid"], one["length"])
+        for command in run.signed_commands(run.reference) for one in command["journals"]
+        if one["signer"] == signer and journal.holds(one["length"], one["head"]))
     return max((share["t_us"] for share in run.events["share_released"] if
                 share["process"] == signer and (share["txid"], share["journal_length"]) in used),
                default=-math.inf)

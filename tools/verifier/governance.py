@@ -9,6 +9,7 @@ from .hashes import sha256
 from .manifest import AUDIT
 from .permissions import MAY, exploration_defect, states_bounds
 from .record_fields import is_whole, text
+from .record_types import Record
 
 AUDIT_HEADING = b'{"format":"roulette-audit","version":1}'
 LONGEST_ENTRY = 1 << 16
@@ -388,7 +389,7 @@ class Governance:
         if run["ended"]:
             run["took_s"] = entry["at"] - run["at"]
 
-    def take_verdict(self, entry):
+    def take_verdict(self, entry: Record) -> None:
         number, verdict, digest = map(entry["facts"].get, ("run", "verdict", "journal"))
         run = self.runs.get(number) if is_whole(number) else None
         if not run or run["who"] != entry["who"] or not run["ended"]:

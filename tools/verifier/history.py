@@ -1,23 +1,27 @@
 """The clients' requests and their outcomes, as history.ndjson records them."""
+from typing import Optional, Tuple, cast
+
 from .record_fields import GETS, integer, text
+from .record_types import Record
 
 
 class Request:
     """A line `invoke` of the history, and its outcome."""
 
-    def __init__(self, where, record):
+    def __init__(self, where: str, record: Record) -> None:
         self.where, self.number = where, integer(record, "op")
         self.invoked, self.key = integer(record, "t_us"), text(record, "key")
         self.coordinator, self.intent = text(record, "coordinator"), text(record, "intent")
         if self.intent not in GETS | {"new", "retry", "duplicate", "conflict"}:
             raise ValueError("unknown intent " + self.intent)
-        self.ended = self.status = None
+        self.ended = cast(int, None)  # until end(); a history that leaves it so is not judged
+        self.status: Optional[int] = None
         self.id = self.state = self.txid = self.problem = self.told = ""
         self.not_sent = False
         self.answer_where = ""
 
-    def end(self, where, record):
-        if self.ended is not None:
+    def end(self, where: str, record: Record) -> None:
+        if self.answer_where:
             raise ValueError("op %d was answered before" % self.number)
         self.answer_where, self.ended = where, integer(record, "t_us")
         if record["type"] == "answer":
@@ -31,14 +35,14 @@ class Request:
             self.not_sent = record["not_sent"] is True
 
     @property
-    def ok(self):
+    def ok(self) -> bool:
         return self.status is not None and 200 <= self.status < 300
 
 
 class Operation(Request):
-    def __init__(self, where, record):
+    def __init__(self, where: str, record: Record) -> None:
         super().__init__(where, record)
-        self.payload = None
+        self.payload: Optional[Tuple[str, str, int]] = None
         if self.intent not in GETS:
             self.payload = (text(record, "account"), text(record, "address"),
                             integer(record, "amount_sat"))

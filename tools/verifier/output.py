@@ -1,13 +1,16 @@
 """Prints the result."""
 import re
-from typing import Any, Dict
+from typing import Optional, TextIO, Union, cast
 
+from .bundle_kinds import Stated
+from .exploration import Explored
 from .findings import MOST_LISTED
 from .formats import CURRENT_RULES, VIEWS_NUMBER
+from .record_types import Verdict
 from .report import Report
 
 
-def say(report, verdict, signer, trusted):
+def say(report: Report, verdict: Stated, signer: Optional[str], trusted: Optional[str]) -> None:
     for finding in report.findings:
         print("NOT AUTHENTIC  " + finding)
     for violation in report.violations:
@@ -20,14 +23,16 @@ def say(report, verdict, signer, trusted):
         print("NOT AUTHENTIC: findings above: %d; do not rely on this bundle" %
               len(report.findings))
         return
-    signed = "signed by the trusted key" if trusted else "consistent, signer not pinned: " + signer
+    # Without a finding there is a signer, and a run or an exploration has a verdict.
+    signed = "signed by the trusted key" if trusted else \
+        "consistent, signer not pinned: " + cast(str, signer)
     if report.key_history:
         print(signed, *report.key_history, sep="\n")
         return
     if report.segments:
         print(signed, *report.segments, sep="\n")
     else:
-        say_verdict(report, verdict, signed)
+        say_verdict(report, cast("Union[Verdict, Explored]", verdict), signed)
     for why in report.unverified:
         print("CHECKED IN PART: " + why)
     if report.other_views is not None:
@@ -36,7 +41,7 @@ def say(report, verdict, signer, trusted):
               (report.other_views, VIEWS_NUMBER))
 
 
-def say_verdict(report: Report, verdict: Dict[str, Any], signed: str) -> None:
+def say_verdict(report: Report, verdict: Union[Verdict, Explored], signed: str) -> None:
     print("rules: %d" % report.rules)
     if report.rules < CURRENT_RULES or report.older_wording:
         print("written by an earlier release: its wording and its views are covered by the "
@@ -62,9 +67,9 @@ class VisibleText:
     ACTIVE = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e"
                         r"\u2066-\u2069]")
 
-    def __init__(self, stream):
+    def __init__(self, stream: TextIO) -> None:
         self.stream = stream
         self.flush = stream.flush
 
-    def write(self, text):
+    def write(self, text: str) -> int:
         return self.stream.write(self.ACTIVE.sub(lambda found: "\\u%04x" % ord(found[0]), text))

@@ -3,17 +3,19 @@ import collections
 import itertools
 import math
 import re
-from typing import Tuple
+from typing import Callable, Dict, Iterator, List, Optional, Set, Tuple
 
-from .cluster_faults import NEAR_US
+from .archive import Archive
 from .cluster_records import Run
-from .fault_proofs import (CHAIN_FAULTS, CLIENT_FAULTS, NETWORK_FAULTS, POD_REMOVALS,
+from .fault_proofs import (CHAIN_FAULTS, CLIENT_FAULTS, NEAR_US, NETWORK_FAULTS, POD_REMOVALS,
                            PROXY_STATUSES, chain_unproven, gone_at, keeps_running, network_unproven,
-                           power_was_lost, stays_down, takes_nothing_down)
+                           power_was_lost, ready_at, stays_down, takes_nothing_down)
 from .findings import Unreadable
 from .formats import FIRST_RULES, NONCE_RULES
+from .history import Request
 from .record_access import recorded_under
 from .record_fields import GETS, integer, text
+from .record_types import Fault, Record, Terms
 from .scratch import Groups, Sorted, Spool, Table, as_key, first_of, remembered
 
 PARTS_RECORD = "state/parts.ndjson"  # only with disk faults or system-call points
@@ -26,8 +28,18 @@ class OwnSystem(Run):
     """What every run on a user's system has: parts, taps and faults. A doubt leaves no pass."""
     RECORDS = {"state/taps.ndjson", PARTS_RECORD, OBSERVED_RECORD}
     ENVIRONMENT = {"format", "parts", "taps", "terms", "version"}
+    doubts: Spool[str]
+    messages: Spool[Tuple[str, bool, List[str], int]]  # held: tap, whether an answer, names, time
+    losses: Table[Tuple[str, Optional[int]], None]  # tap, time
+    broadcasts: Spool[str]
+    part_records: Spool[Record]
+    parts: Dict[str, Record]
+    phases: Dict[str, int]
+    pauses: List[Tuple[int, int]]
+    overdue: List[str]
+    not_back: List[str]
 
-    def __init__(self, archive, rules):
+    def __init__(self, archive: Archive, rules: int) -> None:
         self.archive, self.defects = archive, collections.defaultdict(list)
         self.rules, self.recorded_under = rules, recorded_under(archive)
         self.coordinators, self.spawned, self.signers = set(), set(), 0
@@ -35,39 +47,39 @@ class OwnSystem(Run):
         self.client, self.keys, self.operations, self.faults = None, Table(), Table(), Spool()
         self.events, self.interrupted = collections.defaultdict(Spool), False
         self.doubts, self.proven, self.whole = Spool(), 0, False
-        self.terms = archive.json("environment.json")["terms"]
+        self.terms: Terms = archive.json("environment.json")["terms"]
         self.sequence = self.terms.get("sequence")
-        self.optional = bool(self.sequence) and self.sequence["optional"] is True
+        self.optional = self.sequence["optional"] is True if self.sequence else False
         self.messages, self.losses, self.broadcasts = Spool(), Table(), Spool()
         self.part_records = Spool()
         self.phases, self.pauses = {}, []  # when each began; when the machine did not run
         self.end, self.last_fault, self.last_return = 0, -1, 0
         self.overdue, self.not_back = [], []  # parts
 
-    def load_all(self, *of_workload):
+    def load_all(self, *of_workload: Tuple[str, Callable[[], None]]) -> None:
         self.load(*of_workload, ("faults", self.load_faults), ("events", self.load_events),
                   ("taps", self.load_taps), ("parts", self.load_parts))
         self.whole = not any(self.defects.values())
         self.load(("journal.json", self.load_journal_json))
 
-    def witnesses(self):
+    def witnesses(self) -> Set[str]:
         return {"tool-0"}
 
-    def keep(self, where, kind, event):
+    def keep(self, where: str, kind: str, event: Record) -> None:
         if kind == "phase":
             self.phases.setdefault(event["name"], event["t_us"])
             self.pauses += [(integer(one, "from_us"), integer(one, "to_us"))
                             for one in event.get("machine_paused") or []]
         super().keep(where, kind, event)
 
-    def begin_judging(self):
+    def begin_judging(self) -> bool:
         """False if a record is damaged: an answer that is missing could have been any."""
         if "settle" not in self.phases:
             self.doubts.append("events.ndjson ends before the run did")
         self.doubts += [defect for defects in self.defects.values() for defect in defects]
         return self.whole
 
-    def ended(self, name, format_):
+    def ended(self, name: str, format_: str) -> Iterator[Tuple[str, Record]]:
         """Its records, whose number the last one tells."""
         records = Spool(self.archive.records(name, format_))
         if not records or records[-1][1].get("record") != "end" or \
@@ -75,7 +87,7 @@ class OwnSystem(Run):
             raise Unreadable(name + ": its record count does not match its end record")
         return records[:-1]
 
-    def load_taps(self):
+    def load_taps(self) -> None:
         ran = self.archive.json("environment.json")
         known, self.parts = ran["taps"], ran["parts"]
         for name, part in ran["parts"].items():
@@ -92,7 +104,7 @@ class OwnSystem(Run):
             if record["fate"] == "lost":
                 self.losses.add((record["tap"], integer(record, "t_us")))
 
-    def load_parts(self):
+    def load_parts(self) -> None:
         present = PARTS_RECORD in self.archive.files
         for where, record in self.ended(PARTS_RECORD, "roulette-parts") if present else []:
             if record["record"] not in ("call", "copied", "wiped", "rolled-back"):
@@ -103,10 +115,10 @@ class OwnSystem(Run):
 
     # ---- faults ----
     @remembered
-    def fired(self) -> Spool:
+    def fired(self) -> Spool[Fault]:
         return Spool(fault for fault in self.faults if fault["fired"] is True)
 
-    def unproven(self, fault):
+    def unproven(self, fault: Fault) -> str:
         """Why no record shows it: nobody but its parent learns how a process died, so it was there,
         was struck and is gone; at a message only when a tap held that message for it."""
         if fault["fired"] is not True:
@@ -160,37 +172,37 @@ class OwnSystem(Run):
         return why or ("" if fault["proven"] is True else "the tool did not record it as proven")
 
     @remembered
-    def by_key(self) -> Groups:
+    def by_key(self) -> Groups[object, Request]:
         """The requests of each key, without its polls."""
         return Groups((one.key, one) for one in self.operations.values() if one.intent not in GETS)
 
     @remembered
-    def calls(self) -> Groups:
+    def calls(self) -> Groups[object, Record]:
         return Groups((as_key(one.get("fault_id")), one) for one in self.part_records)
 
     @remembered
-    def held_times(self, tap: str, answer: bool, method: str) -> Sorted:
+    def held_times(self, tap: str, answer: bool, method: str) -> Sorted[int]:
         return Sorted(one[3] for one in self.messages
                       if one[:2] == (tap, answer) and method in one[2])
 
     @remembered
-    def fault_times(self, point: str) -> Sorted:
+    def fault_times(self, point: str) -> Sorted[int]:
         return Sorted(fault["proof"]["sent_us"] for fault in self.faults
                       if fault["fired"] is True and fault["point"] == point)
 
     @remembered
-    def data_changes(self, part: str, how: str) -> Tuple[float, Groups]:
+    def data_changes(self, part: str, how: str) -> Tuple[float, Groups[object, Record]]:
         """When its data was first copied, and the records of this change by fault."""
         own = Spool(one for one in self.part_records if one["part"] == part)
         return (min((one["t_us"] for one in own if one["record"] == "copied"), default=FOREVER),
                 Groups((as_key(one["fault_id"]), one) for one in own if one["record"] == how))
 
-    def shows_client_fault(self, fault, key):
+    def shows_client_fault(self, fault: Fault, key: object) -> bool:
         """Two copies that were open at once, or a retry long after an acceptance; all answered."""
         answered = [one for one in self.by_key()[as_key(key)] if
                     one.status is not None and one.intent in ("new", "duplicate", "retry")]
         own = [one for one in answered
-               if fault["proof"]["sent_us"] <= one.invoked <= fault["ready_us"]]
+               if fault["proof"]["sent_us"] <= one.invoked <= ready_at(fault)]
         if fault["signal"] == "duplicate":
             copies = [one for one in own if one.intent != "retry"]
             return any(a.told == "accepted" and b.invoked <= a.ended and a.invoked <= b.ended
@@ -201,7 +213,7 @@ class OwnSystem(Run):
                    (one.told in ("accepted", "refused") or one.status not in PROXY_STATUSES)
                    for one in own)
 
-    def missed(self, fault):
+    def missed(self, fault: Fault) -> str:
         """Why a fault at a point is not shown to have hit there."""
         point, sent = fault["point"], fault["proof"]["sent_us"]
         if CALL_POINT.match(point):
@@ -225,7 +237,7 @@ class OwnSystem(Run):
             return "it may have missed the instance that sent the message"
         return ""
 
-    def data_unchanged(self, fault):
+    def data_unchanged(self, fault: Fault) -> str:
         """A wipe or a rollback must have changed files while the part was dead."""
         how, proof = fault["recover"], fault["proof"]
         first_copy, changes = self.data_changes(fault["victim"], how)
@@ -237,7 +249,7 @@ class OwnSystem(Run):
             return "no record shows that its data was " + how
         return ""
 
-    def weigh_fault(self, fault):
+    def weigh_fault(self, fault: Fault) -> None:
         why = self.unproven(fault)
         if why and not (self.optional and fault["fired"] is not True):
             self.doubts.append("%s: fault %d: %s" % (fault["where"], fault["fault_id"], why))
@@ -257,7 +269,7 @@ class OwnSystem(Run):
         elif back is None:
             self.not_back.append(fault["victim"])
 
-    def unproven_return(self, fault):
+    def unproven_return(self, fault: Fault) -> Optional[int]:
         """The objective of a part that only an open port showed to be back, which may be a proxy's;
         then a success has to show it. Otherwise None."""
         if fault["fired"] is not True or keeps_running(fault) or stays_down(fault) or \
@@ -266,7 +278,7 @@ class OwnSystem(Run):
         return self.return_allowance(fault)
 
     # ---- a sequence of faults ----
-    def cell_of(self, fault):
+    def cell_of(self, fault: Fault) -> int:
         """The id of the first fault of its cell. A `during_recovery` rule has exactly one fault."""
         before = 0
         while self.sequence and fault["rule"] - before in self.sequence["during_recovery"]:
@@ -274,17 +286,18 @@ class OwnSystem(Run):
         return fault["fault_id"] - before
 
     @remembered
-    def cells(self) -> Groups:
+    def cells(self) -> Groups[int, Fault]:
         return Groups((self.cell_of(fault), fault) for fault in self.faults
                       if self.sequence and fault["fired"] is True)
 
-    def return_allowance(self, fault):
+    def return_allowance(self, fault: Fault) -> Optional[int]:
         """The objective of its victim, or None. A `during_recovery` fault that interrupts the
         return within that time starts the time anew when it is over."""
-        allowed = objective = self.terms["returns_within_us"].get(fault["victim"])
+        objective = self.terms["returns_within_us"].get(fault["victim"])
         sent, back = fault["proof"]["sent_us"], fault["ready_us"]
         if not self.sequence or objective is None:
             return objective
+        allowed = objective
         reaped, restarted = fault["proof"].get("reaped_us"), fault.get("restarted_us")
         if reaped is not None and restarted is not None:
             allowed += restarted - reaped  # the run itself kept it down
@@ -296,7 +309,7 @@ class OwnSystem(Run):
                 allowed = max(allowed, later["ready_us"] - sent + objective)
         return allowed
 
-    def weigh_sequence(self, first_success):
+    def weigh_sequence(self, first_success: Callable[[float], float]) -> None:
         """`first_success(t)`: the earliest time at which an operation can have succeeded that was
         first sent at t or later; FOREVER if none did."""
         if self.optional and self.faults and not self.proven:

@@ -1,11 +1,15 @@
 """The checks of a verdict that every workload on a user's own system shares."""
 import collections
 import itertools
+from typing import List
 
 from .manifest import JOURNAL_SAYS, VERDICT_SAYS, unlike_the_tools
+from .own_system import OwnSystem
+from .record_types import Verdict
+from .report import Report
 
 
-def check_ending(system, report, verdict):
+def check_ending(system: OwnSystem, report: Report, verdict: Verdict) -> None:
     """What a verdict may say at all, given its own invariants and the run's end."""
     word = verdict["verdict"]
     if word not in ("pass", "fail", "inconclusive"):
@@ -26,11 +30,12 @@ def check_ending(system, report, verdict):
             report.find("verdict.json: pass, but the run did not end normally (journal.json)")
 
 
-def check_counts(system, report, verdict, operations, due):
+def check_counts(system: OwnSystem, report: Report, verdict: Verdict, operations: str,
+                 due: List[int]) -> None:
     load, faults = verdict["load"], verdict["faults"]
     told = [load[name] for name in ("requested", "acknowledged", "settled", "rejected",
                                     "indeterminate")]
-    told += [faults[name] for name in ("requested", "fired", "proven")]
+    told += [faults["requested"], faults["fired"], faults["proven"]]
     due = due + [len(system.faults), sum(fault["fired"] is True for fault in system.faults),
                  system.proven]
     points = collections.Counter(fault["point"] for fault in system.faults
@@ -40,7 +45,8 @@ def check_counts(system, report, verdict, operations, due):
                     (operations, told, due))
 
 
-def check_result(system, report, verdict, violations):
+def check_result(system: OwnSystem, report: Report, verdict: Verdict,
+                 violations: List[str]) -> None:
     """A failure needs a violation, and a pass needs records without a doubt."""
     if (verdict["verdict"] == "fail") != bool(violations):
         report.find("verdict.json says %s; violations found here: %d" %

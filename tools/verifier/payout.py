@@ -2,16 +2,20 @@
 import bisect
 import itertools
 import re
-from typing import Callable, List
+from typing import Any, Callable, Iterator, List, Optional, Set, Tuple, cast
 
-from .bitcoin import Block, parse_transaction
-from .cluster_faults import NEAR_US
-from .fault_proofs import ADDS_A_BLOCK, gone_at, stays_down
+from .archive import Archive
+from .bitcoin import Block, Transaction, parse_transaction
+from .cluster_records import Key
+from .fault_proofs import ADDS_A_BLOCK, NEAR_US, gone_at, stays_down
 from .findings import MISREAD, MOST_LISTED, Unreadable
 from .formats import CURRENT_RULES, FIRST_RULES, NONCE_RULES
+from .history import Operation, Request
 from .own_system import OwnSystem
 from .own_verdict import check_counts, check_ending, check_result
 from .record_fields import GETS, integer, text
+from .record_types import Fault, Verdict
+from .report import Report
 from .scratch import Sorted, Spool, Table, earliest_end, latest_end, remembered
 from .transaction_nonces import input_signatures
 
@@ -20,6 +24,7 @@ BROKEN = {"paid-twice": "no-duplicate-payment", "lost": "no-lost-withdrawal",
           "paid-but-told-failed": "answers-match-payments", "other-amount": "exact-amounts",
           "not-back-in-time": "parts-return", "transaction-nonce-reused": "nonce-unique"}
 DEFAULT_HOLD_BLOCKS_S = 10
+Answer = Tuple[int, Optional[int], bool]  # sent, accepted at, refused
 
 
 class System(OwnSystem):
@@ -27,8 +32,19 @@ class System(OwnSystem):
     `found` has (rule, order or part or nonce)."""
     RECORDS = OwnSystem.RECORDS | {"state/blocks.ndjson", "state/statuses.ndjson"}
     ENVIRONMENT = OwnSystem.ENVIRONMENT | {"chain"}
+    keys: Table[str, Key]
+    operations: Table[int, Operation]
+    found: Set[Tuple[str, str]]
+    told: Table[str, Tuple[int, str]]  # order -> when its status was last heard, and which
+    arrived: Table[bytes, Tuple[int, int]]  # script -> the sum paid to it, and the last height
+    holds: List[Tuple[int, int, int]]
+    open: Spool[str]
+    paid_requested: Spool[int]
+    ever_failed: Table[str, None]
+    signatures: Table[Tuple[int, int, bool], None]
+    own_nonces: Table[int, None]
 
-    def __init__(self, archive, rules=CURRENT_RULES):
+    def __init__(self, archive: Archive, rules: int = CURRENT_RULES) -> None:
         super().__init__(archive, rules)
         self.clients_sign, self.uses_keys = False, True
         self.found, self.told, self.arrived = set(), Table(), Table()
@@ -42,7 +58,7 @@ class System(OwnSystem):
         self.load_all(("history", self.load_history), ("blocks", self.load_blocks),
                       ("statuses", self.load_statuses))
 
-    def judge(self):
+    def judge(self) -> "System":
         if not self.begin_judging():
             return self
         for operation in self.operations.values():
@@ -72,7 +88,7 @@ class System(OwnSystem):
             self.weigh_nonces()
         return self
 
-    def take_signatures(self, tx):
+    def take_signatures(self, tx: Transaction) -> None:
         pays_order = any(script in self.ordered() for _, script in tx.outputs)
         for (_, outpoint, script, _), witness in zip(tx.inputs, tx.witness):
             if outpoint[:32] != bytes(32):  # a coinbase's script is free text
@@ -81,24 +97,24 @@ class System(OwnSystem):
                     if pays_order:
                         self.own_nonces.add(one[0])
 
-    def weigh_nonces(self):
+    def weigh_nonces(self) -> None:
         """A nonce, a key and a hash fix s, so one r with two values of s is a reused nonce."""
         for raw in self.broadcasts:
             try:
                 self.take_signatures(parse_transaction(raw))
             except MISREAD:
                 continue  # not a transaction; the verdict lists it as a limit
-        first = Table()
+        first: Table[int, int] = Table()
         self.found |= {("transaction-nonce-reused", "%064x" % r) for r, s, _ in self.signatures
                        if first.setdefault(r, s) != s}
 
-    def nonce_status(self):
+    def nonce_status(self) -> str:
         if any(rule == "transaction-nonce-reused" for rule, _ in self.found):
             return "fail"
         observable = len(self.own_nonces) >= 2 and not any(one[2] for one in self.signatures)
         return "pass" if observable else "not-exercised"
 
-    def load_blocks(self):
+    def load_blocks(self) -> None:
         last, tips = None, 0
         for where, record in self.ended("state/blocks.ndjson", "roulette-blocks"):
             at = integer(record, "t_us")
@@ -130,14 +146,14 @@ class System(OwnSystem):
         if tips != 1:
             raise Unreadable("state/blocks.ndjson: not one start and tip")
 
-    def load_statuses(self):
+    def load_statuses(self) -> None:
         for where, record in self.ended("state/statuses.ndjson", "roulette-statuses"):
             if record["record"] != "status" or record["key"] not in self.keys or \
                     record["told"] not in ("paid", "failed", "open"):
                 raise Unreadable(where + ": not a valid payment state")
             self.hear(record["key"], record["told"], integer(record, "t_us"))
 
-    def hear(self, key, state, at):
+    def hear(self, key: str, state: str, at: int) -> None:
         if state == "failed":
             self.ever_failed.add(key)
         if at >= self.told.get(key, (0, ""))[0]:
@@ -148,25 +164,26 @@ class System(OwnSystem):
     def hold_totals(self) -> List[int]:
         return list(itertools.accumulate(to - since for since, to, _ in self.holds))
 
-    def held(self, start, until):
-        def before(at):
+    def held(self, start: int, until: int) -> int:
+        def before(at: int) -> int:
             last = bisect.bisect_left(self.holds, (at,)) - 1
             return 0 if last < 0 else self.hold_totals()[last] - max(0, self.holds[last][1] - at)
         return max(0, before(until) - before(start))
 
-    def weigh_coverage(self):
+    def weigh_coverage(self) -> None:
         self.doubts += ["order %s was still open by its status" % key for key in self.open[:1]]
         added = Sorted(fault["proof"]["sent_us"] for fault in self.faults
                        if fault["signal"] in ADDS_A_BLOCK and not self.unproven(fault))
         if any(grew != added.count_between(start, until) for start, until, grew in self.holds):
             self.doubts.append("the chain grew during a hold")
         fired, held_until = self.fired(), latest_end(one[:2] for one in self.holds)
-        recovered = Spool(fault for fault in fired if fault["ready_us"] is not None)
+        recovered: Spool[Tuple[Fault, int]] = Spool((fault, fault["ready_us"]) for fault in fired
+                                                    if fault["ready_us"] is not None)
         hold = self.terms.get("hold_blocks_s", DEFAULT_HOLD_BLOCKS_S) * 1000000
-        for fault in recovered if hold and self.recorded_under > FIRST_RULES else []:
-            if held_until(fault["proof"]["sent_us"] + NEAR_US) < fault["ready_us"] + hold - NEAR_US:
+        for fault, ready in iter(recovered) if hold and self.recorded_under > FIRST_RULES else []:
+            if held_until(fault["proof"]["sent_us"] + NEAR_US) < ready + hold - NEAR_US:
                 self.doubts.append("blocks were not held around fault %d" % fault["fault_id"])
-        over = [fault["ready_us"] for fault in recovered] + \
+        over = [ready for _, ready in recovered] + \
             [fault["proof"]["sent_us"] for fault in fired if stays_down(fault)]
         if over and self.terms["paid_within_us"]:
             last = max(over)
@@ -180,7 +197,7 @@ class System(OwnSystem):
         return earliest_end((one.invoked, one.ended) for one in self.operations.values()
                             if self.outcome(one) == "accepted")
 
-    def weigh_return(self, fault):
+    def weigh_return(self, fault: Fault) -> None:
         within, sent = self.unproven_return(fault), fault["proof"]["sent_us"]
         if within is None:
             return
@@ -188,16 +205,17 @@ class System(OwnSystem):
             self.doubts.append("no order was accepted within the objective of " + fault["victim"])
 
     # ---- payments ----
-    def outcome(self, one):
+    def outcome(self, one: Request) -> str:
         """Of a request for a payment. No body is recorded, only what the client made of it."""
         if one.intent in GETS or one.status is None:
             return "unknown"
         if one.told:
             return one.told
-        return next((word for word in ("accepted", "refused") if one.status in self.terms[word]),
-                    "unknown")
+        if one.status in self.terms["accepted"]:
+            return "accepted"
+        return "refused" if one.status in self.terms["refused"] else "unknown"
 
-    def answers(self, key):
+    def answers(self, key: str) -> Iterator[Answer]:
         """(sent, accepted at or None, refused) of each request that may have left."""
         for one in self.by_key()[key]:
             if one.not_sent:
@@ -205,7 +223,7 @@ class System(OwnSystem):
             outcome = self.outcome(one)
             yield (one.invoked, one.ended if outcome == "accepted" else None, outcome == "refused")
 
-    def weigh(self, key, arrivals):
+    def weigh(self, key: Key, arrivals: Optional[Tuple[int, int]]) -> None:
         answers = list(self.answers(key.key))
         refused = bool(answers) and all(no for _, _, no in answers)
         told_at, told = self.told.get(key.key, (0, ""))
@@ -228,11 +246,12 @@ class System(OwnSystem):
             self.unresolved += 1
             self.doubts.append("order %s is not paid, and may still be" % key.key)
 
-    def is_overdue(self, since):
+    def is_overdue(self, since: int) -> bool:
         within = self.terms["paid_within_us"]
         return bool(within) and self.end - since - self.held(since, self.end) >= within
 
-    def weigh_paid(self, key, arrivals, answers, refused, told):
+    def weigh_paid(self, key: Key, arrivals: Tuple[int, int], answers: List[Answer], refused: bool,
+                   told: str) -> None:
         total, last_height = arrivals
         least = key.amount - self.terms["fee_from_amount_sat"]
         if total // least >= 2:
@@ -259,7 +278,7 @@ class System(OwnSystem):
         self.paid_after += bool(answers) and min(one[0] for one in answers) > self.last_fault
 
 
-def check_system_weights(system, report, verdict):
+def check_system_weights(system: System, report: Report, verdict: Verdict) -> None:
     """The statuses and counts of a verdict on payments."""
     word, stated = verdict["verdict"], {one["id"]: one for one in verdict["invariants"]}
     listed = set(BROKEN.values()) - ({"nonce-unique"} if system.rules < NONCE_RULES else set())
@@ -280,14 +299,14 @@ def check_system_weights(system, report, verdict):
     if nonces and nonces["status"] not in may_be:
         report.find("verdict.json: nonce-unique is %s, but the records give %s" %
                     (nonces["status"], system.nonce_status()))
-    accepted = Table.of(one.key for one in system.operations.values()
-                        if system.outcome(one) == "accepted")
+    accepted: Table[str, None] = Table.of(one.key for one in system.operations.values()
+                                          if system.outcome(one) == "accepted")
     check_counts(system, report, verdict, "payments", [len(system.keys), len(accepted), system.paid,
                                                        system.refused, system.unresolved])
     return None
 
 
-def stated_violations(verdict, rules):
+def stated_violations(verdict: Verdict, rules: int) -> Set[Tuple[str, Any]]:
     """(rule, order or part) of each violation that the verdict lists."""
     if rules > FIRST_RULES:
         return {(one["code"], next(filter(None, map(one["arguments"].get,
@@ -299,18 +318,18 @@ def stated_violations(verdict, rules):
         for violation in invariant["violations"]:
             told = re.match(r"([a-z-]+): (?:order (?=[^ ]+, ))?([^ ,]+)", violation)
             if told and BROKEN.get(told.group(1)) == invariant["id"]:
-                stated.add(told.groups())
+                stated.add(cast("Tuple[str, str]", told.groups()))
     return stated
 
 
-def result_of(system):
+def result_of(system: System) -> Tuple[str, List[str]]:
     """(result, why) by the rules that this file checks."""
     if system.found:
         return "fail", ["%s: %s" % one for one in sorted(system.found)]
     return "inconclusive" if system.doubts else "pass", list(system.doubts[:MOST_LISTED])
 
 
-def check_system(archive, report, verdict):
+def check_system(archive: Archive, report: Report, verdict: Verdict) -> None:
     """The verdict on a user's own payout service, derived again."""
     system = System(archive, report.rules).judge()
     if report.rules < CURRENT_RULES:

@@ -1,5 +1,6 @@
 """What a verification found, counted and did not check."""
 import collections
+from typing import Dict, List, Optional, Set, Tuple
 
 from .findings import FirstFinding
 from .formats import CURRENT_RULES
@@ -14,28 +15,32 @@ class TooLarge(Exception):
 
 
 class Report:
-    def __init__(self, first):
+    def __init__(self, first: bool) -> None:
         self.first = first
-        self.findings, self.violations, self.unchecked = [], [], []
-        self.counts = collections.OrderedDict()
-        self.other_views = None  # their number, where it is later than ours
+        self.findings: List[str] = []
+        self.violations: List[str] = []
+        self.unchecked: List[str] = []
+        self.counts: Dict[str, int] = collections.OrderedDict()
+        self.other_views: Optional[int] = None  # their number, where it is later than ours
         self.rules = CURRENT_RULES  # that verdict.json names
         self.older_wording = False
-        self.today = None  # (result, why) under today's rules, where that is another
+        # (result, why) under today's rules, where that is another
+        self.today: Optional[Tuple[str, List[str]]] = None
         self.kind_of_rules = "money"  # that the last line counts violations of
         self.own_system = False  # its user's, which has other invariants
         self.allowed = ""  # by whose rules
-        self.proven_rules = set()  # of an own system's `faults`, by index: each fault is proven
-        self.key_history = []  # the lines to print for a bundle of ceremonies
-        self.segments = []  # the lines to print for a canary's folder
-        self.unverified = []  # its bundles that could not be verified, and why
+        # Of an own system's `faults`, by index: each fault is proven.
+        self.proven_rules: Set[int] = set()
+        self.key_history: List[str] = []  # the lines to print for a bundle of ceremonies
+        self.segments: List[str] = []  # the lines to print for a canary's folder
+        self.unverified: List[str] = []  # its bundles that could not be verified, and why
 
-    def find(self, what):
+    def find(self, what: str) -> None:
         self.findings.append(what)
         if self.first:
             raise FirstFinding
 
-    def count(self, what, more=1):
+    def count(self, what: str, more: int = 1) -> None:
         self.counts[what] = self.counts.get(what, 0) + more
 
     def include(self, name: str, inner: "Report") -> None:

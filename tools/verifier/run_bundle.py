@@ -1,16 +1,21 @@
 """Verifies the bundle of one run, and lists what is not checked."""
+from typing import Optional, Tuple
+
+from .archive import Archive
 from .findings import MISREAD, Unreadable
 from .formats import FIRST_RULES, VIEWS_NUMBER
 from .governance import check_governance
 from .manifest import (AUDIT, ENVELOPE, IDENTITY, MANIFEST, PUBLIC_KEY, TIME_STAMP, TOP_RECORDS,
                        VIEWS, check_chains, check_manifest)
-from .report import LaterRules
+from .record_types import Verdict
+from .report import LaterRules, Report
 from .run_verdict import ELSEWHERE, check_run
 from .statement import check_envelope, check_time_stamp
 from .verdict_rules import check_findings, check_rules
 
 
-def verify_run(archive, trusted, report, governance, min_rules):
+def verify_run(archive: Archive, trusted: Optional[str], report: Report, governance: Optional[str],
+               min_rules: int) -> Tuple[Optional[Verdict], Optional[str]]:
     check_manifest(archive, report, TOP_RECORDS + ["chains.json"])
     verdict = signer = None
     try:

@@ -12,7 +12,10 @@ import operator
 import os
 import pickle
 import tempfile
-from typing import Any, Callable, Dict, Iterable, Iterator, List, Tuple
+from typing import (Any, BinaryIO, Callable, Dict, Generic, Iterable, Iterator, List, Optional,
+                    Tuple, TypeVar, cast, overload)
+
+from .record_types import Span
 
 PAGE_BYTES = 16 << 10  # that a Spool keeps in memory
 TABLE_BYTES = 256 << 10  # that a Table keeps in memory
@@ -22,8 +25,12 @@ ITEM_BYTES = 64  # what an item counts beyond its encoding
 BATCH_ROWS = 32  # of a Table that are read together
 FILTER_BITS = 1 << 22
 DATABASE_CACHE_KIB = 16 << 10
-ABSENT = object()
+ABSENT: Any = object()  # in place of a value of any type
 first_of = operator.itemgetter(0)
+T = TypeVar("T")
+K = TypeVar("K")
+V = TypeVar("V")
+Method = TypeVar("Method", bound=Callable[..., object])
 
 
 class ScratchError(Exception):
@@ -34,7 +41,7 @@ class Scratch:
     """A temporary database. SQLite unlinks its file on opening it, so no exit leaves it behind."""
 
     def __init__(self) -> None:
-        self.cursor: Any = None
+        self.cursor: Any = None  # of sqlite3, which is imported late
         self.numbers = itertools.count()
         self.unused: List[str] = []  # the tables of collections that no longer exist
 
@@ -57,9 +64,9 @@ class Scratch:
         self.query("CREATE TEMP TABLE %s (place INTEGER PRIMARY KEY, hash, data)" % name)
         return name
 
-    def query(self, statement: str, *values: Any) -> List[Any]:
+    def query(self, statement: str, *values: object) -> List[Any]:
         try:
-            return self.cursor.execute(statement, values).fetchall()
+            return cast("List[Any]", self.cursor.execute(statement, values).fetchall())
         except self.errors as error:
             raise ScratchError(error) from error
 
@@ -93,23 +100,23 @@ class Stored:
             self.scratch.unused.append(self.table)
 
 
-class Spool(Stored):
+class Spool(Stored, Generic[T]):
     """A list. A slice of it is an iterator."""
 
-    def __init__(self, items: Iterable[Any] = ()) -> None:
+    def __init__(self, items: Iterable[T] = ()) -> None:
         self.starts = array.array("q", [0])  # the index of each page's first item
         self.last_page: List[bytes] = []
         self.recent: Dict[int, List[bytes]] = {}
         self.extend(items)
 
-    def extend(self, items: Iterable[Any]) -> "Spool":
+    def extend(self, items: Iterable[T]) -> "Spool[T]":
         for item in items:
             self.append(item)
         return self
 
     __iadd__ = extend
 
-    def append(self, item: Any) -> None:
+    def append(self, item: T) -> None:
         self.append_frozen(freeze(item))
 
     def append_frozen(self, data: bytes) -> None:
@@ -140,15 +147,20 @@ class Spool(Stored):
                 "SELECT data FROM %s WHERE place = ?" % self.table, number)[0][0])
         return self.recent[number]
 
-    def part(self, start: int, stop: int) -> Iterator[Any]:
+    def part(self, start: int, stop: int) -> Iterator[T]:
         while start < stop:
             number = bisect.bisect_right(self.starts, start) - 1
             items = self.page(number)[start - self.starts[number]:stop - self.starts[number]]
             yield from map(thaw, items)
             start += len(items)
 
-    def __iter__(self) -> Iterator[Any]:
+    def __iter__(self) -> Iterator[T]:
         return self.part(0, self.length)
+
+    @overload
+    def __getitem__(self, index: int) -> T: ...
+    @overload
+    def __getitem__(self, index: slice) -> Iterator[T]: ...
 
     def __getitem__(self, index: Any) -> Any:
         index = range(self.length)[index]
@@ -158,12 +170,15 @@ class Spool(Stored):
         return thaw(self.page(number)[index - self.starts[number]])
 
 
-class Sorted(Spool):
+class Sorted(Spool[T]):
     """What sorted() returns, by an external merge sort, with searches by key."""
 
-    def __init__(self, items: Iterable[Any], key: Callable[[Any], Any] = lambda one: one) -> None:
+    def __init__(self, items: Iterable[T], key: Callable[[T], Any] = lambda one: one) -> None:
         super().__init__()
-        self.keys, runs, levels, run, size = Spool(), [], [], [], 0
+        self.keys: Spool[Any] = Spool()
+        runs: List[Spool[Tuple[Any, bytes]]] = []
+        levels: List[int] = []
+        run, size = [], 0
         for item in items:
             run.append((key(item), freeze(item)))
             size += len(run[-1][1]) + 2 * ITEM_BYTES
@@ -178,33 +193,33 @@ class Sorted(Spool):
             self.append_frozen(data)
         self.marks = [self.keys[start] for start in self.keys.starts[1:]]
 
-    def count_below(self, value: Any, search: Callable[..., int] = bisect.bisect_left) -> int:
+    def count_below(self, value: float, search: Callable[..., int] = bisect.bisect_left) -> int:
         page, starts = search(self.marks, value), self.keys.starts
         return search(self.keys, value, starts[page], starts[page] + len(self.keys.page(page)))
 
-    def count_up_to(self, value: Any) -> int:
+    def count_up_to(self, value: float) -> int:
         return self.count_below(value, bisect.bisect_right)
 
-    def count_between(self, least: Any, most: Any) -> int:
+    def count_between(self, least: float, most: float) -> int:
         return max(0, self.count_up_to(most) - self.count_below(least))
 
-    def between(self, least: Any, most: Any) -> Iterator[Any]:
+    def between(self, least: float, most: float) -> Iterator[T]:
         return self.part(self.count_below(least), self.count_up_to(most))
 
 
-class Table(Stored):
+class Table(Stored, Generic[K, V]):
     """A dict in the order of insertion, or a set. Keys are compared in full, not by their hash."""
 
-    def __init__(self, items: Iterable[Tuple[Any, Any]] = ()) -> None:
-        self.recent: Dict[Any, Tuple[int, Any]] = {}  # key -> place, value
+    def __init__(self, items: Iterable[Tuple[K, V]] = ()) -> None:
+        self.recent: Dict[K, Tuple[int, V]] = {}  # key -> place, value
         self.unwritten: Dict[int, Tuple[int, int, bytes]] = {}  # by place
         self.reads: Dict[int, int] = {}  # recent reads of single rows, by batch
         for key, value in items:
             self[key] = value
 
     @classmethod
-    def of(cls, keys: Iterable[Any]) -> "Table":
-        return cls((key, None) for key in keys)
+    def of(cls, keys: Iterable[K]) -> "Table[K, V]":
+        return cls(cast("Iterable[Tuple[K, V]]", ((key, None) for key in keys)))
 
     def flush(self) -> None:
         if not self.table:
@@ -217,7 +232,7 @@ class Table(Stored):
         self.scratch.write(self.table, self.unwritten.values())
         self.recent, self.unwritten, self.reads, self.held_bytes = {}, {}, {}, 0
 
-    def find(self, key: Any) -> Tuple[int, Any]:
+    def find(self, key: K) -> Tuple[int, V]:
         """Its place and value; for a new key, the next free place and ABSENT."""
         if self.held_bytes > TABLE_BYTES:
             self.flush()
@@ -250,43 +265,48 @@ class Table(Stored):
                 self.recent.setdefault(key, (place, value))  # a changed value stays
                 self.held_bytes += len(data) + ITEM_BYTES
 
-    def put(self, place: int, key: Any, value: Any) -> None:
+    def put(self, place: int, key: K, value: Any) -> None:
         data = freeze((key, value))
         self.recent[key], self.unwritten[place] = (place, value), (place, hash(key), data)
         self.held_bytes += len(data) + ITEM_BYTES
         self.length += place == self.length
 
-    def __setitem__(self, key: Any, value: Any) -> None:
+    def __setitem__(self, key: K, value: V) -> None:
         self.put(self.find(key)[0], key, value)
 
-    def setdefault(self, key: Any, default: Any) -> Any:
+    def setdefault(self, key: K, default: V) -> V:
         place, value = self.find(key)
         if value is not ABSENT:
             return value
         self.put(place, key, default)
         return default
 
-    def add(self, key: Any) -> bool:
+    def add(self, key: K) -> bool:
         """Whether it is new."""
         place, value = self.find(key)
         if value is ABSENT:
             self.put(place, key, None)
         return value is ABSENT
 
-    def get(self, key: Any, default: Any = None) -> Any:
+    @overload
+    def get(self, key: K) -> Optional[V]: ...
+    @overload
+    def get(self, key: K, default: V) -> V: ...
+
+    def get(self, key: K, default: Optional[V] = None) -> Optional[V]:
         value = self.find(key)[1]
         return default if value is ABSENT else value
 
-    def __getitem__(self, key: Any) -> Any:
+    def __getitem__(self, key: K) -> V:
         value = self.find(key)[1]
         if value is ABSENT:
             raise KeyError(key)
         return value
 
-    def __contains__(self, key: Any) -> bool:
+    def __contains__(self, key: K) -> bool:
         return self.find(key)[1] is not ABSENT
 
-    def items(self) -> Iterator[Tuple[Any, Any]]:
+    def items(self) -> Iterator[Tuple[K, V]]:
         if not self.table:
             yield from (thaw(data) for _, _, data in self.unwritten.values())
             return
@@ -295,63 +315,64 @@ class Table(Stored):
             for _, data in self.batch(start):
                 yield thaw(data)
 
-    def values(self) -> Iterator[Any]:
+    def values(self) -> Iterator[V]:
         return map(operator.itemgetter(1), self.items())
 
-    def __iter__(self) -> Iterator[Any]:
+    def __iter__(self) -> Iterator[K]:
         return map(first_of, self.items())
 
 
-class Groups:
+class Groups(Generic[K, V]):
     """The values of each key, in their order. An unknown key has none."""
 
-    def __init__(self, items: Iterable[Tuple[Any, Any]]) -> None:
-        self.firsts, self.others = Table(), Table()
+    def __init__(self, items: Iterable[Tuple[K, V]]) -> None:
+        self.firsts: Table[K, Tuple[int, Any]] = Table()  # the count, and the first value if any
+        self.others: Table[Tuple[K, int], V] = Table()
         for key, value in items:
             count, first = self.firsts.get(key, (0, value))
             self.firsts[key] = (count + 1, first)
             if count:
                 self.others[key, count] = value
 
-    def group(self, key: Any, count: int, first: Any) -> List[Any]:
+    def group(self, key: K, count: int, first: V) -> List[V]:
         return [self.others[key, i] if i else first for i in range(count)]
 
-    def __getitem__(self, key: Any) -> List[Any]:
+    def __getitem__(self, key: K) -> List[V]:
         return self.group(key, *self.firsts.get(key, (0, None)))
 
-    def items(self) -> Iterator[Tuple[Any, List[Any]]]:
+    def items(self) -> Iterator[Tuple[K, List[V]]]:
         return ((key, self.group(key, *found)) for key, found in self.firsts.items())
 
 
-def as_key(value: Any) -> Any:
+def as_key(value: object) -> object:
     """Any JSON value as the key of an index. Compare what the index returns with the value."""
     return None if isinstance(value, (list, dict)) else value
 
 
-def remembered(method: Callable[..., Any]) -> Callable[..., Any]:
+def remembered(method: Method) -> Method:
     """Calls a method once for each object and arguments. The results end with the object."""
-    def recall(self: Any, *arguments: Any) -> Any:
+    def recall(self: object, *arguments: object) -> object:
         results = vars(self).setdefault("results", {})
         if (method, arguments) not in results:
             results[method, arguments] = method(self, *arguments)
         return results[method, arguments]
-    return recall
+    return cast(Method, recall)
 
 
-def latest_end(spans: Iterable[Tuple[float, float]]) -> Callable[[float], float]:
+def latest_end(spans: Iterable[Span]) -> Callable[[float], float]:
     """A function of a time: the latest end of the spans that have started by then."""
     ordered = Sorted(spans, first_of)
     ends = Spool(itertools.accumulate((end for _, end in ordered), max, initial=-math.inf))
     return lambda at: ends[ordered.count_up_to(at)]
 
 
-def earliest_end(spans: Iterable[Tuple[float, float]]) -> Callable[[float], float]:
+def earliest_end(spans: Iterable[Span]) -> Callable[[float], float]:
     """A function of a time: the earliest end of the spans that start then or later."""
     mirrored = latest_end((-start, -end) for start, end in spans)
     return lambda at: -mirrored(-at)
 
 
-def scratch_file(parts: Iterable[bytes]) -> Any:
+def scratch_file(parts: Iterable[bytes]) -> BinaryIO:
     """A file without a name that holds these parts, open for reading, in SQLite's folder."""
     def checked(call: Callable[..., Any], *arguments: Any, **options: Any) -> Any:
         try:

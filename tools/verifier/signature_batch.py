@@ -3,7 +3,7 @@ import contextlib
 import mmap
 import os
 import pickle
-from typing import Any, Callable, Iterator
+from typing import Any, BinaryIO, Callable, Iterable, Iterator
 
 from .scratch import Spool, scratch_file
 
@@ -18,7 +18,7 @@ class SignatureBatch:
     from the first item. results() works backwards until the two meet, so it is complete even if
     the child fails or never starts."""
 
-    def __init__(self, verifies: Callable[..., bool], items: Spool) -> None:
+    def __init__(self, verifies: Callable[..., bool], items: Spool[Any]) -> None:
         self.verifies, self.items, self.child = verifies, items, 0
         self.window = WIDE_WINDOW if len(items) >= MANY_SIGNATURES else WINDOW
         self.states = mmap.mmap(-1, len(items) + 1)  # shared; the last byte stops the child
@@ -29,7 +29,7 @@ class SignatureBatch:
                 self.start_child(file)
         return self
 
-    def start_child(self, file: Any) -> None:
+    def start_child(self, file: BinaryIO) -> None:
         parent = os.getpid()
         try:
             self.child = os.fork()
@@ -45,13 +45,13 @@ class SignatureBatch:
         finally:
             os._exit(0)
 
-    def __exit__(self, *_: Any) -> None:
+    def __exit__(self, *_: object) -> None:
         self.states[-1] = 1
         if self.child:
             with contextlib.suppress(ChildProcessError):  # if SIGCHLD is ignored
                 os.waitpid(self.child, 0)
 
-    def settle(self, i: int, item: Any) -> None:
+    def settle(self, i: int, item: Iterable[object]) -> None:
         self.states[i] = VALID if self.verifies(*item, self.window) else INVALID
 
     def results(self) -> Iterator[bool]:

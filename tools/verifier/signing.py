@@ -5,13 +5,16 @@ import functools
 import itertools
 import math
 import operator
-from typing import Any, Callable, Iterable, Iterator, List, Tuple
+from typing import (Any, Callable, Dict, FrozenSet, Generic, Iterable, Iterator, List, NamedTuple,
+                    Optional, Sequence, Set, Tuple, TypeVar, cast)
 
+from .archive import Archive
 from .fault_proofs import CUTS, gone_at, keeps_running, ready_at, stays_down, takes_nothing_down
 from .findings import MISREAD, MOST_LISTED, Unreadable
 from .formats import CURRENT_RULES
 from .own_system import FOREVER, OBSERVED_RECORD, OwnSystem
 from .record_fields import GETS, integer, text
+from .record_types import Fault, Record, Span
 from .scratch import (Groups, Sorted, Spool, Table, as_key, earliest_end, first_of, latest_end,
                       remembered)
 from .signature_batch import SignatureBatch
@@ -21,24 +24,36 @@ SIGNING_INVARIANTS = ["signature-valid", "nonce-unique", "threshold-enforced", "
                       "quorum-continuity", "one-signature-per-slot", "parts-return"]
 MOST_SKIPPED_TURNS = 20_000_000
 
-# A time in which nothing changed: the members and the other parts that may be down, and until when
-# each member is proven unable to run.
-Stretch = collections.namedtuple("Stretch", "start end down others absent")
+Number = TypeVar("Number", int, float)
+Spanning = TypeVar("Spanning", bound=Tuple[Any, ...])  # start, end and more
+Split = Tuple[int, int, Set[str], bool]  # see Signer.splits()
+# A part, from and until when it may be down, and from and until when it is proven unable to run.
+Downtime = Tuple[str, float, float, float, float]
 
 
-def nearest_rank(values, share):
+class Stretch(NamedTuple):
+    """A time in which nothing changed."""
+    start: float
+    end: float
+    down: FrozenSet[str]  # the members that may be down
+    others: FrozenSet[str]  # the other parts that may be down
+    absent: Dict[str, float]  # until when each member is proven unable to run
+
+
+def nearest_rank(values: Sorted[Number], share: float) -> Number:
     """Of sorted values."""
     return values[max(1, math.ceil(share * len(values))) - 1] if values else 0
 
 
-class Sweep:
+class Sweep(Generic[Spanning]):
     """Finds the spans (start, end, ...) that contain a time. The times must not decrease."""
 
-    def __init__(self, spans: Iterable[Any]) -> None:
-        self.waiting = sorted(enumerate(spans), key=lambda one: one[1][0], reverse=True)
-        self.open: List[Any] = []
+    def __init__(self, spans: Iterable[Spanning]) -> None:
+        self.waiting = sorted(enumerate(spans), key=lambda one: cast(float, one[1][0]),
+                              reverse=True)
+        self.open: List[Tuple[int, Spanning]] = []
 
-    def at(self, time_us: float) -> List[Any]:
+    def at(self, time_us: float) -> List[Spanning]:
         """In the order in which they were given."""
         while self.waiting and self.waiting[-1][1][0] <= time_us:
             bisect.insort(self.open, self.waiting.pop())
@@ -48,12 +63,14 @@ class Sweep:
 
 class Outcome:
     """Of one invariant."""
+    violations: Spool[str]
+    doubts: Spool[str]
 
-    def __init__(self):
+    def __init__(self) -> None:
         self.violations, self.doubts, self.checked, self.exercised = Spool(), Spool(), 0, True
 
     @property
-    def status(self):
+    def status(self) -> str:
         if self.violations or self.doubts:
             return "fail" if self.violations else "inconclusive"
         if not self.exercised:
@@ -63,8 +80,16 @@ class Outcome:
 
 class Signer(OwnSystem):
     """A signing run: every signature is verified here, and every invariant is derived again."""
+    keys: Table[str, Digest]
+    operations: Table[int, SignRequest]
+    late: List[Tuple[int, int]]  # when the load generator fell behind, and by how much
+    skipped: Spool[int]
+    timeline: List[Stretch]
+    requests: Spool[SignRequest]
+    digests: Spool[Digest]
+    wanted: Sorted[Digest]
 
-    def __init__(self, archive, rules=CURRENT_RULES):
+    def __init__(self, archive: Archive, rules: int = CURRENT_RULES) -> None:
         super().__init__(archive, rules)
         self.signing = self.terms["signing"]
         self.members, self.threshold = self.signing["members"], self.signing["threshold"]
@@ -76,8 +101,9 @@ class Signer(OwnSystem):
         self.outcomes, self.p99_missed = {name: Outcome() for name in SIGNING_INVARIANTS}, False
         self.load_all(("history", self.load_requests))
 
-    def load_requests(self):
-        ended, used, last = None, Table(), 0
+    def load_requests(self) -> None:
+        used: Table[str, None] = Table()
+        ended, last = None, 0
         for where, record in self.archive.records("history.ndjson", "roulette-history", 2):
             try:
                 if ended:
@@ -107,7 +133,7 @@ class Signer(OwnSystem):
                 raise Unreadable("%s: %r" % (where, error))
         self.check_history_end(ended)
 
-    def take_schedule_line(self, record):
+    def take_schedule_line(self, record: Record) -> None:
         turns = integer(record, "turns")
         if record["type"] == "skipped":
             first, last = integer(record, "first_intended_us"), integer(record, "last_intended_us")
@@ -123,7 +149,8 @@ class Signer(OwnSystem):
     def verify_requests(self) -> None:
         verifies = signature_check(self.signing["scheme"],
                                    bytes.fromhex(self.signing["public_key"]))
-        places, self.invoked = Table(), Sorted(one.invoked for one in self.operations.values())
+        places: Table[Tuple[bytes, bytes], int] = Table()
+        self.invoked: Sorted[float] = Sorted(one.invoked for one in self.operations.values())
         for one in self.operations.values():
             if one.signature:
                 places.setdefault((bytes.fromhex(one.digest), one.signature), len(places))
@@ -148,7 +175,7 @@ class Signer(OwnSystem):
         self.next_signature = earliest_end((one.sent, one.signed) for one in self.wanted
                                            if one.signed is not None)
 
-    def judge(self):
+    def judge(self) -> "Signer":
         if not self.begin_judging():
             return self
         self.verify_requests()
@@ -171,27 +198,27 @@ class Signer(OwnSystem):
         self.weigh_latency()
         return self
 
-    def fresh(self, start, end):
+    def fresh(self, start: float, end: float) -> Iterator[Digest]:
         """The digests that were first sent in this time."""
         return self.wanted[self.wanted.count_below(start):self.wanted.count_below(end)]
 
     def first_fresh(self, start: float, end: float) -> Iterator[Digest]:
         return itertools.islice(self.fresh(start, end), 1)
 
-    def paused(self, start, end):
+    def paused(self, start: float, end: float) -> float:
         return sum(max(0, min(end, to) - max(start, since)) for since, to in self.pauses)
 
     # ---- who was up ----
     @remembered
-    def part_faults(self):
+    def part_faults(self) -> Spool[Fault]:
         return Spool(fault for fault in self.fired()
                      if not takes_nothing_down(fault) and fault["signal"] != "network-delay")
 
-    def part_of(self, fault):
+    def part_of(self, fault: Fault) -> str:
         """The tap of one member counts as that member."""
         return self.terms.get("tap_members", {}).get(fault["victim"], fault["victim"])
 
-    def is_quorum_unclear(self):
+    def is_quorum_unclear(self) -> bool:
         """A member that is cut at one tap, or from some peers, may still be part of a quorum."""
         without = Sorted((one[:2] for one in self.timeline if len(one.down) > self.spare),
                          operator.itemgetter(1))
@@ -203,7 +230,7 @@ class Signer(OwnSystem):
             for start, _ in itertools.islice(
                 without[without.count_up_to(fault["proof"]["sent_us"]):], 1))
 
-    def parts_of(self, victims):
+    def parts_of(self, victims: Set[str]) -> Set[str]:
         """Those whose loss can excuse an outage. The tap of one member counts as that member."""
         named = {self.terms.get("tap_members", {}).get(victim, victim) for victim in victims}
         members = named & set(self.members)
@@ -211,7 +238,7 @@ class Signer(OwnSystem):
             named -= {name for name, part in self.parts.items() if "found" in part}
         return members | (named - set(self.terms.get("replicated", [])))
 
-    def stalled_in_tap_cut(self):
+    def stalled_in_tap_cut(self) -> bool:
         """A tap that counts like a relay may in fact carry the traffic of a single member."""
         return self.spare > 0 and any(
             min(until, fault.get("restarted_us") or FOREVER) -
@@ -222,13 +249,13 @@ class Signer(OwnSystem):
                                                   fault.get("restarted_us") or FOREVER))
 
     @remembered
-    def victims(self) -> Groups:
+    def victims(self) -> Groups[int, str]:
         return Groups((one["fault_id"], one["victim"]) for one in self.part_faults())
 
-    def victims_of(self, fault):
+    def victims_of(self, fault: Fault) -> Set[str]:
         return set(self.victims()[fault["fault_id"]])
 
-    def splits(self):
+    def splits(self) -> List[Split]:
         """(from, until, victims, whether the clients are cut too) of each proven cut between its
         victims and all other parts."""
         out = {}
@@ -238,7 +265,8 @@ class Signer(OwnSystem):
                 victims = self.victims_of(fault)
                 peers = set(fault["proof"]["seen"].get("peers") or [*self.parts, "(client)"])
                 if set(self.parts) <= victims | peers:
-                    out[fault["fault_id"]] = (fault["proof"]["sent_us"], fault["restarted_us"],
+                    out[fault["fault_id"]] = (fault["proof"]["sent_us"],
+                                              cast(int, fault["restarted_us"]),  # as it is proven
                                               victims, "(client)" in peers)
         return list(out.values())
 
@@ -246,26 +274,27 @@ class Signer(OwnSystem):
     def absent_until(self, member: str) -> Callable[[float], float]:
         return latest_end((one.start, one.absent.get(member, 0)) for one in self.timeline)
 
-    def signed_while_cut_off(self, digest, splits):
-        cuts = [one[2:] for one in splits.at(digest.sent) if digest.signed <= one[1]]
+    def signed_while_cut_off(self, digest: Digest, splits: Sweep[Split]) -> bool:
+        signed = cast(int, digest.signed)  # only a signed digest is passed
+        cuts = [one[2:] for one in splits.at(digest.sent) if signed <= one[1]]
         if not cuts:
             return False
         groups = collections.defaultdict(set)
         for member in self.members:
             if not any(clients and member in victims for victims, clients in cuts) and \
-                    digest.signed >= self.absent_until(member)(digest.sent):
+                    signed >= self.absent_until(member)(digest.sent):
                 groups[tuple(member in victims for victims, _ in cuts)].add(member)
         answered = next(one for one in digest.requests if one.valid and one.ended == digest.signed)
         asked = self.endpoint_members.get(answered.coordinator, self.members)
         return not any(len(self.members) - len(group) <= self.spare and group.intersection(asked)
                        for group in groups.values())
 
-    def cut_spans(self):
+    def cut_spans(self) -> List[Downtime]:
         """The victims of a cut are unreachable, unless a quorum is left only without its peers."""
-        def signs_without(names):
+        def signs_without(names: Set[str]) -> bool:
             parts = self.parts_of(names)
             return parts <= set(self.members) and len(parts) <= self.spare
-        out = []
+        out: List[Downtime] = []
         for _, lines in Groups((fault["fault_id"], fault) for fault in self.part_faults()
                                if fault["signal"] in CUTS).items():
             side = {line["victim"] for line in lines}
@@ -278,11 +307,11 @@ class Signer(OwnSystem):
         return out
 
     @remembered
-    def first_moments(self) -> Table:
+    def first_moments(self) -> Table[Tuple[object, ...], int]:
         return Table((tuple(as_key(event[name]) for name in ("fault_id", "name", "moment")),
                       event["t_us"]) for event in reversed(self.events["fault"]))
 
-    def absence(self, fault):
+    def absence(self, fault: Fault) -> Span:
         """When the victim is proven unable to run. A supervisor may restart it unseen."""
         if self.unproven(fault):
             return 0, 0
@@ -296,7 +325,7 @@ class Signer(OwnSystem):
             return 0, 0
         return start, FOREVER if end is None else end
 
-    def stretches(self):
+    def stretches(self) -> List[Stretch]:
         spans = [(fault["victim"], fault["proof"]["sent_us"], ready_at(fault), *self.absence(fault))
                  for fault in self.part_faults()
                  if fault["signal"] not in CUTS and
@@ -305,7 +334,8 @@ class Signer(OwnSystem):
         times = sorted({0, self.end} |
                        {at for span in spans for at in span[1:] if 0 < at < self.end})
         out, sweep = [], Sweep((span[1], span[2], span) for span in spans)
-        shared = functools.lru_cache(maxsize=None)(lambda names: names)  # few sets, many stretches
+        # There are few sets, and many stretches.
+        shared = functools.lru_cache(maxsize=None)(lambda names: cast("FrozenSet[str]", names))
         for start, end in zip(times, times[1:]):
             now = [span for _, until, span in sweep.at(start) if end <= until]
             down = frozenset(span[0] for span in now)
@@ -315,9 +345,9 @@ class Signer(OwnSystem):
                                shared(down - set(self.members)), absent))
         return out
 
-    def reached(self, digest, until):
+    def reached(self, digest: Digest, until: float) -> List[SignRequest]:
         """Its requests that left the client before this time, except to a member that was down."""
-        def in_vain(one):
+        def in_vain(one: SignRequest) -> object:
             members = self.endpoint_members.get(one.coordinator, [])
             at = bisect.bisect_right(self.stretch_starts, one.invoked) - 1
             return at >= 0 and one.invoked < self.timeline[at].end and \
@@ -326,14 +356,15 @@ class Signer(OwnSystem):
                 one.invoked < until and not in_vain(one)]
 
     @remembered
-    def probes(self, name):
+    def probes(self, name: str) -> List[Tuple[int, int, float]]:
         """(rule, from its first signal, until its last victim was ready) of each step."""
         steps = Groups((fault["fault_id"], fault) for fault in self.part_faults()
                        if fault.get("probe") == name)
         return [(faults[0]["rule"], min(one["proof"]["sent_us"] for one in faults),
                  max(map(ready_at, faults))) for _, faults in steps.items()]
 
-    def require_evidence(self, name, evidence, idle=()):
+    def require_evidence(self, name: str, evidence: Iterable[float],
+                         idle: Iterable[float] = ()) -> None:
         steps, outcome = self.probes(name), self.outcomes[name]
         evidence, idle = Sorted(evidence), Sorted(idle)
         showed = [rule for rule, since, to in steps if evidence.count_between(since, to)]
@@ -344,7 +375,7 @@ class Signer(OwnSystem):
         outcome.exercised = bool(evidence)
 
     # ---- the invariants, by their names ----
-    def signature_valid(self, outcome):
+    def signature_valid(self, outcome: Outcome) -> None:
         for one in self.requests:
             success = one.told == "accepted" and one.intent not in GETS
             if success or one.signature or one.undecodable:
@@ -352,8 +383,9 @@ class Signer(OwnSystem):
                 if not one.valid:
                     outcome.violations.append(one.answer_where + ": no valid signature")
 
-    def nonce_unique(self, outcome):
-        valid, first = Spool(one for one in self.requests if one.valid), Table()
+    def nonce_unique(self, outcome: Outcome) -> None:
+        valid = Spool(one for one in self.requests if one.valid)
+        first: Table[Sequence[object], Tuple[str, bytes]] = Table()
         for one in valid:
             nonce = one.signature[:32]  # -R has the same x; in Ed25519, another highest bit
             if self.signing["scheme"] == "ed25519":
@@ -371,12 +403,14 @@ class Signer(OwnSystem):
             outcome.doubts.append("fewer than two digests were signed")
 
     @remembered
-    def time_to_sign(self):
+    def time_to_sign(self) -> float:
         times = Sorted(one.ended - one.invoked for one in self.requests if one.valid)
         return 2 * nearest_rank(times, 0.5) if times else FOREVER
 
-    def threshold_enforced(self, outcome):
-        enough, evidence, at_member = self.time_to_sign(), Spool(), Spool()
+    def threshold_enforced(self, outcome: Outcome) -> None:
+        enough = self.time_to_sign()
+        evidence: Spool[int] = Spool()
+        at_member: Spool[int] = Spool()
         for stretch in self.timeline:
             if len(stretch.absent) <= self.spare:
                 continue
@@ -403,12 +437,14 @@ class Signer(OwnSystem):
                                          for _, since, to in self.probes("threshold-enforced"))
         self.endpoint_unknown = bool(evidence and not outcome.violations and not asked_member)
 
-    def member_rejoins(self, outcome):
+    def member_rejoins(self, outcome: Outcome) -> None:
         returns = Sorted((fault for fault in self.part_faults() if
                           self.part_of(fault) in self.members and not self.unproven(fault)),
                          key=ready_at)
         shown, evidence, idle, taken = 0, [], [], 0
-        unshown, killed, connected_anew = collections.defaultdict(list), {}, set()  # by member
+        unshown: Dict[str, List[int]] = collections.defaultdict(list)  # by member
+        killed: Dict[str, int] = {}
+        connected_anew = set()
         probed_until = latest_end(step[1:] for step in self.probes("member-rejoins"))
         for i, (start, end, down, others, absent) in enumerate(self.timeline):
             if others or not len(absent) == len(down) == self.spare:
@@ -435,14 +471,14 @@ class Signer(OwnSystem):
         outcome.checked = shown + len(outcome.violations)
         self.require_evidence("member-rejoins", evidence, idle)
 
-    def waited_too_long(self, start, end, outcome):
+    def waited_too_long(self, start: float, end: float, outcome: Outcome) -> bool:
         requests = Spool(one for digest in self.fresh(start, end)
                          for one in self.reached(digest, end))
         since = min((one.invoked for one in requests), default=end)
         until = min(end, max((one.ended for one in requests), default=start))
         return self.too_long(since, until, outcome)
 
-    def too_long(self, since, until, outcome):
+    def too_long(self, since: float, until: float, outcome: Outcome) -> bool:
         """Whether the signer itself is to blame for a time that is longer than the objective."""
         if until - since - self.paused(since, until) <= self.limit:
             return False
@@ -452,33 +488,36 @@ class Signer(OwnSystem):
             return False
         return True
 
-    def outages(self):
+    def outages(self) -> Iterator[Tuple[int, int]]:
         """(from, until): how long neither a digest nor any later one was signed,
         while something was being requested."""
-        out, winner, waited = Spool(), None, 0
+        out: Spool[Tuple[int, int, bool]] = Spool()
+        winner: Optional[Digest] = None
+        waited = 0
         for digest in (one for one in reversed(self.wanted) if one.purpose != "first"):
-            if digest.signed is not None and (winner is None or digest.signed <= winner.signed):
+            if digest.signed is not None and (winner is None or
+                                              digest.signed <= cast(int, winner.signed)):
                 winner, waited, until = digest, 0, digest.signed
             else:
                 waited = max(waited, digest.until)
-                until = winner.signed if winner and waited >= winner.sent else waited
+                until = cast(int, winner.signed) if winner and waited >= winner.sent else waited
             while out and out[-1][1] <= until and not (out[-1][2] and winner):
                 out.drop_last()  # it lies within this one
             out.append((digest.sent, until, winner is None))
         return (one[:2] for one in reversed(out))
 
     @remembered
-    def outage_index(self) -> Tuple[Sorted, Sorted]:
+    def outage_index(self) -> Tuple[Sorted[Tuple[int, int]], Sorted[int]]:
         long = Sorted((one for one in self.outages() if one[1] - one[0] > self.limit), first_of)
         return long, Sorted(itertools.accumulate((until for _, until in long), max))
 
-    def long_outages(self, start: float, end: float) -> Iterator[Tuple[int, int]]:
+    def long_outages(self, start: float, end: float) -> Iterator[Span]:
         """The outages beyond the objective, from the first to the last that touches this time."""
         long, latest_ends = self.outage_index()
         return long[latest_ends.count_below(start):long.count_up_to(end)]
 
-    def able_to_sign(self):
-        out = []
+    def able_to_sign(self) -> List[Span]:
+        out: List[Span] = []
         for stretch in self.timeline:
             if stretch.others or len(stretch.down) > self.spare:
                 continue
@@ -486,15 +525,16 @@ class Signer(OwnSystem):
             out.append((out.pop()[0] if joined else stretch.start, stretch.end))
         return out
 
-    def own_delay(self, start, end):
+    def own_delay(self, start: float, end: float) -> int:
         """A line about late turns is written after them."""
         after = [late for at, late in self.late if end <= at <= end + 5_000_000][:1]
         return max([late for at, late in self.late if start <= at < end] + after, default=0)
 
-    def quorum_continuity(self, outcome):
+    def quorum_continuity(self, outcome: Outcome) -> None:
         for start, end in self.able_to_sign():
             outcome.checked += self.wanted.count_below(end) - self.wanted.count_below(start)
-            first_request, reported = next(self.invoked.between(start, FOREVER), FOREVER), 0
+            first_request = next(self.invoked.between(start, FOREVER), FOREVER)
+            reported: float = 0
             for since, until in self.long_outages(start, end):
                 since, until = since if since >= start else first_request, min(until, end)
                 if since >= reported and self.too_long(since, until, outcome):
@@ -510,7 +550,7 @@ class Signer(OwnSystem):
         if self.many_unsigned():
             outcome.doubts.append("too many digests were never signed")
 
-    def waited_for_a_member(self):
+    def waited_for_a_member(self) -> bool:
         """A quick restart ends an outage in time even in a group without failover."""
         least, able, shown, awaited = max(250_000, self.time_to_sign()), self.able_to_sign(), [], []
         able_until = latest_end(able)
@@ -531,7 +571,7 @@ class Signer(OwnSystem):
                 awaited.append(self.part_of(fault))
         return self.spare > 0 and bool(set(awaited) - set(shown))
 
-    def many_unsigned(self):
+    def many_unsigned(self) -> bool:
         """More than one in 100 digests of the load, or one in 20 heartbeats, without an excuse."""
         neglected = self.neglected()
         lost = collections.Counter(one.purpose for one in neglected)
@@ -540,20 +580,22 @@ class Signer(OwnSystem):
         return lost[""] * 100 > due[""] or \
             lost["heartbeat"] > 1 and lost["heartbeat"] * 20 > due["heartbeat"]
 
-    def unsettled(self):
+    def unsettled(self) -> List[Span]:
         """From each fault, and each return of a part, until the next fresh signature."""
         fired = self.fired()
-        return [(one["proof"]["sent_us"], self.next_signature(gone_at(one))) for one in fired] + \
-            [(one["ready_us"] - 100_000, self.next_signature(one["ready_us"])) for one in fired
-             if one.get("ready_us") is not None]
+        out: List[Span] = [(one["proof"]["sent_us"], self.next_signature(gone_at(one)))
+                           for one in fired]
+        return out + [(ready_at(one) - 100_000, self.next_signature(ready_at(one))) for one in fired
+                      if one.get("ready_us") is not None]
 
-    def neglected(self):
+    def neglected(self) -> Spool[Digest]:
         """The digests that were never signed, although no fault explains it."""
-        unsettled, enough, out = self.unsettled(), max(250_000, self.time_to_sign()), Spool()
+        unsettled, enough = self.unsettled(), max(250_000, self.time_to_sign())
+        out: Spool[Digest] = Spool()
         able_until, unsettled_until = latest_end(self.able_to_sign()), latest_end(unsettled)
         changes = Sorted(start for start, _ in unsettled)
 
-        def is_calm(request):
+        def is_calm(request: SignRequest) -> bool:
             since, until = request.invoked, min(request.ended, request.invoked + enough)
             return until <= able_until(since) and since >= unsettled_until(until)
         for digest in self.wanted:
@@ -571,17 +613,17 @@ class Signer(OwnSystem):
         return out
 
     @remembered
-    def changes(self) -> Sorted:
+    def changes(self) -> Sorted[float]:
         return Sorted(at for fault in self.fired() for at in (gone_at(fault), ready_at(fault)))
 
-    def is_cut_short(self, start, end):
+    def is_cut_short(self, start: float, end: float) -> bool:
         """A fault that takes the quorum at `end` may also restart a group that hung."""
         least = max(self.limit // 4, self.time_to_sign())
         changes = self.changes().between(start, end)
         return any(end - first.sent > least and self.next_signature(at) >= end
                    for at in changes for first in self.first_fresh(at, end))
 
-    def require_signing_after_faults(self, outcome):
+    def require_signing_after_faults(self, outcome: Outcome) -> None:
         lost = FOREVER  # from when on too few members were up for the rest of the run
         for stretch in reversed(self.timeline):
             if len(stretch.down) <= self.spare:
@@ -599,8 +641,8 @@ class Signer(OwnSystem):
                     self.next_signature(gone_at(fault)) == FOREVER:
                 outcome.doubts.append("nothing was signed after fault %d" % fault["fault_id"])
 
-    def one_signature_per_slot(self, outcome):
-        first = Table()
+    def one_signature_per_slot(self, outcome: Outcome) -> None:
+        first: Table[object, Digest] = Table()
         for digest in self.wanted:
             if digest.slot is not None and digest.signed is not None and \
                     first.setdefault(digest.slot, digest) is not digest:
@@ -620,7 +662,7 @@ class Signer(OwnSystem):
                 last_refusal(fault["proof"]["sent_us"]) >= gone_at(fault) for fault in kills):
             outcome.doubts.append("no conflicting request was refused across a kill")
 
-    def parts_return(self, outcome):
+    def parts_return(self, outcome: Outcome) -> None:
         outcome.checked = sum(fault["fired"] is True and not stays_down(fault)
                               for fault in self.faults)
         outcome.exercised = outcome.checked > 0
@@ -633,7 +675,7 @@ class Signer(OwnSystem):
                 outcome.doubts.append("nothing was signed within the objective of a part")
 
     # ---- latency ----
-    def waits(self):
+    def waits(self) -> Iterator[Tuple[int, int, bool]]:
         """(intended start, end, unanswered) of each request of the load."""
         load = itertools.chain(((one.requests[0].intended, one.signed) for one in self.wanted
                                 if not one.purpose and not one.replaced),
@@ -641,15 +683,15 @@ class Signer(OwnSystem):
         return ((due, max(due, self.end) if signed is None else signed, signed is None)
                 for due, signed in load)
 
-    def by_phase(self, waits):
-        out = {"undisturbed": Spool(), "disturbed": Spool()}
+    def by_phase(self, waits: Iterable[Tuple[int, int, bool]]) -> Dict[str, Sorted[float]]:
+        out: Dict[str, Spool[float]] = {"undisturbed": Spool(), "disturbed": Spool()}
         for start, end, _ in waits:
             if self.phases.get("undisturbed", FOREVER) <= start < self.phases.get("drain", FOREVER):
                 disturbed = max(start, end) >= self.phases.get("disturbed", FOREVER)
                 out["disturbed" if disturbed else "undisturbed"].append((end - start) / 1000)
         return {phase: Sorted(values) for phase, values in out.items()}
 
-    def weigh_latency(self):
+    def weigh_latency(self) -> None:
         own = max((late for _, late in self.late), default=0)
         if own > self.limit:
             self.doubts.append("the load generator fell behind")
@@ -667,7 +709,7 @@ class Signer(OwnSystem):
         if not any(phases) or p99 > objective and not self.p99_missed:
             self.doubts.append("the objective p99_ms was not shown to be met")
 
-    def violations(self):
+    def violations(self) -> List[str]:
         return ["%s: %s" % (name, what) for name, outcome in self.outcomes.items()
                 for what in outcome.violations[:MOST_LISTED]] + \
             ["p99_ms: the objective was missed"] * self.p99_missed

@@ -1,6 +1,7 @@
 """The digests and requests of a signing run, and the check of one signature."""
 import functools
 import re
+from typing import Callable, List, Optional
 
 from .bip340_ecdsa import Curve
 from .curves import P256, SECP256K1, decompress
@@ -9,10 +10,11 @@ from .hashes import tagged_hash
 from .history import Request
 from .own_system import FOREVER
 from .record_fields import GETS, integer, text
+from .record_types import Record
 from .signature_batch import WINDOW
 
 
-def signature_check(scheme, key):
+def signature_check(scheme: str, key: bytes) -> Callable[..., bool]:
     """A function of a digest, 64 bytes and a window. ECDSA takes the digest as its hash, and a
     high s."""
     if scheme == "ed25519":
@@ -27,8 +29,9 @@ def signature_check(scheme, key):
 
 class Digest:
     """One digest, over all requests for it."""
+    requests: List["SignRequest"]
 
-    def __init__(self, where, record):
+    def __init__(self, where: str, record: Record) -> None:
         self.where, self.hex, self.slot = where, text(record, "digest"), record.get("slot")
         self.purpose = record.get("purpose") or ""
         if self.purpose not in ("", "first", "heartbeat", "conflict"):
@@ -37,10 +40,11 @@ class Digest:
                        text(record, "preimage").encode()).hex() != self.hex:
             raise ValueError("the digest is not the tagged hash of its preimage")
         self.requests, self.replaced = [], False
-        self.sent = self.until = self.signed = None
+        self.sent = self.until = 0  # until sum_up()
+        self.signed: Optional[int] = None
         self.refused = False
 
-    def sum_up(self, requests):
+    def sum_up(self, requests: List["SignRequest"]) -> None:
         self.requests = requests
         asked = [one for one in self.requests if one.intent not in GETS]
         self.sent = self.requests[0].invoked
@@ -51,7 +55,9 @@ class Digest:
 
 
 class SignRequest(Request):
-    def __init__(self, where, record, digest):
+    commitments: List[str]
+
+    def __init__(self, where: str, record: Record, digest: Digest) -> None:
         super().__init__(where, record)
         self.digest, self.intended = digest.hex, integer(record, "intended_us")
         if self.intent not in GETS and (record["digest"], record.get("slot")) != (digest.hex,
@@ -60,7 +66,7 @@ class SignRequest(Request):
         self.signature, self.undecodable, self.commitments, self.valid = b"", "", [], False
         self.next_sent = FOREVER  # when the next request of any digest was sent
 
-    def end(self, where, record):
+    def end(self, where: str, record: Record) -> None:
         super().end(where, record)
         if record["type"] != "answer":
             return
@@ -75,6 +81,6 @@ class SignRequest(Request):
                             if one]
 
 
-def is_own_answer(request):
+def is_own_answer(request: Request) -> bool:
     """A gateway's 502 or 504 and a driver's `unknown` may only mean that a member is dead."""
     return request.told == "refused" or request.status not in (None, 0, 502, 504)

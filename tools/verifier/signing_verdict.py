@@ -1,10 +1,13 @@
 """Compares the verdict of a signing run with what its records give."""
+from .archive import Archive
 from .own_verdict import check_counts, check_ending, check_result
+from .record_types import Verdict
+from .report import Report
 from .scratch import Spool
 from .signing import SIGNING_INVARIANTS, Signer, nearest_rank
 
 
-def check_signing_figures(signer, report, verdict):
+def check_signing_figures(signer: Signer, report: Report, verdict: Verdict) -> None:
     counted = Spool((one.signed is not None, one.refused) for one in signer.wanted
                     if one.purpose != "conflict" and not one.replaced)
     signed, refused = (sum(one[i] for one in counted) for i in range(2))
@@ -22,7 +25,7 @@ def check_signing_figures(signer, report, verdict):
             report.find("verdict.json: its %s latencies are not those of the records" % phase)
 
 
-def check_signer(archive, report, verdict):
+def check_signer(archive: Archive, report: Report, verdict: Verdict) -> None:
     """The verdict on a user's own signer, derived again."""
     signer, report.kind_of_rules = Signer(archive, report.rules).judge(), "signing"
     stated = {one["id"]: one for one in verdict["invariants"]}

@@ -1,8 +1,10 @@
 """Finds the signatures in the inputs of any Bitcoin transaction."""
+from typing import List, Optional, Tuple
+
 from .curves import N
 
 
-def der_signature(item):
+def der_signature(item: bytes) -> Optional[Tuple[int, int]]:
     """(r, the lower of s and -s) of DER with a hash type; None for anything else."""
     if len(item) < 9 or item[0] != 0x30 or item[1] != len(item) - 3:
         return None
@@ -15,7 +17,7 @@ def der_signature(item):
     return numbers[0], min(numbers[1], (N - numbers[1]) % 2**256)
 
 
-def input_signatures(script, witness):
+def input_signatures(script: bytes, witness: List[bytes]) -> List[Tuple[int, int, bool]]:
     """(r, s, whether it is BIP 340) of each signature of one input."""
     items = witness[:-1] if len(witness) >= 2 and witness[-1][:1] == b"\x50" else witness  # annex
     if len(items) >= 2:  # a script path ends in the script and a control block

@@ -2,14 +2,16 @@
 import collections
 import json
 
+from .archive import Archive
 from .findings import MOST_LISTED
 from .formats import CURRENT_RULES, FIRST_RULES, SINCE_RULES_2, VIEWS_NUMBER
 from .manifest import MANIFEST
 from .record_access import recorded_under
-from .report import LaterRules
+from .record_types import Verdict
+from .report import LaterRules, Report
 
 
-def check_rules(archive, report, verdict, least):
+def check_rules(archive: Archive, report: Report, verdict: Verdict, least: int) -> None:
     """Which rules the verdict names, and whether it may."""
     rules = verdict.get("rules", FIRST_RULES)
     if type(rules) is not int or rules < FIRST_RULES:
@@ -38,7 +40,7 @@ def check_rules(archive, report, verdict, least):
     return None
 
 
-def check_findings(report, verdict):
+def check_findings(report: Report, verdict: Verdict) -> None:
     """From rules 2 on: the findings and the coverage fit the result, statuses and counts."""
     kinds = collections.Counter(one["kind"] for one in verdict["findings"])
     due = "fail" if kinds["violation"] else "inconclusive" if kinds["doubt"] else "pass"
@@ -55,7 +57,7 @@ def check_findings(report, verdict):
         report.find("verdict.json: the points in its coverage do not match its proven faults")
 
 
-def admits_change(verdict, rules, record):
+def admits_change(verdict: Verdict, rules: int, record: str) -> bool:
     """Whether the verdict itself says that this record is not the one of the run's end."""
     if verdict["verdict"] != "inconclusive":
         return False

@@ -1,12 +1,15 @@
 """Selects the workload of a run on a user's own system."""
 import re
 
+from .archive import Archive
 from .manifest import IDENTITY
 from .payout import check_system
+from .record_types import Verdict
+from .report import Report
 from .signing_verdict import check_signer
 
 
-def check_own_system(archive, report, verdict):
+def check_own_system(archive: Archive, report: Report, verdict: Verdict) -> None:
     written = archive.read("experiment.yaml").decode("utf-8")
     if not re.search(r"(^ *(- +)?|[{,]\s*)[\"']?system[\"']? *:", written, flags=re.M):
         return report.find("environment.json describes a user's system, but experiment.yaml does "
