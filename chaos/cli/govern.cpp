@@ -5,6 +5,7 @@
 #include <set>
 
 #include "chaos/cli/command.h"
+#include "chaos/evidence/signing/key_file.h"
 #include "chaos/evidence/signing/operator_key.h"
 #include "chaos/experiment/experiment_input.h"
 #include "chaos/govern/acts.h"
@@ -94,9 +95,10 @@ Result<govern::Person> person_of(const std::string& text) {
   }
   const auto file = runtime::read_whole_file(key, kMostKeyBytes);
   if (!file) return invalid(file.error().message);
-  const auto pem = evidence::public_key_from_pem(std::string(file->begin(), file->end()));
-  if (pem) {
-    person.key = *pem;
+  const auto pem = evidence::public_key_of_file(*file);
+  if (!pem) return invalid(key + ": " + pem.error().message);
+  if (pem->has_value()) {
+    person.key = **pem;
     return person;
   }
   const auto own = evidence::read_operator_key(key);

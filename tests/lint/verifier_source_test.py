@@ -53,7 +53,7 @@ class Checkout(unittest.TestCase):
     def test_the_exempt_modules_get_no_new_definition(self):
         """New code belongs in a module that the linters check. These numbers may only fall."""
         found = [item for path in OLDER for item in definitions(path).items()]
-        self.assertLessEqual(sum("." not in name for name, _ in found), 137)
+        self.assertLessEqual(sum("." not in name for name, _ in found), 136)
         self.assertLessEqual(sum("." in name for name, _ in found), 152)
 
     def test_each_stub_matches_its_module(self):

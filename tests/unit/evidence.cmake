@@ -33,6 +33,9 @@ python_test("unit: Python alone verifies compressed bundles and a chain of segme
 python_test("unit: tool and Python alone name the same damage to a bundle's audit log"
   ${CMAKE_CURRENT_SOURCE_DIR}/verify_audit_test.py $<TARGET_FILE:small_bundle>
   $<TARGET_FILE:roulette>)
+python_test("unit: both verifiers read the file of key show, and refuse an ambiguous key file"
+  ${CMAKE_CURRENT_SOURCE_DIR}/verify_trust_test.py $<TARGET_FILE:small_bundle>
+  $<TARGET_FILE:roulette>)
 python_test("unit: JUnit files of a run and of a matrix are valid by a schema"
   ${CMAKE_CURRENT_SOURCE_DIR}/junit_test.py $<TARGET_FILE:small_bundle> $<TARGET_FILE:roulette>)
 python_test("unit: a bundle's views are what the Chaos Toolkit and OSCAL document"

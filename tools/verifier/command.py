@@ -13,17 +13,7 @@ from .formats import FIRST_RULES
 from .output import USAGE, VisibleText, say
 from .report import LaterRules, Report, TooLarge
 from .scratch import ScratchError
-from .statement import fingerprint, key_of_pem
-
-
-def trusted_of(word):
-    if re.match(r"SHA256:[0-9a-f]{64}\Z", word):
-        return word
-    with open(word, encoding="latin-1") as file:
-        key = key_of_pem(file.read())
-    if key is None:
-        raise ValueError("not an Ed25519 public key in PEM format")
-    return fingerprint(key)
+from .trusted_key import trusted_of
 
 
 def main(arguments):

@@ -5,6 +5,9 @@ from .archive import Archive
 from .record_types import Results
 from .report import Report
 
+PEM_START: str
+PEM_END: str
+
 
 def key_of_pem(text: str) -> Optional[bytes]: ...
 def fingerprint(key: bytes) -> str: ...

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "chaos/evidence/signing/key_file.h"
 #include "common/base/freed_by.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/environment.h"
@@ -138,8 +139,9 @@ Result<std::string> trusted_fingerprint(const std::string& trust) {
   const Result<Bytes> content = runtime::read_whole_file(trust, kMaxKeyFile);
   if (!content)
     return Error{ErrorKind::Usage, "--trust " + trust + ": neither a fingerprint nor a key file"};
-  const std::string pem(content->begin(), content->end());
-  if (const auto key = public_key_from_pem(pem); key.ok()) return fingerprint(*key);
+  const auto key = public_key_of_file(*content);
+  if (!key) return Error{ErrorKind::Usage, "--trust " + trust + ": " + key.error().message};
+  if (key->has_value()) return fingerprint(**key);
   const Result<OperatorKey> own = read_operator_key(trust);
   if (!own)
     return Error{ErrorKind::Usage, "--trust " + trust + ": not an Ed25519 key in PEM format"};
