@@ -6378,6 +6378,8 @@ def check_governance(archive, report, asked):
 
 # ---- verifier/run_bundle.py ----------------------------------------------------------------------
 # Verifies the bundle of one run, and lists what is not checked.
+TERMS_UNCHECKED = "that the objectives and keys in environment.json are those of experiment.yaml"
+
 
 def verify_run(archive: Archive, trusted: Optional[str], report: Report, governance: Optional[str],
                min_rules: int) -> Tuple[Optional[Verdict], Optional[str]]:
@@ -6413,7 +6415,8 @@ def verify_run(archive: Archive, trusted: Optional[str], report: Report, governa
             report.find(name + " does not belong in a bundle")
     if not known_views:
         report.other_views = archive.views
-    report.unchecked += ([] if report.own_system else ELSEWHERE) + [
+    report.unchecked += ([TERMS_UNCHECKED] if report.own_system else ELSEWHERE) + [
+        "that the programs and the machine in environment.json are those that ran",
         "the schedule against its seed, floors, the steady state and " +
         ("the figures of each fault" if report.kind_of_rules == "signing" else "latencies"),
         "the sentences in verdict.json, the arguments of its findings, and its coverage figures",
@@ -6865,6 +6868,9 @@ def verify_ceremonies(archive: Archive, trusted: Optional[str], report: Report,
                 "not in the tool's canonical format")
         history = KeyHistory(stated)
         report.key_history = history.lines
+        report.unchecked += ["that the newest ceremonies and all restores are listed",
+                             "who held the host keys, and that old shares were erased",
+                             "the dates and numbers of the ceremonies, and the times of restores"]
         check_time_stamp(archive, report)
         return check_envelope(archive, report, history.results, trusted)
     except Unreadable as error:
@@ -6978,6 +6984,8 @@ class Canary:
         report.count("links of the chain", len(self.links))
         if self.pruned:
             report.unchecked.append("passed segments whose bundles were pruned: %d" % self.pruned)
+        report.unchecked.append("the times, reasons, alarm counts and experiment digests that the "
+                                "links state")
         if not head:
             report.unchecked.append("that the newest segments were not removed (use --head)")
         results = collections.Counter(link["result"] for link in self.links)

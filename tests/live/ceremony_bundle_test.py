@@ -51,6 +51,8 @@ class Ceremonies(unittest.TestCase):
             self.assertEqual(got, code, said)
             for text in texts:
                 self.assertIn(text, said)
+        if code == 0:  # `said` is now the Python verifier's
+            self.assertIn("not checked here: that the newest ceremonies", said)
 
     def forged(self, change, **files):
         """With the results of the true history, under a valid signature."""

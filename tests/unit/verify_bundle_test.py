@@ -207,6 +207,7 @@ class Accepts(Bundles):
         for name in ("no-duplicate-payment", "books-balance", "signing-policy-respected"):
             self.assertRegex(out, "checked: %s: [1-9]" % name)
         self.assertIn("not checked here: quorum-continuity\n", out)
+        self.assertIn("not checked here: that the programs", out)
         self.assertIn("checked: signature of the cluster's own key over", out)
 
     def test_a_fraction_as_the_tool_writes_it(self):

@@ -127,6 +127,7 @@ class Segments(Bundles):
     def test_an_intact_chain_lists_its_results(self) -> None:
         self.gives(0, "segments stated: 2 pass, 1 fail\n", "--head", self.head)
         self.gives(0, "not checked here: that the newest segments were not removed")
+        self.gives(0, "not checked here: the times, reasons")
         self.gives(0, "VIOLATION  bundles/00000002.tar.gz: no-duplicate-payment")
         self.gives(1, "but the trusted key is", "--trust", self.trusted)
         self.gives(1, "00000001.tar.gz: verdict.json: judged under", "--min-rules", "9", "--first")

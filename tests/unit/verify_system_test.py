@@ -42,6 +42,7 @@ class Accepts(Forgeries):
         code, out = verified(pathlib.Path(self.folder.name) / "system.tar")
         self.assertEqual(code, 0, out)
         self.assertIn("checked: payments of the system under test: 3\n", out)
+        self.assertIn("not checked here: " + auditor.TERMS_UNCHECKED, out)
         self.assertIn("checked: faults with a proof: 1\n", out)
         self.assertNotIn("quorum", out)
         self.assertTrue(out.endswith("verdict stated: pass; money rules violated: 0\n"), out)

@@ -125,6 +125,8 @@ class Canary:
         report.count("links of the chain", len(self.links))
         if self.pruned:
             report.unchecked.append("passed segments whose bundles were pruned: %d" % self.pruned)
+        report.unchecked.append("the times, reasons, alarm counts and experiment digests that the "
+                                "links state")
         if not head:
             report.unchecked.append("that the newest segments were not removed (use --head)")
         results = collections.Counter(link["result"] for link in self.links)

@@ -222,6 +222,9 @@ def verify_ceremonies(archive: Archive, trusted: Optional[str], report: Report,
                 "not in the tool's canonical format")
         history = KeyHistory(stated)
         report.key_history = history.lines
+        report.unchecked += ["that the newest ceremonies and all restores are listed",
+                             "who held the host keys, and that old shares were erased",
+                             "the dates and numbers of the ceremonies, and the times of restores"]
         check_time_stamp(archive, report)
         return check_envelope(archive, report, history.results, trusted)
     except Unreadable as error:

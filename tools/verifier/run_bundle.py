@@ -13,6 +13,8 @@ from .run_verdict import ELSEWHERE, check_run
 from .statement import check_envelope, check_time_stamp
 from .verdict_rules import check_findings, check_rules
 
+TERMS_UNCHECKED = "that the objectives and keys in environment.json are those of experiment.yaml"
+
 
 def verify_run(archive: Archive, trusted: Optional[str], report: Report, governance: Optional[str],
                min_rules: int) -> Tuple[Optional[Verdict], Optional[str]]:
@@ -48,7 +50,8 @@ def verify_run(archive: Archive, trusted: Optional[str], report: Report, governa
             report.find(name + " does not belong in a bundle")
     if not known_views:
         report.other_views = archive.views
-    report.unchecked += ([] if report.own_system else ELSEWHERE) + [
+    report.unchecked += ([TERMS_UNCHECKED] if report.own_system else ELSEWHERE) + [
+        "that the programs and the machine in environment.json are those that ran",
         "the schedule against its seed, floors, the steady state and " +
         ("the figures of each fault" if report.kind_of_rules == "signing" else "latencies"),
         "the sentences in verdict.json, the arguments of its findings, and its coverage figures",
