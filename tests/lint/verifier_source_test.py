@@ -4,6 +4,7 @@ Invariant: the generator runs in a tree of its own, so no test writes into the c
 """
 import ast
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -55,6 +56,19 @@ class Checkout(unittest.TestCase):
         found = [item for path in OLDER for item in definitions(path).items()]
         self.assertLessEqual(sum("." not in name for name, _ in found), 136)
         self.assertLessEqual(sum("." in name for name, _ in found), 152)
+
+    def test_the_auditor_s_page_names_functions_that_exist_and_are_short(self):
+        page = (ROOT / "docs/READING_THE_VERIFIER.md").read_text()
+        rows = re.findall(r"^\| `(\w+\.py)` \| ([^|]+) \|", page, re.M)
+        self.assertEqual(len(rows), len(re.findall(r"^\| (?!module )", page, re.M)))
+        lines = {}
+        for module, names in rows:
+            defined = definitions(PACKAGE / module)
+            for name in names.replace("`", "").split(", "):
+                self.assertIsInstance(defined.get(name), ast.FunctionDef, f"{module}: {name}")
+                lines[name] = defined[name].end_lineno - defined[name].lineno + 1
+        stated = int(re.search(r"about (\d+) lines", page)[1])
+        self.assertAlmostEqual(sum(lines.values()), stated, delta=stated // 10)
 
     def test_each_stub_matches_its_module(self):
         stubs = sorted(PACKAGE.glob("*.pyi"))
