@@ -247,6 +247,14 @@ TEST_CASE("what a run that was killed left is told with what to do, until it is 
     CHECK(left_parts().empty());
     forget_part(part);
   }
+  SECTION("the draft of another run's note stays until that run has ended") {
+    REQUIRE(left_parts().empty());
+    const fs::path draft =
+        folder / ("roulette-parts-" + std::to_string(::getuid())) / (number + "-payout.new");
+    std::ofstream(draft) << R"({"tool":)";
+    CHECK(left_parts().empty());
+    CHECK(fs::exists(draft));
+  }
   if (part.command.empty()) CHECK(left_parts().empty());
   ::kill(pid, SIGKILL);
   ::waitpid(pid, nullptr, 0);

@@ -2,6 +2,8 @@
 #include "chaos/target/system/left_parts.h"
 
 #include <cerrno>
+#include <charconv>
+#include <csignal>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
@@ -37,6 +39,15 @@ std::optional<HeldProcess> living(const json& process) {
   if (held && held->facts().start_ticks == process.at("start_ticks").get<std::uint64_t>())
     return std::move(held).value();
   return std::nullopt;
+}
+
+// A note's name starts with its writer's pid. While that process lives, a note that does not parse
+// may be an unfinished draft.
+bool writer_may_live(const fs::path& note) {
+  const std::string name = note.filename().string();
+  pid_t pid = 0;
+  std::from_chars(name.data(), name.data() + name.size(), pid);
+  return pid > 0 && ::kill(pid, 0) == 0;
 }
 
 bool is_back(const json& note) {
@@ -119,6 +130,7 @@ std::vector<std::string> left_parts() {
       if (note.at("tool").at("pid") == ::getpid() || living(note.at("tool"))) continue;
       line = told(note);
     } catch (const json::exception&) {  // cut off while it was written: nothing was done yet
+      if (writer_may_live(i->path())) continue;
     }
     if (line.empty())
       ::unlink(i->path().c_str());
