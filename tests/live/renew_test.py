@@ -26,12 +26,15 @@ def renew(cluster, *words):
 
 def killed_at(test, cluster, step, *words):
     """`renew`, killed when it says that it begins this step."""
-    with subprocess.Popen([run_tool.TOOL, "renew", str(cluster.run), *map(str, words)],
-                          stdin=subprocess.DEVNULL, stderr=subprocess.PIPE,
-                          text=True) as process:
-        told = next((line for line in process.stderr if line.startswith(step)), None)
-        process.kill()
-    test.assertIsNotNone(told, step)
+    library = cluster.runs / "kill_at_step.so"
+    if not library.exists():
+        subprocess.run(["cc", "-shared", "-fPIC", "-o", library,
+                        run_tool.ROOT / "tests/live/kill_at_step.c"], check=True, timeout=60)
+    done = subprocess.run([run_tool.TOOL, "renew", str(cluster.run), *map(str, words)],
+                          env=dict(os.environ, LD_PRELOAD=str(library), KILL_AT_STEP=step),
+                          stdin=subprocess.DEVNULL, capture_output=True, text=True,
+                          timeout=MOST_S * run_tool.PATIENCE)
+    test.assertEqual(done.returncode, -signal.SIGKILL, f"{step}: {done.stderr}")
 
 
 class Renewing:
