@@ -16,23 +16,28 @@ set(ROULETTE_TEST_PATIENCE 5)
 # Python's unittest exits with 0 after a skip. This is its last line then, unless a test failed.
 set(ROULETTE_PYTHON_SKIPPED "OK [(]skipped=[0-9]+[)]")
 
+# The weight of a test that harness/weights.txt does not list.
+set(ROULETTE_ONE_CORE 10)
+include(harness/launched_test.cmake)
+
 # roulette_test(NAME name TIER tier SOURCES a.cpp ... LINK target ... [TIMEOUT s])
 function(roulette_test)
   cmake_parse_arguments(T "" "NAME;TIER;TIMEOUT" "SOURCES;LINK" ${ARGN})
   if(NOT T_TIMEOUT)
     set(T_TIMEOUT 120)
   endif()
-  set(cost 0)
-  if(T_TIER STREQUAL live)  # who may take longest begins before the others
-    set(cost ${T_TIMEOUT})
-  endif()
   math(EXPR T_TIMEOUT "${T_TIMEOUT} * ${ROULETTE_TEST_PATIENCE}")
   add_executable(${T_NAME} ${T_SOURCES})
   target_link_libraries(${T_NAME} PRIVATE roulette_test_main ${T_LINK})
   set_target_properties(${T_NAME} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+  if(T_TIER STREQUAL live)  # Catch2's module puts this in front of each test's command
+    set_target_properties(${T_NAME} PROPERTIES
+      CROSSCOMPILING_EMULATOR "${ROULETTE_LAUNCHER};--timeout=${T_TIMEOUT};--")
+    math(EXPR T_TIMEOUT "${T_TIMEOUT} + ${ROULETTE_LAUNCHER_S}")
+  endif()
   catch_discover_tests(${T_NAME} TEST_PREFIX "${T_TIER}: "
     EXTRA_ARGS --warn NoAssertions  # which fails a case or section that asserted nothing
-    PROPERTIES LABELS ${T_TIER} TIMEOUT ${T_TIMEOUT} COST ${cost}
+    PROPERTIES LABELS ${T_TIER} TIMEOUT ${T_TIMEOUT} PROCESSORS ${ROULETTE_ONE_CORE}
     SKIP_REGULAR_EXPRESSION "skipped: no"
     # A name with a semicolon arrives cut off, matches nothing and would pass.
     FAIL_REGULAR_EXPRESSION "No test cases matched")
@@ -49,3 +54,4 @@ add_subdirectory(scenario)
 add_compile_options($<$<CONFIG:Release>:-O1>)
 add_subdirectory(unit)
 add_subdirectory(live)
+add_subdirectory(harness)

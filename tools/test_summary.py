@@ -13,6 +13,7 @@ import sys
 import xml.etree.ElementTree as ElementTree
 
 ALLOWED_SKIP = "skipped: no vectors"
+LAUNCHER_FAILED = "the records of this failure are kept"  # ctest lets a skip win over the exit code
 LAST_LINES = 40
 
 
@@ -30,7 +31,8 @@ def judge(path, strict):
         skip = case.find("skipped")
         # ctest marks a test that it could not start as skipped as well; only SKIP_* properties are
         # true skips.
-        if skip is not None and skip.get("message", "").startswith("SKIP_"):
+        if skip is not None and skip.get("message", "").startswith("SKIP_") and \
+                LAUNCHER_FAILED not in output:
             if strict and ALLOWED_SKIP not in output:
                 failed += 1
                 complaints.append(f"a skip other than ({ALLOWED_SKIP}): {name}")
@@ -58,7 +60,7 @@ def main(path, ctest_status):
     sys.stdout.flush()
     good = ctest_status == 0 and failed == 0 and passed > 0
     if not good and failed == 0:
-        print(f"ctest ended with status {ctest_status}")
+        print(f"the run ended with status {ctest_status}")
     print(f"{passed} passed, {failed} failed, {skipped} skipped")
     return 0 if good else 1
 

@@ -1,9 +1,6 @@
 # The rules of the tree as tests: they hold, and each of them bites.
 function(lint_test name)
-  add_test(NAME ${name} COMMAND ${ROULETTE_PYTHON} ${ARGN})
-  math(EXPR timeout "120 * ${ROULETTE_TEST_PATIENCE}")
-  set_tests_properties(${name} PROPERTIES LABELS lint TIMEOUT ${timeout}
-    SKIP_REGULAR_EXPRESSION "${ROULETTE_PYTHON_SKIPPED}")
+  launched_test(NAME ${name} TIMEOUT 120 COMMAND ${ROULETTE_PYTHON} ${ARGN})
 endfunction()
 lint_test("lint: the tree keeps its rules" ${CMAKE_SOURCE_DIR}/tools/lint)
 lint_test("lint: each rule reports a planted violation" ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py)
@@ -11,9 +8,9 @@ lint_test("lint: each rule reports a planted violation" ${CMAKE_CURRENT_SOURCE_D
 lint_test("lint: the usual linters find nothing in new sources"
   ${CMAKE_SOURCE_DIR}/tools/linters format python javascript)
 lint_test("lint: the usual linters report what is planted, in new files only"
-  ${CMAKE_CURRENT_SOURCE_DIR}/linters_test.py)
+  ${CMAKE_CURRENT_SOURCE_DIR}/linters_test.py SLOW)
 lint_test("lint: sources that could take each other's names are compiled apart"
-  ${CMAKE_CURRENT_SOURCE_DIR}/source_groups_test.py)
+  ${CMAKE_CURRENT_SOURCE_DIR}/source_groups_test.py SLOW)
 lint_test("lint: the daemons and common/ are compiled from their sources as written"
   ${CMAKE_CURRENT_SOURCE_DIR}/as_written_test.py ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
 lint_test("lint: the manual's links and source paths exist"

@@ -21,7 +21,7 @@ unittest.main()
 
 def is_python_test(test):
     scripts = [pathlib.Path(word) for word in test.get("command", []) if word.endswith(".py")]
-    return bool(scripts) and scripts[0].name.endswith("_test.py")
+    return bool(scripts) and scripts[-1].name.endswith("_test.py")
 
 
 class Skips(unittest.TestCase):

@@ -6,7 +6,6 @@ what was paid with the nodes' chains, after kills and after every replica's fold
 import json
 import pathlib
 import shutil
-import tempfile
 import unittest
 import urllib.error
 import urllib.request
@@ -69,7 +68,7 @@ class Archive(unittest.TestCase):
 
     def test_keys(self):
         self.txids = {}
-        with tempfile.TemporaryDirectory() as folder:
+        with run_tool.kept_folder() as folder:
             work = pathlib.Path(folder)
             with Cluster(HOSTS, work, flags=["--first-port", free_block(HOSTS)]) as self.cluster:
                 self.ledgers = self.cluster.of("ledger")

@@ -6,10 +6,9 @@ import json
 import os
 import pathlib
 import subprocess
-import tempfile
 import unittest
 
-from run_tool import ROOT, TOOL, fresh_runs, roulette
+from run_tool import ROOT, TOOL, fresh_runs, kept_folder, roulette
 
 STEPS = {"nonce", "session", "share", "session+share", "share check", "aggregate"}
 SHAPES = [(2, 3), (3, 5), (11, 15), (67, 100)]
@@ -148,7 +147,7 @@ class Bench(unittest.TestCase):
 
     def test_profile_of_no_pass(self):
         """A run that asks for more than it can have: no figures, and the verdict's reason."""
-        with tempfile.TemporaryDirectory() as folder:
+        with kept_folder() as folder:
             demanding = pathlib.Path(folder, "roulette")
             demanding.write_text("#!/bin/sh\n"
                                  "sed -i 's/\"settled\": 1/\"settled\": 900000/' \"$2\"\n"

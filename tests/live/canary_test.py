@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Any
 
 from ports import free_ports
-from run_tool import PATIENCE, ROOT, RUNS, Tool, fresh_runs, main, roulette, wait_for
+from run_tool import FIXTURE, PATIENCE, ROOT, Tool, fresh_runs, main, roulette, wait_for
 
 SHIPPED = ROOT / "chaos/experiments"
 SECRET = "s3cr3t-of-the-hook"
@@ -221,7 +221,7 @@ class Canary(unittest.TestCase):
 class Chain(unittest.TestCase):
     """Works on copies of what Canary.test_life left."""
 
-    made = RUNS / "canary-life"
+    made = FIXTURE / "canary-life"
 
     def copy(self) -> None:
         self.out = fresh_runs("canary-chain") / "out"

@@ -58,7 +58,7 @@ def pack(folder, build=None):
 
 def packed():
     """That package, made by the test that others need, or now when a test runs alone."""
-    found = list((run_tool.RUNS / "packed").glob("*.deb"))
+    found = list((run_tool.FIXTURE / "packed").glob("*.deb"))
     if found and found[0].stat().st_mtime > os.stat(run_tool.TOOL).st_mtime:
         return found[0]
     return pack(run_tool.RUNS / "packed")

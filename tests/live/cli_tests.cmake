@@ -1,36 +1,6 @@
 # The whole tool with real clusters: each case is one ctest test; the short run is made once and
 # read by several.
 
-set(tool_environment ROULETTE=$<TARGET_FILE:roulette>
-  ROULETTE_TEST_RUNS=${CMAKE_BINARY_DIR}/live-runs PYTHONDONTWRITEBYTECODE=1)
-
-# tool_test(NAME words COMMAND script arguments ... [TIMEOUT s] [SETUP fixture] [NEEDS fixture]
-#           [WAITS])  it mostly waits: these go first, three at a time, and the cores serve others
-#           [ALONE]   it keeps every core busy, and would starve the tests beside it
-# Who may take longest begins before the others: a long test that begins last is waited for alone.
-function(tool_test)
-  cmake_parse_arguments(T "WAITS;ALONE" "NAME;TIMEOUT;SETUP;NEEDS" "COMMAND" ${ARGN})
-  list(POP_FRONT T_COMMAND script)
-  set(cost ${T_TIMEOUT})
-  math(EXPR T_TIMEOUT "${T_TIMEOUT} * ${ROULETTE_TEST_PATIENCE}")
-  add_test(NAME "live: ${T_NAME}"
-    COMMAND ${ROULETTE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${T_COMMAND}
-    WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-  set_tests_properties("live: ${T_NAME}" PROPERTIES LABELS live TIMEOUT ${T_TIMEOUT}
-    COST ${cost} ENVIRONMENT "${tool_environment}"
-    SKIP_REGULAR_EXPRESSION "${ROULETTE_PYTHON_SKIPPED}"
-    FIXTURES_SETUP "${T_SETUP}" FIXTURES_REQUIRED "${T_NEEDS}")
-  if(T_ALONE)
-    set_tests_properties("live: ${T_NAME}" PROPERTIES COST 2000 RUN_SERIAL TRUE)
-  elseif(T_WAITS)
-    get_property(before GLOBAL PROPERTY roulette_waiting_tests)
-    list(LENGTH before count)
-    math(EXPR lane "${count} % 3")
-    set_property(GLOBAL APPEND PROPERTY roulette_waiting_tests "${T_NAME}")
-    set_tests_properties("live: ${T_NAME}" PROPERTIES COST 1000 RESOURCE_LOCK "waits${lane}")
-  endif()
-endfunction()
-
 tool_test(NAME "killpoints lists 40 points or more, each once" TIMEOUT 30
   COMMAND cli_test.py Cli.test_killpoints)
 tool_test(NAME "a wrong experiment is refused with its line" TIMEOUT 60
@@ -124,14 +94,14 @@ tool_test(NAME "a client's record that cannot be written is inconclusive and lea
 tool_test(NAME "a SIGTERM during the start ends it and leaves no process" TIMEOUT 120
   COMMAND run_honesty_test.py Honesty.test_signal_during_start)
 
-tool_test(NAME "frost-tr pays under kills" TIMEOUT 180 COMMAND scheme_run_test.py frost-tr)
+tool_test(NAME "frost-tr pays under kills" TIMEOUT 180 SLOW COMMAND scheme_run_test.py frost-tr)
 tool_test(NAME "dkls pays under kills in every round" TIMEOUT 180 COMMAND scheme_run_test.py dkls)
 tool_test(NAME "musig2 pays under kills and refuses while one signer is down" TIMEOUT 180
-  COMMAND scheme_run_test.py musig2)
+  SLOW COMMAND scheme_run_test.py musig2)
 tool_test(NAME "a single key pays under kills and refuses while it is down" TIMEOUT 180
-  COMMAND scheme_run_test.py single)
+  SLOW COMMAND scheme_run_test.py single)
 tool_test(NAME "a key in a token pays under kills and refuses while its signer is down" TIMEOUT 180
-  COMMAND scheme_run_test.py hsm)
+  SLOW COMMAND scheme_run_test.py hsm)
 tool_test(NAME "a token that fails while payments wait costs none of them" TIMEOUT 180
   COMMAND token_faults_test.py $<TARGET_FILE:faulty_token>)
 tool_test(NAME "each fault of a token in an experiment has the proof of its kind" TIMEOUT 300
@@ -141,40 +111,40 @@ tool_test(NAME "a token that hangs ends its signer, or not, by its patience, and
 tool_test(NAME "a token's fault that no call met makes a run inconclusive" TIMEOUT 150
   COMMAND token_run_test.py TokenRun.test_no_call_no_proof)
 tool_test(NAME "frost with its shares in tokens pays under kills" TIMEOUT 180
-  COMMAND scheme_run_test.py vault-token)
+  SLOW COMMAND scheme_run_test.py vault-token)
 
 tool_test(NAME "twenty signers pay while nine of them are dead" TIMEOUT 180
-  COMMAND large_run_test.py Twenty.test_run)
+  SLOW COMMAND large_run_test.py Twenty.test_run)
 
 tool_test(NAME "a signer that is not ours is killed twenty times, and its shares pay" TIMEOUT 240
-  WAITS COMMAND guest_signer_test.py GuestSigner.test_killed_twenty_times)
+  SLOW COMMAND guest_signer_test.py GuestSigner.test_killed_twenty_times)
 tool_test(NAME "a signer that is not ours is killed behind a share and has its record" TIMEOUT 120
-  COMMAND guest_signer_test.py GuestSigner.test_killed_behind_a_share)
+  SLOW COMMAND guest_signer_test.py GuestSigner.test_killed_behind_a_share)
 tool_test(NAME "a signer that answers before its record is written fails its run" TIMEOUT 120
-  COMMAND guest_signer_test.py GuestSigner.test_answers_before_its_record)
+  SLOW COMMAND guest_signer_test.py GuestSigner.test_answers_before_its_record)
 tool_test(NAME "a signer that reuses a nonce fails its run" TIMEOUT 120
   COMMAND guest_signer_test.py GuestSigner.test_reuses_a_nonce)
 
 tool_test(NAME "bench measures every scheme's steps and signers and leaves nothing" TIMEOUT 180
   COMMAND bench_test.py Bench.test_bench)
 tool_test(NAME "bench pays with whole clusters and counts what their records hold" TIMEOUT 240
-  COMMAND bench_test.py Bench.test_service)
+  SLOW COMMAND bench_test.py Bench.test_service)
 tool_test(NAME "a profile names what a withdrawal costs each role, and its steps" TIMEOUT 120
-  COMMAND bench_test.py Bench.test_profile)
+  SLOW COMMAND bench_test.py Bench.test_profile)
 tool_test(NAME "a profile names what an idle cluster costs" TIMEOUT 120
-  COMMAND bench_test.py Bench.test_idle_profile)
+  SLOW COMMAND bench_test.py Bench.test_idle_profile)
 tool_test(NAME "a profile names the withdrawals that met a signer's kill or start" TIMEOUT 120
-  COMMAND bench_test.py Bench.test_profile_of_kills)
+  SLOW COMMAND bench_test.py Bench.test_profile_of_kills)
 tool_test(NAME "a profile of a run that does not pass gives the reason and no figures" TIMEOUT 120
-  COMMAND bench_test.py Bench.test_profile_of_no_pass)
+  SLOW COMMAND bench_test.py Bench.test_profile_of_no_pass)
 tool_test(NAME "bench refuses what it cannot measure" TIMEOUT 30
   COMMAND bench_test.py Bench.test_wrong_flags)
 tool_test(NAME "two schemes are compared under the same blows, by what their records hold"
-  TIMEOUT 240 COMMAND compare_test.py Compare.test_two_schemes)
+  TIMEOUT 240 SLOW COMMAND compare_test.py Compare.test_two_schemes)
 tool_test(NAME "what cannot be compared is refused before anything starts" TIMEOUT 60
   COMMAND compare_test.py Compare.test_what_cannot_be_compared)
 tool_test(NAME "one ledger with its log in a file pays under kills" TIMEOUT 240
-  COMMAND compare_test.py Compare.test_log_in_a_file)
+  SLOW COMMAND compare_test.py Compare.test_log_in_a_file)
 
 tool_test(NAME "processes killed from outside cost no payment" TIMEOUT 180
   COMMAND up_test.py Up.test_up)
@@ -204,30 +174,30 @@ tool_test(NAME "pay finds the cluster that runs" TIMEOUT 60
   COMMAND pay_test.py Pay.test_which_cluster)
 
 tool_test(NAME "a signer killed at each of its points costs no payment" TIMEOUT 180
-  COMMAND matrix_test.py Matrix.test_signer_points)
+  SLOW COMMAND matrix_test.py Matrix.test_signer_points)
 tool_test(NAME "a token's signer killed around what it sends is a refusal, and no payment is lost"
-  TIMEOUT 180 COMMAND matrix_test.py Matrix.test_hsm_sends)
+  TIMEOUT 180 SLOW COMMAND matrix_test.py Matrix.test_hsm_sends)
 tool_test(NAME "a musig2 signer killed around its record is a refusal, and no payment is lost"
-  TIMEOUT 180 COMMAND matrix_test.py Matrix.test_musig2_persists)
+  TIMEOUT 180 SLOW COMMAND matrix_test.py Matrix.test_musig2_persists)
 tool_test(NAME "a matrix without a kind or without a point is refused" TIMEOUT 30
   COMMAND matrix_test.py Matrix.test_wrong_flags)
 tool_test(NAME "a node that lags or hangs is left for the other, and payments go on" TIMEOUT 180
   COMMAND node_fallback_test.py NodeFallback.test_primary)
 
 tool_test(NAME "hostile bytes, certificates, frames and requests cost no payment and no descriptor"
-  TIMEOUT 180 COMMAND hostile_test.py Hostile.test_peers)
+  TIMEOUT 180 SLOW COMMAND hostile_test.py Hostile.test_peers)
 tool_test(NAME "ten thousand connections keep no client and no restarted process out" TIMEOUT 240
-  COMMAND hostile_test.py Hostile.test_floods)
+  SLOW COMMAND hostile_test.py Hostile.test_floods)
 tool_test(NAME "a daemon without descriptors neither spins nor ends" TIMEOUT 180
-  COMMAND hostile_test.py Hostile.test_descriptors)
+  SLOW COMMAND hostile_test.py Hostile.test_descriptors)
 
 tool_test(NAME "a full disk ends a daemon with its reason and nothing that it had not written"
-  TIMEOUT 240 COMMAND machine_faults_test.py MachineFaults.test_full_disks)
+  TIMEOUT 240 SLOW COMMAND machine_faults_test.py MachineFaults.test_full_disks)
 tool_test(NAME "a read-only folder and a taken port are said at the start" TIMEOUT 240
-  COMMAND machine_faults_test.py MachineFaults.test_unfit_starts)
+  SLOW COMMAND machine_faults_test.py MachineFaults.test_unfit_starts)
 tool_test(NAME "a wall clock set back changes nothing" TIMEOUT 180
-  COMMAND machine_faults_test.py MachineFaults.test_clock_set_back)
+  SLOW COMMAND machine_faults_test.py MachineFaults.test_clock_set_back)
 tool_test(NAME "etcd is compacted and each member defragmented, and no request fails" TIMEOUT 180
-  COMMAND defragment_test.py Defragment.test_members)
+  SLOW COMMAND defragment_test.py Defragment.test_members)
 tool_test(NAME "a figure of the user's own breaks a live run off" TIMEOUT 120
   COMMAND stop_rule_test.py StopRule.test_kpi)

@@ -5,7 +5,6 @@ import json
 import os
 import pathlib
 import resource
-import shutil
 import signal
 import subprocess
 import sys
@@ -42,8 +41,7 @@ def members(archive: bytes) -> dict[str, bytes]:
 
 class Compression(unittest.TestCase):
     def setUp(self) -> None:
-        self.folder = pathlib.Path(tempfile.mkdtemp())
-        self.addCleanup(shutil.rmtree, self.folder)
+        self.folder = pathlib.Path(self.enterContext(run_tool.kept_folder()))
         self.scratch = self.folder / "scratch"
         self.scratch.mkdir()
         self.env = dict(os.environ, XDG_CONFIG_HOME=str(self.folder), TMPDIR=str(self.scratch))

@@ -6,7 +6,6 @@ import json
 import pathlib
 import shlex
 import subprocess
-import tempfile
 import unittest
 
 import run_tool
@@ -47,7 +46,7 @@ class Conform(unittest.TestCase):
         self.assertEqual(tried, {"own-group": "holds"})
 
     def test_unsynced(self):
-        with tempfile.TemporaryDirectory() as folder:
+        with run_tool.kept_folder() as folder:
             shim = pathlib.Path(folder) / "no_sync.so"
             subprocess.run(["cc", "-O2", "-shared", "-fPIC", "-o", shim, HERE / "no_sync.c"],
                            check=True, timeout=60)
@@ -58,7 +57,7 @@ class Conform(unittest.TestCase):
 
     def test_started_by_hand(self):
         """Files are made for one that somebody starts; what needs its death is not tried."""
-        with tempfile.TemporaryDirectory() as folder:
+        with run_tool.kept_folder() as folder:
             address = f"127.0.0.1:{free_ports(1)[0]}"
             files = pathlib.Path(folder) / "files"
             done, _ = conform(address, "--files", files, "--sealed")

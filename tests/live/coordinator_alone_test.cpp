@@ -18,7 +18,7 @@
 #include "common/runtime/http_client.h"
 #include "common/runtime/http_server.h"
 #include "common/runtime/process.h"
-#include "tests/unit/runtime_fixture.h"
+#include "tests/live/kept_folder.h"
 
 using namespace roulette;
 using runtime::HttpCall;
@@ -80,7 +80,7 @@ class Files {
   std::filesystem::path operator/(const std::string& name) const { return folder_ / name; }
 
  private:
-  runtime::test::TemporaryFolder folder_;
+  runtime::test::KeptFolder folder_;
 };
 
 class Process {

@@ -8,7 +8,6 @@ import contextlib
 import json
 import pathlib
 import subprocess
-import tempfile
 import unittest
 
 import run_tool
@@ -130,7 +129,7 @@ class DeployKey(unittest.TestCase):
         self.assertNotIn("wallet_output_key", ledger.config()["genesis"])
 
     def test_key(self):
-        with tempfile.TemporaryDirectory() as folder:
+        with run_tool.kept_folder() as folder:
             self.work = pathlib.Path(folder)
             with Cluster(HOSTS, self.work, flags=["--first-port", free_block(HOSTS), "--keys",
                                                   "dkg"]) as self.cluster:

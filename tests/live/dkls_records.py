@@ -2,10 +2,9 @@
 import json
 import shutil
 import sys
-import tempfile
 from pathlib import Path
 
-from run_tool import ROOT, roulette
+from run_tool import ROOT, kept_folder, roulette
 
 sys.path.insert(0, str(ROOT / "tests/unit"))
 from verify_planted_test import Folder, auditor, word_of  # noqa: E402
@@ -134,7 +133,7 @@ CASES = [  # the edit, the invariant, its status, and words of the finding
 
 def check_false_records(test, run):
     original = (run / "events.ndjson").read_text()
-    with tempfile.TemporaryDirectory() as folder:
+    with kept_folder() as folder:
         copy = Path(folder) / run.name
         shutil.copytree(run, copy, ignore=shutil.ignore_patterns("data", "secrets"))
         for edit, invariant, status, words in CASES:

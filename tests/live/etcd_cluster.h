@@ -14,7 +14,7 @@
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_client.h"
 #include "common/runtime/ports.h"
-#include "tests/unit/runtime_fixture.h"
+#include "tests/live/kept_folder.h"
 
 namespace roulette::ledger::test {
 
@@ -189,7 +189,7 @@ class EtcdCluster {
 
   Serves serves_ = Serves::Both;
   std::vector<std::string> more_flags_;
-  runtime::test::TemporaryFolder folder_;
+  runtime::test::KeptFolder folder_;
   std::vector<Member> members_;
   std::string initial_;
 };

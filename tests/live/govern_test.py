@@ -100,6 +100,22 @@ class Acts(unittest.TestCase):
         self.assertIn("nobody has this name",
                       people.act("ada", 2, "govern", "change", "--remove", "eve").stderr)
 
+    def test_note(self):
+        folder = fresh_runs("govern-note")
+        people = People(self, folder)
+        tokens = folder / "tokens.txt"
+        tokens.write_text("a secret token\n")
+        before = people.acts()
+        people.act("vera", 2, "govern", "note", "tokens-changed", tokens)
+        people.act("ada", 64, "govern", "note", "approved", tokens)
+        self.assertEqual(people.acts(), before)
+        people.act("ada", 0, "govern", "note", "tokens-changed", tokens, "--reason", "rotated")
+        noted, = people.acts()[len(before):]
+        self.assertEqual(noted["act"], "tokens-changed")
+        self.assertIn(hashlib.sha256(tokens.read_bytes()).hexdigest(), noted["facts"].values())
+        self.assertNotIn("a secret token", (folder / "rules/audit.ndjson").read_text())
+        people.call(0, "govern", "log", "--govern", folder / "rules")
+
     def test_provisioning(self):
         """Begins when the log says so, and the log says how it ended."""
         folder = fresh_runs("govern-provision")

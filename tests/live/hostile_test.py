@@ -14,7 +14,6 @@ import secrets
 import signal
 import subprocess
 import sys
-import tempfile
 import time
 import unittest
 import pathlib
@@ -176,7 +175,7 @@ class Hostile(unittest.TestCase):
 
     def test_peers(self):
         with self.cluster("hostile") as self.c, contextlib.ExitStack() as stack:
-            folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
+            folder = pathlib.Path(stack.enter_context(run_tool.kept_folder()))
             alien = other_authority(folder, self.c.config("signer-0")["cluster_id"])
             stranger = self.credentials(f"coordinator-{STRANGER}")
             self.c.pays("before any attack")

@@ -1,5 +1,4 @@
 # What users give to the tool: other tools' files, what runs here, YAML, flags and the environment.
-# tool_test() is of cli_tests.cmake.
 tool_test(NAME "import keeps the order and the targets of shell commands" TIMEOUT 60
   COMMAND import_test.py Import.test_commands)
 tool_test(NAME "import follows the Chaos Toolkit's pauses and background actions" TIMEOUT 60

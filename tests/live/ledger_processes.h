@@ -30,7 +30,7 @@ class LedgerFiles {
   void write_config(std::uint16_t i, const std::map<std::string, std::string>& replaced = {}) const;
 
  private:
-  runtime::test::TemporaryFolder folder_;
+  runtime::test::KeptFolder folder_;
   std::string cluster_;
   std::vector<std::uint16_t> ports_;
   std::string etcd_;

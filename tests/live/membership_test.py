@@ -4,7 +4,6 @@ Invariant: each step is one of the page's, done by files, signals and starts alo
 would; money is judged as after any run of deployed.py.
 """
 import pathlib
-import tempfile
 import unittest
 
 import run_tool
@@ -100,7 +99,7 @@ class Membership(unittest.TestCase):
 
     def test_under_load(self):
         base = free_block(HOSTS)
-        with tempfile.TemporaryDirectory() as folder:
+        with run_tool.kept_folder() as folder:
             self.work = pathlib.Path(folder)
             with Cluster(HOSTS, self.work, flags=["--first-port", base]) as self.cluster:
                 for process in self.cluster.of("ledger"):

@@ -35,7 +35,7 @@ mount -t proc proc root/proc
 mount --rbind /dev root/dev
 mount -t tmpfs tmpfs root/tmp
 chmod 1777 root/tmp
-chroot root /usr/share/roulette/fetch-deps /var/lib/roulette/deps
+chroot root /usr/bin/roulette setup
 chown -R "$USER_ID:$USER_ID" root/home/user
 chroot --userspec="$USER_ID:$USER_ID" --groups= root /usr/bin/env -i HOME=/home/user \
   PATH=/usr/bin:/bin LANG=C.UTF-8 sh -c 'cd && exec python3 -B steps.py /usr'

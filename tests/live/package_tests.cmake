@@ -1,4 +1,4 @@
-# The product as a Debian package, installed where no checkout is. tool_test: see cli_tests.cmake.
+# The product as a Debian package, installed where no checkout is.
 # By hand: package_test.py Package.test_clone, which builds a clone first.
 tool_test(NAME "the programs pack as a Debian package" TIMEOUT 120 SETUP package
   COMMAND package_test.py Package.test_packed)

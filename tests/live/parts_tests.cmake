@@ -1,4 +1,4 @@
-# The parts of a user's system: found, probed, refused. tool_test: see cli_tests.cmake.
+# The parts of a user's system: found, probed, refused.
 tool_test(NAME "a container that a kill would remove is refused as a target" TIMEOUT 60
   COMMAND parts_test.py Unsafe.test_containers)
 tool_test(NAME "a command that wraps a container is refused as a target" TIMEOUT 60
@@ -11,11 +11,11 @@ tool_test(NAME "a dry run finds what would stop a run from starting, and execute
   TIMEOUT 90 COMMAND parts_test.py DryRun)
 tool_test(NAME "the bitcoin-cli that setup fetches talks to the node of roulette node" TIMEOUT 90
   COMMAND parts_test.py Setup)
-tool_test(NAME "a service behind an open port is late by its HTTP probe" TIMEOUT 150 WAITS
+tool_test(NAME "a service behind an open port is late by its HTTP probe" TIMEOUT 150
   COMMAND parts_ready_test.py HeldPort.test_late_by_http)
-tool_test(NAME "a service behind an open port is late by its command probe" TIMEOUT 150 WAITS
+tool_test(NAME "a service behind an open port is late by its command probe" TIMEOUT 150
   COMMAND parts_ready_test.py HeldPort.test_late_by_command)
 tool_test(NAME "a quick service behind an open port passes with its readiness proven" TIMEOUT 150
-  WAITS COMMAND parts_ready_test.py HeldPort.test_quick_twin)
+  COMMAND parts_ready_test.py HeldPort.test_quick_twin)
 tool_test(NAME "a run records the files and versions of its parts, or why it cannot" TIMEOUT 150
   COMMAND tested_software_test.py)

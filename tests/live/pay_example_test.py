@@ -13,7 +13,6 @@ import re
 import secrets
 import subprocess
 import sys
-import tempfile
 import threading
 import unittest
 
@@ -55,7 +54,7 @@ class Examples(unittest.TestCase):
         self.assertFalse(self.tool.ended(), self.tool.errors())
         self.up = json.loads(self.tool.out_path.read_text())
         self.rpc = NodeRpc(self.up["bitcoind"]["rpc"], self.up["bitcoind"]["cookie"])
-        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.folder = pathlib.Path(self.enterContext(run_tool.kept_folder()))
 
     def address(self, script):
         return self.rpc.call("decodescript", script)["address"]

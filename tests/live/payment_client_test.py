@@ -25,7 +25,8 @@ class Case(unittest.TestCase):
         self.node, self.tap, self.service = (f"127.0.0.1:{port}" for port in free_ports(3))
         self.environment = dict(os.environ, CLIENT_TOKEN=TOKEN, PYTHONDONTWRITEBYTECODE="1")
         node = f'exec "$ROULETTE" node node --port {self.node.split(":")[1]}'
-        self.system = {"chain": {"rpc": f"http://{self.node}", "cookie": COOKIE},
+        self.system = {"chain": {"rpc": f"http://{self.node}", "cookie": COOKIE,
+                                 "hold_blocks_s": 4},
                        "parts": {"node": {"command": ["sh", "-c", node],
                                           "ready": {"tcp": self.node}}}}
 

@@ -1,4 +1,4 @@
-# What earlier releases wrote, under today's programs. tool_test: see cli_tests.cmake.
+# What earlier releases wrote, under today's programs.
 tool_test(NAME "every sample of an earlier release is read by a test" TIMEOUT 30
   COMMAND released_corpus_test.py)
 tool_test(NAME "every command, flag, route, key and kill point of earlier releases is still taken"

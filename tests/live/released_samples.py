@@ -9,10 +9,9 @@ import pathlib
 import re
 import subprocess
 import tarfile
-import tempfile
 
 from ports import free_ports
-from run_tool import PATIENCE, ROOT
+from run_tool import PATIENCE, ROOT, kept_folder
 
 RELEASED = ROOT / "tests/released"
 RELEASES = sorted(path for path in RELEASED.iterdir() if path.is_dir())
@@ -28,8 +27,7 @@ def for_each(samples):
         def test(self):
             self.assertGreater(len(samples), 0)
             for file, *more in samples:
-                with self.subTest(str(file.relative_to(RELEASED))), \
-                        tempfile.TemporaryDirectory(prefix="released-") as folder:
+                with self.subTest(str(file.relative_to(RELEASED))), kept_folder() as folder:
                     check(self, file, pathlib.Path(folder), *more)
         return test
     return decorate

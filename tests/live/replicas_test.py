@@ -77,7 +77,8 @@ class Replicas(unittest.TestCase):
                      self.at[node], "--cookie", COOKIE, "--books", "books.sqlite")
         url = f"http://{self.at['front']}/payouts"
         body = {"id": "{id}", "to": "{address}", "btc": "{amount_btc}"}
-        system = {"chain": {"rpc": "http://" + self.at["node"], "cookie": COOKIE},
+        system = {"chain": {"rpc": "http://" + self.at["node"], "cookie": COOKIE,
+                            "hold_blocks_s": 4},
                   "parts": self.parts, "taps": self.taps,
                   "payment": {"request": {"url": url, "body": body}, "accepted": [200],
                               "status": {"url": url + "/{id}", "paid": {"/state": "done"}},

@@ -16,16 +16,15 @@ import shutil
 import subprocess
 import sys
 import tarfile
-import tempfile
 import time
 import unittest
 
 import run_tool
 from ports import free_ports
-from run_tool import EXPERIMENT, RUNS, NodeRpc, program, records, roulette, run_folder
+from run_tool import EXPERIMENT, FIXTURE, NodeRpc, program, records, roulette, run_folder
 from time_authority import TimeStampAuthority
 
-FOLDER = RUNS / "short"
+FOLDER = FIXTURE / "short"
 INVARIANTS = [
     "no-duplicate-payment", "no-lost-withdrawal", "no-partial-transaction",
     "idempotency-key-respected", "no-conflicting-signature", "share-has-its-record",
@@ -137,7 +136,7 @@ class ShortRun(unittest.TestCase):
 
     def bundle_is_an_auditors(self):
         run = run_folder(FOLDER)
-        with tempfile.TemporaryDirectory() as folder:
+        with run_tool.kept_folder() as folder:
             home = pathlib.Path(folder)
             key, bundle = home / "operator.pem", home / "bundle.tar"
 
@@ -167,7 +166,7 @@ class ShortRun(unittest.TestCase):
 
     def a_time_stamp_is_checked(self):
         run = run_folder(FOLDER)
-        with tempfile.TemporaryDirectory() as folder:
+        with run_tool.kept_folder() as folder:
             home = pathlib.Path(folder)
             key, bundle, stamped = home / "operator.pem", home / "b.tar", home / "stamped.tar"
             self.assertEqual(roulette("key", "new", "--key", key).returncode, 0)
@@ -211,7 +210,7 @@ class ShortRun(unittest.TestCase):
 
     def report_is_complete(self):
         run = run_folder(FOLDER)
-        with tempfile.TemporaryDirectory() as folder:
+        with run_tool.kept_folder() as folder:
             copy = pathlib.Path(folder) / run.name
             shutil.copytree(run, copy, ignore=shutil.ignore_patterns("work", "secrets"))
             done = roulette("report", copy)
@@ -281,7 +280,7 @@ class ShortRun(unittest.TestCase):
     def bundle_makes_the_report(self):
         """One that is missing is made, where this machine can; else the bundle does without."""
         run = run_folder(FOLDER)
-        with tempfile.TemporaryDirectory() as folder:
+        with run_tool.kept_folder() as folder:
             home = pathlib.Path(folder)
             copy, key, bundle = home / run.name, home / "operator.pem", home / "bundle.tar"
             shutil.copytree(run, copy, ignore=shutil.ignore_patterns("work", "secrets", "report*"))
@@ -403,7 +402,7 @@ class ShortRun(unittest.TestCase):
         done = roulette("explain", run)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("Every required invariant was checked", done.stdout)
-        with tempfile.TemporaryDirectory() as folder:
+        with run_tool.kept_folder() as folder:
             lied = pathlib.Path(folder) / "lied"
             shutil.copytree(run, lied, ignore=shutil.ignore_patterns("work", "secrets"))
             history = (lied / "history.ndjson").read_text().splitlines(keepends=True)

@@ -4,6 +4,7 @@ Invariant: only processes started here, or named by a run's own records and seen
 the tool, are signalled; nothing is looked up by name. Judges nothing: the tests do.
 """
 import base64
+import contextlib
 import json
 import os
 import pathlib
@@ -17,14 +18,20 @@ import time
 import unittest
 import urllib.request
 
+import command_log
 from client_side import client_signature
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TOOL = os.environ.get("ROULETTE", str(ROOT / "build/release/bin/roulette"))
 RUNS = pathlib.Path(os.environ.get("ROULETTE_TEST_RUNS", str(ROOT / "build/live-runs")))
+FIXTURE = pathlib.Path(os.environ.get("ROULETTE_TEST_FIXTURE", RUNS))  # RUNS of the SETUP test
+LAUNCHED = "ROULETTE_TEST_KEEPS" in os.environ  # by tests/harness/launch.py
 EXPERIMENT = ROOT / "tests/live/run_short.yaml"
 GONE_WITHIN_S = 10
 PATIENCE = 4  # times what an idle machine needs; a limit ends what hangs and measures nothing
+
+if LAUNCHED:
+    command_log.start(TOOL, RUNS / "commands.ndjson")
 
 
 def fresh_runs(name):
@@ -33,6 +40,17 @@ def fresh_runs(name):
     shutil.rmtree(folder, ignore_errors=True)
     folder.mkdir(parents=True)
     return folder
+
+
+@contextlib.contextmanager
+def kept_folder():
+    """A temporary folder. Under the launcher it stays, and is deleted only if the test passed."""
+    folder = tempfile.mkdtemp()
+    try:
+        yield folder
+    finally:
+        if not LAUNCHED:
+            shutil.rmtree(folder)
 
 
 def passes(test, done, folder):
@@ -95,7 +113,7 @@ def report_in(bundle):
 def verify_by_both(test, run):
     """The run's bundle by the tool and by Python alone, under the key that signed it; no secret of
     the run is in it. Returns its report.json."""
-    with tempfile.TemporaryDirectory() as folder:
+    with kept_folder() as folder:
         environment = dict(os.environ, XDG_CONFIG_HOME=folder)
         bundle = pathlib.Path(folder) / "bundle.tar"
 

@@ -8,7 +8,7 @@ tool_test(NAME "a run started from the live page is seen live as its records tel
 tool_test(NAME "a live page's server that ends lets its run write its verdict first"
   TIMEOUT 160 COMMAND serve_test.py Serve.test_end)
 tool_test(NAME "page, status line and metrics show processes stopped from outside, and a renewal"
-  TIMEOUT 200 WAITS COMMAND serve_health_test.py Health.test_stopped_from_outside)
+  TIMEOUT 200 SLOW COMMAND serve_health_test.py Health.test_stopped_from_outside)
 # Under a governance folder's rules.
 tool_test(NAME "the live page opens to a key of the folder's people, once a challenge" TIMEOUT 60
   COMMAND governed_page_test.py GovernedPage.test_who_comes_in)

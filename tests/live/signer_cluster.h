@@ -16,7 +16,7 @@
 #include "common/runtime/event_loop.h"
 #include "common/runtime/tls_transport.h"
 #include "common/wire/messages.h"
-#include "tests/unit/runtime_fixture.h"
+#include "tests/live/kept_folder.h"
 #include "tests/unit/signer_host.h"
 
 namespace roulette::signer::test {
@@ -34,7 +34,7 @@ class ClusterFiles {
                                      const std::map<std::string, std::string>& replaced = {}) const;
 
  private:
-  runtime::test::TemporaryFolder folder_;
+  runtime::test::KeptFolder folder_;
 };
 
 // One start of roulette-signer.

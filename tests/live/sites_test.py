@@ -2,7 +2,6 @@
 import json
 import pathlib
 import socket
-import tempfile
 import unittest
 import urllib.parse
 
@@ -84,7 +83,7 @@ class Sites(unittest.TestCase):
                 ({"jitter_ms: 10": "jitter_ms: 31"}, "must not exceed"),
                 ({"{role: signer, index: [0]}": "{role: signer, index: [0, 1]}"}, "over_budget"),
                 ({"    floor:": renewed, "frost,": "frost, keys: dkg,"}, "cannot be combined")]:
-            with self.subTest(words), tempfile.TemporaryDirectory() as folder:
+            with self.subTest(words), run_tool.kept_folder() as folder:
                 changed = text
                 for old, new in changes.items():
                     self.assertEqual(text.count(old), 1, old)

@@ -19,7 +19,7 @@
 #include "common/bitcoin/script.h"
 #include "common/runtime/process.h"
 #include "ledger/core/limits.h"
-#include "tests/unit/runtime_fixture.h"
+#include "tests/live/kept_folder.h"
 
 namespace roulette::chaos::test {
 
@@ -171,7 +171,7 @@ class Small {
   std::function<void(ProcessName, const Hit&)> on_hit;
 
  private:
-  runtime::test::TemporaryFolder folder_;
+  runtime::test::KeptFolder folder_;
   std::unique_ptr<runtime::EventLog> log_;
   std::vector<std::unique_ptr<runtime::HttpClient>> http_;
 };

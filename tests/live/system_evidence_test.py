@@ -11,25 +11,22 @@ import re
 import shutil
 import subprocess
 import sys
-import tempfile
 import unittest
 
-from run_tool import ROOT, RUNS, main, records, roulette, run_folder
+from run_tool import FIXTURE, ROOT, kept_folder, main, records, roulette, run_folder
 
 # Who holds one of these can spend the node's coins; the service sent both at every call.
 SECRETS = (b"__cookie__", b"X19jb29raWVfXz", b"Basic ")
 
 
 def left_by(order):
-    return run_folder(RUNS / f"system-test_{order}/runs")
+    return run_folder(FIXTURE / f"system-test_{order}/runs")
 
 
 class Evidence(unittest.TestCase):
     def setUp(self):
         self.run_dir = left_by("careless")
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.home = pathlib.Path(folder.name)
+        self.home = pathlib.Path(self.enterContext(kept_folder()))
         self.copy = self.home / self.run_dir.name
         shutil.copytree(self.run_dir, self.copy)
 

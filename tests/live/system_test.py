@@ -24,6 +24,9 @@ HERE = pathlib.Path(__file__).resolve().parent
 SERVICE = HERE.parents[1] / "chaos/experiments/payout/payout_service.py"
 PYTHON = os.path.realpath(sys.executable)
 COINS = 100
+SHORTER = (("confirmations: 1}", "confirmations: 1, hold_blocks_s: 4}"),
+           ("duration_s: 20, undisturbed_s: 5", "duration_s: 14, undisturbed_s: 2"))
+PODMAN = "podman crun conmon"
 
 
 def connects(port):
@@ -48,6 +51,7 @@ class Payout(unittest.TestCase):
             self.node_process = subprocess.Popen(
                 [*program("bitcoind"), "-regtest", f"-datadir={self.folder / 'node'}", "-listen=0",
                  f"-rpcport={self.rpc_port}", "-fallbackfee=0.0001", "-printtoconsole=1",
+                 "-keypool=1",  # deriving the default 8,000 keys is half of the node's start
                  *getattr(self, "node_flags", [])], stdout=log, stderr=log)
         self.addCleanup(self.end_node)
         self.node = NodeRpc(f"http://127.0.0.1:{self.rpc_port}",
@@ -126,9 +130,11 @@ class Payout(unittest.TestCase):
         with open(self.folder / "service.log", "w") as log:
             subprocess.Popen(words, cwd=self.folder, stdout=log, stderr=log, start_new_session=True)
 
-    def run_it(self, order, faults=None):
+    def run_it(self, order, faults=None, short=True):
         """Of `faults`, in place of the file's own, none ends the service."""
         path = self.experiment(order, faults)
+        for long, shorter in SHORTER if short else ():
+            path.write_text(path.read_text().replace(long, shorter))
         self.start_service(order)
         before = self.service()
         (self.folder / "runs").mkdir()
@@ -146,7 +152,7 @@ class Payout(unittest.TestCase):
         return done, verdict
 
     def test_careful(self):
-        done, verdict = self.run_it("careful")
+        done, verdict = self.run_it("careful", short=False)
         self.assertEqual((done.returncode, verdict["verdict"]), (0, "pass"), done.stderr)
         self.assertEqual(verdict["load"]["settled"], verdict["load"]["requested"])
 
@@ -170,7 +176,7 @@ class Payout(unittest.TestCase):
         self.assertIn(f", {load['rejected']} given up by the service\n", done.stderr)
 
     def test_careless(self):
-        self.check_paid_twice(*self.run_it("careless"))
+        self.check_paid_twice(*self.run_it("careless", short=False))
 
     def test_careless_lost_answer(self):
         self.check_paid_twice(*self.run_it("careless", [lost("answer")]))
@@ -241,16 +247,23 @@ class Payout(unittest.TestCase):
 
 class Keepers(unittest.TestCase):
     """The same service where others start it: scripts in a systemd of this test's own."""
-    def run_script(self, name, debian=""):
-        seen = systemd_root.run_script(self, fresh_runs(name.replace("_", "-")), None, name + ".py",
-                                       debian)
-        self.assertEqual(seen, {"ran": 4, "wrong": []}, "\n".join(seen["wrong"]))
+    def run_script(self, name, tests, debian=""):
+        seen = systemd_root.run_script(self, fresh_runs(name.replace("_", "-")), None,
+                                       f"{name}.py {' '.join(tests)}", debian)
+        self.assertEqual(seen, {"defined": 4, "ran": len(tests), "wrong": []},
+                         "\n".join(seen["wrong"]))
 
     def test_systemd(self):
-        self.run_script("system_units")
+        self.run_script("system_units", ["test_refused", "test_killed"])
+
+    def test_systemd_sigterm(self):
+        self.run_script("system_units", ["test_told_to_end", "test_told_to_end_and_started_always"])
 
     def test_podman(self):
-        self.run_script("system_containers", "podman crun conmon")
+        self.run_script("system_containers", ["test_refused", "test_back_by_its_policy"], PODMAN)
+
+    def test_podman_stays_down(self):
+        self.run_script("system_containers", ["test_back_by_the_run", "test_told_to_end"], PODMAN)
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@ Invariant: the unit is systemd's; the tool only strikes its process and sees who
 import pathlib
 import re
 import subprocess
+import sys
 import unittest
 
 import parts_test
@@ -61,11 +62,13 @@ class UnsafeUnit(RealKeeper):
 
 
 def run_tests(*cases):
-    """The tests that each class defines itself. One that is skipped counts as wrong."""
-    tests = [case(name) for case in cases for name in vars(case) if name.startswith("test_")]
+    """The tests that the command line names. One that is skipped counts as wrong."""
+    defined = [(case, name) for case in cases for name in vars(case) if name.startswith("test_")]
+    tests = [case(name) for case, name in defined if name in sys.argv[1:]]
     result = unittest.TextTestRunner(verbosity=2).run(unittest.TestSuite(tests))
     wrong = result.failures + result.errors + result.skipped
-    under_systemd.seen({"ran": result.testsRun, "wrong": [text for _, text in wrong]})
+    under_systemd.seen({"defined": len(defined), "ran": result.testsRun,
+                        "wrong": [text for _, text in wrong]})
 
 
 class Unit(Kept):

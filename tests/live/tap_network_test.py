@@ -8,14 +8,13 @@ import pathlib
 import select
 import socket
 import subprocess
-import tempfile
 import threading
 import time
 from unittest import mock
 
 import hidden_bugs_test
 import tap_test
-from run_tool import PATIENCE, TOOL, main, records, wait_for
+from run_tool import PATIENCE, TOOL, kept_folder, main, records, wait_for
 from system_test import PYTHON
 
 PARTITION, OUTBOUND, INBOUND, DELAY, RESET, BLACK_HOLE = range(6)
@@ -185,7 +184,7 @@ class Runs(hidden_bugs_test.Service):
 
     def test_older_tap(self):
         """The control socket answers as that of the previous release does."""
-        sockets = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        sockets = pathlib.Path(self.enterContext(kept_folder()))
         self.enterContext(mock.patch.dict(os.environ, XDG_RUNTIME_DIR=str(sockets)))
         folder = sockets / f"roulette-taps-{os.getuid()}"
         folder.mkdir(0o700)

@@ -9,11 +9,11 @@ import shutil
 import signal
 import socket
 import subprocess
-import tempfile
 import unittest
 
 from ports import free_ports
-from run_tool import PATIENCE, ROOT, TOOL, fresh_runs, main, records, run_folder, wait_for
+from run_tool import (PATIENCE, ROOT, TOOL, fresh_runs, kept_folder, main, records, run_folder,
+                      wait_for)
 
 COOKIE = "node/regtest/.cookie"
 
@@ -26,7 +26,7 @@ def listens(port):
 class Protocols(unittest.TestCase):
     def setUp(self):
         self.folder = fresh_runs("tap-" + self.id().rsplit(".", 1)[-1])
-        self.scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.scratch = pathlib.Path(self.enterContext(kept_folder()))
         self.environment = dict(os.environ, XDG_RUNTIME_DIR=str(self.scratch),
                                 XDG_CONFIG_HOME=str(self.scratch))
 
@@ -49,7 +49,7 @@ class Protocols(unittest.TestCase):
 
     def start_postgres(self, port):
         programs = ROOT / "build/postgresql/usr/lib/postgresql/15/bin"
-        data = self.enterContext(tempfile.TemporaryDirectory())
+        data = self.enterContext(kept_folder())
         owner = {"cwd": data}
         if os.geteuid() == 0:  # PostgreSQL refuses to run as root
             shutil.chown(data, "nobody")
@@ -88,7 +88,7 @@ class Protocols(unittest.TestCase):
                     "payout": (service, ["node", ROOT / "tests/npm/postgres_payouts.mjs", order,
                                          service, tap, node_url, COOKIE])}
         system = {
-            "chain": {"rpc": node_url, "cookie": COOKIE, "mine_every_ms": 300},
+            "chain": {"rpc": node_url, "cookie": COOKIE, "mine_every_ms": 300, "hold_blocks_s": 4},
             "parts": {name: {"command": [*map(str, words)], "ready": {"tcp": f"127.0.0.1:{port}"}}
                       for name, (port, words) in commands.items()},
             "taps": {"db": {"listen": f"127.0.0.1:{tap}", "to": f"127.0.0.1:{database}",

@@ -8,18 +8,17 @@ import os
 import resource
 import socket
 import subprocess
-import tempfile
 import threading
 import unittest
 
 from ports import free_ports
-from run_tool import PATIENCE, TOOL, fresh_runs, main, wait_for
+from run_tool import PATIENCE, TOOL, fresh_runs, kept_folder, main, wait_for
 
 
 class Taps(unittest.TestCase):
     def setUp(self):
         self.folder = fresh_runs("tap-" + self.id().rsplit(".", 1)[-1])
-        self.sockets = self.enterContext(tempfile.TemporaryDirectory())  # a short path
+        self.sockets = self.enterContext(kept_folder())  # a short path
         self.environment = dict(os.environ, XDG_RUNTIME_DIR=self.sockets)
         self.port, self.to = free_ports(2)
 

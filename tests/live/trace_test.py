@@ -6,7 +6,6 @@ import collections
 import http.server
 import json
 import pathlib
-import tempfile
 import threading
 import unittest
 
@@ -62,11 +61,11 @@ class Traces(unittest.TestCase):
         return traces
 
     def test_trace(self):
-        run = run_tool.run_folder(run_tool.RUNS / "short")
+        run = run_tool.run_folder(run_tool.FIXTURE / "short")
         server = http.server.HTTPServer(("127.0.0.1", 0), Collector)
         threading.Thread(target=server.serve_forever, daemon=True).start()
         url = f"http://127.0.0.1:{server.server_port}/v1/traces"
-        with tempfile.TemporaryDirectory() as folder:
+        with run_tool.kept_folder() as folder:
             out = pathlib.Path(folder) / "spans.json"
             done = run_tool.roulette("trace", run, "--out", out, "--otlp", url)
             self.assertEqual(done.returncode, 0, done.stderr)

@@ -8,20 +8,20 @@ does not start, or that crashes, is not caught. Exit 0: all were caught; 1: not.
 """
 import argparse
 import json
-import os
 import pathlib
 import re
 import shlex
 import shutil
 import subprocess
 import sys
-import tempfile
 
 from signer_defects import ANSWERS, DEFECTS, MAIN
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
-TOOL = os.environ.get("ROULETTE", str(ROOT / "build/release/bin/roulette"))
+sys.path.insert(0, str(ROOT / "tests/live"))
+from run_tool import TOOL, kept_folder  # noqa: E402
+
 EXIT_CODES = {"BROKEN": 1, "inconclusive": 2}
 CRASH = r"^    at |^signer: (?!the journal cannot be written: EIO)"  # in the signer's output
 HOOKS = [(MAIN, "import { randomBytes }", "import '../signer_defect.mjs';\nimport { randomBytes }"),
@@ -52,7 +52,7 @@ def copy_with(defect, top):
 
 
 def caught(defect, variant):
-    with tempfile.TemporaryDirectory() as folder:
+    with kept_folder() as folder:
         top = pathlib.Path(folder)
         command = f"env SIGNER_DEFECT={variant} node {shlex.quote(str(copy_with(defect, top)))}"
         done = subprocess.run([TOOL, "conform", "signer", "--json", "--scheme", "frost-tr",

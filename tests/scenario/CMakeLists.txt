@@ -12,8 +12,10 @@ foreach(scenario ${scenarios})
   string(REPLACE "_" " " words ${scenario})
   add_test(NAME "scenario: ${words}" COMMAND test_scenario)
   set_tests_properties("scenario: ${words}" PROPERTIES LABELS scenario TIMEOUT 60
+    PROCESSORS ${ROULETTE_ONE_CORE}
     ENVIRONMENT "ROULETTE_SCENARIO=${CMAKE_CURRENT_SOURCE_DIR}/${scenario}.txt")
 endforeach()
 add_test(NAME "scenario: every file is run"
   COMMAND ${CMAKE_SOURCE_DIR}/tools/scenarios --check-list)
-set_tests_properties("scenario: every file is run" PROPERTIES LABELS scenario TIMEOUT 10)
+set_tests_properties("scenario: every file is run" PROPERTIES LABELS scenario TIMEOUT 10
+  PROCESSORS ${ROULETTE_ONE_CORE})

@@ -11,15 +11,9 @@ roulette_test(NAME test_fan_out TIER sim TIMEOUT 60
   LINK roulette_base)
 
 # The commands around it, as a user calls them.
-set(sim_environment ROULETTE=$<TARGET_FILE:roulette>
-  ROULETTE_TEST_RUNS=${CMAKE_BINARY_DIR}/sim-runs PYTHONDONTWRITEBYTECODE=1
-  PYTHONIOENCODING=utf-8)
 function(sim_command_test words case)
-  add_test(NAME "sim: ${words}"
-    COMMAND ${ROULETTE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/sim_command_test.py SimCommand.${case}
-    WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-  set_tests_properties("sim: ${words}" PROPERTIES LABELS sim TIMEOUT 300
-    ENVIRONMENT "${sim_environment}" SKIP_REGULAR_EXPRESSION "${ROULETTE_PYTHON_SKIPPED}")
+  launched_test(NAME "sim: ${words}" TIMEOUT 60 ENVIRONMENT PYTHONIOENCODING=utf-8
+    COMMAND ${ROULETTE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/sim_command_test.py SimCommand.${case})
 endfunction()
 sim_command_test("a sweep adds up alike for any number of jobs, and each seed runs alike twice"
   test_jobs)
@@ -125,18 +119,18 @@ foreach(role signer coordinator ledger)
   list(APPEND planted_daemons $<TARGET_FILE:planted-${role}>)
 endforeach()
 
-set(name "sim: daemons with planted bugs refuse to serve without one, and are not installed")
-add_test(NAME ${name} COMMAND ${ROULETTE_PYTHON} -B
-  ${CMAKE_CURRENT_SOURCE_DIR}/planted_daemons_test.py ${CMAKE_BINARY_DIR} ${planted_daemons})
-set_tests_properties(${name} PROPERTIES LABELS sim TIMEOUT 120
-  SKIP_REGULAR_EXPRESSION "${ROULETTE_PYTHON_SKIPPED}")
+launched_test(
+  NAME "sim: daemons with planted bugs refuse to serve without one, and are not installed"
+  TIMEOUT 24 COMMAND ${ROULETTE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/planted_daemons_test.py
+  ${CMAKE_BINARY_DIR} ${planted_daemons})
 function(live_hunt_test words bug)
-  add_test(NAME "live: ${words}" COMMAND planted-hunt ${CMAKE_BINARY_DIR}/live-runs/planted ${bug}
-    WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-  set_tests_properties("live: ${words}" PROPERTIES LABELS live TIMEOUT 500 COST 100)
+  launched_test(NAME "live: ${words}" TIMEOUT 100 ${ARGN}
+    COMMAND sh -c "exec \"$0\" \"$ROULETTE_TEST_RUNS\" ${bug}" $<TARGET_FILE:planted-hunt>)
 endfunction()
 live_hunt_test("real signers that release a share before its record is durable are found"
-  share-before-durable)
-live_hunt_test("real replicas that append without comparing the head are found" head-not-compared)
+  share-before-durable SLOW)
+live_hunt_test("real replicas that append without comparing the head are found" head-not-compared
+  SLOW)
 live_hunt_test("real signers that restore a threshold ECDSA session are found" sessions-restored)
-live_hunt_test("a harmless change stays green while real replicas are killed" control-heartbeat)
+live_hunt_test("a harmless change stays green while real replicas are killed" control-heartbeat
+  SLOW)

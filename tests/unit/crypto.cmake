@@ -7,7 +7,7 @@ roulette_test(NAME test_crypto TIER unit
 add_test(NAME "unit: signing is constant time under memcheck and a planted leak is found"
   COMMAND ${CMAKE_SOURCE_DIR}/tools/check-constant-time $<TARGET_FILE:ct_check>)
 set_tests_properties("unit: signing is constant time under memcheck and a planted leak is found"
-  PROPERTIES LABELS unit TIMEOUT 600 SKIP_RETURN_CODE 77)
+  PROPERTIES LABELS unit TIMEOUT 600 SKIP_RETURN_CODE 77 PROCESSORS ${ROULETTE_ONE_CORE})
 
 add_library(roulette_dkls_parties STATIC dkls_parties.cpp)
 target_link_libraries(roulette_dkls_parties PUBLIC roulette_crypto PRIVATE OpenSSL::Crypto)

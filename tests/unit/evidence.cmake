@@ -14,9 +14,7 @@ target_link_libraries(small_bundle PRIVATE roulette_flags Catch2::Catch2 roulett
   roulette_bitcoin roulette_crypto roulette_wire roulette_runtime nlohmann_json::nlohmann_json)
 set_target_properties(small_bundle PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 function(python_test name)
-  add_test(NAME ${name} COMMAND ${ROULETTE_PYTHON} -B ${ARGN})
-  set_tests_properties(${name} PROPERTIES LABELS unit TIMEOUT 300
-    SKIP_REGULAR_EXPRESSION "${ROULETTE_PYTHON_SKIPPED}")
+  launched_test(NAME ${name} TIMEOUT 60 COMMAND ${ROULETTE_PYTHON} ${ARGN})
 endfunction()
 python_test("unit: Python alone verifies a bundle and finds every forgery"
   ${CMAKE_CURRENT_SOURCE_DIR}/verify_bundle_test.py $<TARGET_FILE:small_bundle>)
@@ -27,7 +25,7 @@ python_test("unit: Python alone says of every planted run what the checkers say"
 python_test("unit: Python alone takes no damaged record for a clean run"
   ${CMAKE_CURRENT_SOURCE_DIR}/verify_damage_test.py $<TARGET_FILE:small_bundle>)
 python_test("unit: Python alone verifies large runs in bounded memory"
-  ${CMAKE_CURRENT_SOURCE_DIR}/verify_large_test.py $<TARGET_FILE:small_bundle>)
+  ${CMAKE_CURRENT_SOURCE_DIR}/verify_large_test.py $<TARGET_FILE:small_bundle> SLOW)
 python_test("unit: Python alone verifies compressed bundles and a chain of segments"
   ${CMAKE_CURRENT_SOURCE_DIR}/verify_segments_test.py $<TARGET_FILE:small_bundle>)
 python_test("unit: tool and Python alone name the same damage to a bundle's audit log"

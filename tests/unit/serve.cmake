@@ -5,8 +5,8 @@ roulette_test(NAME test_serve TIER unit
 
 find_program(ROULETTE_NODE node)
 function(page_test name file)
-  add_test(NAME "unit: ${name}" COMMAND ${ROULETTE_NODE} --test ${CMAKE_CURRENT_SOURCE_DIR}/${file})
-  set_tests_properties("unit: ${name}" PROPERTIES LABELS unit TIMEOUT 120)
+  launched_test(NAME "unit: ${name}" TIMEOUT 24
+    COMMAND ${ROULETTE_NODE} --test ${CMAKE_CURRENT_SOURCE_DIR}/${file})
 endfunction()
 page_test("the live page answers for its moment, and is unknown without records"
   live_page_moment_test.mjs)

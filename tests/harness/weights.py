@@ -1,0 +1,52 @@
+"""Writes weights.txt, by which ctest decides what runs side by side, from the last run of tests.
+
+  weights.py RESULT.xml      for example build/release/ctest.xml, after tools/test --all
+
+A test's weight is the CPU that it used, in tenths of a core. Rows of tests that did not pass in
+that run stay as they are. Delete the row of a test that no longer exists.
+"""
+import math
+import re
+import sys
+import xml.etree.ElementTree as ElementTree
+from pathlib import Path
+
+TABLE = Path(__file__).with_name("weights.txt")
+HEADER = "# Written by weights.py: tenths of a core, seconds, name of the test.\n"
+USED = re.compile(r"^used: ([\d.]+) s of CPU in ([\d.]+) s$", re.MULTILINE)
+ONE_CORE = 10
+LEAST_WEIGHT = 2  # a test that mostly waits is still busy while it starts its processes
+LEAST_LISTED_S = 2  # a shorter test counts as one core, like every test without a row
+
+
+def read_table():
+    rows = (line.split(maxsplit=2) for line in TABLE.read_text().splitlines()[1:])
+    return {name: (int(weight), int(seconds)) for weight, seconds, name in rows}
+
+
+def measured(result):
+    """(name, weight, seconds) of each test that passed."""
+    for case in ElementTree.parse(result).getroot().iter("testcase"):
+        if case.get("status") != "run":
+            continue
+        seconds, weight = float(case.get("time")), ONE_CORE
+        if used := USED.findall(case.findtext("system-out") or ""):
+            cpu_s, wall_s = map(float, used[-1])
+            weight = max(LEAST_WEIGHT, math.ceil(ONE_CORE * cpu_s / max(wall_s, 0.1)))
+        yield case.get("name"), weight, seconds
+
+
+def main(result):
+    rows = read_table()
+    for name, weight, seconds in measured(result):
+        rows.pop(name, None)
+        if seconds >= LEAST_LISTED_S:
+            rows[name] = weight, round(seconds)
+    TABLE.write_text(HEADER + "".join(f"{weight:2} {seconds:3} {name}\n"
+                                      for name, (weight, seconds) in sorted(rows.items())))
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 2:
+        sys.exit(__doc__)
+    main(sys.argv[1])
