@@ -276,6 +276,22 @@ TEST_CASE("sequence: passes count from the anchor, with one operation at a time"
   CHECK(run.line(1).contains("anchor_us"));
 }
 
+TEST_CASE("sequence: a point meets two orders at once, so that a batch has more than one") {
+  const bool counts_passes = GENERATE(false, true);
+  const std::uint32_t clients = GENERATE(1U, 2U);
+  Scene run({kill_at(std::string(kSend) + (counts_passes ? ", occurrence: 2" : ""))});
+  run.experiment.workload.clients = clients;
+  run.open = 1;
+  run.succeed();
+  run.open = 0;
+  run.sent.clear();
+  while (!run.armed) run.wait(milliseconds(20));
+  run.open = 1;
+  run.wait(seconds(1));
+  CHECK(run.sent.size() == (counts_passes ? 1 : clients));
+  CHECK(run.sent.front() == run.sent.back());
+}
+
 TEST_CASE("sequence: a fault that is not reached is given up with its second fault") {
   Scene run({kill_at(kSend), kill_at(kSend, ", during_recovery: true"), kKillDb});
   run.succeed();

@@ -1,0 +1,223 @@
+// Cells that an exploration must plan. Without any one of them, a service with a bug passes.
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <string>
+#include <vector>
+
+#include <catch2/catch.hpp>
+#include <nlohmann/json.hpp>
+
+#include "chaos/experiment/system_plan.h"
+#include "chaos/explore/checked_cells.h"
+#include "chaos/explore/programs.h"
+#include "chaos/explore/search.h"
+#include "common/runtime/environment.h"
+#include "tests/unit/runtime_fixture.h"
+
+using namespace roulette;
+using namespace roulette::explore;
+using nlohmann::json;
+
+namespace {
+
+constexpr char kPayouts[] = R"(title: Payouts
+description: d
+extensions:
+  - name: quorum-roulette
+    version: 1
+    system:
+      chain: {rpc: "http://127.0.0.1:1", cookie: c}
+      parts:
+        api: {command: [payout-api]}
+        store: {command: [payout-store], data: {dir: data/db, disposable: true}}
+      taps:
+        node: {listen: "127.0.0.1:2", to: "127.0.0.1:1"}
+        db: {listen: "127.0.0.1:4", to: "127.0.0.1:3"}
+      payment:
+        request: {url: "http://127.0.0.1:5/", body: ["{id}", "{address}", "{amount_btc}"]}
+    workload: {clients: 1, duration_s: 20}
+)";
+
+constexpr char kSigners[] = R"(title: Signers
+description: d
+extensions:
+  - name: quorum-roulette
+    version: 1
+    system:
+      parts:
+        api: {command: [m], ready: {tcp: "127.0.0.1:5"}, returns_within_ms: 3000}
+        store: {command: [m], ready: {tcp: "127.0.0.1:3"}, returns_within_ms: 3000}
+        third: {command: [m], ready: {tcp: "127.0.0.1:1"}, returns_within_ms: 3000}
+      taps:
+        node: {listen: "127.0.0.1:2", to: "127.0.0.1:1"}
+        db: {listen: "127.0.0.1:4", to: "127.0.0.1:3"}
+      signing:
+        scheme: bip340
+        test_key: "024c3f6cb1580594fa9e2670afa5ac4795f33f79fed5fdedba14c647f5e96a74"
+        quorum: {parts: [api, store, third], threshold: 2}
+        objectives: {outage_ms: 2000}
+        request: {url: "http://127.0.0.1:3/", body: {digest: "{digest_hex}"}, signature: /s}
+    workload: {rate_per_s: 1, duration_s: 20}
+)";
+
+constexpr char kKillAtPayment[] = "node.pay.answer.before/SIGKILL/sender";
+
+Step step_of(const std::string& call, StepKind kind) {
+  Step step;
+  step.point = call + (kind == StepKind::Answer ? ".answer.before" : ".request.before");
+  step.kind = kind;
+  step.via = call.substr(0, call.find('.'));
+  step.senders = {"api"};
+  if (step.via == "db") step.receivers = {"store"};
+  step.irreversible = call == "node.pay";
+  return step;
+}
+
+// The service stores an order and accepts it. A worker claims it, pays it and records that.
+struct Service {
+  explicit Service(const char* text = kPayouts) {
+    const Result<chaos::Experiment> parsed = chaos::parse_experiment(text, "service.yaml");
+    if (!parsed) FAIL(parsed.error().message);
+    file = *parsed;
+    seen.operations = 4;
+    for (const char* call : {"db.insert", "db.claim", "node.pay", "db.update"}) add(call);
+    seen.accepted_ms = seen.steps.at(1).at_ms + 1;
+  }
+  void add(const std::string& call) {
+    for (const StepKind kind : {StepKind::Request, StepKind::Answer}) {
+      const auto at_ms = static_cast<std::uint32_t>(10 * seen.steps.size());
+      seen.steps.emplace_back(step_of(call, kind)).at_ms = at_ms;
+    }
+  }
+  [[nodiscard]] Plan plan() const {
+    return plan_cells(file, chaos::explore_scope(file).value(), seen);
+  }
+  [[nodiscard]] Plan second_faults(const Cell& first, const std::vector<Step>& recovery) const {
+    return plan_second_faults(file, chaos::explore_scope(file).value(), seen, first, recovery);
+  }
+
+  chaos::Experiment file;
+  Observation seen;
+};
+
+Cell cell_of(const Plan& plan, const std::string& id) {
+  const auto found = std::ranges::find(plan.cells, id, [](auto& cell) { return cell.result.id; });
+  std::string all;
+  for (const Cell& cell : plan.cells) all += cell.result.id + " " + cell.result.reason + "\n";
+  if (found == plan.cells.end()) FAIL(id << " is not among\n" << all);
+  return *found;
+}
+
+json rules_of(const Plan& plan, const std::string& id) {
+  return json::parse(cell_of(plan, id).faults);
+}
+
+bool prevents_a_pass(const Cell& cell) {
+  return cell.result.status == chaos::CellStatus::Unproven && !is_open(cell);
+}
+
+}  // namespace
+
+TEST_CASE("a cell that the file does not allow prevents a pass") {
+  Service service;
+  CHECK(std::ranges::none_of(service.plan().cells, prevents_a_pass));
+  service.add("no-such-tap.get");
+  CHECK(prevents_a_pass(cell_of(service.plan(), "(missing)/no-such-tap.get.answer.before/lose")));
+}
+
+TEST_CASE("cells that are cut from a plan that is too large prevent a pass") {
+  const Service service;
+  const std::vector<Cell> cells(kMostCells / 2 + 1, hold_cell(1));
+  const std::vector<Cell> kept = checked_cells(service.file, service.seen, cells);
+  CHECK(kept.size() == cells.size());
+  CHECK(std::ranges::count_if(kept, prevents_a_pass) == 1);
+}
+
+TEST_CASE("the power is cut at the first step after an order was accepted") {
+  const json cut = rules_of(Service().plan(), "db.claim.request.before/power-loss/store").at(0);
+  CHECK(cut.at("signal") == "power-loss");
+  CHECK(cut.at("trigger") == json{{"point", "db.claim.request.before"}});
+}
+
+TEST_CASE("a late retry asks for what a kill or a power loss may have made a part forget") {
+  const char* id = GENERATE("(any time)/SIGKILL/store", "node.pay.answer.before/power-loss/store");
+  CHECK(rules_of(Service().plan(), id).back().value("do", "") == "late-retry");
+}
+
+TEST_CASE("a worker is paused at its claim, although its idle polls have the same name") {
+  Service service;
+  service.seen.background = {step_of("db.claim", StepKind::Answer)};
+  const json pause = rules_of(service.plan(), "db.claim.answer.before/SIGSTOP/sender").at(0);
+  CHECK(pause.at("trigger").at("point") == "db.claim.answer.before");
+}
+
+TEST_CASE("a lookup that only a recovery makes gets a second kill, and loses its answer") {
+  const Service service;
+  const Cell first = cell_of(service.plan(), kKillAtPayment);
+  REQUIRE(has_second_faults(first));
+  const Plan plan = service.second_faults(first, {step_of("node.find", StepKind::Answer)});
+  const bool lost = GENERATE(false, true);
+  const json rules =
+      rules_of(plan, std::string("node.pay.answer.before/SIGKILL") + (lost ? "+lose" : " twice") +
+                         "/sender/node.find.answer.before");
+  REQUIRE(rules.size() == 2);
+  CHECK(rules[0] == json::parse(first.faults).at(0));
+  CHECK(rules[1].at(lost ? "do" : "signal") == (lost ? "lose-answer" : "SIGKILL"));
+  CHECK(rules[1].at("trigger").at("point") == "node.find.answer.before");
+  CHECK(rules[1].at("during_recovery") == true);
+}
+
+TEST_CASE("a service that is ready at once is recovering until its next operation has succeeded") {
+  const runtime::test::TemporaryFolder run;
+  std::filesystem::create_directory(run / "state");
+  std::ofstream(run / "experiment.yaml") << kPayouts;
+  std::ofstream(run / "faults.ndjson")
+      << R"({"rule":0,"restarted_us":100,"ready_us":110,"passed_us":300})"
+      << "\n";
+  std::ofstream(run / "history.ndjson") << R"({"intent":"new","t_us":120})"
+                                        << "\n";
+  std::ofstream taps(run / "state/taps.ndjson");
+  for (const auto& [t_us, method] : {std::pair{200, "find"}, std::pair{310, "later"}})
+    taps << json{{"record", "message"},
+                 {"t_us", t_us},
+                 {"tap", "node"},
+                 {"method", method},
+                 {"answer", true}}
+         << std::endl;
+  const std::vector<Step> recovery = read_recovery(run.path(), 0).value();
+  REQUIRE(recovery.size() == 1);
+  CHECK(recovery[0].point == "node.find.answer.before");
+}
+
+TEST_CASE("a killed member stays down for longer than the outage, however fast it must return") {
+  const json kill = rules_of(Service(kSigners).plan(), "(any time)/SIGKILL/api").at(0);
+  CHECK(kill.at("recover").at("after_ms") > 2000);
+}
+
+TEST_CASE("the second kill of a signer hits the member that is recovering") {
+  const Service service(kSigners);
+  Cell first = cell_of(service.plan(), kKillAtPayment);
+  first.result.struck = {"third"};
+  const json rules =
+      rules_of(service.second_faults(first, {step_of("node.find", StepKind::Answer)}),
+               "node.pay.answer.before/SIGKILL twice/sender/node.find.answer.before");
+  REQUIRE(rules.size() == 2);
+  for (const json& rule : rules) CHECK(rule.at("target") == json{{"part", "third"}});
+}
+
+TEST_CASE("a change to a program that is found on the PATH is noticed") {
+  const runtime::test::TemporaryFolder folder;
+  const Service service;
+  const auto digest_with = [&](const char* text) {
+    std::ofstream(folder / "payout-api") << text;
+    std::filesystem::permissions(folder / "payout-api", std::filesystem::perms::owner_all);
+    return programs_digest(*service.file.system);
+  };
+  const std::string path = runtime::environment_value("PATH").value();
+  REQUIRE(::setenv("PATH", folder.path().c_str(), 1) == 0);
+  CHECK(digest_with("correct") == digest_with("correct"));
+  CHECK(digest_with("correct") != digest_with("pays twice"));
+  REQUIRE(::setenv("PATH", path.c_str(), 1) == 0);
+}
