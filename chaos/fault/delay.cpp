@@ -24,7 +24,7 @@ class Delay final : public FaultKind {
 
   void inject(Injection& run) const override {
     run.sent(0);
-    run.after(milliseconds(run.facts.parameters.at(kDelay)), [this, &run] {
+    run.undo_after(milliseconds(run.facts.parameters.at(kDelay)), [this, &run] {
       run.points.release(run.victim, *run.hit);
       run.recovered(last_moment);
     });

@@ -21,6 +21,9 @@ class Injection {
 
   [[nodiscard]] virtual Instant now() const = 0;
   virtual void after(Duration delay, std::function<void()> action) = 0;
+  // As after(), but a run that ends first calls `undo` then. Only one can be pending.
+  virtual void undo_after(Duration delay, std::function<void()> undo) = 0;
+  // After `recover.after_ms`. For a fault that does not end its victim, as undo_after().
   virtual void when_recovery_is_due(std::function<void()> action) = 0;
   virtual void log(const std::string& moment) = 0;
   // Logs the event if `status` is an error.

@@ -4,6 +4,7 @@
 // Whether that suffices is the verdict's business.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -19,7 +20,8 @@ namespace roulette::chaos {
 struct Strike : Injection {
   using Injection::Injection;
   std::optional<pid_t> pid;
-  std::string stays_away;  // why nobody brings it back
+  std::string stays_away;      // why nobody brings it back
+  std::function<void()> undo;  // of undo_after(), until it is called
 };
 
 struct StruckFault {

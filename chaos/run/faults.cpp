@@ -46,6 +46,10 @@ bool strikes(const FaultInstance& plan, const Victim& victim) {
   return std::count(plan.victims.begin(), plan.victims.end(), victim) > 0;
 }
 
+void undo_once(Strike& strike) {
+  if (const auto undo = std::exchange(strike.undo, nullptr)) undo();
+}
+
 std::string why_sender_is_missed(const Sender& sender, const std::string& victim) {
   const std::string message = "the last message at its point, from " + sender.described + ", ";
   if (sender.relation == SenderRelation::OtherInstance)
@@ -72,7 +76,7 @@ struct FaultEngine::State {
   std::vector<FaultInstance> unscheduled = {};
   WorkloadTargets targets = {};
   std::function<void()> injected = [] {};
-  bool ended = false, has_probes = false;
+  bool ended = false, undoing = false, has_probes = false;
   std::size_t retired_fired = 0;  // by the faults that have left `active`
   std::uint64_t successes = 0;
   const MemberLimit member_limit = chaos::member_limit(experiment);
@@ -87,10 +91,16 @@ struct FaultEngine::State {
       timers_.push_back(std::make_unique<runtime::Timer>(state_.loop, std::move(action)));
       timers_.back()->arm(now() + delay);
     }
+    void undo_after(Duration delay, std::function<void()> action) override {
+      undo = std::move(action);
+      after(state_.undoing ? Duration{} : delay, [this] { undo_once(*this); });
+    }
     void when_recovery_is_due(std::function<void()> action) override {
       if (recover.after_ms == kRecoverWhenTold)
         return state_.when_told.push_back(std::move(action));
-      after(milliseconds(recover.after_ms), std::move(action));
+      const Duration delay = milliseconds(recover.after_ms);
+      if (instance_.plan.fault->ends_victim()) return after(delay, std::move(action));
+      undo_after(delay, std::move(action));
     }
     void log(const std::string& moment) override { state_.note(instance_, victim, moment); }
     void report(const char* event, const Status& status) override {
@@ -584,6 +594,13 @@ bool FaultEngine::proven(std::uint32_t fault_id) const {
 void FaultEngine::end() {
   state_->ended = true;
   for (Instance& instance : state_->instances) state_->cancel(instance);
+}
+
+void FaultEngine::undo_all() {
+  state_->undoing = true;
+  for (const std::size_t position : state_->active) {
+    for (const auto& one : state_->instances[position].strikes) undo_once(*one);
+  }
 }
 
 void FaultEngine::count_successes(std::uint64_t total) {

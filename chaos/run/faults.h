@@ -71,6 +71,9 @@ class FaultEngine final : public VictimWatcher, public PointWatcher {
 
   // Disarms and cancels what has not fired. Recoveries under way go on.
   void end();
+  // After end(): resumes what is paused, restores tokens and releases delayed messages now. Killed
+  // victims and the network are left to Subject::finish(), and the chain to the workload.
+  void undo_all();
   // How many operations have succeeded so far. A probe waits for one more after an earlier fault.
   void count_successes(std::uint64_t total);
   [[nodiscard]] bool probes() const;  // a probe is in progress

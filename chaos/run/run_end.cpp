@@ -105,6 +105,7 @@ void Run::finish() {
   // result would look as if it had been made without them.
   if (workload_->lifetime() == Lifetime::Immediate) load_->close();
   phase("settle");
+  faults_->undo_all();  // of a run that was stopped: the steps below would wait for them
   const auto last_questions = [this] {
     const Status resolved = resolve();
     return both(resolved, workload_->last_questions(say_));

@@ -266,7 +266,7 @@ void TapPoints::take(const chaos::Victim& by, const chaos::Hit& hit) {
 }
 
 void TapPoints::release(const chaos::Victim& by, const chaos::Hit& hit) {
-  // A delay can outlast an interrupted run. The end of the lease has released its message.
+  // A delay can outlast an abandoned run. The end of the lease has released its message.
   if (!taps_.contains(by.name)) return;
   const auto point = chaos::parse_tap_point(hit.point);
   if (const auto taken = taken_.extract(static_cast<std::int64_t>(hit.sequence))) {
