@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "tests/unit/check_run.h"
+#include "tests/unit/expected_finding.h"
 
 namespace roulette::check::test {
 namespace {
@@ -55,7 +56,7 @@ TEST_CASE("a key that was changed at the snapshot is seen") {
   Run run;
   begin_at_snapshot(run, kSecond);
   run.line(kSecond, {{"type", "withdrawal"}, {"withdrawal_id", run.paid[0].id}})["key"] = "another";
-  expect_fail(run, "ledger-replicas-agree", kSecond, "differs from the command that made it");
+  expect_fail(run, "ledger-replicas-agree", kSecond, "row-differs-from-command");
 }
 
 TEST_CASE("an outpoint that was set free at the snapshot is seen") {
@@ -79,7 +80,8 @@ TEST_CASE("a snapshot with another digest than the log's checkpoint is seen") {
   Run run;
   begin_at_snapshot(run, kSecond);
   run.line(kSecond, {{"type", "base"}})["digest"] = std::string(64, 'e');
-  expect_fail(run, "ledger-replicas-agree", kSecond, "the snapshot of ledger-1 has digest");
+  expect_fail(run, "ledger-replicas-agree", kSecond,
+              {"digests-disagree", {{"source", "snapshot"}, {"replica", "ledger-1"}}});
 }
 
 TEST_CASE("when nobody recorded what came before the snapshot, nothing is passed") {
@@ -93,7 +95,7 @@ TEST_CASE("when nobody recorded what came before the snapshot, nothing is passed
     INFO(id);
     CHECK(status_of(verdict, id) == InvariantStatus::Inconclusive);
   }
-  CHECK(has_reason(verdict, "no record holds what came before"));
+  CHECK(has_reason(verdict, invalid_record("no record holds what came before")));
 }
 
 TEST_CASE("entries that do not follow the snapshot are no record of the log") {
@@ -112,7 +114,7 @@ TEST_CASE("a trim without a majority's word for its snapshots is seen") {
   const std::uint64_t index = report.at("index");
   run.add_event(900, "ledger-0", "trim_ordered", {{"up_to", index}, {"newest", index + 64}});
   expect_fail(run, "ledger-replicas-agree", "events.ndjson",
-              "based on snapshot " + std::to_string(index + 64) + ", whose digest no majority");
+              {"trim-without-majority", {{"index", index + 64}}});
 }
 
 TEST_CASE("a snapshot completed without a majority's word is seen") {
@@ -122,7 +124,7 @@ TEST_CASE("a snapshot completed without a majority's word is seen") {
   run.add_event(900, "ledger-0", "snapshot_ordered",
                 {{"index", index + 64}, {"digest", std::string(64, 'e')}});
   expect_fail(run, "ledger-replicas-agree", "events.ndjson",
-              "completed snapshot " + std::to_string(index + 64) + ", whose digest no majority");
+              {"snapshot-lacks-majority", {{"index", index + 64}}});
 }
 
 TEST_CASE("what the store did and nobody told to have ordered is seen") {
@@ -132,12 +134,10 @@ TEST_CASE("what the store did and nobody told to have ordered is seen") {
   const json trim = {{"up_to", index}, {"newest", index + 64}};
   Run stored;
   stored.add_event(900, "ledger-0", "snapshot_stored", snapshot);
-  expect_fail(stored, "ledger-replicas-agree", "events.ndjson",
-              "a snapshot without logging its request");
+  expect_fail(stored, "ledger-replicas-agree", "events.ndjson", "snapshot-not-ordered");
   Run trimmed;
   trimmed.add_event(900, "ledger-0", "log_trimmed", trim);
-  expect_fail(trimmed, "ledger-replicas-agree", "events.ndjson",
-              "a trim without logging its request");
+  expect_fail(trimmed, "ledger-replicas-agree", "events.ndjson", "trim-not-ordered");
   Run right;
   for (const auto& file : {kFirst, kSecond}) {  // the other replica's word
     for (json& line : right.files.at(file)) {
@@ -168,8 +168,10 @@ TEST_CASE("a stored snapshot with another digest than the log's checkpoint is se
 TEST_CASE("a kept journal head that no signature told is seen, and so is one that is gone") {
   Run changed;
   (void)changed.judged();  // makes the lines
-  changed.line(kSecond, {{"type", "journal_head"}})["length"] = 77;
-  expect_fail(changed, "ledger-replicas-agree", kSecond, "stores a journal head of signer-");
+  json& head = changed.line(kSecond, {{"type", "journal_head"}});
+  head["length"] = 77;
+  expect_fail(changed, "ledger-replicas-agree", kSecond,
+              {"kept-head-differs", {{"signer", head.at("signer").get<std::string>()}}});
   Run gone;
   (void)gone.judged();
   gone.line(kSecond, {{"type", "journal_head"}}) = gone.files.at(kSecond).back();

@@ -6,6 +6,7 @@
 #include "chaos/judge/system/system_records.h"
 #include "chaos/judge/verdict_summary.h"
 #include "tests/unit/check_run.h"
+#include "tests/unit/expected_finding.h"
 
 namespace roulette::check::test {
 namespace {
@@ -67,6 +68,31 @@ Verdict measured_on_service(RulesVersion rules) {
 }
 
 }  // namespace
+
+TEST_CASE("an expected finding matches only with its code, values, records and causes") {
+  const RecordRef at{"faults.ndjson", 3};
+  const Finding cause = Finding("record-invalid", {{"at", at}}).with_detail("no victim");
+  const std::vector found{Finding("fault-not-proven", {{"fault", 1}}).because(cause)};
+  CHECK(has_finding(found, "fault-not-proven"));
+  CHECK(has_finding(found, found[0]));
+  CHECK(has_finding(found, {"record-invalid", {{"at", RecordRef{at.file}}}}));
+  CHECK_FALSE(is_finding(found[0], cause));
+  CHECK_FALSE(has_finding(found, "fault-not-fired"));
+  CHECK_FALSE(has_finding(found, {"fault-not-proven", {{"fault", 2}}}));
+  CHECK_FALSE(has_finding(found, {"fault-not-proven", {{"victim", "signer-1"}}}));
+  CHECK_FALSE(has_finding(found, {"record-invalid", {{"at", RecordRef{at.file, 4}}}}));
+  CHECK_FALSE(has_finding(found, {"record-invalid", {{"at", RecordRef{"events.ndjson"}}}}));
+  CHECK_FALSE(has_finding(found, invalid_record("no signal")));
+  CHECK_FALSE(has_finding(found, Finding("fault-not-proven").because("no-proof")));
+}
+
+TEST_CASE("an expected finding with a mistyped code fails its test", "[!shouldfail]") {
+  CHECK_FALSE(has_finding({}, "fault-not-prooven"));
+}
+
+TEST_CASE("an expected finding with a mistyped argument fails its test", "[!shouldfail]") {
+  CHECK_FALSE(has_finding({}, {"fault-not-proven", {{"victims", "signer-1"}}}));
+}
 
 TEST_CASE("a template takes arguments, references and causes, and leaves a user's text alone") {
   const Finding missing("file-missing", {{"file", "{file} [x] %s"}});

@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "check_run.h"
+#include "tests/unit/expected_finding.h"
 
 namespace roulette::check::test {
 
@@ -36,7 +37,9 @@ TEST_CASE("what was required and not exercised is a reason, and else did not app
   run.keep_quorum();
   const Verdict required = run.judged();
   CHECK(not_applicable(required).empty());
-  CHECK(has_reason(required, "safe-refusal is required, but was not exercised"));
+  Finding unexercised("required-not-exercised");
+  unexercised.invariant = "safe-refusal";
+  CHECK(has_reason(required, unexercised));
   run.experiment.require = {"no-duplicate-payment"};
   const Verdict verdict = run.judged();
   REQUIRE(not_applicable(verdict).size() == 1);

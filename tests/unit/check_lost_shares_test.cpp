@@ -6,6 +6,7 @@
 #include "chaos/experiment/schedule.h"
 #include "chaos/judge/cluster/restores.h"
 #include "tests/unit/check_run.h"
+#include "tests/unit/expected_finding.h"
 
 namespace roulette::check {
 namespace {
@@ -82,18 +83,15 @@ struct Lost {
     return out;
   }
   // signer-0's proves nothing, and fails nobody by that alone.
-  void unproven(const std::string& why) const {
-    const std::string missing = test::defect_text(unrestored_share(history, history.faults[0]));
-    INFO(missing);
-    CHECK(missing.find(why) != std::string::npos);
+  void unproven(const Finding& why) const {
+    CHECK(test::is_finding(unrestored_share(history, history.faults[0]), why));
     CHECK(weighed().fail.empty());
     CHECK(told_of_lost_shares(history).ends_with(", 1 SIGNS AGAIN"));
   }
-  void fails(const std::string& why) const {
+  void fails(const Finding& why) const {
     const Reasons reasons = weighed();
     REQUIRE(reasons.fail.size() == 1);
-    INFO(check::text_of(reasons.fail.front()));
-    CHECK(check::text_of(reasons.fail.front()).find(why) != std::string::npos);
+    CHECK(test::is_finding(reasons.fail.front(), why));
   }
 };
 
@@ -116,7 +114,7 @@ test::Run run_with_lost_share() {
 TEST_CASE("shares are back when a payment is signed with them") {
   Lost run;
   for (const FaultRecord& fault : run.history.faults)
-    CHECK(test::defect_text(unrestored_share(run.history, fault)).empty());
+    CHECK_FALSE(unrestored_share(run.history, fault));
   CHECK(run.weighed().fail.empty());
   CHECK(told_of_lost_shares(run.history) == "; 2 signers lost their shares at once and sign again");
   run.told(2).t_us = kRestored + 1;
@@ -125,7 +123,7 @@ TEST_CASE("shares are back when a payment is signed with them") {
   CHECK(told_of_lost_shares(run.history) == "; signer-0 lost its share and signs again");
   run.history.faults[0].recover = "restart";
   run.history.events.moments.clear();
-  CHECK(test::defect_text(unrestored_share(run.history, run.history.faults[0])).empty());
+  CHECK_FALSE(unrestored_share(run.history, run.history.faults[0]));
   CHECK(told_of_lost_shares(run.history).empty());
 }
 
@@ -133,29 +131,29 @@ TEST_CASE("a loss or a return that the log does not tell proves nothing") {
   Lost run;
   SECTION("never gone") {
     run.told(0).fault_id = 2;
-    run.unproven("does not show that its share was gone");
+    run.unproven("share-loss-not-logged");
   }
   SECTION("gone while it lived") {
     run.told(0).t_us = kEnded - 1;
-    run.unproven("does not show that its share was gone");
+    run.unproven("share-loss-not-logged");
   }
   SECTION("another one came back") {
     run.told(1).name = "signer-1";
-    run.unproven("does not show that its share was restored");
+    run.unproven("share-restore-not-logged");
   }
   SECTION("restored before it was gone") {
     run.told(1).t_us = kGone - 1;
-    run.unproven("does not show that its share was restored");
+    run.unproven("share-restore-not-logged");
   }
   SECTION("restored when it served already") {
     run.told(1).t_us = kBack + 1;
-    run.unproven("does not show that its share was restored");
+    run.unproven("share-restore-not-logged");
   }
 }
 
 TEST_CASE("only a signature with a share that was released since shows that a signer signs") {
   Lost run;
-  const std::string none = "no later signature uses its share";
+  const Finding none("restored-share-unused");
   SECTION("a share from before") {
     run.history.events.released[0].t_us = kEnded - 1;
     run.unproven(none);
@@ -174,12 +172,11 @@ TEST_CASE("only a signature with a share that was released since shows that a si
   }
   SECTION("one that the ledger refused") {
     run.payment().outcome = "refused";
-    CHECK(
-        test::defect_text(unrestored_share(run.history, run.history.faults[0])).starts_with(none));
+    CHECK(test::is_finding(unrestored_share(run.history, run.history.faults[0]), none));
   }
   SECTION("a journal that cannot be read") {
     run.history.sources[2].defects = {"torn"};
-    run.unproven("its journal cannot be read");
+    run.unproven("restored-journal-unreadable");
   }
 }
 
@@ -188,7 +185,7 @@ TEST_CASE("a signer that does not come back, or not to sign, fails the run") {
   SECTION("away") {
     run.history.faults[0].ready_us.reset();
     run.history.faults[0].stays_away = "no backup";
-    run.fails("signer-0 lost its share and never came back: no backup");
+    run.fails({"restored-never-back", {{"signer", "signer-0"}, {"why", "no backup"}}});
     run.history.interrupted = true;
     CHECK(run.weighed().fail.empty());
   }
@@ -199,11 +196,11 @@ TEST_CASE("a signer that does not come back, or not to sign, fails the run") {
     session.t_us = kBack + 1;
     session.signers = {"signer-0", "signer-1"};
     run.history.events.opened = {session};
-    run.fails("was asked to sign, but took part in no later signature");
+    run.fails("restored-does-not-sign");
   }
   SECTION("with a share that was gone") {
     run.history.events.released[0].t_us = kRestored - 1;
-    run.fails("signer-0 lost its share and signed without one");
+    run.fails({"signed-without-share", {{"signer", "signer-0"}}});
   }
 }
 

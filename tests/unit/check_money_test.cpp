@@ -8,6 +8,7 @@
 #include "check_run.h"
 #include "common/bitcoin/script.h"
 #include "common/crypto/hash.h"
+#include "tests/unit/expected_finding.h"
 
 namespace roulette::check::test {
 namespace {
@@ -34,7 +35,7 @@ void drop_payment_of_3(Run& run) {
 TEST_CASE("a second payment to one withdrawal's address is a duplicate") {
   Run run;
   run.blocks[8] = {run.spend_spare(run.paid[0].script, run.paid[0].amount_sat)};
-  expect_fail(run, "no-duplicate-payment", kChain, "key-0 is paid again");
+  expect_fail(run, "no-duplicate-payment", kChain, {"key-paid-again", {{"key", "key-0"}}});
 }
 
 TEST_CASE("two outputs to one withdrawal in one transaction are a duplicate") {
@@ -42,7 +43,7 @@ TEST_CASE("two outputs to one withdrawal in one transaction are a duplicate") {
   auto tx = run.spend_spare(run.paid[1].script, 1000);
   tx.outputs.push_back({1000, run.paid[1].script});
   run.blocks[8] = {tx};
-  expect_fail(run, "no-duplicate-payment", kChain, "key-1 is paid again");
+  expect_fail(run, "no-duplicate-payment", kChain, {"key-paid-again", {{"key", "key-1"}}});
 }
 
 // The third payment becomes a second one for the first one's order.
@@ -61,15 +62,17 @@ static Run asked_anew(chaos::Expectation expect, std::int64_t amount_sat = 100'0
 
 TEST_CASE("an order paid under two keys is a duplicate, though each key is paid once") {
   Run run = asked_anew(chaos::Expectation::Progress);
-  expect_fail(run, "no-duplicate-payment", "state/chain.ndjson", "is paid 2 times");
+  expect_fail(run, "no-duplicate-payment", "state/chain.ndjson",
+              {"order-paid-under-several-keys", {{"times", 2}}});
 }
 
 TEST_CASE("a duplicate that is expected is named, and its absence shows nothing") {
   Run run = asked_anew(chaos::Expectation::Duplicate);
   const Verdict verdict = run.judged();
   CHECK(status_of(verdict, "no-duplicate-payment") == InvariantStatus::Pass);
-  CHECK(invariant(verdict, "no-duplicate-payment").note.find(run.paid[2].txid) !=
-        std::string::npos);
+  CHECK(has_note(invariant(verdict, "no-duplicate-payment"),
+                 {"order-paid-under-several-keys",
+                  {{"txids", std::vector{run.paid[0].txid, run.paid[2].txid}}}}));
   Run without;
   without.experiment.workload.idempotency = false;
   without.experiment.expect = chaos::Expectation::Duplicate;
@@ -79,7 +82,7 @@ TEST_CASE("a duplicate that is expected is named, and its absence shows nothing"
 TEST_CASE("a second payment under one key is a duplicate whatever was expected") {
   Run run = asked_anew(chaos::Expectation::Duplicate);
   run.blocks[9] = {run.spend_spare(run.paid[0].script, run.paid[0].amount_sat)};
-  expect_fail(run, "no-duplicate-payment", "state/chain.ndjson", "is paid again by");
+  expect_fail(run, "no-duplicate-payment", "state/chain.ndjson", "key-paid-again");
 }
 
 TEST_CASE("a key that replaces another where clients use keys makes the record unusable") {
@@ -97,20 +100,20 @@ TEST_CASE("a payment of the conflicting payload's amount is wrong") {
   Run run;
   run.line(kHistory, {{"type", "key"}, {"key", "key-1"}})["amount_sat"] =
       run.paid[1].amount_sat - 1;
-  expect_fail(run, "no-duplicate-payment", kChain, "but asked for");
+  expect_fail(run, "no-duplicate-payment", kChain, "key-paid-other-amount");
 }
 
 TEST_CASE("money that goes to a script no client asked for is seen") {
   Run run;
   run.blocks[8] = {run.spend_spare(stranger(), 5000)};
-  expect_fail(run, "no-duplicate-payment", kChain, "which no client asked for");
+  expect_fail(run, "no-duplicate-payment", kChain, "paid-to-stranger");
 }
 
 TEST_CASE("a withdrawal that was refused must not be paid") {
   Run run;
   run.answer(1).update({{"status", 400}, {"id", ""}, {"state", ""}, {"txid", ""}});
   run.answer(2) = {{"type", "no_answer"}, {"op", 2}, {"t_us", 1'011'005'000}, {"error", "reset"}};
-  expect_fail(run, "no-duplicate-payment", kChain, "was refused with 400");
+  expect_fail(run, "no-duplicate-payment", kChain, {"key-refused-and-paid", {{"status", 400}}});
 }
 
 TEST_CASE("a chain without its last block is not whole") {
@@ -119,8 +122,8 @@ TEST_CASE("a chain without its last block is not whole") {
   run.files["state/chain.ndjson"].pop_back();
   const Verdict verdict = run.judged();
   CHECK(invariant(verdict, "no-duplicate-payment").status == InvariantStatus::Inconclusive);
-  CHECK(invariant(verdict, "no-duplicate-payment").note.find("the node's chain ended with") !=
-        std::string::npos);
+  CHECK(has_note(invariant(verdict, "no-duplicate-payment"),
+                 invalid_record("the node's chain ended with")));
   Run silent;
   silent.erase("events.ndjson", {{"event", "node_height"}});
   CHECK(invariant(silent.judged(), "no-duplicate-payment").status == InvariantStatus::Inconclusive);
@@ -131,21 +134,19 @@ TEST_CASE("what is handed out to other judges is every signed withdrawal, once, 
   const std::string file = "state/transactions.ndjson";
   Run missing;
   missing.erase(file, {{"txid", missing.paid[1].txid}});
-  expect_fail(missing, "no-partial-transaction", "state/ledger-0.ndjson",
-              "is missing from transactions.ndjson");
+  expect_fail(missing, "no-partial-transaction", "state/ledger-0.ndjson", "not-exported");
   Run twice;
   twice.files[file].push_back(twice.files[file].front());
-  expect_fail(twice, "no-partial-transaction", file, "is listed twice");
+  expect_fail(twice, "no-partial-transaction", file, "exported-twice");
   for (const auto& [field, value] : std::map<std::string, json>{
            {"idempotency_key", "key-9"}, {"amount_sat", 1}, {"address", "nowhere"}}) {
     Run other;
     other.files[file].front()[field] = value;
-    expect_fail(other, "no-partial-transaction", file, "differs from");
+    expect_fail(other, "no-partial-transaction", file, "export-differs");
   }
   Run prevout;
   prevout.files[file].front()["prevouts"][0]["amount_sat"] = 1;
-  expect_fail(prevout, "no-partial-transaction", file,
-              "prevouts that its transaction does not spend");
+  expect_fail(prevout, "no-partial-transaction", file, "export-prevouts-differ");
 }
 
 TEST_CASE("without the chain nothing is known about payments") {
@@ -158,7 +159,7 @@ TEST_CASE("without the chain nothing is known about payments") {
                          "no-conflicting-signature"}) {
     INFO(id);
     CHECK(status_of(verdict, id) == kOpen);
-    CHECK(invariant(verdict, id).note.find("state/chain.ndjson is missing") != std::string::npos);
+    CHECK(has_note(invariant(verdict, id), {"file-missing", {{"file", "state/chain.ndjson"}}}));
   }
   CHECK(status_of(verdict, "nonce-never-reused") == kPass);
   CHECK(verdict.verdict == VerdictKind::Inconclusive);
@@ -169,7 +170,7 @@ TEST_CASE("a block whose bytes were changed makes the chain unusable, by its lin
   const std::string folder = run.write();
   run.files[kChain][6]["hash"] = run.files[kChain][5]["hash"];
   CHECK(run.judged_at(folder).verdict == VerdictKind::Pass);  // written before the change
-  expect_open(run, "no-duplicate-payment", kChain + ":8");
+  expect_open(run, "no-duplicate-payment", {"record-invalid", {{"at", RecordRef{kChain, 8}}}});
 }
 
 TEST_CASE("a gap in the chain makes it unusable") {
@@ -177,7 +178,7 @@ TEST_CASE("a gap in the chain makes it unusable") {
   const std::string folder = run.write();
   CHECK(run.judged_at(folder).verdict == VerdictKind::Pass);
   run.erase(kChain, {{"height", 8}});
-  expect_open(run, "no-lost-withdrawal", kChain + ":10");
+  expect_open(run, "no-lost-withdrawal", {"record-invalid", {{"at", RecordRef{kChain, 10}}}});
 }
 
 // ---- no-lost-withdrawal ----
@@ -186,7 +187,7 @@ TEST_CASE("an acknowledged withdrawal that no block pays is lost") {
   Run run;
   drop_payment_of_3(run);
   expect_fail(run, "no-lost-withdrawal", kHistory,
-              "key-3 was acknowledged, but no output of the chain pays its address");
+              Finding("acknowledged-and-unpaid", {{"key", "key-3"}}).because("no-output"));
 }
 
 TEST_CASE("an acknowledged withdrawal that the ledger does not know is lost") {
@@ -194,7 +195,7 @@ TEST_CASE("an acknowledged withdrawal that the ledger does not know is lost") {
   run.each_ledger([&](const std::string& file) {
     run.erase(file, {{"type", "withdrawal"}, {"key", "key-2"}});
   });
-  expect_fail(run, "no-lost-withdrawal", kHistory, "no replica knows it");
+  expect_fail(run, "no-lost-withdrawal", kHistory, "acknowledged-and-unknown");
 }
 
 TEST_CASE("a payment that is not deep enough at the end is not settled") {
@@ -213,14 +214,14 @@ TEST_CASE("a payment that is not deep enough at the end is not settled") {
       if (l.value("type", "") == "entry") l["index"] = ++index;
     }
   });
-  expect_fail(run, "no-lost-withdrawal", kHistory, "only 2 confirmations");
+  expect_fail(run, "no-lost-withdrawal", kHistory, {"payment-too-shallow", {{"depth", 2}}});
 }
 
 TEST_CASE("a withdrawal whose answer never came is lost all the same when the ledger holds it") {
   Run run;
   drop_payment_of_3(run);
   run.answer(8).update({{"status", 500}, {"id", ""}, {"state", ""}, {"txid", ""}});
-  expect_fail(run, "no-lost-withdrawal", kLedger, "key-3 is in the ledger");
+  expect_fail(run, "no-lost-withdrawal", kLedger, {"recorded-and-unpaid", {{"key", "key-3"}}});
 }
 
 TEST_CASE("an interrupted run does not call unsettled withdrawals lost") {
@@ -238,7 +239,8 @@ TEST_CASE("a declared lasting quorum loss may leave withdrawals and names them")
   for (json& fault : run.files["faults.ndjson"]) fault["recover"] = "none";
   const Verdict verdict = run.judged();
   CHECK(status_of(verdict, "no-lost-withdrawal") == kPass);
-  CHECK(invariant(verdict, "no-lost-withdrawal").note.find("key-3") != std::string::npos);
+  CHECK(has_note(invariant(verdict, "no-lost-withdrawal"),
+                 {"unpaid-without-quorum", {{"keys", std::vector<std::string>{"key-3"}}}}));
 }
 
 TEST_CASE("without the client's record nobody knows what was promised") {
@@ -250,9 +252,10 @@ TEST_CASE("without the client's record nobody knows what was promised") {
         "quorum-continuity", "safe-refusal", "ledger-replicas-agree", "chain-matches-ledger"}) {
     INFO(id);
     CHECK(status_of(verdict, id) == kOpen);
-    CHECK(
-        invariant(verdict, id).note.find("history.ndjson:1: format 'roulette-history' version 9") !=
-        std::string::npos);
+    CHECK(has_note(invariant(verdict, id), {"record-version-unknown",
+                                            {{"at", RecordRef{"history.ndjson", 1}},
+                                             {"format", "roulette-history"},
+                                             {"version", 9}}}));
   }
 }
 
@@ -262,20 +265,20 @@ TEST_CASE("a reservation for nobody is a partial transaction") {
   Run run;
   run.line(kLedger, {{"type", "reservation"}, {"withdrawal_id", run.paid[0].id}})["withdrawal_id"] =
       std::string(32, 'a');
-  expect_fail(run, "no-partial-transaction", kLedger, "which is not a withdrawal");
+  expect_fail(run, "no-partial-transaction", kLedger, "reserved-for-no-withdrawal");
 }
 
 TEST_CASE("an input that nobody reserved is a partial transaction") {
   Run run;
   run.erase("state/ledger-1.ndjson", {{"type", "reservation"}, {"withdrawal_id", run.paid[3].id}});
-  expect_fail(run, "no-partial-transaction", "state/ledger-1.ndjson",
-              "which is not reserved for it");
+  expect_fail(run, "no-partial-transaction", "state/ledger-1.ndjson", "spent-and-unreserved");
 }
 
 TEST_CASE("a withdrawal that stays between states is stuck") {
   Run run;
   run.line(kLedger, {{"type", "withdrawal"}, {"key", "key-2"}})["state"] = "broadcast";
-  expect_fail(run, "no-partial-transaction", kLedger, "is stuck in state broadcast");
+  expect_fail(run, "no-partial-transaction", kLedger,
+              {"withdrawal-stuck", {{"state", "broadcast"}}});
 }
 
 TEST_CASE("a coordinator that sends other bytes than the ledger's is seen") {
@@ -284,28 +287,28 @@ TEST_CASE("a coordinator that sends other bytes than the ledger's is seen") {
   tx.inputs[0].witness[0][5] ^= 1;
   run.event({{"event", "broadcast"}, {"withdrawal_id", run.paid[0].id}})["hex"] =
       to_hex(bitcoin::serialize(tx));
-  expect_fail(run, "no-partial-transaction", kEvents, "coordinator-0 sent different bytes");
+  expect_fail(run, "no-partial-transaction", kEvents,
+              Finding("bytes-disagree").because({"in-broadcast", {{"process", "coordinator-0"}}}));
 }
 
 TEST_CASE("a chain with other bytes than the ledger's is seen") {
   Run run;
   run.blocks[4][0].inputs[0].witness[0][9] ^= 1;
-  expect_fail(run, "no-partial-transaction", kChain, "the chain has different bytes");
+  expect_fail(run, "no-partial-transaction", kChain, Finding("bytes-disagree").because("in-chain"));
 }
 
 TEST_CASE("bytes that were sent before the ledger held any are seen") {
   Run run;
   run.add_event(20'000, "coordinator-0", "broadcast",
                 {{"withdrawal_id", run.paid[0].id}, {"txid", std::string(64, 'b')}, {"hex", "00"}});
-  expect_fail(run, "no-partial-transaction", kEvents, "whose bytes are not in the ledger");
+  expect_fail(run, "no-partial-transaction", kEvents, "bytes-not-in-ledger");
 }
 
 TEST_CASE("a template signed for other bytes is seen") {
   Run run;
   run.line(kLedger, {{"type", "withdrawal"}, {"key", "key-0"}})["unsigned_tx"] =
       run.line(kLedger, {{"type", "withdrawal"}, {"key", "key-2"}})["unsigned_tx"];
-  expect_fail(run, "no-partial-transaction", kLedger,
-              "a signed transaction that differs from its template");
+  expect_fail(run, "no-partial-transaction", kLedger, "signed-other-than-template");
 }
 
 TEST_CASE("without a replica's export nothing is known about its books") {
@@ -317,8 +320,9 @@ TEST_CASE("without a replica's export nothing is known about its books") {
         "idempotency-key-respected", "limits-respected", "orderly-stop-finishes"}) {
     INFO(id);
     CHECK(status_of(verdict, id) == kOpen);
-    CHECK(invariant(verdict, id).note.find("state/ledger-1.ndjson:1: format 'something-else'") !=
-          std::string::npos);
+    CHECK(has_note(invariant(verdict, id),
+                   {"record-format-differs",
+                    {{"at", RecordRef{"state/ledger-1.ndjson", 1}}, {"found", "something-else"}}}));
   }
 }
 
@@ -328,7 +332,7 @@ TEST_CASE("a balance that its postings do not make is seen") {
   Run run;
   json& row = run.line(kLedger, {{"type", "balance"}, {"account", "fees"}});
   row["amount_sat"] = row["amount_sat"].get<std::int64_t>() + 1;
-  expect_fail(run, "books-balance", kLedger, "account fees holds");
+  expect_fail(run, "books-balance", kLedger, {"balance-differs", {{"account", "fees"}}});
 }
 
 TEST_CASE("balances that do not sum to zero are seen") {
@@ -337,7 +341,8 @@ TEST_CASE("balances that do not sum to zero are seen") {
     json& row = run.line(file, {{"type", "balance"}, {"account", "wallet"}});
     row["amount_sat"] = row["amount_sat"].get<std::int64_t>() - 7;
   });
-  expect_fail(run, "books-balance", "ledger-0", "sum to 7 sat, not to zero");
+  expect_fail(run, "books-balance", "",
+              {"balances-not-zero", {{"replica", "ledger-0"}, {"sum_sat", 7}}});
 }
 
 TEST_CASE("a customer overdrawn for one entry is seen though the end is fine") {
@@ -362,20 +367,21 @@ TEST_CASE("a customer overdrawn for one entry is seen though the end is fine") {
                {"reference", run.paid[0].id}});
     lines.insert(first, {out, in});
   });
-  expect_fail(run, "books-balance", kLedger, "account customer:alice is at -50 sat");
+  expect_fail(run, "books-balance", kLedger,
+              {"account-overdrawn", {{"account", "customer:alice"}, {"amount_sat", -50}}});
 }
 
 TEST_CASE("a wallet account that the chain's unspent outputs do not make is seen") {
   Run run;
   run.blocks[8] = {run.spend_spare(stranger(), 5000)};
-  expect_fail(run, "books-balance", "ledger-0", "the chain's unspent outputs");
+  expect_fail(run, "books-balance", "", {"wallet-differs-from-chain", {{"replica", "ledger-0"}}});
 }
 
 TEST_CASE("a deposit that no block shows is seen") {
   Run run;
   json& row = run.line("state/ledger-1.ndjson", {{"type", "posting"}, {"reason", "deposit"}});
   row["reference"] = std::string(64, 'c') + ":0";
-  expect_fail(run, "books-balance", "state/ledger-1.ndjson", "is not an output on the chain");
+  expect_fail(run, "books-balance", "state/ledger-1.ndjson", "deposit-not-on-chain");
 }
 
 TEST_CASE("a withdrawal that is booked twice is seen") {
@@ -386,20 +392,20 @@ TEST_CASE("a withdrawal that is booked twice is seen") {
     again["index"] = 24;
     run.files[file].push_back(again);
   });
-  expect_fail(run, "books-balance", kLedger, "in 2 postings");
+  expect_fail(run, "books-balance", kLedger, {"hold-differs", {{"postings", 2}}});
 }
 
 TEST_CASE("a network fee that is not the transaction's is seen") {
   Run run;
   run.line(kLedger, {{"type", "withdrawal"}, {"key", "key-0"}})["fee_sat"] =
       run.paid[0].fee_sat + 5;
-  expect_fail(run, "books-balance", kLedger, "is booked as");
+  expect_fail(run, "books-balance", kLedger, "payment-posted-wrongly");
 }
 
 TEST_CASE("books without postings are not balanced books") {
   Run run;
   run.each_ledger([&](const std::string& file) { run.erase(file, {{"type", "posting"}}); });
-  expect_open(run, "books-balance", "ledger-0 exported no postings");
+  expect_open(run, "books-balance", {"no-postings", {{"replica", "ledger-0"}}});
 }
 
 // ---- chain-matches-ledger ----
@@ -407,19 +413,19 @@ TEST_CASE("books without postings are not balanced books") {
 TEST_CASE("a payment on the chain that no withdrawal explains is seen") {
   Run run;
   run.blocks[8] = {run.spend_spare(stranger(), 5000)};
-  expect_fail(run, "chain-matches-ledger", kChain, "has no such withdrawal");
+  expect_fail(run, "chain-matches-ledger", kChain, "spend-without-withdrawal");
 }
 
 TEST_CASE("a settled withdrawal that is not in the chain is seen") {
   Run run;
   drop_payment_of_3(run);
-  expect_fail(run, "chain-matches-ledger", kLedger, "is not in the active chain");
+  expect_fail(run, "chain-matches-ledger", kLedger, "confirmed-not-in-chain");
 }
 
 TEST_CASE("a withdrawal at another height than its transaction is seen") {
   Run run;
   run.line(kLedger, {{"type", "withdrawal"}, {"key", "key-1"}})["height"] = 4;
-  expect_fail(run, "chain-matches-ledger", kLedger, "is recorded at height 4, but its transaction");
+  expect_fail(run, "chain-matches-ledger", kLedger, {"height-differs-from-chain", {{"height", 4}}});
 }
 
 TEST_CASE("a replica that followed a block of another chain is seen") {
@@ -428,7 +434,8 @@ TEST_CASE("a replica that followed a block of another chain is seen") {
                     {{"command", "block_connected"}, {"height", 9}})["hash"] = std::string(64, 'd');
   run.entry_command("state/ledger-1.ndjson", {{"command", "block_connected"}, {"height", 9}})
       .update({{"txids", json::array()}, {"wallet_outputs", json::array()}});
-  expect_fail(run, "chain-matches-ledger", "state/ledger-1.ndjson", "ledger-1 followed block dddd");
+  expect_fail(run, "chain-matches-ledger", "state/ledger-1.ndjson",
+              {"block-not-in-chain", {{"replica", "ledger-1"}, {"block", std::string(64, 'd')}}});
 }
 
 TEST_CASE("a payment that does not come from the wallet is seen") {
@@ -438,7 +445,7 @@ TEST_CASE("a payment that does not come from the wallet is seen") {
       {{crypto::sha256(as_bytes("elsewhere")), 0}, {}, bitcoin::kSequenceFinal, {Bytes(64, 2)}});
   tx.outputs.push_back({run.paid[0].amount_sat, run.paid[0].script});
   run.blocks[8] = {tx};
-  expect_fail(run, "chain-matches-ledger", kChain, "which spends no coin of the wallet");
+  expect_fail(run, "chain-matches-ledger", kChain, "paid-from-other-wallet");
 }
 
 }  // namespace roulette::check::test

@@ -3,7 +3,7 @@
 
 #include "chaos/judge/cluster/told.h"
 #include "chaos/judge/fault_proof.h"
-#include "tests/unit/check_run.h"
+#include "tests/unit/expected_finding.h"
 
 using namespace roulette::check;
 
@@ -28,27 +28,24 @@ FaultRecord power_loss() {
 
 TEST_CASE("a power loss is proven by the death and by what was dropped") {
   FaultRecord fault = power_loss();
-  CHECK(roulette::check::test::defect_text(proof_defect(fault)).empty());
+  CHECK_FALSE(proof_defect(fault));
   fault.dropped = roulette::chaos::PowerLoss{};
   fault.dropped->syncs_seen = 1;  // all was synced: a fact, no defect
-  CHECK(roulette::check::test::defect_text(proof_defect(fault)).empty());
+  CHECK_FALSE(proof_defect(fault));
   fault.dropped = roulette::chaos::PowerLoss{};
-  CHECK(roulette::check::test::defect_text(proof_defect(fault)) ==
-        "no write or sync of its target was observed");
+  CHECK(test::is_finding(proof_defect(fault), "power-loss-unwatched"));
   fault.dropped->writes_seen = 7;
   fault.dropped->doubt = "table is mapped for writing";
-  CHECK(roulette::check::test::defect_text(proof_defect(fault)) == "table is mapped for writing");
+  CHECK(test::is_finding(proof_defect(fault),
+                         {"power-loss-in-doubt", {{"doubt", "table is mapped for writing"}}}));
   fault.dropped.reset();
-  CHECK(roulette::check::test::defect_text(proof_defect(fault)) ==
-        "its record does not say which data was dropped");
+  CHECK(test::is_finding(proof_defect(fault), "power-loss-undescribed"));
   fault = power_loss();
   fault.wtermsig.reset();
-  CHECK(roulette::check::test::defect_text(proof_defect(fault)) ==
-        "the process was not seen to die of signal 9");
+  CHECK(test::is_finding(proof_defect(fault), "not-killed"));
   fault = power_loss();
   fault.proven = false;
-  CHECK(roulette::check::test::defect_text(proof_defect(fault)) ==
-        "the tool did not record it as proven");
+  CHECK(test::is_finding(proof_defect(fault), "not-called-proven"));
 }
 
 TEST_CASE("what was dropped stands in the tool's log at the victim's end, too") {

@@ -4,13 +4,14 @@
 
 #include <algorithm>
 
+#include "chaos/judge/cluster/timelines.h"
 #include "chaos/judge/cluster/token_faults.h"
 #include "chaos/judge/cluster/told.h"
-#include "chaos/judge/cluster/timelines.h"
 #include "check_run.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/script.h"
 #include "common/crypto/hash.h"
+#include "tests/unit/expected_finding.h"
 
 namespace roulette::check::test {
 namespace {
@@ -40,7 +41,8 @@ void down_and_up(Run& run, const std::string& name, std::int64_t down_ms, std::i
 TEST_CASE("an acknowledged withdrawal that is signed too late breaks continuity") {
   Run run;
   run.delay_signing(2, 2'500);  // the quorum came back at 17 000, signed at 19 603
-  expect_fail(run, "quorum-continuity", kHistory, "key-2 was acknowledged");
+  expect_fail(run, "quorum-continuity", kHistory,
+              Finding("signed-late", {{"key", "key-2"}}).because("request-acknowledged"));
 }
 
 TEST_CASE("a request to a coordinator that stayed up must be signed though no answer ever came") {
@@ -60,7 +62,9 @@ TEST_CASE("a request to a coordinator that stayed up must be signed though no an
   run.files[kHistory].push_back(invoke);
   run.files[kHistory].push_back(
       {{"type", "no_answer"}, {"op", 99}, {"t_us", us(19'500)}, {"error", "deadline"}});
-  expect_fail(run, "quorum-continuity", kHistory, "key-9 was sent to coordinator-0");
+  expect_fail(run, "quorum-continuity", kHistory,
+              Finding("never-signed", {{"key", "key-9"}})
+                  .because({"request-sent", {{"coordinator", "coordinator-0"}}}));
 }
 
 TEST_CASE("an operation is not judged where the quorum had no time to finish it") {
@@ -70,7 +74,9 @@ TEST_CASE("an operation is not judged where the quorum had no time to finish it"
   Run late;
   late.delay_signing(1, 2'100);
   late.keep_quorum();
-  expect_fail(late, "quorum-continuity", kHistory, "key-1 was sent to coordinator-1");
+  expect_fail(late, "quorum-continuity", kHistory,
+              Finding("signed-late", {{"key", "key-1"}})
+                  .because({"request-sent", {{"coordinator", "coordinator-1"}}}));
 }
 
 TEST_CASE("a lost etcd member gives one election more time") {
@@ -94,7 +100,8 @@ TEST_CASE("a machine that stands still gives its pause and one election more tim
   };
   CHECK(status_of(paused(2'500, 17'500, 18'100).judged(), "quorum-continuity") == kPass);
   Run before = paused(2'500, 14'000, 15'000);
-  expect_fail(before, "quorum-continuity", kHistory, "key-2 was acknowledged");
+  expect_fail(before, "quorum-continuity", kHistory,
+              Finding("signed-late", {{"key", "key-2"}}).because("request-acknowledged"));
   Run by_itself = paused(2'500, 17'500, 18'100, "coordinator-0");
   CHECK(status_of(by_itself.judged(), "quorum-continuity") != kPass);
 }
@@ -106,7 +113,8 @@ TEST_CASE("a process cannot excuse itself by saying that it is not ready") {
     run.add_event(17'500, "tool-0", "down", {{"name", name}, {"why", "no-ledger"}});
     run.add_event(17'800, "tool-0", "up", {{"name", name}, {"why", "ready"}});
   }
-  expect_fail(run, "quorum-continuity", kHistory, "key-2 was acknowledged");
+  expect_fail(run, "quorum-continuity", kHistory,
+              Finding("signed-late", {{"key", "key-2"}}).because("request-acknowledged"));
 }
 
 TEST_CASE("503 quorum-lost while a quorum stood steadily is a refusal without a reason") {
@@ -118,7 +126,7 @@ TEST_CASE("503 quorum-lost while a quorum stood steadily is a refusal without a 
                         {"state", ""},
                         {"txid", ""},
                         {"problem", "quorum-lost"}});
-  expect_fail(run, "quorum-continuity", kHistory, "answered 503 quorum-lost to key key-3");
+  expect_fail(run, "quorum-continuity", kHistory, {"quorum-lost-with-quorum", {{"key", "key-3"}}});
   {
     Run once = run;  // a second before, the same coordinator took a payment
     const std::string name = once.line(kHistory, {{"type", "invoke"}, {"op", 8}})["coordinator"];
@@ -126,10 +134,8 @@ TEST_CASE("503 quorum-lost while a quorum stood steadily is a refusal without a 
     before["coordinator"] = name;
     once.answer(7).update({{"t_us", us(18'000)}, {"status", 202}});
     const auto continuity = once.judged();
-    for (const auto& result : continuity.invariants) {
-      for (const std::string& violation : result.violations)
-        CHECK(violation.find("answered 503 quorum-lost") == std::string::npos);
-    }
+    for (const auto& result : continuity.invariants)
+      CHECK_FALSE(has_finding(result.findings, "quorum-lost-with-quorum"));
   }
   // Where signing takes half a second before anybody is struck, a coordinator may still believe,
   // two seconds after the signers went on, that they are gone.
@@ -155,11 +161,11 @@ static Run broadcast_at(std::int64_t at_ms, const std::string& event = "broadcas
 
 TEST_CASE("a signed payment that reaches no node in time breaks continuity") {
   Run never = broadcast_at(-1);
-  expect_fail(never, "quorum-continuity", kLedger, "no node had it");
+  expect_fail(never, "quorum-continuity", kLedger, "not-broadcast-in-time");
   Run late = broadcast_at(23'500, "accepted");
-  expect_fail(late, "quorum-continuity", kLedger, "no node had it");
+  expect_fail(late, "quorum-continuity", kLedger, "not-broadcast-in-time");
   Run unavailable = broadcast_at(17'500, "node-unavailable");
-  expect_fail(unavailable, "quorum-continuity", kLedger, "no node had it");
+  expect_fail(unavailable, "quorum-continuity", kLedger, "not-broadcast-in-time");
 }
 
 TEST_CASE("a payment in time, or whose sender died with the call open, keeps continuity") {
@@ -169,7 +175,7 @@ TEST_CASE("a payment in time, or whose sender died with the call open, keeps con
   down_and_up(cut, "coordinator-0", 17'600, 18'100);
   CHECK(status_of(cut.judged(), "quorum-continuity") == kPass);
   Run silent = broadcast_at(17'500);  // it stayed up and never told what the node said
-  expect_fail(silent, "quorum-continuity", kLedger, "no node had it");
+  expect_fail(silent, "quorum-continuity", kLedger, "not-broadcast-in-time");
 }
 
 TEST_CASE("while no node is up no payment is owed to one") {
@@ -180,13 +186,13 @@ TEST_CASE("while no node is up no payment is owed to one") {
   down_and_up(other, "bitcoind-0", 17'500, 18'500);
   other.add_event(3'000, "tool-0", "spawned", {{"name", "bitcoind-1"}, {"pid", 9}});
   other.add_event(3'001, "tool-0", "up", {{"name", "bitcoind-1"}, {"why", "ready"}});
-  expect_fail(other, "quorum-continuity", kLedger, "no node had it");
+  expect_fail(other, "quorum-continuity", kLedger, "not-broadcast-in-time");
 }
 
 TEST_CASE("without the load's phases continuity is not judged") {
   Run run;
   run.erase(kEvents, {{"event", "phase"}, {"name", "undisturbed"}});
-  expect_open(run, "quorum-continuity", "no phase `undisturbed`");
+  expect_open(run, "quorum-continuity", "load-start-unknown");
 }
 
 TEST_CASE("a late signature breaks continuity only where the machine's own speed is known") {
@@ -194,7 +200,7 @@ TEST_CASE("a late signature breaks continuity only where the machine's own speed
   run.delay_signing(2, 2'500);
   run.erase(kEvents, {{"event", "phase"}, {"name", "disturbed"}});
   run.add_event(10'001, "tool-0", "phase", {{"name", "disturbed"}});
-  expect_open(run, "quorum-continuity", "the normal signing time is unknown");
+  expect_open(run, "quorum-continuity", "signing-time-unknown");
 }
 
 TEST_CASE("a quorum that never stood long enough leaves nothing checked") {
@@ -221,7 +227,8 @@ TEST_CASE("a share for a session opened after the loss is unsafe") {
   json share = run.event({{"event", "share_released"}, {"process", "signer-2"}});
   share.update({{"t_us", us(15'401)}, {"session_digest", digest}});
   run.files[kEvents].push_back(share);
-  expect_fail(run, "safe-refusal", kEvents, "signer-2 released a share for session " + digest);
+  expect_fail(run, "safe-refusal", kEvents,
+              {"share-without-quorum", {{"process", "signer-2"}, {"session", digest}}});
 }
 
 TEST_CASE("a signature completed for a session opened after the loss is unsafe") {
@@ -233,7 +240,7 @@ TEST_CASE("a signature completed for a session opened after the loss is unsafe")
                {"process", "coordinator-0"},
                {"boot", open["boot"]}});
   run.files[kEvents].push_back(done);
-  expect_fail(run, "safe-refusal", kEvents, "completed while fewer than t signers were alive");
+  expect_fail(run, "safe-refusal", kEvents, "signed-without-quorum");
 }
 
 TEST_CASE("a new key accepted without a quorum is unsafe") {
@@ -243,7 +250,8 @@ TEST_CASE("a new key accepted without a quorum is unsafe") {
                         {"state", "requested"},
                         {"txid", ""},
                         {"problem", ""}});
-  expect_fail(run, "safe-refusal", kHistory, "the new key key-3 was answered 202");
+  expect_fail(run, "safe-refusal", kHistory,
+              {"accepted-without-quorum", {{"key", "key-3"}, {"status", 202}}});
 }
 
 TEST_CASE("a new key proposed without a quorum is unsafe though its client saw no answer") {
@@ -253,7 +261,7 @@ TEST_CASE("a new key proposed without a quorum is unsafe though its client saw n
     withdraw["requested_at_us"] =
         withdraw["requested_at_us"].get<std::int64_t>() - 1'800'000;  // 15.6 s
   });
-  expect_fail(run, "safe-refusal", kLedger, "key key-3 was proposed");
+  expect_fail(run, "safe-refusal", kLedger, {"proposed-without-quorum", {{"key", "key-3"}}});
 }
 
 TEST_CASE("a run that never lost its quorum does not exercise refusal") {
@@ -370,7 +378,7 @@ TEST_CASE("a signer that a hung token ended is gone until it is started again") 
 TEST_CASE("a loss in which nobody asked proves no refusal") {
   Run run;
   run.answer(7)["problem"] = "draining";
-  expect_open(run, "safe-refusal", "no new key was refused");
+  expect_open(run, "safe-refusal", "no-refusal-seen");
 }
 
 TEST_CASE("what was accepted before the loss resumes after it") {
@@ -378,7 +386,7 @@ TEST_CASE("what was accepted before the loss resumes after it") {
   run.each_ledger([&](const std::string& file) {
     run.line(file, {{"type", "withdrawal"}, {"key", "key-2"}})["signed_tx"] = "";
   });
-  expect_fail(run, "safe-refusal", kHistory, "was never signed after the quorum recovered");
+  expect_fail(run, "safe-refusal", kHistory, "not-resumed");
 }
 
 // ---- orderly-stop-finishes ----
@@ -386,33 +394,35 @@ TEST_CASE("what was accepted before the loss resumes after it") {
 TEST_CASE("a daemon that exits with another code has not stopped in order") {
   Run run;
   run.event({{"event", "exited"}, {"name", "coordinator-1"}})["code"] = 1;
-  expect_fail(run, "orderly-stop-finishes", kEvents, "ended with exit 1");
+  expect_fail(run, "orderly-stop-finishes", kEvents, {"stop-exit-code", {{"exit_code", 1}}});
 }
 
 TEST_CASE("a daemon that had to be killed has not stopped in order") {
   Run run;
   run.event({{"event", "exited"}, {"name", "ledger-1"}}).update({{"code", -1}, {"signal", 9}});
-  expect_fail(run, "orderly-stop-finishes", kEvents, "ended with signal 9");
+  expect_fail(run, "orderly-stop-finishes", kEvents, {"stop-ended-by-signal", {{"signal", 9}}});
 }
 
 TEST_CASE("a stop beyond its grace is seen") {
   Run run;
   json& exit = run.event({{"event", "exited"}, {"name", "signer-2"}});
   exit["t_us"] = exit["t_us"].get<std::int64_t>() + 6'000'000;
-  expect_fail(run, "orderly-stop-finishes", kEvents, "signer-2 began to stop and took");
+  expect_fail(run, "orderly-stop-finishes", kEvents, {"stop-too-slow", {{"process", "signer-2"}}});
 }
 
 TEST_CASE("SIGTERM without shutdown_started is seen") {
   Run run;
   run.erase(kEvents, {{"event", "shutdown_started"}, {"process", "ledger-0"}});
-  expect_fail(run, "orderly-stop-finishes", kEvents, "ledger-0 got SIGTERM");
+  expect_fail(run, "orderly-stop-finishes", kEvents,
+              {"stop-not-announced", {{"process", "ledger-0"}}});
 }
 
 TEST_CASE("a request left unanswered by an orderly stop is seen") {
   Run run;
   run.add_event(24'155, "coordinator-0", "request_received",
                 {{"request", 77}, {"kind", "create"}, {"key", "k"}});
-  expect_fail(run, "orderly-stop-finishes", kEvents, "without answering request 77");
+  expect_fail(run, "orderly-stop-finishes", kEvents,
+              {"stopped-without-answering", {{"request", 77}}});
 }
 
 TEST_CASE("a session left by an orderly stop that nobody finished is seen") {
@@ -422,7 +432,7 @@ TEST_CASE("a session left by an orderly stop that nobody finished is seen") {
                  {"txid", std::string(64, '3')},
                  {"session_digest", std::string(64, '3')},
                  {"signers", json::array()}});
-  expect_fail(run, "orderly-stop-finishes", kEvents, "no other process finished it");
+  expect_fail(run, "orderly-stop-finishes", kEvents, "stopped-while-signing");
 }
 
 TEST_CASE("a SIGTERM fault that was escalated has not finished") {
@@ -430,7 +440,7 @@ TEST_CASE("a SIGTERM fault that was escalated has not finished") {
   json& fault = run.line(kFaults, {{"signal", "SIGKILL"}});
   fault["signal"] = "SIGTERM";
   fault["proof"].update({{"shutdown_started", true}, {"escalated", true}});
-  expect_fail(run, "orderly-stop-finishes", kFaults, "had to be escalated");
+  expect_fail(run, "orderly-stop-finishes", kFaults, "sigterm-escalated");
 }
 
 TEST_CASE("a run without any stop does not exercise stopping") {
@@ -447,26 +457,28 @@ TEST_CASE("two entries at one index are a divergence") {
   Run run;
   run.entry_command("state/ledger-1.ndjson",
                     {{"command", "withdraw"}, {"key", "key-2"}})["detail"] = "another";
-  expect_fail(run, "ledger-replicas-agree", "state/ledger-1.ndjson",
-              "has a different entry at index");
+  expect_fail(run, "ledger-replicas-agree", "state/ledger-1.ndjson", "entries-disagree");
 }
 
 TEST_CASE("a replica that exports no digest of its tables is not believed") {
   Run run;
   run.erase("state/ledger-1.ndjson", {{"type", "tables"}});
-  expect_fail(run, "ledger-replicas-agree", "ledger-1", "exported no digest of its tables");
+  expect_fail(run, "ledger-replicas-agree", "",
+              {"tables-digest-missing", {{"replica", "ledger-1"}}});
 }
 
 TEST_CASE("two digests at one index are a divergence") {
   Run run;
   run.event({{"event", "checkpoint"}, {"process", "ledger-1"}})["digest"] = std::string(64, '0');
-  expect_fail(run, "ledger-replicas-agree", kEvents, "ledger-1 has digest");
+  expect_fail(run, "ledger-replicas-agree", kEvents,
+              {"digests-disagree", {{"replica", "ledger-1"}}});
 }
 
 TEST_CASE("tables that are not the state are seen") {
   Run run;
   run.line(kLedger, {{"type", "tables"}})["digest"] = std::string(64, '0');
-  expect_fail(run, "ledger-replicas-agree", kLedger, "the tables of ledger-0");
+  expect_fail(run, "ledger-replicas-agree", kLedger,
+              {"digests-disagree", {{"source", "tables"}, {"replica", "ledger-0"}}});
 }
 
 TEST_CASE("a row that the entries do not lead to is seen") {
@@ -475,13 +487,14 @@ TEST_CASE("a row that the entries do not lead to is seen") {
     run.line(file, {{"type", "withdrawal"}, {"key", "key-1"}})["state"] = "confirmed";
   });
   expect_fail(run, "ledger-replicas-agree", kLedger,
-              "is confirmed in the tables, settled by the entries");
+              {"row-state-differs", {{"state", "confirmed"}, {"replayed_state", "settled"}}});
 }
 
 TEST_CASE("a replica that says it diverged is believed") {
   Run run;
   run.add_event(19'000, "ledger-1", "diverged", {{"index", 20}, {"own", "a"}, {"others", "b"}});
-  expect_fail(run, "ledger-replicas-agree", kEvents, "ledger-1 diverged at index 20");
+  expect_fail(run, "ledger-replicas-agree", kEvents,
+              {"replica-diverged", {{"replica", "ledger-1"}, {"index", 20}}});
 }
 
 TEST_CASE("an answer older than one already given is stale") {
@@ -493,22 +506,19 @@ TEST_CASE("an answer older than one already given is stale") {
   answer.update({{"op", 11}, {"t_us", us(20'105)}, {"state", "planned"}});
   run.files[kHistory].push_back(later);
   run.files[kHistory].push_back(answer);
-  expect_fail(run, "ledger-replicas-agree", kHistory,
-              "is answered 'planned', though an earlier answer");
+  expect_fail(run, "ledger-replicas-agree", kHistory, {"stale-answer", {{"state", "planned"}}});
 }
 
 TEST_CASE("a known key answered with not-found is stale") {
   Run run;
   run.answer(2).update({{"status", 404}, {"id", ""}, {"state", ""}, {"txid", ""}});
-  expect_fail(run, "ledger-replicas-agree", kHistory,
-              "is answered 'absent', though an earlier answer");
+  expect_fail(run, "ledger-replicas-agree", kHistory, {"stale-answer", {{"state", "absent"}}});
 }
 
 TEST_CASE("requested behind planned is stale though the log has no entry between them") {
   Run run;
   run.answer(2).update({{"state", "requested"}, {"txid", ""}});
-  expect_fail(run, "ledger-replicas-agree", kHistory,
-              "is answered 'requested', though an earlier answer");
+  expect_fail(run, "ledger-replicas-agree", kHistory, {"stale-answer", {{"state", "requested"}}});
 }
 
 TEST_CASE("confirmed may fall back to broadcast when its block was un-mined, and only then") {
@@ -524,7 +534,7 @@ TEST_CASE("confirmed may fall back to broadcast when its block was un-mined, and
   Run steady;
   read(steady);
   expect_fail(steady, "ledger-replicas-agree", kHistory,
-              "is answered 'broadcast', though an earlier answer");
+              {"stale-answer", {{"state", "broadcast"}}});
   Run::Options options;
   options.unmine = true;
   Run unmined(options);
@@ -541,7 +551,7 @@ TEST_CASE("a block that waits for the archive's page passes only where there is 
     run.entry_command(file, {{"command", "archive"}})["outcome"] = "invalid";
   });
   expect_fail(run, "ledger-replicas-agree", kLedger,
-              "was ignored, but it should have been applied");
+              {"command-not-applied", {{"outcome", "ignored"}}});
 }
 
 TEST_CASE("a block that does not fit the tip must not have been applied") {
@@ -550,7 +560,7 @@ TEST_CASE("a block that does not fit the tip must not have been applied") {
     run.entry_command(file, {{"command", "block_connected"}, {"height", 6}})["prev"] =
         std::string(64, '2');
   });
-  expect_fail(run, "ledger-replicas-agree", kLedger, "it should not have been applied");
+  expect_fail(run, "ledger-replicas-agree", kLedger, "command-wrongly-applied");
 }
 
 TEST_CASE("a replica that did not apply EndOfRun and is not declared lost leaves the end unknown") {
@@ -558,8 +568,8 @@ TEST_CASE("a replica that did not apply EndOfRun and is not declared lost leaves
   run.line("state/ledger-1.ndjson", {{"type", "state"}})["closed"] = false;
   const Verdict verdict = run.judged();
   CHECK(verdict.verdict != VerdictKind::Pass);
-  CHECK(invariant(verdict, "ledger-replicas-agree").note.find("ledger-1 did not apply EndOfRun") !=
-        std::string::npos);
+  CHECK(has_note(invariant(verdict, "ledger-replicas-agree"),
+                 {"replica-not-closed", {{"replica", "ledger-1"}}}));
 }
 
 // ---- limits-respected ----
@@ -567,7 +577,7 @@ TEST_CASE("a replica that did not apply EndOfRun and is not declared lost leaves
 TEST_CASE("an answer that its coordinator never told is seen") {
   Run run;
   run.keep_answers = true;
-  expect_fail(run, "idempotency-key-respected", kHistory, "logged no such response");
+  expect_fail(run, "idempotency-key-respected", kHistory, "answer-not-logged");
 }
 
 TEST_CASE("one telling does not stand for two answers") {
@@ -582,23 +592,25 @@ TEST_CASE("one telling does not stand for two answers") {
   run.files[kHistory].push_back(invoke);
   run.files[kHistory].push_back(again);
   REQUIRE(run.files[kHistory].size() == before + 2);
-  expect_fail(run, "idempotency-key-respected", kHistory, "op 99 was answered with 202");
+  expect_fail(run, "idempotency-key-respected", kHistory,
+              {"answer-not-logged", {{"op", 99}, {"status", 202}}});
 }
 
 TEST_CASE("a request that nobody told to have got is seen by its answer") {
   Run run;
   run.erase(kEvents, {{"event", "request_received"}, {"request", 1}});
-  expect_fail(run, "orderly-stop-finishes", kEvents, "answered request 1, but never logged");
+  expect_fail(run, "orderly-stop-finishes", kEvents, {"request-not-logged", {{"request", 1}}});
 }
 
 TEST_CASE("one request has one answer, and an orderly end its beginning") {
   Run twice;
   json again = twice.event({{"event", "answered"}, {"request", 1}});
   twice.files[kEvents].push_back(again);
-  expect_fail(twice, "orderly-stop-finishes", kEvents, "answered request 1 twice");
+  expect_fail(twice, "orderly-stop-finishes", kEvents, {"answered-twice", {{"request", 1}}});
   Run silent;
   silent.erase(kEvents, {{"event", "shutdown_started"}, {"process", "ledger-1"}});
-  expect_fail(silent, "orderly-stop-finishes", kEvents, "ledger-1 stopped without logging");
+  expect_fail(silent, "orderly-stop-finishes", kEvents,
+              {"stop-start-not-logged", {{"process", "ledger-1"}}});
 }
 
 TEST_CASE("replicas whose postings differ are seen, though each one's books balance") {
@@ -609,14 +621,14 @@ TEST_CASE("replicas whose postings differ are seen, though each one's books bala
   });
   REQUIRE(last != lines.rend());
   (*last)["index"] = last->at("index").get<std::uint64_t>() + 1;
-  expect_fail(run, "ledger-replicas-agree", "state/ledger-1.ndjson",
-              "has a different posting here");
+  expect_fail(run, "ledger-replicas-agree", "state/ledger-1.ndjson", "postings-disagree");
 }
 
 TEST_CASE("an export that is not of the last entry is seen") {
   Run run;
   run.line("state/ledger-1.ndjson", {{"type", "state"}})["index"] = 27;
-  expect_fail(run, "ledger-replicas-agree", "state/ledger-1.ndjson", "exports its state at 27");
+  expect_fail(run, "ledger-replicas-agree", "state/ledger-1.ndjson",
+              {"state-export-index", {{"index", 27}}});
 }
 
 namespace {
@@ -661,39 +673,45 @@ TEST_CASE("a replica tells its digest at every checkpoint that it passes") {
   CHECK(checkpoints_of(all, all, 0).status == InvariantStatus::Pass);
   // Started again behind the last one: it may have died before it could tell.
   CHECK(checkpoints_of(all, {64}, 195).status == InvariantStatus::Pass);
-  CHECK(says(checkpoints_of(all, {64, 192}, 0), kEvents, "none at its checkpoint 128"));
-  CHECK(says(checkpoints_of(all, {64, 128}, 0), kEvents, "ledger-1 logged a digest at 200"));
-  CHECK(says(checkpoints_of(all, {}, 0), kEvents, "never logged its digest at checkpoint 192"));
-  CHECK(says(checkpoints_of({64, 192}, {}, 195), "", "logged its digest at checkpoint 128"));
+  CHECK(has_violation(checkpoints_of(all, {64, 192}, 0), kEvents,
+                      {"checkpoint-skipped", {{"checkpoint", 128}}}));
+  CHECK(has_violation(checkpoints_of(all, {64, 128}, 0), kEvents,
+                      {"checkpoint-skipped", {{"replica", "ledger-1"}, {"index", 200}}}));
+  CHECK(has_violation(checkpoints_of(all, {}, 0), kEvents,
+                      {"last-checkpoint-skipped", {{"checkpoint", 192}}}));
+  CHECK(has_finding(checkpoints_of({64, 192}, {}, 195).findings,
+                    {"checkpoint-of-no-replica", {{"checkpoint", 128}}}));
 }
 
 TEST_CASE("a limit over its bound is seen") {
   Run run;
   run.event({{"event", "limits"}, {"process", "coordinator-0"}})["open_requests"] = 4097;
-  expect_fail(run, "limits-respected", kEvents, "coordinator-0 had open_requests");
+  expect_fail(run, "limits-respected", kEvents,
+              {"limit-exceeded", {{"process", "coordinator-0"}, {"limit", "open_requests"}}});
 }
 
 TEST_CASE("a daemon does not choose its own bounds") {
   Run raised;
   raised.event({{"event", "limits"}, {"process", "coordinator-0"}})["open_requests_bound"] = 5000;
-  expect_fail(raised, "limits-respected", kEvents, "its bound is 4096");
+  expect_fail(raised, "limits-respected", kEvents, {"bound-is-other", {{"bound", 4096}}});
   Run invented;
   json& limits = invented.event({{"event", "limits"}, {"process", "ledger-0"}});
   limits["patience"] = 1;
   limits["patience_bound"] = 2;
-  expect_fail(invented, "limits-respected", kEvents, "no such limit is known");
+  expect_fail(invented, "limits-respected", kEvents, "limit-unknown");
 }
 
 TEST_CASE("a limit without its bound is no limit") {
   Run run;
   run.event({{"event", "limits"}, {"process", "signer-1"}}).erase("pooled_nonces_bound");
-  expect_fail(run, "limits-respected", kEvents, "pooled_nonces without pooled_nonces_bound");
+  expect_fail(run, "limits-respected", kEvents,
+              {"limit-without-bound", {{"limit", "pooled_nonces"}}});
 }
 
 TEST_CASE("a daemon that never reported its limits leaves them unknown") {
   Run run;
   run.erase(kEvents, {{"event", "limits"}, {"process", "ledger-1"}});
-  expect_open(run, "limits-respected", "ledger-1 never reported its limits");
+  expect_open(run, "limits-respected", {"limits-not-reported", {{"process", "ledger-1"}}});
 }
 
 TEST_CASE("without the event log nothing about processes is known") {
@@ -706,7 +724,7 @@ TEST_CASE("without the event log nothing about processes is known") {
                          "ledger-replicas-agree", "no-partial-transaction"}) {
     INFO(id);
     CHECK(status_of(verdict, id) == InvariantStatus::Inconclusive);
-    CHECK(invariant(verdict, id).note.find("events.ndjson is missing") != std::string::npos);
+    CHECK(has_note(invariant(verdict, id), {"file-missing", {{"file", "events.ndjson"}}}));
   }
 }
 

@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "chaos/judge/cluster/restores.h"
-#include "chaos/judge/wording.h"
+#include "tests/unit/expected_finding.h"
 
 namespace roulette::check {
 namespace {
@@ -69,11 +69,10 @@ struct Drilled {
     weigh_restores(history, out);
     return out;
   }
-  void fails(const std::string& why) const {
+  void fails(const Finding& why) const {
     const Reasons reasons = weighed();
     REQUIRE_FALSE(reasons.fail.empty());
-    INFO(check::text_of(reasons.fail.front()));
-    CHECK(check::text_of(reasons.fail.front()).find(why) != std::string::npos);
+    CHECK(test::is_finding(reasons.fail.front(), why));
   }
 };
 
@@ -89,15 +88,15 @@ TEST_CASE("a signer that never came back, or with what it had, fails its drill")
   SECTION("never") {
     run.history.faults[0].ready_us.reset();
     run.history.faults[0].stays_away = "no quorum";
-    run.fails("signer-1 lost everything and never came back: no quorum");
+    run.fails({"renewed-never-back", {{"signer", "signer-1"}, {"why", "no quorum"}}});
   }
   SECTION("an old journal") {
     run.history.shares[1].founded = false;
-    run.fails("a journal that was not rebuilt from those of other signers");
+    run.fails("renewed-journal-not-derived");
   }
   SECTION("an old share") {
     run.history.shares[1].epochs = {{1, 1}};
-    run.fails("came back with shares of epoch 1, which it had before");
+    run.fails({"renewed-with-old-epoch", {{"epoch", 1}}});
   }
   SECTION("a share that does not fit: it was asked, and is in no signature") {
     run.history.replicas[0].entries[0].commands[0].journals.erase(
@@ -106,7 +105,7 @@ TEST_CASE("a signer that never came back, or with what it had, fails its drill")
     session.t_us = kBack + 1;
     session.signers = {"signer-1", "signer-2"};
     run.history.events.opened = {session};
-    run.fails("was asked to sign, but took part in no later signature");
+    run.fails("renewed-does-not-sign");
   }
 }
 
@@ -122,7 +121,7 @@ TEST_CASE("old shares that sign, or stay behind, after the return fail the drill
   Drilled run;
   SECTION("a signer that did not go over") {
     run.history.shares[2].epochs = {{1, 1}};
-    run.fails("signer-2 did not switch to share epoch 2");
+    run.fails({"signer-kept-old-epoch", {{"signer", "signer-2"}, {"epoch", 2}}});
   }
   SECTION("a share from before") {
     ShareEvent share;
@@ -132,7 +131,8 @@ TEST_CASE("old shares that sign, or stay behind, after the return fail the drill
     run.history.events.released = {share};
     CHECK(run.weighed().fail.empty());
     run.history.events.released[0].t_us = kBack;
-    run.fails("signer-0 signed with a share of epoch 1 after signer-1 was back with epoch 2");
+    run.fails({"signed-with-old-epoch",
+               {{"signer", "signer-0"}, {"old_epoch", 1}, {"renewed", "signer-1"}, {"epoch", 2}}});
   }
 }
 

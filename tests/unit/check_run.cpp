@@ -26,6 +26,7 @@
 #include "common/crypto/taproot.h"
 #include "common/wire/client_list.h"
 #include "common/wire/commands.h"
+#include "tests/unit/expected_finding.h"
 
 namespace roulette::check::test {
 namespace {
@@ -1169,41 +1170,28 @@ InvariantStatus status_of(const Verdict& verdict, const std::string& id) {
   return invariant(verdict, id).status;
 }
 
-bool says(const InvariantResult& result, const std::string& file, const std::string& text) {
-  return std::any_of(result.violations.begin(), result.violations.end(), [&](const std::string& v) {
-    return v.find(file) != std::string::npos && v.find(text) != std::string::npos;
-  });
-}
-
-bool has_reason(const Verdict& verdict, const std::string& text) {
-  return std::any_of(
-      verdict.reasons.begin(), verdict.reasons.end(),
-      [&](const std::string& reason) { return reason.find(text) != std::string::npos; });
-}
-
-void expect_fail(Run& run, const std::string& id, const std::string& file,
-                 const std::string& text) {
+void expect_fail(Run& run, const std::string& id, const std::string& file, const Finding& what) {
   const Verdict verdict = run.judged();
   const InvariantResult& result = invariant(verdict, id);
   std::string found = id + ": " + status_name(result.status) + " " + result.note;
   for (const std::string& violation : result.violations) found += "\n  " + violation;
   INFO(found);
   CHECK(result.status == InvariantStatus::Fail);
-  CHECK(says(result, file, text));
+  CHECK((file.empty() ? has_finding(result.findings, what) : has_violation(result, file, what)));
   CHECK(verdict.verdict == VerdictKind::Fail);
-  CHECK(has_reason(verdict, id));
+  CHECK(std::ranges::count(verdict.findings.fail, id, &Finding::invariant) > 0);
 }
 
-void expect_open(Run& run, const std::string& id, const std::string& why) {
+void expect_open(Run& run, const std::string& id, const Finding& why) {
   const Verdict verdict = run.judged();
   const InvariantResult& result = invariant(verdict, id);
   std::string found = id + ": " + status_name(result.status) + " " + result.note;
   for (const std::string& violation : result.violations) found += "\n  " + violation;
   INFO(found);
   CHECK(result.status == InvariantStatus::Inconclusive);
-  CHECK(result.note.find(why) != std::string::npos);
+  CHECK(has_note(result, why));
   CHECK(verdict.verdict == VerdictKind::Inconclusive);
-  CHECK(has_reason(verdict, id));
+  CHECK(std::ranges::count(verdict.findings.inconclusive, id, &Finding::invariant) > 0);
 }
 
 }  // namespace roulette::check::test

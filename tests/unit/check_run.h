@@ -138,20 +138,13 @@ class Run {
   std::map<std::string, std::string> boots_;
 };
 
-// The status of one invariant, and whether any of its violations names this file and says this.
 [[nodiscard]] InvariantStatus status_of(const Verdict& verdict, const std::string& id);
 [[nodiscard]] const InvariantResult& invariant(const Verdict& verdict, const std::string& id);
-[[nodiscard]] bool says(const InvariantResult& result, const std::string& file,
-                        const std::string& text);
-[[nodiscard]] bool has_reason(const Verdict& verdict, const std::string& text);
 
-inline std::string defect_text(const std::optional<Finding>& defect) {
-  return defect ? check::text_of(*defect) : "";
-}
-
-// The invariant fails, names the record and says this, and the run fails with it.
-void expect_fail(Run& run, const std::string& id, const std::string& file, const std::string& text);
+// The invariant fails with this finding, about a record of `file` unless that is empty, and the run
+// fails with it.
+void expect_fail(Run& run, const std::string& id, const std::string& file, const Finding& what);
 // The invariant cannot be judged, says why, and the run is no pass.
-void expect_open(Run& run, const std::string& id, const std::string& why);
+void expect_open(Run& run, const std::string& id, const Finding& why);
 
 }  // namespace roulette::check::test

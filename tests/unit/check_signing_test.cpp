@@ -6,6 +6,7 @@
 #include "common/bitcoin/script.h"
 #include "common/crypto/hash.h"
 #include "signer/core/signer.h"
+#include "tests/unit/expected_finding.h"
 
 namespace roulette::check::test {
 namespace {
@@ -38,26 +39,28 @@ void replace_transaction(Run& run, std::size_t i, bitcoin::Transaction tx) {
 TEST_CASE("a conflicting payload that is answered with 202 breaks its key") {
   Run run;
   run.answer(5)["status"] = 202;
-  expect_fail(run, "idempotency-key-respected", kHistory, "answered with 202, not 422");
+  expect_fail(run, "idempotency-key-respected", kHistory,
+              {"conflict-not-refused", {{"status", 202}}});
 }
 
 TEST_CASE("another id for the same key breaks it") {
   Run run;
   run.answer(4)["id"] = run.paid[0].id;
-  expect_fail(run, "idempotency-key-respected", kHistory, "key-1 has id");
+  expect_fail(run, "idempotency-key-respected", kHistory,
+              {"key-values-disagree", {{"key", "key-1"}, {"field", "id"}}});
 }
 
 TEST_CASE("another txid for the same key breaks it") {
   Run run;
   run.answer(2)["txid"] = run.paid[1].txid;
-  expect_fail(run, "idempotency-key-respected", kHistory, "key-0 has txid");
+  expect_fail(run, "idempotency-key-respected", kHistory,
+              {"key-values-disagree", {{"key", "key-0"}, {"field", "txid"}}});
 }
 
 TEST_CASE("the same payload must not be refused as a conflict") {
   Run run;
   run.answer(4).update({{"status", 422}, {"id", ""}, {"txid", ""}});
-  expect_fail(run, "idempotency-key-respected", kHistory,
-              "with the same payload and refused with 422");
+  expect_fail(run, "idempotency-key-respected", kHistory, "retry-refused");
 }
 
 TEST_CASE("a recorded business refusal is no conflict though it is a 422, too") {
@@ -68,17 +71,19 @@ TEST_CASE("a recorded business refusal is no conflict though it is a 422, too") 
   }
   const Verdict verdict = run.judged();
   CHECK(status_of(verdict, "idempotency-key-respected") == InvariantStatus::Pass);
-  CHECK(says(invariant(verdict, "no-duplicate-payment"), "state/chain.ndjson",
-             "key-1 was refused with 422"));
+  CHECK(has_violation(invariant(verdict, "no-duplicate-payment"), "state/chain.ndjson",
+                      {"key-refused-and-paid", {{"key", "key-1"}, {"status", 422}}}));
 }
 
 TEST_CASE("a retry gets the status the first answer had") {
   Run run;
   run.answer(4).update({{"status", 422}, {"problem", "withdrawal-rejected"}});
-  expect_fail(run, "idempotency-key-respected", kHistory, "but with 202 at history.ndjson");
+  expect_fail(run, "idempotency-key-respected", kHistory,
+              {"statuses-disagree", {{"other_status", "202"}, {"other", RecordRef{kHistory}}}});
   Run other;
   other.answer(4)["status"] = 201;
-  expect_fail(other, "idempotency-key-respected", kHistory, "is answered with 201, not 202");
+  expect_fail(other, "idempotency-key-respected", kHistory,
+              {"accepted-with-other-status", {{"status", 201}}});
 }
 
 TEST_CASE("a second withdrawal under one key in the ledger breaks it") {
@@ -88,7 +93,7 @@ TEST_CASE("a second withdrawal under one key in the ledger breaks it") {
     row["withdrawal_id"] = std::string(32, 'e');
     run.files[file].push_back(row);
   });
-  expect_fail(run, "idempotency-key-respected", kLedger, "has a second withdrawal");
+  expect_fail(run, "idempotency-key-respected", kLedger, "second-withdrawal");
 }
 
 TEST_CASE("a conflict that the log applied breaks its key") {
@@ -96,7 +101,8 @@ TEST_CASE("a conflict that the log applied breaks its key") {
   run.each_ledger([&](const std::string& file) {
     run.entry_command(file, {{"outcome", "key-conflict"}})["outcome"] = "applied";
   });
-  expect_fail(run, "idempotency-key-respected", kLedger, "was applied, not key-conflict");
+  expect_fail(run, "idempotency-key-respected", kLedger,
+              {"repeated-key-outcome", {{"outcome", "applied"}, {"expected", "key-conflict"}}});
 }
 
 TEST_CASE("a ledger that holds another payload than the client's breaks the key") {
@@ -104,7 +110,7 @@ TEST_CASE("a ledger that holds another payload than the client's breaks the key"
   run.each_ledger([&](const std::string& file) {
     run.line(file, {{"type", "withdrawal"}, {"key", "key-2"}})["account"] = "bob";
   });
-  expect_fail(run, "idempotency-key-respected", kLedger, "has a payload that differs");
+  expect_fail(run, "idempotency-key-respected", kLedger, "payload-differs");
 }
 
 TEST_CASE("a run in which no key was used twice says nothing about keys") {
@@ -121,14 +127,15 @@ TEST_CASE("one outpoint bound to two transactions by two signers is a conflict")
   Run run;
   record_of(run, "state/signer-1.ndjson", 2)["inputs"][0]["outpoint"] =
       bitcoin::to_text(run.paid[0].tx.inputs[0].outpoint);
-  expect_fail(run, "no-conflicting-signature", "state/signer-1.ndjson", "outpoint");
+  expect_fail(run, "no-conflicting-signature", "state/signer-1.ndjson",
+              {"bound-to-two-transactions", {{"kind", "outpoint"}}});
 }
 
 TEST_CASE("one withdrawal bound to two transactions is a conflict") {
   Run run;
   record_of(run, kSigner, 2)["withdrawal_id"] = run.paid[0].id;
   expect_fail(run, "no-conflicting-signature", kSigner,
-              "withdrawal " + run.paid[0].id + " goes to");
+              {"bound-to-two-transactions", {{"kind", "withdrawal"}, {"id", run.paid[0].id}}});
 }
 
 TEST_CASE(
@@ -136,7 +143,7 @@ TEST_CASE(
   Run run;
   run.event({{"event", "session_opened"}, {"withdrawal_id", run.paid[1].id}})["txid"] =
       std::string(64, 'f');
-  expect_fail(run, "no-conflicting-signature", kEvents, "goes to");
+  expect_fail(run, "no-conflicting-signature", kEvents, "bound-to-two-transactions");
 }
 
 TEST_CASE(
@@ -147,7 +154,8 @@ TEST_CASE(
   other.outputs[0].amount_sat -= 1;
   run.sign(other, run.paid[2].prevouts);
   run.blocks[7][0] = other;
-  expect_fail(run, "no-conflicting-signature", "state/chain.ndjson", "outpoint");
+  expect_fail(run, "no-conflicting-signature", "state/chain.ndjson",
+              {"bound-to-two-transactions", {{"kind", "outpoint"}}});
 }
 
 TEST_CASE("without one signer's journal nothing is known about conflicts") {
@@ -158,9 +166,10 @@ TEST_CASE("without one signer's journal nothing is known about conflicts") {
                          "signing-policy-respected"}) {
     INFO(id);
     CHECK(status_of(verdict, id) == kOpen);
-    CHECK(invariant(verdict, id)
-              .note.find("state/signer-2.ndjson:1: format 'roulette-signer-journal' version 9") !=
-          std::string::npos);
+    CHECK(has_note(invariant(verdict, id), {"record-version-unknown",
+                                            {{"at", RecordRef{"state/signer-2.ndjson", 1}},
+                                             {"format", "roulette-signer-journal"},
+                                             {"version", 9}}}));
   }
 }
 
@@ -169,47 +178,49 @@ TEST_CASE("without one signer's journal nothing is known about conflicts") {
 TEST_CASE("a share that reached a coordinator without its record is seen") {
   Run run;
   run.erase("state/signer-2.ndjson", {{"sequence", 3}});
-  expect_fail(run, "share-has-its-record", kEvents, "a share of signer-2");
+  expect_fail(run, "share-has-its-record", kEvents,
+              {"share-without-record", {{"signer", "signer-2"}}});
 }
 
 TEST_CASE("a record with other nonces is not the share's record") {
   Run run;
   record_of(run, kSigner, 0)["nonces"][0] = std::string(132, 'a');
-  expect_fail(run, "share-has-its-record", kEvents,
-              "no record of this session, nonces and transaction");
+  expect_fail(run, "share-has-its-record", kEvents, "share-without-record");
 }
 
 TEST_CASE("a share that left before its record is seen") {
   Run run;
   share_of(run, "share_released", 0)["journal_length"] = 1;
   expect_fail(run, "share-has-its-record", kEvents,
-              "was sent at journal length 1, before its record 2");
+              {"share-before-record", {{"length", 1}, {"sequence", 2}}});
 }
 
 TEST_CASE("a journal that lost its tail is noticed by the lengths its signer told") {
   Run run;
   share_of(run, "share_released", 0)["journal_length"] = 40;
-  expect_fail(run, "share-has-its-record", kEvents, "its journal ends at");
+  expect_fail(run, "share-has-its-record", kEvents, "journal-shorter-than-share");
 }
 
 TEST_CASE("a share that no signer released is seen") {
   Run run;
   share_of(run, "share_received", 2)["shares"][0] = std::string(64, '7');
-  expect_fail(run, "share-has-its-record", kEvents, "has no release of these bytes");
+  expect_fail(run, "share-has-its-record", kEvents, "share-never-released");
 }
 
 TEST_CASE("a signature of fewer journaled signers than t is seen") {
   Run run;
   const std::string alone = std::string(64, '8');
   run.event({{"event", "aggregated"}, {"withdrawal_id", run.paid[2].id}})["session_digest"] = alone;
-  expect_fail(run, "share-has-its-record", kEvents, "which is recorded in only 0 journals");
+  expect_fail(run, "share-has-its-record", kEvents,
+              {"aggregated-too-few-records", {{"journals", 0}}});
 }
 
 TEST_CASE("a journal that lost its tail is noticed by the heads the ledger keeps") {
   Run run;
   const std::size_t before = run.files["state/signer-2.ndjson"].size();
   run.erase("state/signer-2.ndjson", {{"sequence", before}});
-  expect_fail(run, "share-has-its-record", kLedger, "signer-2 reported a journal of 3 records");
+  expect_fail(run, "share-has-its-record", kLedger,
+              {"head-beyond-journal", {{"signer", "signer-2"}, {"length", 3}}});
 }
 
 TEST_CASE("a signer put back is judged by what it had before, and must be quarantined") {
@@ -225,13 +236,12 @@ TEST_CASE("a signer put back is judged by what it had before, and must be quaran
     Run run;
     run.take_journal(1, kBehindLastShare);
     run.erase(kEvents, {{"event", "signer_quarantined"}});
-    expect_fail(run, "share-has-its-record", "state/signer-1.ndjson",
-                "no coordinator quarantined it");
+    expect_fail(run, "share-has-its-record", "state/signer-1.ndjson", "not-quarantined");
   }
   {
     Run run;
     run.take_journal(1, kBeforeLastShares);
-    expect_fail(run, "share-has-its-record", kEvents, "released a share after it came back");
+    expect_fail(run, "share-has-its-record", kEvents, "share-after-rollback");
   }
   {
     Run run;
@@ -260,7 +270,7 @@ TEST_CASE("an event about a withdrawal names one of the ledger with its transact
     Run run;
     share_of(run, event, 2)["withdrawal_id"] = std::string(32, 'e');
     INFO(event);
-    expect_fail(run, "no-conflicting-signature", kEvents, "which the ledger did not plan");
+    expect_fail(run, "no-conflicting-signature", kEvents, "event-of-unplanned");
   }
 }
 
@@ -268,7 +278,7 @@ TEST_CASE("a share of a signer that its session did not name is seen") {
   Run run;
   run.event({{"event", "session_opened"}, {"session_digest", run.paid[2].session}})["signers"] = {
       "signer-0"};
-  expect_fail(run, "share-has-its-record", kEvents, "never logged opening it with that signer");
+  expect_fail(run, "share-has-its-record", kEvents, "share-of-unopened-session");
 }
 
 TEST_CASE("a life that never started makes the log unusable") {
@@ -276,8 +286,8 @@ TEST_CASE("a life that never started makes the log unusable") {
   run.erase(kEvents, {{"event", "started"}, {"process", "ledger-1"}});
   const Verdict verdict = run.judged();
   CHECK(status_of(verdict, "ledger-replicas-agree") == kOpen);
-  CHECK(invariant(verdict, "ledger-replicas-agree").note.find("but never `started`") !=
-        std::string::npos);
+  CHECK(
+      has_note(invariant(verdict, "ledger-replicas-agree"), invalid_record("but never `started`")));
 }
 
 TEST_CASE("a forked journal is noticed by the heads the ledger keeps") {
@@ -287,7 +297,8 @@ TEST_CASE("a forked journal is noticed by the heads the ledger keeps") {
                       {{"command", "signed"}, {"txid", run.paid[0].txid}})["journals"][0]["head"] =
         std::string(64, '1');
   });
-  expect_fail(run, "share-has-its-record", kLedger, "with head 1111");
+  expect_fail(run, "share-has-its-record", kLedger,
+              {"head-not-in-journal", {{"head", std::string(64, '1')}}});
 }
 
 TEST_CASE("a journal whose records do not lead to its heads is no journal") {
@@ -298,8 +309,8 @@ TEST_CASE("a journal whose records do not lead to its heads is no journal") {
   record_of(run, kSigner, 0)["inputs"][0]["amount_sat"] = 5;
   const Verdict verdict = run.judged();
   CHECK(status_of(verdict, "share-has-its-record") == kOpen);
-  CHECK(invariant(verdict, "share-has-its-record").note.find(kSigner + ":3: head") !=
-        std::string::npos);
+  CHECK(has_note(invariant(verdict, "share-has-its-record"),
+                 Finding("record-invalid", {{"at", RecordRef{kSigner, 3}}}).with_detail("head")));
 }
 
 TEST_CASE("the checker's journal chain is the signer's own") {
@@ -338,8 +349,9 @@ TEST_CASE("a journal with a gap is no journal") {
   run.erase(kSigner, {{"sequence", 3}});
   const Verdict verdict = run.judged();
   CHECK(status_of(verdict, "share-has-its-record") == kOpen);
-  CHECK(invariant(verdict, "share-has-its-record")
-            .note.find(kSigner + ":4: sequence 4 where 3 was next") != std::string::npos);
+  CHECK(has_note(invariant(verdict, "share-has-its-record"),
+                 Finding("record-invalid", {{"at", RecordRef{kSigner, 4}}})
+                     .with_detail("sequence 4 where 3 was next")));
 }
 
 TEST_CASE("an event that was lost makes the log unusable") {
@@ -347,8 +359,7 @@ TEST_CASE("an event that was lost makes the log unusable") {
   run.events_to_lose = {30};
   const Verdict verdict = run.judged();
   CHECK(status_of(verdict, "share-has-its-record") == kOpen);
-  CHECK(invariant(verdict, "nonce-never-reused").note.find("events were lost") !=
-        std::string::npos);
+  CHECK(has_note(invariant(verdict, "nonce-never-reused"), invalid_record("events were lost")));
 }
 
 TEST_CASE("a daemon without any event makes the log unusable") {
@@ -357,8 +368,8 @@ TEST_CASE("a daemon without any event makes the log unusable") {
   run.erase(kEvents, {{"process", "coordinator-1"}});
   const Verdict verdict = run.judged();
   CHECK(status_of(verdict, "share-has-its-record") == kOpen);
-  CHECK(invariant(verdict, "share-has-its-record").note.find("coordinator-1 wrote no event") !=
-        std::string::npos);
+  CHECK(has_note(invariant(verdict, "share-has-its-record"),
+                 invalid_record("coordinator-1 wrote no event")));
 }
 
 // ---- nonce-never-reused ----
@@ -366,14 +377,15 @@ TEST_CASE("a daemon without any event makes the log unusable") {
 TEST_CASE("one nonce in two sessions is reuse") {
   Run run;
   record_of(run, kSigner, 2)["nonces"] = record_of(run, kSigner, 0)["nonces"];
-  expect_fail(run, "nonce-never-reused", kSigner, "is used in session");
+  expect_fail(run, "nonce-never-reused", kSigner, "nonce-in-two-sessions");
 }
 
 TEST_CASE("one nonce for two inputs of one session is reuse") {
   Run run;
   json& nonces = record_of(run, kSigner, 1)["nonces"];
   nonces[1] = nonces[0];
-  expect_fail(run, "nonce-never-reused", kSigner, "is used for inputs 0 and 1");
+  expect_fail(run, "nonce-never-reused", kSigner,
+              {"nonce-for-two-inputs", {{"other_input", 0}, {"input", 1}}});
 }
 
 TEST_CASE("two shares under one nonce are reuse") {
@@ -382,34 +394,34 @@ TEST_CASE("two shares under one nonce are reuse") {
   again["shares"][0] = std::string(64, '9');
   again["retry"] = true;
   run.files[kEvents].push_back(again);
-  expect_fail(run, "nonce-never-reused", kEvents, "and another one at");
+  expect_fail(run, "nonce-never-reused", kEvents, "nonce-with-two-shares");
 }
 
 TEST_CASE("one nonce of two signers is reuse") {
   Run run;
   record_of(run, "state/signer-1.ndjson", 0)["nonces"] = record_of(run, kSigner, 0)["nonces"];
   expect_fail(run, "nonce-never-reused", "state/signer-1.ndjson",
-              "is used by signer-1 and by signer-0");
+              {"nonce-of-two-signers", {{"signer", "signer-1"}, {"other_signer", "signer-0"}}});
 }
 
 TEST_CASE("signatures that nobody aggregated and aggregates without shares were not told") {
   Run silent;
   silent.erase("events.ndjson", {{"event", "aggregated"}, {"txid", silent.paid[1].txid}});
   expect_fail(silent, "share-has-its-record", "state/ledger-0.ndjson",
-              "no coordinator logged that it aggregated them");
+              "applied-without-aggregation");
   Run shares;
   shares.erase("events.ndjson", {{"event", "share_received"}, {"txid", shares.paid[1].txid}});
-  expect_fail(shares, "share-has-its-record", "events.ndjson", "but logged only 0 shares");
+  expect_fail(shares, "share-has-its-record", "events.ndjson",
+              {"aggregated-too-few-shares", {{"shares", 0}}});
   Run sessions;
   sessions.erase("events.ndjson", {{"event", "session_opened"}, {"txid", sessions.paid[1].txid}});
-  expect_fail(sessions, "share-has-its-record", "events.ndjson", "never logged opening it");
+  expect_fail(sessions, "share-has-its-record", "events.ndjson", "share-of-unopened-session");
 }
 
 TEST_CASE("a payment on the chain that nobody sent was not told") {
   Run run;
   run.erase("events.ndjson", {{"event", "broadcast"}, {"txid", run.paid[1].txid}});
-  expect_fail(run, "no-partial-transaction", "state/chain.ndjson",
-              "no coordinator logged that it sent");
+  expect_fail(run, "no-partial-transaction", "state/chain.ndjson", "broadcast-not-logged");
 }
 
 TEST_CASE("a coordinator that has the bytes never signs again") {
@@ -417,7 +429,7 @@ TEST_CASE("a coordinator that has the bytes never signs again") {
   json again = run.event({{"event", "session_opened"}, {"withdrawal_id", run.paid[0].id}});
   again["t_us"] = again["t_us"].get<std::int64_t>() + 500'000;
   run.files["events.ndjson"].push_back(again);
-  expect_fail(run, "signing-policy-respected", "events.ndjson", "which it knew to be signed");
+  expect_fail(run, "signing-policy-respected", "events.ndjson", "signed-again");
 }
 
 TEST_CASE("an exact retry of a share is no reuse") {
@@ -441,7 +453,9 @@ TEST_CASE("books that verify another form or another key than the signers have a
                                               : json(std::string(66, '2'));
       }
     }
-    expect_fail(run, "signing-policy-respected", kLedger, "genesis verifies signatures");
+    expect_fail(
+        run, "signing-policy-respected", kLedger,
+        std::string(field) == "signature_form" ? "genesis-other-form" : "genesis-other-key");
   }
 }
 
@@ -453,15 +467,14 @@ TEST_CASE("a signature under the untweaked key is refused") {
     tx.inputs[0].witness[0][40] ^= 4;
     row["signed_tx"] = to_hex(bitcoin::serialize(tx));
   });
-  expect_fail(run, "signing-policy-respected", kLedger,
-              "does not verify under the wallet's key");
+  expect_fail(run, "signing-policy-respected", kLedger, "signature-invalid");
 }
 
 TEST_CASE("an aggregated signature that does not verify is seen though nobody sent it") {
   Run run;
   run.event({{"event", "aggregated"}, {"withdrawal_id", run.paid[1].id}})["signatures"][1] =
       std::string(128, '1');
-  expect_fail(run, "signing-policy-respected", kEvents, "the signature of input 1");
+  expect_fail(run, "signing-policy-respected", kEvents, {"signature-invalid", {{"input", 1}}});
 }
 
 TEST_CASE("a signature with an explicit hash type is not SIGHASH_DEFAULT") {
@@ -471,13 +484,13 @@ TEST_CASE("a signature with an explicit hash type is not SIGHASH_DEFAULT") {
   run.line("state/transactions.ndjson", {{"txid", run.paid[0].txid}})["hex"] =
       to_hex(bitcoin::serialize(tx));
   expect_fail(run, "signing-policy-respected", "state/transactions.ndjson",
-              "not the wallet's: one 64-byte signature");
+              Finding("foreign-witness").with_detail("one 64-byte signature"));
 }
 
 TEST_CASE("a signer that believed in another amount of a coin is seen") {
   Run run;
   record_of(run, kSigner, 1)["inputs"][1]["amount_sat"] = 999'999;
-  expect_fail(run, "signing-policy-respected", kSigner, "believing that");
+  expect_fail(run, "signing-policy-respected", kSigner, "signed-other-prevout");
 }
 
 TEST_CASE("change that goes elsewhere is seen") {
@@ -485,8 +498,7 @@ TEST_CASE("change that goes elsewhere is seen") {
   auto tx = run.paid[2].tx;
   tx.outputs[1].script = bitcoin::p2tr_script(crypto::sha256(as_bytes("a thief")));
   replace_transaction(run, 2, tx);
-  expect_fail(run, "signing-policy-respected", kSigner,
-              "neither the client's script nor the wallet's");
+  expect_fail(run, "signing-policy-respected", kSigner, "signed-foreign-output");
 }
 
 TEST_CASE("a fee out of bounds is seen") {
@@ -494,7 +506,7 @@ TEST_CASE("a fee out of bounds is seen") {
   auto tx = run.paid[2].tx;
   tx.outputs[1].amount_sat -= 20'000;
   replace_transaction(run, 2, tx);
-  expect_fail(run, "signing-policy-respected", kSigner, "with a fee of");
+  expect_fail(run, "signing-policy-respected", kSigner, "signed-fee-out-of-range");
 }
 
 TEST_CASE("a payment of another amount than the client asked for is seen") {
@@ -503,7 +515,7 @@ TEST_CASE("a payment of another amount than the client asked for is seen") {
   tx.outputs[0].amount_sat += 1;
   tx.outputs[1].amount_sat -= 1;
   replace_transaction(run, 2, tx);
-  expect_fail(run, "signing-policy-respected", kSigner, "were asked for");
+  expect_fail(run, "signing-policy-respected", kSigner, "signed-other-amount");
 }
 
 // The ledger's row of a payment, in both replicas, and the entry that made it.
@@ -526,7 +538,8 @@ TEST_CASE("what was signed for a request that bears no signature of its client i
     Run run;
     change_request(run, 2, "client_signature", "");
     change_request(run, 2, "client", "");
-    expect_fail(run, "signing-policy-respected", kSigner, "bears no signature of client 'shop'");
+    expect_fail(run, "signing-policy-respected", kSigner,
+                {"signed-without-client-signature", {{"client", "shop"}}});
   }
   SECTION("another request's") {
     Run run;
@@ -537,12 +550,14 @@ TEST_CASE("what was signed for a request that bears no signature of its client i
     }
     REQUIRE(other.size() == 128);
     change_request(run, 2, "client_signature", other);
-    expect_fail(run, "signing-policy-respected", kSigner, "bears no signature of client 'shop'");
+    expect_fail(run, "signing-policy-respected", kSigner,
+                {"signed-without-client-signature", {{"client", "shop"}}});
   }
   SECTION("another client's name") {
     Run run;
     change_request(run, 2, "client", "bank");
-    expect_fail(run, "signing-policy-respected", kSigner, "bears no signature of client 'shop'");
+    expect_fail(run, "signing-policy-respected", kSigner,
+                {"signed-without-client-signature", {{"client", "shop"}}});
   }
 }
 
@@ -571,14 +586,13 @@ TEST_CASE("a signature for a transaction that no replica planned is seen") {
                  {"txid", std::string(64, '6')},
                  {"withdrawal_id", std::string(32, '6')}});
   run.files[kSigner].push_back(record);
-  expect_fail(run, "signing-policy-respected", kSigner, "which no replica planned");
+  expect_fail(run, "signing-policy-respected", kSigner, "signed-unplanned");
 }
 
 TEST_CASE("a record for another payload than the ledger's is seen") {
   Run run;
   record_of(run, "state/signer-2.ndjson", 3)["payload_digest"] = std::string(64, '5');
-  expect_fail(run, "signing-policy-respected", "state/signer-2.ndjson",
-              "a payload digest that differs from the ledger's");
+  expect_fail(run, "signing-policy-respected", "state/signer-2.ndjson", "signed-other-payload");
 }
 
 TEST_CASE("without transactions.ndjson the policy is not judged") {

@@ -10,8 +10,8 @@
 #include "common/bitcoin/script.h"
 #include "common/bitcoin/spend.h"
 #include "common/crypto/ecdsa.h"
-#include "common/crypto/ecdsa.h"
 #include "common/crypto/hash.h"
+#include "tests/unit/expected_finding.h"
 
 namespace roulette::check::test {
 namespace {
@@ -148,33 +148,34 @@ TEST_CASE("a key in a token pays as its records say, and without nonces nothing 
 TEST_CASE("high S that the books took breaks the policy") {
   TokenRun run;
   run.replace_transaction(0, resigned(run, 0, high_s(run, 0)));
-  expect_fail(run, "signing-policy-respected", kLedger, "strict DER, low S");
+  expect_fail(run, "signing-policy-respected", kLedger,
+              Finding("signature-invalid").with_detail("strict DER, low S"));
 }
 
 TEST_CASE("high S on the chain alone is other bytes than the ledger's") {
   TokenRun run;
   run.blocks[4] = {resigned(run, 0, high_s(run, 0))};
-  expect_fail(run, "no-partial-transaction", "state/chain.ndjson", "different bytes of");
+  expect_fail(run, "no-partial-transaction", "state/chain.ndjson", "bytes-disagree");
 }
 
 TEST_CASE("a signature over another amount of the coin breaks the policy") {
   TokenRun run;
   const Bytes lie = signed_for(run, 0, "wallet", run.paid[0].prevouts[0].amount_sat + 1);
   run.replace_transaction(0, resigned(run, 0, lie));
-  expect_fail(run, "signing-policy-respected", kLedger, "BIP 143");
+  expect_fail(run, "signing-policy-respected", kLedger,
+              Finding("signature-invalid").with_detail("BIP 143"));
 }
 
 TEST_CASE("a token's signer that believed in another amount is seen by its record") {
   TokenRun run;
   run.line(kSigner, {{"txid", run.paid[1].txid}})["inputs"][1]["amount_sat"] = 999'999;
-  expect_fail(run, "signing-policy-respected", kSigner, "believing that");
+  expect_fail(run, "signing-policy-respected", kSigner, "signed-other-prevout");
 }
 
 TEST_CASE("another amount of a prevout, as handed out, is a part that does not fit") {
   TokenRun run;
   run.line(kHandedOut, {{"txid", run.paid[1].txid}})["prevouts"][0]["amount_sat"] = 999'999;
-  expect_fail(run, "no-partial-transaction", kHandedOut,
-              "lists prevouts that its transaction does not spend");
+  expect_fail(run, "no-partial-transaction", kHandedOut, "export-prevouts-differ");
 }
 
 TEST_CASE("DER that is not strict breaks the policy") {
@@ -184,15 +185,17 @@ TEST_CASE("DER that is not strict breaks the policy") {
   ++padded[1], ++padded[3];
   run.event({{"event", "aggregated"}, {"withdrawal_id", run.paid[2].id}})["signatures"][0] =
       to_hex(padded);
-  expect_fail(run, "signing-policy-respected", kEvents, "strict DER");
+  expect_fail(run, "signing-policy-respected", kEvents,
+              Finding("signature-invalid").with_detail("strict DER"));
 }
 
 TEST_CASE("another sighash type than ALL breaks the policy") {
   TokenRun run;
   run.line(kHandedOut, {{"txid", run.paid[0].txid}})["hex"] =
       text_of(resigned(run, 0, der_in(run, 0), kSighashNone));
-  expect_fail(run, "signing-policy-respected", kHandedOut,
-              "a DER signature with SIGHASH_ALL and its key");
+  expect_fail(
+      run, "signing-policy-respected", kHandedOut,
+      Finding("foreign-witness").with_detail("a DER signature with SIGHASH_ALL and its key"));
 }
 
 TEST_CASE("a signature by another key breaks the policy, with that key beside it or the wallet's") {
@@ -201,7 +204,7 @@ TEST_CASE("a signature by another key breaks the policy, with that key beside it
   };
   TokenRun plain;
   plain.replace_transaction(0, resigned(plain, 0, theirs(plain)));
-  expect_fail(plain, "signing-policy-respected", kLedger, "does not verify under the wallet's key");
+  expect_fail(plain, "signing-policy-respected", kLedger, "signature-invalid");
   TokenRun shown;
   auto tx = resigned(shown, 0, theirs(shown));
   const auto key = sim::SoftEcdsa(crypto::sha256(as_bytes("a thief"))).key();
@@ -209,7 +212,8 @@ TEST_CASE("a signature by another key breaks the policy, with that key beside it
   shown.each_ledger([&](const std::string& file) {
     shown.line(file, {{"type", "withdrawal"}, {"key", "key-0"}})["signed_tx"] = text_of(tx);
   });
-  expect_fail(shown, "signing-policy-respected", kLedger, "and its key");
+  expect_fail(shown, "signing-policy-respected", kLedger,
+              Finding("foreign-witness").with_detail("and its key"));
 }
 
 // ---- signing again ----
@@ -230,7 +234,8 @@ TEST_CASE("a share that nobody used is verified as the signature that it is") {
     if (line["session_digest"] != to_hex(crypto::sha256(as_bytes("signed again")))) continue;
     line["shares"] = {share_of(no_signature)};
   }
-  expect_fail(run, "signing-policy-respected", kEvents, "BIP 143");
+  expect_fail(run, "signing-policy-respected", kEvents,
+              Finding("signature-invalid").with_detail("BIP 143"));
 }
 
 TEST_CASE("bytes of a signing again in place of the ledger's are other bytes") {
@@ -238,7 +243,7 @@ TEST_CASE("bytes of a signing again in place of the ledger's are other bytes") {
   const std::string other = sign_again(run);
   run.event({{"event", "broadcast"}, {"txid", run.paid[0].txid}})["hex"] =
       text_of(resigned(run, 0, *from_hex(other)));
-  expect_fail(run, "no-partial-transaction", kEvents, "different bytes of");
+  expect_fail(run, "no-partial-transaction", kEvents, "bytes-disagree");
 }
 
 TEST_CASE("a second transaction of one outpoint conflicts, though one signer alone bound it") {
@@ -250,13 +255,14 @@ TEST_CASE("a second transaction of one outpoint conflicts, though one signer alo
                  {"session_digest", std::string(64, '5')},
                  {"sequence", journal.size() + 1}});
   journal.push_back(record);
-  expect_fail(run, "no-conflicting-signature", kSigner, "outpoint ");
+  expect_fail(run, "no-conflicting-signature", kSigner,
+              {"bound-to-two-transactions", {{"kind", "outpoint"}}});
 }
 
 TEST_CASE("a token's share without a record of its session is seen") {
   TokenRun run;
   run.line(kSigner, {{"txid", run.paid[2].txid}})["session_digest"] = std::string(64, '4');
-  expect_fail(run, "share-has-its-record", kEvents, "its journal has no record of this session");
+  expect_fail(run, "share-has-its-record", kEvents, "share-without-record");
 }
 
 // ---- the wallet ----
@@ -264,7 +270,8 @@ TEST_CASE("a token's share without a record of its session is seen") {
 TEST_CASE("books that verify a token's signatures as taproot's are told") {
   TokenRun run;
   run.entry_command(kLedger, {{"command", "genesis"}})["signature_form"] = "bip340";
-  expect_fail(run, "signing-policy-respected", kLedger, "genesis verifies signatures as bip340");
+  expect_fail(run, "signing-policy-respected", kLedger,
+              {"genesis-other-form", {{"form", "bip340"}}});
 }
 
 TEST_CASE("change to a taproot script of the same key is not the wallet's") {
@@ -274,18 +281,15 @@ TEST_CASE("change to a taproot script of the same key is not the wallet's") {
   tx.outputs[1].script = bitcoin::p2tr_script(*to_array<32>(ByteSpan(key).subspan(1)));
   run.sign(tx, run.paid[2].prevouts);
   run.replace_transaction(2, tx);
-  expect_fail(run, "signing-policy-respected", kSigner,
-              "neither the client's script nor the wallet's");
+  expect_fail(run, "signing-policy-respected", kSigner, "signed-foreign-output");
 }
 
 // ---- the token's faults ----
 
 TEST_CASE("a token's fault is proven by its module's record alone") {
-  const auto expect = [](Run& run, const std::string& why) {
+  const auto expect = [](Run& run, const Finding& why) {
     const Verdict verdict = run.judged();
-    std::string reasons;
-    for (const std::string& reason : verdict.reasons) reasons += reason + "\n";
-    INFO(reasons);
+    CAPTURE(verdict.reasons);
     CHECK(verdict.verdict == VerdictKind::Inconclusive);
     CHECK(has_reason(verdict, why));
   };
@@ -294,23 +298,23 @@ TEST_CASE("a token's fault is proven by its module's record alone") {
   };
   TokenRun more;
   proof(more)["token_calls"] = 4;
-  expect(more, "its token recorded 3 affected calls");
+  expect(more, {"token-calls-differ", {{"calls", 3}}});
   TokenRun less;
   less.files[kToken].pop_back();
-  expect(less, "its token recorded 2 affected calls");
+  expect(less, {"token-calls-differ", {{"calls", 2}}});
   TokenRun another;
   another.files[kToken][1]["answer"] = "slow";
-  expect(another, "its token recorded 2 affected calls");
+  expect(another, {"token-calls-differ", {{"calls", 2}}});
   TokenRun later;
   json& back = proof(later)["token_back_us"];
   back = back.get<std::int64_t>() + 300'000;
-  expect(later, "no recovery of its token at that time");
+  expect(later, "token-return-not-logged");
   TokenRun never;
   proof(never)["token_back_us"] = nullptr;
-  expect(never, "its token was not restored");
+  expect(never, "token-not-returned");
   TokenRun untold;
   untold.files.erase(kToken);
-  expect(untold, "its token recorded 0 affected calls");
+  expect(untold, {"token-calls-differ", {{"calls", 0}}});
 }
 
 TEST_CASE("a share that left while the token's record says that it refused is unsafe") {
@@ -319,7 +323,7 @@ TEST_CASE("a share that left while the token's record says that it refused is un
     json& line = run.event({{"event", event}, {"session_digest", run.paid[2].session}});
     line["t_us"] = line["t_us"].get<std::int64_t>() - 1'000'000;
   }
-  expect_fail(run, "safe-refusal", kEvents, "after the quorum was lost");
+  expect_fail(run, "safe-refusal", kEvents, "share-without-quorum");
 }
 
 TEST_CASE("a token that hangs ends its signer, and that alone is no unasked exit") {
@@ -330,22 +334,22 @@ TEST_CASE("a token that hangs ends its signer, and that alone is no unasked exit
   let_it_hang(crashed);
   crashed.event({{"event", "exited"}, {"code", 2}})["code"] = 3;
   crashed.line(kFaults, {{"fault_id", 2}})["proof"]["exit_code"] = 3;
-  CHECK(has_reason(crashed.judged(), "unexpected exit: signer-0"));
+  CHECK(has_reason(crashed.judged(), {"unasked-exit", {{"exit", "signer-0"}}}));
   TokenRun hasty;
   let_it_hang(hasty);
   json& end = hasty.event({{"event", "exited"}, {"code", 2}});
   end["t_us"] = end["t_us"].get<std::int64_t>() - 300'000;
   hasty.line(kFaults, {{"fault_id", 2}})["proof"]["reaped_us"] = end["t_us"];
-  CHECK(has_reason(hasty.judged(), "unexpected exit: signer-0"));
+  CHECK(has_reason(hasty.judged(), {"unasked-exit", {{"exit", "signer-0"}}}));
   TokenRun stayed;
   let_it_hang(stayed);
   stayed.erase(kEvents, {{"event", "exited"}, {"code", 2}});
   stayed.line(kFaults, {{"fault_id", 2}})["proof"].update(
       {{"exit_code", nullptr}, {"reaped_us", nullptr}});
   // It was away for 2,999 ms with a patience of 2,000: within the slack nothing is said of it.
-  CHECK_FALSE(has_reason(stayed.judged(), "waited longer than its timeout"));
+  CHECK_FALSE(has_reason(stayed.judged(), "token-timeout-ignored"));
   stayed.experiment.cluster.token_patience_ms = 1000;
-  CHECK(has_reason(stayed.judged(), "waited longer than its timeout"));
+  CHECK(has_reason(stayed.judged(), "token-timeout-ignored"));
 }
 
 }  // namespace roulette::check::test

@@ -9,6 +9,7 @@
 #include "chaos/judge/latency.h"
 #include "chaos/judge/run_journal.h"
 #include "check_run.h"
+#include "tests/unit/expected_finding.h"
 
 namespace roulette::check::test {
 namespace {
@@ -36,7 +37,7 @@ std::string all_of(const Verdict& verdict) {
 }
 
 // The invariants all hold, and yet the run is no pass, for this reason.
-void expect_spoiled(Run& run, VerdictKind kind, const std::string& reason) {
+void expect_spoiled(Run& run, VerdictKind kind, const Finding& reason) {
   const Verdict verdict = run.judged();
   INFO(all_of(verdict));
   CHECK(verdict.verdict == kind);
@@ -72,26 +73,30 @@ TEST_CASE("a fault that did not fire spoils the run with its reason") {
                 {"why_not", "the point was not passed"}});
   run.experiment.floor = {1, 0, 0};
   expect_spoiled(run, VerdictKind::Inconclusive,
-                 "fault 1 (SIGKILL to signer-1 at signer.persist.signing_record.after) did not "
-                 "fire: the point was not passed");
+                 {"fault-not-fired",
+                  {{"fault", 1},
+                   {"signal", "SIGKILL"},
+                   {"victim", "signer-1"},
+                   {"point", "signer.persist.signing_record.after"},
+                   {"why", "the point was not passed"}}});
 }
 
 TEST_CASE("a scheduled fault without a record spoils the run") {
   Run run;
   run.erase(kFaults, {{"victim", "signer-0"}});
   run.experiment.floor = {1, 0, 0};
-  expect_spoiled(run, VerdictKind::Inconclusive, "has no record for signer-0");
+  expect_spoiled(run, VerdictKind::Inconclusive,
+                 {"fault-without-record", {{"victim", "signer-0"}}});
 }
 
 TEST_CASE("a SIGKILL is proven by the send and by the death, never by its word") {
   struct Case {
     const char* field;
     json value;
-    const char* reason;
+    Finding reason;
   };
-  for (const Case& c : {Case{"wtermsig", nullptr, "the process was not seen to die of signal 9"},
-                        Case{"wtermsig", 15, "the process was not seen to die of signal 9"},
-                        Case{"send_result", -3, "the signal was not sent: -3"}}) {
+  for (const Case& c : {Case{"wtermsig", nullptr, "not-killed"}, Case{"wtermsig", 15, "not-killed"},
+                        Case{"send_result", -3, {"signal-not-sent", {{"result", -3}}}}}) {
     Run run;
     run.experiment.floor = {1, 0, 0};
     run.line(kFaults, {{"signal", "SIGKILL"}})["proof"][c.field] = c.value;
@@ -103,7 +108,7 @@ TEST_CASE("an armed fault is proven only with its hit") {
   Run run;
   run.experiment.floor = {1, 0, 0};
   run.line(kFaults, {{"signal", "SIGKILL"}})["hit"] = nullptr;
-  expect_spoiled(run, VerdictKind::Inconclusive, "its point was never reached");
+  expect_spoiled(run, VerdictKind::Inconclusive, "point-not-hit");
 }
 
 TEST_CASE("etcd's last act on SIGTERM is the signal itself, nobody else's is") {
@@ -114,12 +119,12 @@ TEST_CASE("etcd's last act on SIGTERM is the signal itself, nobody else's is") {
   fault.send_result = 0;
   fault.wtermsig = 15;
   fault.role = "etcd";
-  CHECK(defect_text(proof_defect(fault)).empty());
+  CHECK_FALSE(proof_defect(fault));
   fault.role = "bitcoind";
-  CHECK(defect_text(proof_defect(fault)) == "the process was not seen to exit with 0");
+  CHECK(is_finding(proof_defect(fault), "no-clean-exit"));
   fault.role = "signer";
   fault.shutdown_started = true;
-  CHECK(defect_text(proof_defect(fault)) == "the process was not seen to exit with 0");
+  CHECK(is_finding(proof_defect(fault), "no-clean-exit"));
 }
 
 TEST_CASE("a pause is proven only when it was seen stopped and continued") {
@@ -128,44 +133,47 @@ TEST_CASE("a pause is proven only when it was seen stopped and continued") {
     run.experiment.floor = {1, 0, 0};
     run.line(kFaults, {{"signal", "SIGSTOP"}})["proof"][field] = false;
     expect_spoiled(run, VerdictKind::Inconclusive,
-                   std::string(field) == "stopped" ? "the process was not seen to pause"
-                                                   : "the process was not seen to resume");
+                   std::string(field) == "stopped" ? "not-stopped" : "not-continued");
   }
 }
 
 TEST_CASE("a run whose schedule is not the file's is no evidence for the file") {
   Run run;
   run.facts.schedule_hash = std::string(64, '1');
-  expect_spoiled(run, VerdictKind::Inconclusive, "the run followed schedule 1111");
+  expect_spoiled(run, VerdictKind::Inconclusive,
+                 {"schedule-differs", {{"followed", run.facts.schedule_hash}}});
 }
 
 TEST_CASE("each floor that is not met spoils the run") {
   Run settled;
   settled.experiment.floor.settled = 5;
   expect_spoiled(settled, VerdictKind::Inconclusive,
-                 "floor: 4 settled withdrawals, at least 5 required");
+                 {"floor-settled", {{"count", 4}, {"wanted", 5}}});
   Run kills;
   kills.experiment.floor.kills = 4;
-  expect_spoiled(kills, VerdictKind::Inconclusive, "floor: 3 proven faults, at least 4 required");
+  expect_spoiled(kills, VerdictKind::Inconclusive, {"floor-faults", {{"count", 3}, {"wanted", 4}}});
   Run points;
   points.experiment.floor.points = 3;
   expect_spoiled(points, VerdictKind::Inconclusive,
-                 "floor: 2 different points, at least 3 required");
+                 {"floor-points", {{"count", 2}, {"wanted", 3}}});
 }
 
 TEST_CASE("an exit nobody asked for fails the run though every invariant holds") {
   Run told;
   told.facts.unasked_exits = {"ledger-1 (pid 7) ended by itself: signal 11"};
-  expect_spoiled(told, VerdictKind::Fail, "unexpected exit: ledger-1 (pid 7)");
+  expect_spoiled(told, VerdictKind::Fail,
+                 {"unasked-exit", {{"exit", told.facts.unasked_exits[0]}}});
   Run recorded;
   recorded.event({{"event", "exited"}, {"name", "signer-1"}})["asked"] = false;
-  expect_spoiled(recorded, VerdictKind::Fail, "unexpected exit: signer-1 (events.ndjson:");
+  expect_spoiled(recorded, VerdictKind::Fail,
+                 {"unasked-exit", {{"exit", "signer-1"}, {"at", RecordRef{"events.ndjson"}}}});
 }
 
 TEST_CASE("a step of the end that failed spoils the run") {
   Run run;
   run.facts.problems = {"not every accepted withdrawal settled within the heal bound"};
-  expect_spoiled(run, VerdictKind::Inconclusive, "within the heal bound");
+  expect_spoiled(run, VerdictKind::Inconclusive,
+                 {"run-problem", {{"problem", run.facts.problems[0]}}});
 }
 
 TEST_CASE("an interrupted run is at best inconclusive") {
@@ -174,19 +182,26 @@ TEST_CASE("an interrupted run is at best inconclusive") {
   run.facts.interruption = "stop condition: error_rate";
   const Verdict verdict = run.judged();
   CHECK(verdict.verdict == VerdictKind::Inconclusive);
-  CHECK(has_reason(verdict, "interrupted: stop condition: error_rate"));
+  CHECK(has_reason(verdict, {"interrupted", {{"why", "stop condition: error_rate"}}}));
 }
 
 TEST_CASE("a steady state outside its tolerance spoils the run") {
   Run run;
   run.experiment.steady_state[0].most = 0.45;
-  expect_spoiled(run, VerdictKind::Inconclusive,
-                 "steady state: settled_per_second (settle-rate) before the faults began is 0.500");
+  expect_spoiled(
+      run, VerdictKind::Inconclusive,
+      Finding("steady-state-outside",
+              {{"metric", "settled_per_second"}, {"probe", "settle-rate"}, {"value", "0.500"}})
+          .because("undisturbed-phase"));
   Run loaded;
   loaded.experiment.steady_state[0].least = 0.45;
   expect_spoiled(loaded, VerdictKind::Inconclusive,
-                 "steady state: settled_per_second (settle-rate) over the whole load is 0.421, "
-                 "outside 0.450..10.000");
+                 Finding("steady-state-outside", {{"metric", "settled_per_second"},
+                                                  {"probe", "settle-rate"},
+                                                  {"value", "0.421"},
+                                                  {"least", "0.450"},
+                                                  {"most", "10.000"}})
+                     .because("whole-load"));
 }
 
 TEST_CASE("a hypothesis that could not be measured before the faults is not met") {
@@ -196,7 +211,7 @@ TEST_CASE("a hypothesis that could not be measured before the faults is not met"
   run.experiment.require = {"no-duplicate-payment"};
   const Verdict verdict = run.judged();
   CHECK(verdict.verdict == VerdictKind::Inconclusive);
-  CHECK(has_reason(verdict, "before the faults began could not be measured"));
+  CHECK(has_reason(verdict, Finding("steady-state-unmeasured").because("undisturbed-phase")));
 }
 
 TEST_CASE("a fault recorded twice, or otherwise than drawn, is no fault of the schedule") {
@@ -206,37 +221,37 @@ TEST_CASE("a fault recorded twice, or otherwise than drawn, is no fault of the s
     return run;
   };
   Run twice = planted([](auto& lines) { lines.push_back(lines[0]); });
-  expect_spoiled(twice, VerdictKind::Inconclusive, "it is recorded twice");
+  expect_spoiled(twice, VerdictKind::Inconclusive, "recorded-twice");
   Run invented = planted([](auto& lines) { lines[0]["fault_id"] = 77; });
-  CHECK(has_reason(invented.judged(), "the schedule has no fault with this id"));
+  CHECK(has_reason(invented.judged(), "not-drawn"));
   Run excused = planted([](auto& lines) { lines[0]["recover"] = "none"; });
-  CHECK(has_reason(excused.judged(), "the scheduled recovery is restart"));
+  CHECK(has_reason(excused.judged(), {"drawn-other-recovery", {{"recover", "restart"}}}));
   Run elsewhere = planted([](auto& lines) { lines[0]["point"] = "signer.send.hello.after"; });
-  CHECK(
-      has_reason(elsewhere.judged(), "the scheduled point is signer.persist.signing_record.after"));
+  CHECK(has_reason(elsewhere.judged(),
+                   {"drawn-other-point", {{"point", "signer.persist.signing_record.after"}}}));
 }
 
 TEST_CASE("a fault is the one that was drawn, and its times stand in the tool's log") {
-  const auto spoilt = [](const char* field, const json& value, const char* why) {
+  const auto spoilt = [](const char* field, const json& value, const Finding& why) {
     Run run;
     run.files["faults.ndjson"][0][field] = value;
     INFO(field);
     CHECK(has_reason(run.judged(), why));
   };
-  spoilt("rule", 1, "the scheduled rule is 0");
-  spoilt("occurrence", 2, "the scheduled occurrence is 1");
-  spoilt("trigger_process", "signer-0", "the scheduled trigger is signer-1");
+  spoilt("rule", 1, {"drawn-other-rule", {{"rule", 0}}});
+  spoilt("occurrence", 2, {"drawn-other-occurrence", {{"occurrence", 1}}});
+  spoilt("trigger_process", "signer-0", {"drawn-other-trigger", {{"trigger", "signer-1"}}});
   const std::int64_t later = 5'000'000'000;
-  spoilt("ready_us", later, "has no recovery of its target");
-  spoilt("restarted_us", later, "has no restart at that time");
+  spoilt("ready_us", later, "return-not-logged");
+  spoilt("restarted_us", later, "restart-not-logged");
   Run sent, reaped, silent;
   sent.files["faults.ndjson"][0]["proof"]["sent_us"] = later - 1;
   sent.files["faults.ndjson"][0]["proof"]["reaped_us"] = later;
-  CHECK(has_reason(sent.judged(), "has no signal at that time"));
+  CHECK(has_reason(sent.judged(), "signal-not-logged"));
   reaped.files["faults.ndjson"][0]["proof"]["reaped_us"] = later;
-  CHECK(has_reason(reaped.judged(), "has no matching exit of its target"));
+  CHECK(has_reason(reaped.judged(), "exit-not-logged"));
   silent.erase("events.ndjson", {{"event", "fault"}, {"fault_id", 1}, {"moment", "sent"}});
-  CHECK(has_reason(silent.judged(), "has no signal at that time"));
+  CHECK(has_reason(silent.judged(), "signal-not-logged"));
 }
 
 TEST_CASE("what the tool says it struck besides the schedule must be recorded as it said") {
@@ -253,17 +268,20 @@ TEST_CASE("what the tool says it struck besides the schedule must be recorded as
   cell.fault = chaos::Fault("SIGKILL");
   cell.trigger_process = cell.victims[0];
   run.facts.unscheduled = {cell};
-  CHECK_FALSE(has_reason(run.judged(), "fault 77"));
+  const Verdict as_said = run.judged();
+  for (const char* code :
+       {"fault-not-scheduled", "fault-not-fired", "fault-not-proven", "fault-without-record"})
+    CHECK_FALSE(has_reason(as_said, {code, {{"fault", 77}}}));
   run.facts.unscheduled[0].fault = chaos::Fault("SIGTERM");
-  CHECK(has_reason(run.judged(), "the scheduled signal is SIGTERM"));
+  CHECK(has_reason(run.judged(), {"drawn-other-signal", {{"signal", "SIGTERM"}}}));
   run.facts.unscheduled[0].id = 78;
-  CHECK(has_reason(run.judged(), "has no record for " + victim));
+  CHECK(has_reason(run.judged(), {"fault-without-record", {{"victim", victim}}}));
 }
 
 TEST_CASE("a run that must un-mine a payment and did not is inconclusive") {
   Run steady;
   steady.experiment.requires_unmined_payment = true;
-  expect_spoiled(steady, VerdictKind::Inconclusive, "removed no block that contained a payment");
+  expect_spoiled(steady, VerdictKind::Inconclusive, "no-payment-unmined");
   Run::Options options;
   options.unmine = true;
   Run unmined(options);
@@ -297,8 +315,7 @@ TEST_CASE("an experiment that expects refusal passes when it was refused as decl
 TEST_CASE("a requirement nobody checks is not met") {
   Run run;
   run.experiment.require = {"no-such-thing"};
-  expect_spoiled(run, VerdictKind::Inconclusive,
-                 "required invariant 'no-such-thing' is not checked in this kind of run");
+  expect_spoiled(run, VerdictKind::Inconclusive, {"required-unknown", {{"id", "no-such-thing"}}});
 }
 
 TEST_CASE("reasons for fail stand before reasons for inconclusive") {
@@ -307,7 +324,7 @@ TEST_CASE("reasons for fail stand before reasons for inconclusive") {
   run.facts.unasked_exits = {"somebody"};
   const Verdict verdict = run.judged();
   REQUIRE(verdict.reasons.size() == 2);
-  CHECK(verdict.reasons[0] == "unexpected exit: somebody");
+  CHECK(verdict.reasons[0] == check::text_of(Finding("unasked-exit", {{"exit", "somebody"}})));
   CHECK(verdict.reasons[1] == "a problem");
 }
 
@@ -347,15 +364,16 @@ TEST_CASE("a ledger's export of an older version is named, and judged by nobody"
   run.headers["state/ledger-0.ndjson"] = {{"format", "roulette-ledger"}, {"version", 1}};
   const Verdict verdict = run.judged();
   CHECK(verdict.verdict == VerdictKind::Inconclusive);
-  CHECK(has_reason(verdict, "version 1, which this reader does not know (it knows 4)"));
+  CHECK(has_reason(verdict, Finding("record-version-unknown", {{"version", 1}}).with_detail("4")));
 }
 
 TEST_CASE("a missing field is named with its line") {
   Run run;
   run.line("history.ndjson", {{"type", "key"}, {"key", "key-2"}}).erase("address");
   const Verdict verdict = run.judged();
-  CHECK(invariant(verdict, "no-lost-withdrawal")
-            .note.find("history.ndjson:15: field 'address' is missing") != std::string::npos);
+  CHECK(has_note(invariant(verdict, "no-lost-withdrawal"),
+                 Finding("record-invalid", {{"at", RecordRef{"history.ndjson", 15}}})
+                     .with_detail("field 'address' is missing")));
 }
 
 TEST_CASE("a torn last line is a defect") {
@@ -366,39 +384,37 @@ TEST_CASE("a torn last line is a defect") {
   std::fputs("{\"type\":\"ans", file);
   std::fclose(file);
   const Verdict verdict = run.judged_at(folder);
-  CHECK(invariant(verdict, "no-lost-withdrawal").note.find("the last line is truncated") !=
-        std::string::npos);
+  CHECK(has_note(invariant(verdict, "no-lost-withdrawal"), "record-torn"));
 }
 
 TEST_CASE("a client's record without its end or with an open request is not whole") {
-  const auto note = [](Run& run) { return invariant(run.judged(), "no-lost-withdrawal").note; };
+  const auto result = [](Run& run) { return invariant(run.judged(), "no-lost-withdrawal"); };
   Run unended;
   unended.ends_history = false;
-  CHECK(note(unended).find("the client never ended its record") != std::string::npos);
+  CHECK(has_note(result(unended), invalid_record("the client never ended its record")));
   Run lost;  // with answer and all: nothing else would miss it
   lost.files["history.ndjson"].push_back({{"type", "end"}, {"t_us", 1}, {"keys", 4}, {"ops", 12}});
-  CHECK(note(lost).find("4 keys and 12 requests") != std::string::npos);
+  CHECK(has_note(result(lost), invalid_record("4 keys and 12 requests")));
   Run silent;
   silent.erase("history.ndjson", {{"type", "answer"}, {"op", 4}});
-  CHECK(note(silent).find("op 4 has neither an answer nor a no_answer") != std::string::npos);
+  CHECK(has_note(result(silent), invalid_record("op 4 has neither an answer nor a no_answer")));
 }
 
 TEST_CASE("a request of an unknown kind or to an unknown coordinator is a defect") {
-  const auto note = [](Run& run) { return invariant(run.judged(), "no-lost-withdrawal").note; };
+  const auto result = [](Run& run) { return invariant(run.judged(), "no-lost-withdrawal"); };
   Run intent;
   intent.line("history.ndjson", {{"type", "invoke"}, {"op", 4}})["intent"] = "new ";
-  CHECK(note(intent).find("unknown intent 'new '") != std::string::npos);
+  CHECK(has_note(result(intent), invalid_record("unknown intent 'new '")));
   Run coordinator;
   coordinator.line("history.ndjson", {{"type", "invoke"}, {"op", 4}})["coordinator"] =
       "coordinator-7";
-  CHECK(note(coordinator).find("'coordinator-7' is not an endpoint") != std::string::npos);
+  CHECK(has_note(result(coordinator), invalid_record("'coordinator-7' is not an endpoint")));
 }
 
 TEST_CASE("an event of an unknown name is a defect: a lost one may hide behind it") {
   Run run;
   run.event({{"event", "share_received"}})["event"] = "share_recieved";
-  CHECK(invariant(run.judged(), "share-has-its-record").note.find("unknown event") !=
-        std::string::npos);
+  CHECK(has_note(invariant(run.judged(), "share-has-its-record"), invalid_record("unknown event")));
 }
 
 TEST_CASE("events of one boot that change places are a defect") {
@@ -406,8 +422,8 @@ TEST_CASE("events of one boot that change places are a defect") {
   const std::string folder = run.write();
   std::swap(run.event({{"process", "coordinator-0"}, {"seq", 3}})["seq"],
             run.event({{"process", "coordinator-0"}, {"seq", 4}})["seq"]);
-  CHECK(invariant(run.judged(), "share-has-its-record").note.find("stands behind 4") !=
-        std::string::npos);
+  CHECK(
+      has_note(invariant(run.judged(), "share-has-its-record"), invalid_record("stands behind 4")));
   std::filesystem::remove_all(folder);
 }
 
@@ -425,8 +441,8 @@ TEST_CASE("an event that stands before earlier ones is a defect") {
   out.close();
   const Verdict verdict = run.judged_at(folder);
   CHECK(verdict.verdict != VerdictKind::Pass);
-  CHECK(invariant(verdict, "share-has-its-record").note.find("not in the order of time") !=
-        std::string::npos);
+  CHECK(has_note(invariant(verdict, "share-has-its-record"),
+                 invalid_record("not in the order of time")));
   std::filesystem::remove_all(folder);
 }
 
@@ -434,8 +450,7 @@ TEST_CASE("an address that two withdrawals share cannot be judged by the chain")
   Run run;
   run.line("history.ndjson", {{"type", "key"}, {"key", "key-3"}})["address"] = run.paid[0].address;
   const Verdict verdict = run.judged();
-  CHECK(invariant(verdict, "no-duplicate-payment").note.find("was used before") !=
-        std::string::npos);
+  CHECK(has_note(invariant(verdict, "no-duplicate-payment"), invalid_record("was used before")));
 }
 
 TEST_CASE("load, latency and faults are counted from the records") {
@@ -513,17 +528,18 @@ TEST_CASE("a finished run is judged again as it was, with its interruptions and 
   };
   const Verdict first = same();
   CHECK(first.seed == 99);
-  CHECK(first.reasons.front() == "unexpected exit: signer-9 died");
-  CHECK(has_reason(first, "interrupted: a signal"));
-  CHECK(has_reason(first, "a step failed"));
-  CHECK_FALSE(has_reason(first, "when the run ended"));
+  CHECK(is_finding(first.findings.fail.at(0), {"unasked-exit", {{"exit", "signer-9 died"}}}));
+  CHECK(has_reason(first, {"interrupted", {{"why", "a signal"}}}));
+  CHECK(has_reason(first, {"run-problem", {{"problem", "a step failed"}}}));
+  for (const char* code : {"file-changed", "file-removed", "file-added"})
+    CHECK_FALSE(has_reason(first, code));
 
   std::ofstream(folder + "/events.ndjson", std::ios::app) << "\n";
-  CHECK(has_reason(same(), "events.ndjson was changed after the run"));
+  CHECK(has_reason(same(), {"file-changed", {{"file", "events.ndjson"}}}));
   std::filesystem::remove(folder + "/state/transactions.ndjson");
-  CHECK(has_reason(same(), "state/transactions.ndjson was removed after the run"));
+  CHECK(has_reason(same(), {"file-removed", {{"file", "state/transactions.ndjson"}}}));
   put("state/ledger-9.ndjson", "");
-  CHECK(has_reason(same(), "state/ledger-9.ndjson was added after the run"));
+  CHECK(has_reason(same(), {"file-added", {{"file", "state/ledger-9.ndjson"}}}));
 
   json excuse = json::parse(*journal);
   excuse.erase("unasked_exits");

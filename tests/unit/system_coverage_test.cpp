@@ -4,6 +4,7 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
+#include "tests/unit/expected_finding.h"
 #include "tests/unit/system_run.h"
 
 using namespace roulette;
@@ -77,7 +78,8 @@ TEST_CASE("an open port meets an objective only together with an accepted order"
   record_terms(run);
   const check::Verdict verdict = run.judged();
   REQUIRE(codes_of(verdict.findings.inconclusive) == Codes{"return-not-shown"});
-  CHECK(verdict.reasons[0].ends_with("the first one succeeded after 2055 ms"));
+  CHECK(check::test::has_finding(verdict.findings.inconclusive,
+                                 {"return-not-shown", {{"accepted_ms", 2'055}}}));
   CHECK(verdict.invariants.back().status == check::InvariantStatus::Inconclusive);
 }
 
@@ -107,5 +109,10 @@ TEST_CASE("the judge goes by what the client made of an answer's body") {
   }
   const check::Verdict verdict = run.judged();
   CHECK(verdict.load_acknowledged == 0);
-  CHECK(verdict.reasons.at(0).ends_with("HTTP 200, 3 times: \"Insufficient funds\""));
+  CHECK(check::test::is_finding(
+      verdict.findings.inconclusive.at(0),
+      check::Finding("nothing-accepted")
+          .because({"answers-with-status",
+                    {{"status", 200}, {"count", 3}, {"error", "Insufficient funds"}}})));
+  CHECK(verdict.findings.fail.empty());
 }

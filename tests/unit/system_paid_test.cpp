@@ -5,12 +5,13 @@
 
 #include <catch2/catch.hpp>
 
-#include "chaos/judge/wording.h"
+#include "tests/unit/expected_finding.h"
 #include "tests/unit/system_chain.h"
 
 using namespace roulette;
 using namespace roulette::system;
-using check::text_of;
+using check::test::has_finding;
+using check::test::is_finding;
 using test::TestChain;
 
 namespace {
@@ -47,19 +48,14 @@ struct Case {
     CHECK(judged.ruling == Ruling::Fail);
     return wrong_name(judged.findings[0].rule);
   }
-  std::string doubted() {
+  check::Finding doubted() {
     const Judgement judged = judge();
     REQUIRE(judged.findings.empty());
     REQUIRE(judged.doubts.size() == 1);
     CHECK(judged.ruling == Ruling::Inconclusive);
-    return text_of(judged.doubts[0]);
+    return judged.doubts[0];
   }
 };
-
-bool says(const std::string& text, const std::string& part) {
-  INFO(text);
-  return text.find(part) != std::string::npos;
-}
 
 }  // namespace
 
@@ -84,11 +80,12 @@ TEST_CASE("a second transaction to an order's address is paid twice, and both ar
   CHECK(finding.paid_sat == 2 * kAmount);
   REQUIRE(finding.arrivals.size() == 2);
   for (const auto& tx : {first, second})
-    CHECK(says(text_of(finding.stated), bitcoin::txid_to_hex(bitcoin::txid(tx))));
+    CHECK(has_finding(finding.stated.causes,
+                      {"output", {{"txid", bitcoin::txid_to_hex(bitcoin::txid(tx))}}}));
   for (const Arrival& arrival : finding.arrivals)
-    CHECK(says(text_of(finding.stated), arrival.block));
-  CHECK(says(text_of(finding.stated), twice.order.address));
-  CHECK(says(text_of(finding.stated), "block 102"));
+    CHECK(has_finding(finding.stated.causes, {"output", {{"block", arrival.block}}}));
+  CHECK(is_finding(finding.stated, {"paid-twice", {{"address", twice.order.address}}}));
+  CHECK(has_finding(finding.stated.causes, {"output", {{"height", 102}}}));
 }
 
 TEST_CASE("one transaction, even one output, can pay twice") {
@@ -110,11 +107,11 @@ TEST_CASE("accepted and not paid is lost only when its time is over") {
   judged = lost.judge();
   CHECK(judged.findings.empty());
   CHECK(judged.ruling == Ruling::Inconclusive);
-  CHECK(says(text_of(judged.doubts.at(0)), "5000 ms before its deadline"));
+  CHECK(is_finding(judged.doubts.at(0), {"unpaid-before-deadline", {{"left_ms", 5'000}}}));
 
   lost.payments.absences.clear();
   lost.terms.paid_within_us.reset();
-  CHECK(says(text_of(lost.judge().doubts.at(0)), "without paid_within_s"));
+  CHECK(is_finding(lost.judge().doubts.at(0), "unpaid-without-deadline"));
 }
 
 TEST_CASE("the time of a payment does not run while blocks are held") {
@@ -127,7 +124,7 @@ TEST_CASE("the time of a payment does not run while blocks are held") {
     return judge_payments(payments, held.terms);
   };
   CHECK(judged(90).ruling == Ruling::Fail);
-  CHECK(says(text_of(judged(91).doubts.at(0)), "1000 ms before its deadline"));
+  CHECK(is_finding(judged(91).doubts.at(0), {"unpaid-before-deadline", {{"left_ms", 1'000}}}));
 }
 
 TEST_CASE("an order that its status leaves open is a doubt, and was none under the first rules") {
@@ -139,19 +136,15 @@ TEST_CASE("an order that its status leaves open is a doubt, and was none under t
   SECTION("it is in a block") {
     open.payments.attempts.push_back({"pay-2", Outcome::Accepted, 1, 2});
     open.blocks.mine({open.blocks.pay({other})});
-    CHECK(says(
-        open.doubted(),
-        "1 order as neither paid nor failed when the run ended, including pay-2"));  // its status
-                                                                                     // never
-                                                                                     // answered
+    // Its status never answered.
+    CHECK(is_finding(open.doubted(), {"orders-still-open", {{"count", 1}, {"order", "pay-2"}}}));
   }
   SECTION("it was refused") {
     open.payments.attempts.push_back({"pay-2", Outcome::Refused, 1, 2});
     CHECK(open.judge().ruling == Ruling::Pass);
   }
   open.payments.statuses.push_back({"pay-2", Told::Open, 6 * kSecond});
-  CHECK(says(open.doubted(),
-             "1 order as neither paid nor failed when the run ended, including pay-2"));
+  CHECK(is_finding(open.doubted(), {"orders-still-open", {{"count", 1}, {"order", "pay-2"}}}));
   open.terms.rules = check::kFirstRules;
   CHECK(open.judge().ruling == Ruling::Pass);
 }
@@ -188,9 +181,9 @@ TEST_CASE("paid while the service's own status says failed is a finding") {
 TEST_CASE("a status that never speaks of any payment that was made is a doubt") {
   Case silent;
   silent.pay().terms.asks_status = true;
-  CHECK(says(silent.doubted(), "never reported paid or failed for the 1 payment in blocks"));
+  CHECK(is_finding(silent.doubted(), {"status-never-final", {{"count", 1}}}));
   silent.payments.statuses = {{"pay-1", Told::Open, 5 * kSecond}};
-  CHECK(says(silent.doubted(), "`status` never reported paid or failed"));
+  CHECK(is_finding(silent.doubted(), "status-never-final"));
   silent.payments.statuses.push_back({"pay-1", Told::Paid, 6 * kSecond});
   CHECK(silent.judge().ruling == Ruling::Pass);
 }
@@ -199,7 +192,7 @@ TEST_CASE("a refusal behind a request without an answer is a doubt where that on
   Case retried;
   retried.pay().payments.attempts = {{"pay-1", Outcome::Unanswered, 0, 1 * kSecond},
                                      {"pay-1", Outcome::Refused, 2 * kSecond, 3 * kSecond}};
-  CHECK(says(retried.doubted(), "was paid, but its only response was a rejection"));
+  CHECK(is_finding(retried.doubted(), "paid-after-refusal"));
   retried.payments.statuses = {{"pay-1", Told::Paid, 5 * kSecond}};
   CHECK(retried.judge().ruling == Ruling::Pass);
 }
@@ -216,7 +209,7 @@ TEST_CASE("another amount is a finding unless the file says that a fee is taken 
   CHECK(more.pay(kAmount - 101).found() == "other-amount");
   Case all;
   all.terms.fee_from_amount_sat = kAmount / 2;
-  CHECK(says(all.pay().doubted(), "too small to distinguish one payment from two"));
+  CHECK(is_finding(all.pay().doubted(), "order-too-small"));
 }
 
 TEST_CASE("who was never answered and is paid once is fine, unpaid it is undecided") {
@@ -226,7 +219,7 @@ TEST_CASE("who was never answered and is paid once is fine, unpaid it is undecid
   CHECK(unknown.judge().ruling == Ruling::Pass);
   unknown.payments.orders.push_back({"pay-2", test::test_address(2), kAmount});
   unknown.payments.attempts.push_back({"pay-2", Outcome::Unanswered, 1, 2});
-  CHECK(says(unknown.doubted(), "order pay-2 got no definite response and is not paid"));
+  CHECK(is_finding(unknown.doubted(), {"never-answered", {{"order", "pay-2"}}}));
   // The status settles it.
   unknown.payments.statuses = {{"pay-2", Told::Failed, 3}};
   CHECK(unknown.judge().ruling == Ruling::Pass);
@@ -237,14 +230,13 @@ TEST_CASE("a service that pays nothing after the last fault does not pass") {
   Case dead;
   dead.pay();
   dead.payments.faults = {{std::nullopt, 50 * kSecond}};
-  CHECK(says(dead.doubted(),
-             "0 payments requested and made after the last fault, at least 1 required"));
+  CHECK(is_finding(dead.doubted(), {"nothing-paid-after-fault", {{"count", 0}, {"wanted", 1}}}));
   dead.payments.orders.push_back({"pay-2", test::test_address(2), kAmount});
   dead.payments.attempts.push_back({"pay-2", Outcome::Accepted, 51 * kSecond, 52 * kSecond});
   dead.blocks.mine({dead.blocks.pay({dead.payments.orders[1]})});
   CHECK(dead.judge().ruling == Ruling::Pass);
   dead.payments.faults[0].unproven = check::Finding("point-not-hit");
-  CHECK(says(dead.doubted(), "its point was never reached"));
+  CHECK(has_finding({dead.doubted()}, "point-not-hit"));
 }
 
 TEST_CASE("a part has to come back, and in the time that the file gives it") {
@@ -257,7 +249,7 @@ TEST_CASE("a part has to come back, and in the time that the file gives it") {
   part.payments.absences[0].back_us.reset();
   CHECK(part.found() == "not-back-in-time");
   part.payments.absences[0].returns_within_us.reset();
-  CHECK(says(part.doubted(), "the fault on payout was not over"));
+  CHECK(is_finding(part.doubted(), {"part-not-back", {{"part", "payout"}}}));
 }
 
 TEST_CASE("too few confirmations, and transactions that wait for a block, leave a doubt") {
@@ -266,7 +258,7 @@ TEST_CASE("too few confirmations, and transactions that wait for a block, leave 
   young.terms.confirmations = 2;
   const Judgement judged = young.judge();
   CHECK(judged.ruling == Ruling::Inconclusive);
-  CHECK(says(text_of(judged.doubts.at(0)), "1 of 2 confirmations"));
+  CHECK(is_finding(judged.doubts.at(0), {"too-few-confirmations", {{"depth", 1}, {"wanted", 2}}}));
   young.blocks.mine({});
   CHECK(young.judge().ruling == Ruling::Pass);
   Case waiting;
@@ -288,25 +280,26 @@ TEST_CASE("a chain with a damaged, missing, foreign or surplus block shows nothi
     const Judgement judgement = judge_payments(payments, whole.terms);
     CHECK(judgement.findings.empty());
     CHECK(judgement.ruling == Ruling::Inconclusive);
-    return text_of(judgement.doubts.at(0));
+    return judgement.doubts.at(0);
   };
   for (std::size_t i = 0; i < chain.blocks.size(); ++i) {
     Chain changed = chain;
     changed.blocks.erase(changed.blocks.begin() + static_cast<std::ptrdiff_t>(i));
-    CHECK(says(judged(changed), i + 1 < chain.blocks.size() ? "does not follow" : "tip"));
+    CHECK(is_finding(judged(changed), i + 1 < chain.blocks.size() ? "exported-block-unlinked"
+                                                                  : "exported-chain-short"));
     changed = chain;
     changed.blocks[i].back() ^= 1;
-    CHECK(says(judged(changed), "is damaged"));
+    CHECK(is_finding(judged(changed), "exported-block-damaged"));
   }
   Chain changed = chain;
   changed.blocks.push_back(chain.blocks.back());
-  CHECK(says(judged(changed), "does not follow"));
+  CHECK(is_finding(judged(changed), "exported-block-unlinked"));
   changed = chain;
   changed.start.hash[0] ^= 1;
-  CHECK(says(judged(changed), "block 101 does not follow"));
+  CHECK(is_finding(judged(changed), {"exported-block-unlinked", {{"height", 101}}}));
   changed = chain;
   changed.tip.height += 1;
-  CHECK(says(judged(changed), "do not reach the tip"));
+  CHECK(is_finding(judged(changed), "exported-chain-short"));
 }
 
 TEST_CASE("records that contradict themselves show nothing") {
@@ -348,9 +341,9 @@ TEST_CASE("records that contradict themselves show nothing") {
 TEST_CASE("a run without orders or payments is no pass") {
   Case empty;
   empty.payments.attempts[0].outcome = Outcome::Refused;
-  CHECK(empty.doubted() == "no payment reached this chain");
+  CHECK(is_finding(empty.doubted(), "nothing-paid"));
   empty.payments.attempts.clear();
   empty.payments.orders.clear();
-  CHECK(says(text_of(empty.judge().doubts.at(0)), "no payment was requested"));
+  CHECK(is_finding(empty.judge().doubts.at(0), "no-order"));
   CHECK(empty.judge().ruling == Ruling::Inconclusive);
 }

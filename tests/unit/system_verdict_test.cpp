@@ -9,23 +9,20 @@
 
 #include "chaos/experiment/schedule.h"
 #include "chaos/judge/system/system_records.h"
+#include "tests/unit/expected_finding.h"
 #include "tests/unit/system_run.h"
 
 using namespace roulette;
 using check::VerdictKind;
+using check::test::has_reason;
 using nlohmann::json;
 using test::SystemRun;
 namespace fs = std::filesystem;
 
 namespace {
 
-bool has_reason(const check::Verdict& verdict, const std::string& text) {
-  return std::any_of(verdict.reasons.begin(), verdict.reasons.end(),
-                     [&](const auto& reason) { return reason.find(text) != std::string::npos; });
-}
-
 // No pass, and it says why.
-void doubted(const check::Verdict& verdict, const std::string& why) {
+void doubted(const check::Verdict& verdict, const check::Finding& why) {
   CAPTURE(verdict.reasons);
   CHECK(verdict.verdict == VerdictKind::Inconclusive);
   CHECK(has_reason(verdict, why));
@@ -67,8 +64,10 @@ TEST_CASE("a payment that was made again after the kill fails the invariant that
   const check::Verdict verdict = run.judged();
   CHECK(verdict.verdict == VerdictKind::Fail);
   REQUIRE(verdict.reasons.size() == 1);
-  CHECK(verdict.reasons[0].starts_with("no-duplicate-payment: paid-twice: order " +
-                                       run.orders[1].id + ", 21000 sat to "));
+  CHECK(check::test::is_finding(
+      verdict.findings.fail.at(0),
+      {"paid-twice", {{"order", run.orders[1].id}, {"asked_sat", 21'000}}}));
+  CHECK(verdict.findings.fail.at(0).invariant == "no-duplicate-payment");
   CHECK(verdict.headline == "1 kill, 3 payments: none was lost, 1 PAID TWICE");
   for (const auto& result : verdict.invariants)
     CHECK((result.status == check::InvariantStatus::Fail) == (result.id == "no-duplicate-payment"));
@@ -91,14 +90,14 @@ TEST_CASE("a payment that nobody could ask for and that was made all the same is
   const SystemRun run;
   run.edit("history.ndjson", {{"type", "answer"}, {"op", 0}},
            {{"type", "no_answer"}, {"error", "not sent: refused"}, {"status", nullptr}});
-  doubted(run.judged(), "was paid, but no request is recorded");
+  doubted(run.judged(), "paid-without-request");
 }
 
 TEST_CASE("two payments to one address are a doubt: the chain cannot tell them apart") {
   const SystemRun run;
   run.edit("history.ndjson", {{"type", "key"}, {"key", run.orders[1].id}},
            {{"address", run.orders[0].address}});
-  doubted(run.judged(), "was used before");
+  doubted(run.judged(), check::test::invalid_record("was used before"));
 }
 
 TEST_CASE("a promise counts from its first yes, however often it is repeated") {
@@ -175,31 +174,32 @@ TEST_CASE("no record of a system's run can be damaged and pass") {
 }
 
 TEST_CASE("a fault of a system counts with its victim's death and the message it was struck at") {
-  const auto changed = [](const json& changes, const std::string& why) {
+  const auto changed = [](const json& changes, const check::Finding& why) {
     const SystemRun run;
     run.edit("faults.ndjson", {{"fault_id", 1}}, changes);
     doubted(run.judged(), why);
   };
-  changed({{"fired", false}, {"why_not", "nobody came by"}}, "nobody came by");
-  changed({{"proof", {{"send_result", -3}}}}, "the signal was not sent");
-  changed({{"proof", {{"reaped_us", nullptr}}}}, "its target was not seen to exit");
-  changed({{"proof", {{"reaped_us", 7'044'999}}}}, "exited before the signal was sent");
-  changed({{"proof", nullptr}}, "it has no proof");
-  changed({{"proof", {{"sent_us", 6'000'000}}}}, "does not show that it was sent");
-  changed({{"restarted_us", 8'300'000}}, "does not show that it was restarted");
-  changed({{"ready_us", 8'100'000}}, "does not show that it was ready");
-  changed({{"proven", false}}, "did not record it as proven");
-  changed({{"hit", nullptr}}, "its point was never reached");
+  changed({{"fired", false}, {"why_not", "nobody came by"}},
+          {"reason-recorded", {{"why", "nobody came by"}}});
+  changed({{"proof", {{"send_result", -3}}}}, "signal-not-sent");
+  changed({{"proof", {{"reaped_us", nullptr}}}}, "victim-not-gone");
+  changed({{"proof", {{"reaped_us", 7'044'999}}}}, "victim-gone-before");
+  changed({{"proof", nullptr}}, "no-proof");
+  changed({{"proof", {{"sent_us", 6'000'000}}}}, {"moment-not-logged", {{"moment", "sent"}}});
+  changed({{"restarted_us", 8'300'000}}, {"moment-not-logged", {{"moment", "restarted"}}});
+  changed({{"ready_us", 8'100'000}}, {"moment-not-logged", {{"moment", "ready"}}});
+  changed({{"proven", false}}, "not-called-proven");
+  changed({{"hit", nullptr}}, "point-not-hit");
   // As drawn from file and seed: another victim would have another objective, or none.
-  changed({{"victim", "books"}}, "the schedule has no fault with this id");
-  changed({{"occurrence", 2}}, "the scheduled occurrence is 1");
-  changed({{"recover", "none"}}, "the scheduled recovery is restart");
+  changed({{"victim", "books"}}, "not-drawn");
+  changed({{"occurrence", 2}}, {"drawn-other-occurrence", {{"occurrence", 1}}});
+  changed({{"recover", "none"}}, {"drawn-other-recovery", {{"recover", "restart"}}});
 
   const auto message = [](const json& changes) {
     const SystemRun run;
     run.edit("state/taps.ndjson", {{"fate", "held"}}, changes);
     const check::Verdict verdict = run.judged();
-    doubted(verdict, "no tap recorded the message");
+    doubted(verdict, "message-not-recorded");
     for (const auto& result : verdict.invariants)
       CHECK((result.status == check::InvariantStatus::Inconclusive || result.id == "nonce-unique"));
   };
@@ -213,7 +213,7 @@ TEST_CASE("a request that the request does not match its order shows nothing") {
   for (const json& changed : {json{{"amount_sat", 1}}, json{{"address", test::test_address(9)}}}) {
     const SystemRun run;
     run.edit("history.ndjson", {{"type", "invoke"}}, changed);
-    doubted(run.judged(), "the request does not match its order");
+    doubted(run.judged(), "request-differs");
   }
 }
 
@@ -223,41 +223,39 @@ TEST_CASE("a lost message is a fault by its tap's record, and nobody was away") 
   run.edit("faults.ndjson", {{"fault_id", 1}}, {{"signal", "lose-answer"}, {"victim", "node-rpc"}});
   for (const char* moment : {"sent", "reaped", "restarted"})
     run.edit("events.ndjson", {{"moment", moment}}, {{"name", "node-rpc"}});
-  CHECK(has_reason(run.judged(), "its tap has no record of the loss"));
+  CHECK(has_reason(run.judged(), "loss-not-recorded"));
   run.edit("state/taps.ndjson", {{"fate", "passed"}}, {{"fate", "lost"}, {"t_us", 7'050'000}});
-  CHECK_FALSE(has_reason(run.judged(), "did not happen"));
+  CHECK_FALSE(has_reason(run.judged(), "fault-did-not-happen"));
   // The tool may log the loss long after the tap's record, but not before it.
   run.edit("events.ndjson", {{"moment", "reaped"}}, {{"t_us", 7'900'000}});
-  CHECK_FALSE(has_reason(run.judged(), "did not happen"));
+  CHECK_FALSE(has_reason(run.judged(), "fault-did-not-happen"));
   run.edit("faults.ndjson", {{"fault_id", 1}}, {{"proof", {{"reaped_us", 8'500'000}}}});
-  CHECK(has_reason(run.judged(), "does not show that it was reaped"));
+  CHECK(has_reason(run.judged(), {"moment-not-logged", {{"moment", "reaped"}}}));
 }
 
 TEST_CASE("a system's run that was not as its file asks is no pass") {
-  const auto told = [](const std::function<void(SystemRun&)>& change, const std::string& why) {
+  const auto told = [](const std::function<void(SystemRun&)>& change, const check::Finding& why) {
     SystemRun run;
     change(run);
     doubted(run.judged(), why);
   };
   told([](SystemRun& run) { run.facts.interrupted = true; }, "interrupted");
-  told([](SystemRun& run) { run.facts.problems = {"part payout is down"}; }, "payout is down");
-  told([](SystemRun& run) { run.facts.unasked_exits = {"books"}; }, "unexpected exit: books");
-  told([](SystemRun& run) { run.facts.schedule_hash = std::string(64, '0'); }, "its file and seed");
+  told([](SystemRun& run) { run.facts.problems = {"part payout is down"}; },
+       {"run-problem", {{"problem", "part payout is down"}}});
+  told([](SystemRun& run) { run.facts.unasked_exits = {"books"}; },
+       {"unasked-exit", {{"exit", "books"}}});
+  told([](SystemRun& run) { run.facts.schedule_hash = std::string(64, '0'); }, "schedule-differs");
   told(
       [](SystemRun& run) {
         run.edit("events.ndjson", {{"name", "settle"}}, {{"name", "x"}});
       },
-      "ends before the run did");
-  told([](SystemRun& run) { run.facts.schedule_hash.clear(); }, "which schedule was followed");
-  told([](SystemRun& run) { run.experiment.floor.settled = 4; }, "floor: 3 payments in blocks");
-  told([](SystemRun& run) { run.experiment.floor.kills = 2; }, "floor: 1 proven fault,");
-  told([](SystemRun& run) { run.experiment.floor.points = 2; }, "floor: 1 different point,");
-  told(
-      [](SystemRun& run) {
-        run.changed_plan().payment.accepted = {200, 202};
-      },
-      "do not match the experiment");
-  told([](SystemRun& run) { run.write("state/more.ndjson", "{}\n"); }, "belongs to no process");
+      "run-not-ended");
+  told([](SystemRun& run) { run.facts.schedule_hash.clear(); }, "schedule-not-recorded");
+  told([](SystemRun& run) { run.experiment.floor.settled = 4; }, {"floor-paid", {{"count", 3}}});
+  told([](SystemRun& run) { run.experiment.floor.kills = 2; }, {"floor-faults", {{"count", 1}}});
+  told([](SystemRun& run) { run.experiment.floor.points = 2; }, {"floor-points", {{"count", 1}}});
+  told([](SystemRun& run) { run.changed_plan().payment.accepted = {200, 202}; }, "terms-differ");
+  told([](SystemRun& run) { run.write("state/more.ndjson", "{}\n"); }, "record-of-no-process");
 }
 
 TEST_CASE("an experiment on a system that does not hang together is refused with its line") {
