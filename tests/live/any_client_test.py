@@ -54,7 +54,7 @@ class Payments(Client):
         return self.kill_at_broadcast(expected, {"part": "payout"})
 
     def test_grpc_careless(self):
-        self.assertIn("paid-twice", self.through_grpc("careless", "fail")["reasons"][0])
+        self.assertEqual(self.through_grpc("careless", "fail")["findings"][0]["code"], "paid-twice")
 
     def test_grpc_careful(self):
         load = self.through_grpc("careful", "pass")["load"]

@@ -101,7 +101,7 @@ class ClientFaults(unittest.TestCase):
     def expect_paid_twice(self, run, remedy):
         self.assertEqual((run.exit_code, run.invariants("fail")), (1, ["no-duplicate-payment"]),
                          run.output)
-        self.assertRegex(run.verdict["reasons"][0], "|".join(self.keys))
+        self.assertRegex(run.verdict["findings"][0]["arguments"]["order"], "|".join(self.keys))
         self.assertIn(remedy, run.output)
 
     def test_racy(self):

@@ -63,7 +63,7 @@ class HeldPort(system_test.Payout):
         self.late_s, self.ready, self.objective_ms = LATE_S, ready, LATE_S * 1000 - 1000
         done, verdict = self.run_it("careful")
         self.assertEqual((done.returncode, verdict["verdict"]), (1, "fail"), done.stderr)
-        self.assertIn("not-back-in-time", verdict["reasons"][0])
+        self.assertEqual(verdict["findings"][0]["code"], "not-back-in-time")
 
     def test_late_by_http(self):
         self.check_late(self.http_probe())

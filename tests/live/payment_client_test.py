@@ -110,7 +110,7 @@ class Envelope(Case):
 
     def test_careless(self):
         self.serve("careless", "http")
-        self.assertIn("paid-twice", self.lose_an_answer("fail")["reasons"][0])
+        self.assertEqual(self.lose_an_answer("fail")["findings"][0]["code"], "paid-twice")
 
     def test_careful_with_tls_and_1xx(self):
         authority = Authority(self.folder, "ca")

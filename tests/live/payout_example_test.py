@@ -9,7 +9,7 @@ import sys
 import unittest
 
 from ports import free_ports
-from run_tool import PATIENCE, ROOT, TOOL, fresh_runs, main
+from run_tool import PATIENCE, ROOT, TOOL, fresh_runs, main, paid_twice
 from system_test import connects
 
 SHIPPED = ROOT / "chaos/experiments/payout"
@@ -44,9 +44,7 @@ class Example(unittest.TestCase):
         done, verdict = self.run_it("careless", fresh_runs("payout-example-careless"))
         self.assertEqual((done.returncode, verdict["verdict"]), (1, "fail"), done.stderr)
         self.assertIn("ALARM wrong-payment", done.stderr)
-        told = verdict["reasons"][0]
-        self.assertRegex(told, "^no-duplicate-payment: paid-twice: ")
-        self.assertEqual(len(set(re.findall("in ([0-9a-f]{64}):", told))), 2, told)
+        paid_twice(self, verdict)
 
     def test_careful(self):
         """Also when its books hold every payment of an earlier run, and the node dies before it has
@@ -61,9 +59,7 @@ class Example(unittest.TestCase):
     def wallet_pays_twice(self, folder, changes=()):
         done, verdict = self.run_it("bitcoin-wallet", fresh_runs(folder), changes)
         self.assertEqual((done.returncode, verdict["verdict"]), (1, "fail"), done.stderr)
-        told = verdict["reasons"][0]
-        self.assertRegex(told, "^no-duplicate-payment: paid-twice: ")
-        self.assertEqual(len(set(re.findall("in ([0-9a-f]{64}):", told))), 2, told)
+        paid_twice(self, verdict)
         failed = [one["id"] for one in verdict["invariants"] if one["status"] == "fail"]
         self.assertEqual(failed, ["no-duplicate-payment"], done.stderr)
 

@@ -112,7 +112,7 @@ class Replicas(unittest.TestCase):
         self.assertEqual(self.run_it("careless", [kill({"part": "payout-2"})]), "fail",
                          self.done.stderr)
         self.assertEqual(self.relations(), [("payout-2", "payout-2", "victim")])
-        self.assertIn("paid-twice", self.verdict["reasons"][0])
+        self.assertEqual(self.verdict["findings"][0]["code"], "paid-twice")
 
     def test_sender_behind_proxy(self):
         self.add_haproxy("egress", EGRESS)

@@ -30,9 +30,10 @@ class Honesty(unittest.TestCase):
         self.assertGreater(verdict["load"]["settled"], 0)
         reasons = verdict["reasons"]
         self.assertEqual(len(reasons), 2, reasons)
-        fired = [r for r in reasons if "block_disconnected" in r and "did not fire" in r]
-        floor = [r for r in reasons if r.startswith("floor:") and "100000" in r]
-        self.assertEqual((len(fired), len(floor)), (1, 1), reasons)
+        fault, floor = run_tool.reasons_of(verdict)
+        self.assertEqual((fault["code"], floor["code"]), ("fault-not-fired", "floor-settled"))
+        self.assertIn("block_disconnected", fault["arguments"]["point"])
+        self.assertEqual(floor["arguments"]["wanted"], 100000)
         for reason in reasons:
             self.assertIn(reason, done.stderr)
 
@@ -47,10 +48,11 @@ class Honesty(unittest.TestCase):
             code = tool.wait()
         verdict = verdict_of(run)
         self.assertEqual((code, verdict["verdict"]), (1, "fail"), tool.errors())
-        self.assertIn("signer-1", verdict["reasons"][0])
-        self.assertIn("unexpected exit", verdict["reasons"][0])
+        first = verdict["findings"][0]
+        self.assertEqual(first["code"], "unasked-exit")
+        self.assertIn("signer-1", first["arguments"]["exit"])
         self.assertIn("ALARM unplanned-exit: signer-1", tool.errors())
-        self.assertIn("signal 9", verdict["reasons"][0])
+        self.assertIn("signal 9", first["arguments"]["exit"])
 
     def test_alarm_without_record(self):
         runs = fresh_runs("alarm-without-record")
@@ -101,8 +103,7 @@ class Honesty(unittest.TestCase):
             run_tool.wait_gone(processes, f"after {number.name}")
         verdict = verdict_of(run)
         self.assertEqual((code, verdict["verdict"]), (2, "inconclusive"), tool.errors())
-        self.assertTrue(any(r.startswith("interrupted") for r in verdict["reasons"]),
-                        verdict["reasons"])
+        self.assertIn("interrupted", [one["code"] for one in run_tool.reasons_of(verdict)])
         self.assertEqual([one for one in runs.iterdir() if one.is_dir()], [run], "a second run")
         print(f"{number.name} to the end: {took:.1f} s")
 

@@ -53,14 +53,33 @@ def kept_folder():
             shutil.rmtree(folder)
 
 
+def reasons_of(verdict):
+    """The findings that speak against a pass, violations first."""
+    return [finding for finding in verdict["findings"] if finding["kind"] != "note"]
+
+
+def paid_twice(test, verdict):
+    """Which must be the first finding. Returns its arguments, and those of each paying output."""
+    first = verdict["findings"][0]
+    test.assertEqual((first.get("invariant"), first["code"]),
+                     ("no-duplicate-payment", "paid-twice"), verdict["reasons"])
+    outputs = [cause["arguments"] for cause in first["causes"]]
+    test.assertEqual(len({output["txid"] for output in outputs}), 2, first)
+    return first["arguments"], outputs
+
+
 def passes(test, done, folder):
     """Whether a run with short pauses between its faults passed. It may have shown all but
     quorum-continuity, whose bound grows with what signing takes, past every pause on a machine that
     is busy with other things; anything else fails the test."""
     verdict = json.loads((folder / "verdict.json").read_text())
-    unseen = [reason for reason in verdict["reasons"]
-              if reason.startswith("quorum-continuity is inconclusive: 0 operations in ")]
-    test.assertEqual(verdict["reasons"], unseen, done.stderr)
+    unseen = reasons_of(verdict)
+    for reason in unseen:
+        test.assertEqual((reason.get("invariant"), reason["code"]),
+                         ("quorum-continuity", "required-inconclusive"), done.stderr)
+        timed = reason["causes"][0]
+        test.assertEqual((timed["code"], timed["arguments"].get("operations")),
+                         ("operations-timed", 0), done.stderr)
     test.assertEqual((done.returncode, verdict["verdict"]),
                      (2, "inconclusive") if unseen else (0, "pass"), done.stderr)
     test.assertNotIn("ALARM", done.stderr)

@@ -7,7 +7,6 @@ for, the sizes that it has, and payments that the node's blocks hold.
 """
 import json
 import pathlib
-import re
 import shutil
 import sys
 import unittest
@@ -105,7 +104,8 @@ class SchemeRun(unittest.TestCase):
         held = next(i for i in verdict["invariants"] if i["id"] == "quorum-continuity")
         if held["status"] != "pass":
             self.assertEqual(held["status"], "inconclusive", held)
-            self.assertGreater(int(re.search(r"bound (\d+) ms", held["note"])[1]), 2500, held)
+            timed, = (one for one in verdict["findings"] if one["code"] == "operations-timed")
+            self.assertGreater(timed["arguments"]["bound_ms"], 2500, held)
 
     def check_spends(self):
         """Every payment spends coins of the scheme's kind, with a witness of that kind. That the

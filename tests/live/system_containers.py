@@ -91,10 +91,8 @@ class Container(Kept):
         self.signal, self.policy, self.entry = "SIGTERM", "on-failure", ENDS_WELL
         done, verdict = self.run_it("careful")
         self.assertEqual((done.returncode, verdict["verdict"]), (1, "fail"), done.stderr)
-        self.assertEqual(len(verdict["reasons"]), 1, verdict["reasons"])
-        self.assertRegex(verdict["reasons"][0], "^parts-return: not-back-in-time: payout had not "
-                         "recovered after .*; the engine leaves payout down: it is exited [(]0[)], "
-                         "with restart policy on-failure$")
+        self.assertRegex(self.why_it_stays_down(verdict), "(^|; )the engine leaves payout down: "
+                         "it is exited [(]0[)], with restart policy on-failure$")
 
 
 class UnsafeContainer(RealKeeper):

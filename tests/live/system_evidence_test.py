@@ -13,7 +13,7 @@ import subprocess
 import sys
 import unittest
 
-from run_tool import FIXTURE, ROOT, kept_folder, main, records, roulette, run_folder
+from run_tool import FIXTURE, ROOT, kept_folder, main, paid_twice, records, roulette, run_folder
 
 # Who holds one of these can spend the node's coins; the service sent both at every call.
 SECRETS = (b"__cookie__", b"X19jb29raWVfXz", b"Basic ")
@@ -37,8 +37,8 @@ class Evidence(unittest.TestCase):
 
     def wrong(self):
         """(order, its two txids) of the payment that was made twice."""
-        told = json.loads((self.run_dir / "verdict.json").read_text())["reasons"][0]
-        return re.search("order ([0-9a-f]{32})", told).group(1), re.findall("([0-9a-f]{64}):", told)
+        order, outputs = paid_twice(self, json.loads((self.run_dir / "verdict.json").read_text()))
+        return order["order"], [output["txid"] for output in outputs]
 
     def test_story(self):
         """Asked, sent, killed there, asked again, paid in two transactions; then what to change."""

@@ -17,8 +17,8 @@ import urllib.request
 
 import systemd_root
 from ports import free_ports
-from run_tool import (PATIENCE, TOOL, NodeRpc, alive, fresh_runs, main, program, records,
-                      run_folder, stat_of, wait_for)
+from run_tool import (PATIENCE, TOOL, NodeRpc, alive, fresh_runs, main, paid_twice, program,
+                      records, run_folder, stat_of, wait_for)
 
 HERE = pathlib.Path(__file__).resolve().parent
 SERVICE = HERE.parents[1] / "chaos/experiments/payout/payout_service.py"
@@ -183,16 +183,12 @@ class Payout(unittest.TestCase):
 
     def check_paid_twice(self, done, verdict):
         self.assertEqual((done.returncode, verdict["verdict"]), (1, "fail"), done.stderr)
-        told = verdict["reasons"][0]
-        self.assertRegex(told, "^no-duplicate-payment: paid-twice: order [0-9a-f]{32}, ")
-        txids = re.findall("in ([0-9a-f]{64}):", told)
-        self.assertEqual(len(set(txids)), 2, told)
-        address = re.search("sat to (bcrt1[0-9a-z]+), was paid 2 times", told).group(1)
-        self.assertEqual(len(self.node.payments()[address]), 2)
-        for txid in txids:
-            height = int(re.search(txid + r":\d+ \(block (\d+),", told).group(1))
-            block = self.node.call("getblock", self.node.call("getblockhash", height))
-            self.assertIn(txid, block["tx"])
+        order, outputs = paid_twice(self, verdict)
+        self.assertRegex(order["order"], "^[0-9a-f]{32}$")
+        self.assertEqual((order["times"], len(self.node.payments()[order["address"]])), (2, 2))
+        for output in outputs:
+            block = self.node.call("getblock", self.node.call("getblockhash", output["height"]))
+            self.assertIn(output["txid"], block["tx"])
 
     def test_killed_tool(self):
         path = self.experiment("careful", [])

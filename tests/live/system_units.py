@@ -28,6 +28,15 @@ class Kept(Payout):
         path.write_text(text.replace("signal: SIGKILL", f"signal: {self.signal}"))
         return path
 
+    def why_it_stays_down(self, verdict):
+        """The only reason against a pass must be that the service has not come back."""
+        self.assertEqual(len(verdict["reasons"]), 1, verdict["reasons"])
+        late = verdict["findings"][0]
+        self.assertEqual((late["invariant"], late["code"], late["arguments"]["part"]),
+                         ("parts-return", "not-back-in-time", "payout"))
+        self.assertIn("away_ms", late["arguments"])
+        return late["arguments"]["stays_away"]
+
 
 class RealKeeper(parts_test.Stage):
     """Targets that are refused, with this machine's systemctl: that of the test's own systemd."""
@@ -102,11 +111,8 @@ RestartSec=100ms
         self.signal = "SIGTERM"
         done, verdict = self.run_it("careful")
         self.assertEqual((done.returncode, verdict["verdict"]), (1, "fail"), done.stderr)
-        self.assertEqual(len(verdict["reasons"]), 1, verdict["reasons"])
-        self.assertRegex(verdict["reasons"][0], "^parts-return: not-back-in-time: payout had not "
-                         "recovered after .*, and Restart=on-failure restarts it only after a "
-                         "failure; "
-                         "write Restart=always$")
+        self.assertRegex(self.why_it_stays_down(verdict), ", and Restart=on-failure restarts it "
+                         "only after a failure; write Restart=always$")
         self.assertEqual(under_systemd.facts(UNIT.name)["ActiveState"], "active")
 
     def test_told_to_end_and_started_always(self):

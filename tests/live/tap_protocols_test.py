@@ -117,7 +117,7 @@ class Protocols(unittest.TestCase):
     def test_careless(self):
         verdict = self.run_payouts("careless")
         self.assertEqual(verdict["verdict"], "fail", verdict["reasons"])
-        self.assertIn("paid-twice", verdict["reasons"][0])
+        self.assertEqual(verdict["findings"][0]["code"], "paid-twice")
 
     def test_careful(self):
         verdict = self.run_payouts("careful")

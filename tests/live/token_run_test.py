@@ -11,7 +11,7 @@ import subprocess
 import unittest
 
 import run_tool
-from run_tool import fresh_runs, passes, records, roulette, run_folder
+from run_tool import fresh_runs, passes, reasons_of, records, roulette, run_folder
 
 HERE = pathlib.Path(__file__).parent
 SHIPPED = HERE.parent.parent / "chaos" / "experiments" / "token-faults.yaml"
@@ -110,7 +110,8 @@ class TokenRun(unittest.TestCase):
         folder = run_folder(runs)
         verdict = json.loads((folder / "verdict.json").read_text())
         self.assertEqual(verdict["verdict"], "inconclusive")
-        self.assertIn("the fault affected no call to its token", " ".join(verdict["reasons"]))
+        causes = [cause["code"] for one in reasons_of(verdict) for cause in one.get("causes", [])]
+        self.assertIn("token-not-called", causes, verdict["reasons"])
         fault = records(folder / "faults.ndjson")[0]
         self.assertEqual((fault["fired"], fault["proven"]), (True, False))
 
