@@ -2,6 +2,7 @@
 #include "chaos/scratch/space.h"
 
 #include <fcntl.h>
+#include <sanitizer/asan_interface.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -24,6 +25,12 @@ namespace roulette::scratch {
 namespace {
 
 constexpr std::size_t kRegionBytes = std::size_t{8} << 20U;
+constexpr std::size_t kDiscardBytes = std::size_t{1} << 20U;
+#ifdef __SANITIZE_ADDRESS__
+constexpr std::size_t kGapBytes = 32;  // after each allocation: an overrun hits no neighbour
+#else
+constexpr std::size_t kGapBytes = 0;
+#endif
 constexpr std::chrono::milliseconds kResidentCheckInterval(2);
 
 std::size_t page_bytes() {
@@ -56,13 +63,24 @@ class Space {
   ~Space() {
     limiter_ = {};
     for (const auto* regions : {&in_memory_, &in_file_}) {
-      for (const std::span<char> region : *regions) ::munmap(region.data(), region.size());
+      for (const std::span<char> region : *regions) {
+        ASAN_UNPOISON_MEMORY_REGION(region.data(), region.size());
+        ::munmap(region.data(), region.size());
+      }
     }
     if (file_ >= 0) ::close(file_);
   }
 
   void* take(std::size_t bytes) {
-    bytes = rounded_up(bytes, kAlignment);
+    void* start = reserve(rounded_up(bytes + kGapBytes, kAlignment));
+    ASAN_UNPOISON_MEMORY_REGION(start, bytes);
+    return start;
+  }
+
+  [[nodiscard]] std::uint64_t file_bytes() const { return file_bytes_; }
+
+ private:
+  void* reserve(std::size_t bytes) {
     if (bytes > kRegionBytes / 4) return map(rounded_up(bytes, page_bytes())).data();
     if (bytes > free_.size()) free_ = map(kRegionBytes);
     char* start = free_.data();
@@ -70,11 +88,14 @@ class Space {
     return start;
   }
 
-  [[nodiscard]] std::uint64_t file_bytes() const { return file_bytes_; }
-
- private:
   std::span<char> map(std::size_t bytes) {
-    if (memory_bytes_ + bytes > kInMemoryBytes) return map_file(bytes);
+    const std::span<char> region =
+        memory_bytes_ + bytes > kInMemoryBytes ? map_file(bytes) : map_memory(bytes);
+    ASAN_POISON_MEMORY_REGION(region.data(), region.size());
+    return region;
+  }
+
+  std::span<char> map_memory(std::size_t bytes) {
     void* start =
         ::mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     if (start == MAP_FAILED) no_space(errno);
@@ -162,6 +183,8 @@ void* allocate(std::size_t bytes) {
 // Only whole pages, since the neighbours are in use. Ordinary memory and some file systems refuse,
 // which only costs space.
 void discard(void* start, std::size_t bytes) noexcept {
+  ASAN_POISON_MEMORY_REGION(start, bytes);
+  if (bytes < kDiscardBytes) return;
   const std::size_t page = page_bytes();
   if (std::align(page, page, start, bytes) != nullptr)
     ::madvise(start, bytes / page * page, MADV_REMOVE);

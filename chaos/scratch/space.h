@@ -4,8 +4,9 @@
 // of a file without a name in $TMPDIR (default /var/tmp). Whenever more than kResidentBytes of that
 // file are mapped in, a thread gives the pages back to the kernel; addresses stay valid.
 //
-// Invariant: an allocation is valid until the last Lease of the process ends, and is not freed
-// before. An allocation without any lease keeps the whole space until the process exits.
+// Invariant: an allocation is valid until it is discarded or the last Lease of the process ends,
+// and its addresses are not reused before that end. An allocation without any lease keeps the whole
+// space until the process exits. AddressSanitizer is told which bytes are valid.
 #pragma once
 
 #include <cstddef>
@@ -33,7 +34,7 @@ class Lease {
 };
 
 [[nodiscard]] void* allocate(std::size_t bytes);
-// Says that a large allocation is no longer used, so that its disk space can be returned.
+// Says that an allocation is no longer used. The disk space of a large one is returned.
 void discard(void* start, std::size_t bytes) noexcept;
 // Bytes of the temporary file; 0 while there is none.
 [[nodiscard]] std::uint64_t file_bytes();
@@ -41,7 +42,6 @@ void discard(void* start, std::size_t bytes) noexcept;
 template <class T>
 struct Allocator {
   using value_type = T;
-  static constexpr std::size_t kDiscardBytes = std::size_t{1} << 20U;
 
   Allocator() = default;
   template <class Other>
@@ -51,9 +51,7 @@ struct Allocator {
     static_assert(alignof(T) <= kAlignment);
     return static_cast<T*>(scratch::allocate(count * sizeof(T)));
   }
-  void deallocate(T* start, std::size_t count) noexcept {
-    if (count * sizeof(T) >= kDiscardBytes) discard(start, count * sizeof(T));
-  }
+  void deallocate(T* start, std::size_t count) noexcept { discard(start, count * sizeof(T)); }
   friend bool operator==(const Allocator&, const Allocator&) = default;
 };
 

@@ -2,6 +2,8 @@
 // place are its length and its characters.
 #include "chaos/scratch/text.h"
 
+#include <sanitizer/asan_interface.h>
+
 #include <algorithm>
 #include <array>
 #include <cstring>
@@ -85,9 +87,11 @@ class Pool {
         throw NoSpace("the records hold more than 32 GB of different values: use shorter runs");
       blocks[block_ + 1] = static_cast<char*>(allocate(std::max(bytes, kBlockBytes)));
       ++block_;
+      ASAN_POISON_MEMORY_REGION(blocks[block_], kBlockBytes);
       used_ = 0;
     }
     const std::size_t offset = std::exchange(used_, used_ + bytes);
+    ASAN_UNPOISON_MEMORY_REGION(blocks[block_] + offset, sizeof length + length);
     std::memcpy(blocks[block_] + offset, &length, sizeof length);
     std::memcpy(blocks[block_] + offset + sizeof length, characters.data(), length);
     return static_cast<std::uint32_t>(block_ << kOffsetBits | offset / kAlignment);
