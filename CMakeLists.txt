@@ -10,7 +10,7 @@ set(CMAKE_BUILD_RPATH_USE_ORIGIN OFF)
 
 option(ROULETTE_WERROR "Warnings are errors" ON)
 option(ROULETTE_MUTANTS "Planted bugs, one chosen at run time (tools/mutants): never a release" OFF)
-option(ROULETTE_FUZZ "Links the fuzz targets with libFuzzer: clang only (tools/fuzz)" OFF)
+option(ROULETTE_FUZZ "Links the fuzz targets with libFuzzer; needs clang and a sanitizer" OFF)
 option(ROULETTE_GROUPS "Compiles several sources at a time (tools/together.cmake)" ON)
 set(ROULETTE_SANITIZE "" CACHE STRING "address, undefined, thread: comma separated, empty for none")
 set(ROULETTE_DEPS_DIR ${CMAKE_SOURCE_DIR}/.deps CACHE PATH
@@ -25,15 +25,10 @@ target_compile_options(roulette_flags INTERFACE -Wall -Wextra -Wpedantic -Wconve
 if(ROULETTE_MUTANTS)
   target_compile_definitions(roulette_flags INTERFACE ROULETTE_MUTANTS)
 endif()
-if(ROULETTE_SANITIZE)
+if(ROULETTE_SANITIZE)  # its flags are in tests/sanitizers
   # Under a sanitizer GCC doubts <regex> and <variant>; the release build keeps the warning.
-  target_compile_options(roulette_flags INTERFACE -fsanitize=${ROULETTE_SANITIZE}
-    -fno-omit-frame-pointer $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
-  target_link_options(roulette_flags INTERFACE -fsanitize=${ROULETTE_SANITIZE})
-endif()
-
-if(ROULETTE_FUZZ)
-  target_compile_options(roulette_flags INTERFACE -fsanitize=fuzzer-no-link)
+  target_compile_options(roulette_flags INTERFACE
+    $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 endif()
 
 find_package(PkgConfig REQUIRED)
@@ -104,6 +99,9 @@ add_subdirectory(chaos)
 add_subdirectory(common/crypto)
 add_subdirectory(tests)
 include(tools/packaging/install.cmake)
+if(ROULETTE_SANITIZE)
+  add_subdirectory(tests/sanitizers)
+endif()
 if(ROULETTE_GROUPS)
   include(tools/together.cmake)
 endif()
