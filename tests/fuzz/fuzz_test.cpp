@@ -39,12 +39,17 @@ TEST_CASE("every fuzz target takes its seeds, cut and changed") {
     REQUIRE_FALSE(seeds.empty());
     wire::samples::Draw draw(seeds.size());
     for (const Bytes& seed : seeds) {
-      target.run(seed);
-      target.run(ByteSpan(seed).first(seed.size() / 2));
+      // Each input is a copy without spare capacity, so that the sanitizer sees where it ends.
+      const auto run = [&target](ByteSpan input) { target.run(Bytes(input.begin(), input.end())); };
+      run(seed);
+      run(ByteSpan(seed).first(seed.size() / 2));
       Bytes changed = seed;
       for (int i = 0; i < kChangesASeed; ++i) {
         change(changed, draw);
-        target.run(changed);
+        run(changed);
+        Bytes once = seed;  // many changes together rarely get past the first check
+        change(once, draw);
+        run(once);
       }
     }
   }

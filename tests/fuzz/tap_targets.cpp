@@ -45,8 +45,8 @@ std::string messages_in(const system::TapProtocolKind& kind, std::string_view in
     input.remove_prefix(kTurnHead + turn.size());
     static_cast<void>(kind.recognise(turn, ""));
     while (!turn.empty()) {
-      const std::string_view piece = turn.substr(0, piece_bytes);
-      system::Framed framed = protocol->read(direction, piece);
+      const Bytes piece = bytes_of(turn.substr(0, piece_bytes));  // a sanitizer sees its end
+      system::Framed framed = protocol->read(direction, text_of(piece));
       if (!framed.gave_up.empty()) return log;
       ROULETTE_ASSERT(framed.taken > 0 && framed.taken <= piece.size());
       ROULETTE_ASSERT(std::ranges::none_of(framed.names.recorded,

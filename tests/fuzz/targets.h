@@ -24,12 +24,14 @@ struct Target {
 [[nodiscard]] std::vector<Target> text_targets();  // files of people and tools, HTTP, JSON of etcd
 [[nodiscard]] std::vector<Target> tap_targets();   // the protocols that a tap reads
 [[nodiscard]] std::vector<Target> dkls_targets();  // the messages of threshold ECDSA
+[[nodiscard]] std::vector<Target> record_targets();  // gzip, lines of JSON, small encodings
 
 [[nodiscard]] inline std::vector<Target> all_targets() {
   std::vector<Target> all = wire_targets();
   for (Target& target : text_targets()) all.push_back(std::move(target));
   for (Target& target : tap_targets()) all.push_back(std::move(target));
   for (Target& target : dkls_targets()) all.push_back(std::move(target));
+  for (Target& target : record_targets()) all.push_back(std::move(target));
   return all;
 }
 
