@@ -4,9 +4,10 @@ function(lint_test name)
 endfunction()
 lint_test("lint: the tree keeps its rules" ${CMAKE_SOURCE_DIR}/tools/lint)
 lint_test("lint: each rule reports a planted violation" ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py)
-# clang-tidy takes as long as all other tests of this kind together: by hand, tools/linters tidy.
 lint_test("lint: the usual linters find nothing in new sources"
   ${CMAKE_SOURCE_DIR}/tools/linters format python javascript)
+lint_test("lint: tools/check resumes, and passes only what ran without a sanitizer report"
+  ${CMAKE_CURRENT_SOURCE_DIR}/check_test.py)
 lint_test("lint: the usual linters report what is planted, in new files only"
   ${CMAKE_CURRENT_SOURCE_DIR}/linters_test.py SLOW)
 lint_test("lint: sources that could take each other's names are compiled apart"

@@ -33,6 +33,7 @@ include(host_network_tests.cmake)
 include(tap_network_tests.cmake)
 include(pod_tests.cmake)
 include(host_tests.cmake)
+include(sanitizer_slices.cmake)
 
 # For `tools/test --quick`: a run of the cluster, a bug found in a user's service, old bundles.
 set_property(TEST "live: a short run under kills ends pass"
