@@ -119,7 +119,7 @@ TEST_CASE("BIP 341 vectors: key-path spends tweak the secret and sign to the sta
       CHECK(internal == hex_array<32>(input["intermediary"]["internalPubkey"]));
       CHECK(taptweak(internal, root).value() == hex_array<32>(input["intermediary"]["tweak"]));
       const Secret<32> tweaked = output_secret(key, root).value();
-      CHECK(to_hex(tweaked.span()) == input["intermediary"]["tweakedPrivkey"]);
+      CHECK(to_hex(tweaked.span()) == input["intermediary"]["tweakedPrivkey"].get<std::string>());
       const auto sighash = hex_array<32>(input["intermediary"]["sigHash"]);
       const auto signature = schnorr_sign(tweaked, sighash, {}).value();  // the file's aux is zero
       const std::string witness = input["expected"]["witness"][0];
