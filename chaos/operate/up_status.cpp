@@ -96,6 +96,7 @@ void UpStatus::show() {
                      cluster_text() + "  deaths " + std::to_string(deaths_);
   if (last_) {
     text += ", the last: " + last_->name.text() + " (" + last_->how + ") " +
+            // NOLINTNEXTLINE(bugprone-integer-division): whole seconds
             duration_text(static_cast<double>((loop_.now() - last_->at).us / 1'000'000)) + " ago, ";
     text += last_->back_after ? "back after " + seconds_text(*last_->back_after) : "not back yet";
   }

@@ -26,10 +26,9 @@ std::string markdown_text(std::string_view raw) {
       out += "&lt;";
     else if (c == '>')
       out += "&gt;";
-    else if (std::string_view("\\`*_[]|~#!").find(c) != std::string_view::npos)
-      out += std::string("\\") + c;
-    // These make a list or a rule at the beginning of a line only.
-    else if (out.empty() && std::string_view("-+=").find(c) != std::string_view::npos)
+    else if (std::string_view("\\`*_[]|~#!").find(c) != std::string_view::npos ||
+             // These make a list or a rule at the beginning of a line only.
+             (out.empty() && std::string_view("-+=").find(c) != std::string_view::npos))
       out += std::string("\\") + c;
     else
       out += c;

@@ -193,6 +193,7 @@ Json Work::as_json() const {
 
 // ---- previews, bundles, reports ----
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): a few words, once
 Status Work::start_short(std::vector<std::string> argv, Duration limit, Said said,
                          std::size_t most_output) {
   if (short_.size() >= kMaxShortPrograms)

@@ -284,6 +284,7 @@ bool forge_session(const Insider& insider, CoordinatorLie as, SignerId target,
     }
     case CoordinatorLie::SignerTwice: {
       if (alone) return false;  // too many signers before it is one twice
+      // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): `other` may be `*own`
       const wire::SessionSigner twice = *own;
       other = twice;
       std::sort(signers.begin(), signers.end(),

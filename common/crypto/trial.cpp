@@ -14,6 +14,7 @@ Result<TrialPlan> TrialPlan::create(const frost::Group& group) {
   const auto key = frost::TweakContext::key_path_only(group.threshold_key());
   if (!key) return key.error();
   const int last = group.n() - (ROULETTE_MUTANT("trial-misses-member") ? 1 : 0);
+  // NOLINTNEXTLINE(bugprone-too-small-loop-variable): `last` is at most n
   for (std::uint16_t from = 0; from < last; from = static_cast<std::uint16_t>(from + group.t())) {
     // The last set takes some members a second time.
     const int first = std::max(0, std::min<int>(from, last - group.t()));

@@ -160,6 +160,7 @@ void Client::State::ask_gateway(const Request& request, Duration deadline, Callb
                 });
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): once for each client
 Client::Client(runtime::EventLoop& loop, Options options)
     : state_(std::make_shared<State>(loop, options)) {}
 Client::~Client() = default;

@@ -223,6 +223,7 @@ ssize_t read_request(nghttp2_session*, std::int32_t stream, std::uint8_t* into, 
   if (!call) return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;  // given up; its reset is on the way
   const std::size_t size = std::min(room, call->request.size() - call->written);
   if (size == 0 && !call->ends) return NGHTTP2_ERR_DEFERRED;
+  // NOLINTNEXTLINE(bugprone-not-null-terminated-result): bytes, not a C string
   std::memcpy(into, call->request.data() + call->written, size);
   call->written += size;
   if (call->ends && call->written == call->request.size()) *flags |= NGHTTP2_DATA_FLAG_EOF;
@@ -527,7 +528,8 @@ void GrpcClient::State::lost(const ConnectionPtr& c, const std::string& why) {
 void GrpcClient::State::close(const ConnectionPtr& c) {
   c->open = false;
   c->link.close();
-  const ConnectionPtr gone = c;  // a copy: `c` may stand in there
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): `c` may be an element of the list
+  const ConnectionPtr gone = c;
   std::erase(connections, gone);
   if (spare == gone) spare.reset();
 }

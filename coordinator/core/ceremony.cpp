@@ -34,6 +34,7 @@ void Ceremony::connected(SignerId member, Effects& out) {
 
 std::vector<SignerId> Ceremony::waits_for() const {
   std::vector<SignerId> out;
+  // NOLINTNEXTLINE(bugprone-too-small-loop-variable): a member's number has 16 bits
   for (std::uint16_t i = 0; i < plan_.params.host_keys.size(); ++i)
     if (!there_.contains(SignerId(i)) || waiting_.contains(SignerId(i))) out.emplace_back(i);
   return out;
@@ -113,6 +114,7 @@ void Ceremony::refused(SignerId member, const dkg::Failure& failure, Effects& ou
 
 // ---- a key ----
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the signature of every step
 void Ceremony::reported(Answers answers, Effects& out) {
   Bytes found;
   for (const auto& [member, answer] : answers) {
@@ -210,6 +212,7 @@ void Ceremony::agreed(Answers answers, Effects& out) {
 }
 
 // Every member has it on its disk.
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the signature of every step
 void Ceremony::held(Answers answers, Effects& out) {
   const Bytes* recovery = nullptr;
   for (const auto& [member, answer] : answers) {
@@ -271,6 +274,7 @@ void Ceremony::try_next_set(Effects& out) {
   for (const SignerId member : quorum.ids()) ask(member, trial, out);
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the signature of every step
 void Ceremony::tried(Answers answers, Effects& out) {
   std::vector<frost::PartialSig> shares;
   for (const auto& [member, answer] : answers) {
@@ -292,6 +296,7 @@ void Ceremony::tried(Answers answers, Effects& out) {
   try_next_set(out);
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the signature of every step
 void Ceremony::established(Answers answers, Effects& out) {
   for (const auto& [member, answer] : answers)
     if (!std::holds_alternative<say::Established>(answer))

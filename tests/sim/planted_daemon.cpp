@@ -11,9 +11,9 @@
 #include "common/runtime/planted_bug.h"
 
 // The linker's --wrap=main gives both their names.
-extern "C" int __real_main(int argc, char** argv);
+extern "C" int __real_main(int argc, char** argv);  // NOLINT(*-reserved-identifier)
 
-extern "C" int __wrap_main(int argc, char** argv) {
+extern "C" int __wrap_main(int argc, char** argv) {  // NOLINT(*-reserved-identifier)
   using namespace roulette;
   const std::string_view first = argc > 1 ? argv[1] : "";
   if (first == "--version") return std::puts("test build with planted bugs, not a release") < 0;

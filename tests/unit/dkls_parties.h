@@ -28,7 +28,7 @@ using Edit = std::function<void(Bytes& body)>;
 
 // Changes the last T of a body.
 template <class T>
-Edit edit_last(std::function<void(T&)> change) {
+Edit edit_last(const std::function<void(T&)>& change) {
   return [change](Bytes& body) {
     T value;
     memcpy(&value, &body[body.size() - sizeof value], sizeof value);

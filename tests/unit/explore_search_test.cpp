@@ -167,6 +167,7 @@ Plan plan_of(const chaos::Experiment& file, std::uint64_t version = kExploration
 
 TEST_CASE("an exploration passes when every cell has held, and not before") {
   MadeUpSystem system;
+  // NOLINTNEXTLINE(readability-container-size-empty): a failure shows the value
   CHECK(system.state.not_planned == std::vector<std::string>{});
   const Trial first = system.search.next(60).value();
   system.search.record(first, system.run(first));

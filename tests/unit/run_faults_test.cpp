@@ -172,6 +172,7 @@ TEST_CASE("a fault whose senders stay unknown is injected in the end, and proves
   REQUIRE(run.settled());
   const json record = run.record();
   CHECK(record["hit"]["sequence"] == 31);
+  // NOLINTNEXTLINE(readability-container-size-empty): a JSON string is never empty()
   CHECK(record["sender"] == "");
   CHECK(record["sender_relation"] == "unknown");
   CHECK((record["fired"] == true && record["proven"] == false));

@@ -163,8 +163,10 @@ TEST_CASE("a refusal counts only when every request was refused") {
   CHECK(refused.found() == "refused-and-paid");
   // "409, I have it already", said to a client whose first request got no answer.
   refused.payments.attempts.push_back({"pay-1", Outcome::Unanswered, 0, 1 * kSecond});
+  // NOLINTNEXTLINE(readability-container-size-empty): a failure shows the value
   CHECK(refused.found() == "");
   refused.payments.attempts.back().outcome = Outcome::Accepted;
+  // NOLINTNEXTLINE(readability-container-size-empty): a failure shows the value
   CHECK(refused.found() == "");
 }
 
@@ -202,6 +204,7 @@ TEST_CASE("another amount is a finding unless the file says that a fee is taken 
   CHECK(Case().pay(kAmount + 1).found() == "other-amount");
   Case fee;
   fee.terms.fee_from_amount_sat = 100;
+  // NOLINTNEXTLINE(readability-container-size-empty): a failure shows the value
   CHECK(fee.pay(kAmount - 100).found() == "");
   CHECK(fee.pay(kAmount - 100).found() == "paid-twice");
   Case more;

@@ -33,6 +33,7 @@ void doubted(const check::Verdict& verdict, const check::Finding& why) {
 TEST_CASE("a system whose payments were each made once over a kill passes") {
   const SystemRun run;
   const check::Verdict verdict = run.judged();
+  // NOLINTNEXTLINE(readability-container-size-empty): a failure shows the value
   CHECK(verdict.reasons == std::vector<std::string>{});
   CHECK(verdict.verdict == VerdictKind::Pass);
   CHECK(verdict.load_requested == 3);
@@ -80,6 +81,7 @@ TEST_CASE("a system that nobody struck passes, and its return was not exercised"
   run.facts.schedule_hash = to_hex(chaos::draw_schedule(run.experiment).hash);
   run.write("faults.ndjson", "{\"format\":\"roulette-faults\",\"version\":1}\n");
   const check::Verdict verdict = run.judged();
+  // NOLINTNEXTLINE(readability-container-size-empty): a failure shows the value
   CHECK(verdict.reasons == std::vector<std::string>{});
   CHECK(verdict.verdict == VerdictKind::Pass);
   CHECK(verdict.invariants.back().id == "parts-return");

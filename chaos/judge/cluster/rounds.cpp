@@ -152,7 +152,7 @@ Index<std::pair<Text, Text>, const CheckFailed*> unsafe_seeds(
 void report_failed_checks(const History& history, Findings& out) {
   Set<std::pair<Text, Text>> logged;  // signer, session
   for (const CheckFailed& e : history.events.failed_checks) {
-    if (logged.size() == 0) {
+    if (logged.empty()) {
       out.inconclusive({"protocol-check-failed",
                         {{"signer", e.process}, {"check", e.check}, {"other", history.ref(e.at)}}});
     }
@@ -163,7 +163,7 @@ void report_failed_checks(const History& history, Findings& out) {
       out.violation(e.at,
                     {"check-not-logged", {{"signer", e.signer}, {"session", e.session_digest}}});
   }
-  if (logged.size() == 0) out.note({"no-check-failed"});
+  if (logged.empty()) out.note({"no-check-failed"});
 }
 
 // Each share needs three rounds, with the seeds of t-1 different peers in each.

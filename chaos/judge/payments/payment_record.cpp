@@ -59,7 +59,7 @@ class PaymentReader final : public ClientReader {
     if (!addresses_.insert(key.address).second)
       return fields.fail("address " + key.address.str() + " was used before");
     keys_.emplace(key.key, history_.keys.size());
-    history_.keys.push_back(std::move(key));
+    history_.keys.push_back(key);
   }
 
   // What it replaces was made before, for the same payment, by a client that uses no keys.
@@ -80,7 +80,7 @@ class PaymentReader final : public ClientReader {
       fields.fail("'" + op.coordinator.str() + "' is not an endpoint of this experiment");
     if (!op.get() && (!op.amount_sat || op.address.empty()))
       fields.fail("an invoke without its payload");
-    keep(fields, history_.operations, std::move(op));
+    keep(fields, history_.operations, op);
   }
 
   ClientRequest& request(std::size_t number) override { return history_.operations[number]; }

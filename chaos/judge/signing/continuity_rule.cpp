@@ -163,7 +163,7 @@ void check_failover(const SigningJudgement& judged, const std::vector<Interval>&
   const std::int64_t least_us = std::max(kLeastFailoverUs, time_to_sign_us(history));
   std::set<std::string> unshown(quorum.parts.begin(), quorum.parts.end()), awaited;
   for (const FaultRecord& fault : history.faults) {
-    const std::string& part = history.part_of(fault.victim);
+    const std::string part = history.part_of(fault.victim);
     if (!takes_part_down(fault) || !is_member(quorum, part)) continue;
     const std::int64_t from_us = fault.reaped_us.value_or(fault.sent_us);
     const std::int64_t to_us = fault.ready_us.value_or(kForever) - kReadyLagUs;

@@ -61,7 +61,7 @@ struct SigningHistory : RunRecords {
   std::map<std::string, std::vector<std::string>> endpoint_members;
   // A tap that carries the traffic of one member counts as that member.
   std::map<std::string, std::string> tap_members;
-  [[nodiscard]] const std::string& part_of(const std::string& victim) const {
+  [[nodiscard]] std::string part_of(const std::string& victim) const {
     return tap_members.contains(victim) ? tap_members.at(victim) : victim;
   }
   std::vector<std::string> replicated;  // parts whose other pods have to take over

@@ -27,6 +27,7 @@ constexpr std::size_t kMostQuoted = 160;
 const json* value_at(const json& document, const json::json_pointer& pointer) {
   try {
     const json& value = document.at(pointer);
+    // NOLINTNEXTLINE(readability-container-size-empty): a JSON string is never empty()
     return value.empty() || value == "" ? nullptr : &value;
   } catch (const json::exception&) {
     return nullptr;
