@@ -24,12 +24,13 @@ TYPES = ("tools/planted.py", "def planted(x):\n    return x\n")
 class Linters(unittest.TestCase):
     def setUp(self):
         self.tree = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for name in ("tools/linters", ".clang-format", ".clang-tidy",
+        for name in ("tools/linters", "tools/tidy.py", ".clang-format", ".clang-tidy",
                      "tests/npm/eslint.config.mjs"):
             (self.tree / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(ROOT / name, self.tree / name)
         (self.tree / "tests/npm/node_modules").symlink_to(ROOT / "tests/npm/node_modules")
         (self.tree / "tests/lint").mkdir()
+        self.plant("tests/sanitizers/precompiled.h", "")
         self.older("tools/linters")
         build = self.tree / "build/release"
         build.mkdir(parents=True)
@@ -47,7 +48,7 @@ class Linters(unittest.TestCase):
 
     def plant(self, name, text):
         path = self.tree / name
-        path.parent.mkdir(exist_ok=True)
+        path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(text)
 
     def test_planted(self):
@@ -63,6 +64,39 @@ class Linters(unittest.TestCase):
                 self.assertEqual(self.lint(check)[0], 0, "an older file is checked")
                 self.older("tools/linters")
                 (self.tree / name).unlink()
+
+    def test_no_changed_file_escapes_the_record_of_clang_tidy(self):
+        finding = PLANTED["tidy"][1]
+        clean = {"signer/planted.cpp": '#include "signer/old.h"\n#include "signer/used.h"\n',
+                 "signer/old.h": finding.replace("planted", "old"), "signer/used.h": "",
+                 "signer/unused.h": "", "tests/some_test.cpp": ""}
+        self.older("tools/linters", "signer/planted.cpp", "signer/old.h")
+        for name, text in clean.items():
+            self.plant(name, text)
+        record = self.tree / "tests/lint/tidy_record.txt"
+        record.touch()
+        self.assertEqual(self.lint("tidy-record")[0], 0)
+        recorded = record.read_text()
+        shutil.rmtree(self.tree / "build/release/tidy")  # as in a fresh checkout
+        self.assertEqual(self.lint("tidy-changed")[0], 0)
+        self.assertFalse((self.tree / "build/release/tidy").exists(), "it read a recorded file")
+
+        for name in ("signer/used.h", "signer/unused.h", "tests/some_test.cpp", "signer/new.cpp"):
+            for text in (finding, "int __planted;\n", "does not compile\n"):
+                self.plant(name, text)
+                for check in ("tidy-changed", "tidy-record"):
+                    code, said = self.lint(check)
+                    self.assertEqual(code, 1, (name, text, said))
+                    self.assertIn(f"{name}:1:", said)
+            self.plant(name, "")
+        self.assertEqual(record.read_text(), recorded)
+
+        self.plant("signer/used.h", "inline int __planted = 1;\n")
+        rules = (self.tree / ".clang-tidy").read_text()
+        self.plant(".clang-tidy", "Checks: '-*,modernize-use-override'\n")
+        self.assertEqual(self.lint("tidy-record")[0], 0)
+        self.plant(".clang-tidy", rules)
+        self.assertEqual(self.lint("tidy-changed")[0], 1, "recorded under other rules")
 
     def test_types(self):
         self.plant(*TYPES)
