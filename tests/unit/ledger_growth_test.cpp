@@ -135,6 +135,7 @@ class Growing {
 
 std::size_t books() {
   const char* text = std::getenv("ROULETTE_BOOKS");
+  // NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): set by hand
   const long wanted = text == nullptr ? 4'000 : std::atol(text);
   REQUIRE((wanted >= 4'000 && wanted <= 10'000'000));
   return static_cast<std::size_t>(wanted);

@@ -48,6 +48,7 @@ struct Talk {
                       std::size_t room, std::uint32_t* flags, nghttp2_data_source*, void* user) {
     Stream& s = static_cast<Talk*>(user)->streams.at(id);
     const std::size_t size = std::min(room, s.answer.size() - s.sent);
+    // NOLINTNEXTLINE(bugprone-not-null-terminated-result): bytes, not a C string
     std::memcpy(into, s.answer.data() + s.sent, size);
     s.sent += size;
     if (s.sent < s.answer.size()) return static_cast<ssize_t>(size);

@@ -233,6 +233,7 @@ TEST_CASE("who was stopped while it started a program stands still, too") {
   const pid_t pid = ::fork();
   REQUIRE(pid >= 0);
   if (pid == 0) {
+    // NOLINTNEXTLINE(bugprone-unsafe-functions): the test is about vfork
     if (::vfork() == 0)  // whoever called it waits until the child runs a program, or ends
       for (;;) ::pause();
     ::_exit(0);

@@ -183,7 +183,7 @@ TEST_CASE("a fault can name a message in each of the documented ways") {
 }
 
 TEST_CASE("a file's own point tests the name, the size and the decoded payload") {
-  const auto own = [](const char* name, chaos::OwnPoint point) {
+  const auto own = [](const char* name, const chaos::OwnPoint& point) {
     return hits_of(name, point.name, {point});
   };
   CHECK(own("websocket", {.name = "p", .of = "", .contains = {"psig"}}) == "r");

@@ -48,6 +48,7 @@ Fields broadcast(const char* id, std::uint32_t coin, std::uint8_t payee, bool is
       .add_hex("hex", bitcoin::serialize(tx));
 }
 
+// NOLINTBEGIN(readability-container-size-empty): a failed comparison shows the value
 TEST_CASE("a share raises an alarm for a used nonce or a second transaction, not for a retry") {
   const LineCheck check = cluster_check();
   CHECK(alarms_of(check, share("w1", "t1", "s1", R"(["a1","a2"])")) == "");
@@ -121,3 +122,4 @@ TEST_CASE("the memory for alarms keeps its window and forgets what is older") {
 
 }  // namespace
 }  // namespace roulette::watch
+// NOLINTEND(readability-container-size-empty)
