@@ -13,7 +13,8 @@ import sys
 import xml.etree.ElementTree as ElementTree
 
 ALLOWED_SKIP = "skipped: no vectors"
-LAUNCHER_FAILED = "the records of this failure are kept"  # ctest lets a skip win over the exit code
+# ctest lets a skip win over the exit code. The launcher and Catch2 report a failure so:
+FAILURES = ("the records of this failure are kept", ": FAILED:")
 LAST_LINES = 40
 
 
@@ -32,7 +33,7 @@ def judge(path, strict):
         # ctest marks a test that it could not start as skipped as well; only SKIP_* properties are
         # true skips.
         if skip is not None and skip.get("message", "").startswith("SKIP_") and \
-                LAUNCHER_FAILED not in output:
+                not any(words in output for words in FAILURES):
             if strict and ALLOWED_SKIP not in output:
                 failed += 1
                 complaints.append(f"a skip other than ({ALLOWED_SKIP}): {name}")

@@ -3,8 +3,8 @@
   exercised.py RESULT.xml
 
 A fault counts if a run of a passed test proved it, and a command if a passed test ran it to exit
-code 0 or 1, or left it running. The manual lists both; target kinds and workloads are listed
-here. Exit: 1 if something is missing although no live test was skipped, otherwise 0.
+code 0 or 1, or started one that runs until it is stopped. The manual lists both; target kinds
+and workloads are listed here. Exit: 1 if something is missing although no live test was skipped.
 """
 import json
 import re
@@ -15,6 +15,7 @@ from pathlib import Path
 DOCS = Path(__file__).resolve().parents[2] / "docs"
 COMMAND_LOG = "commands.ndjson"  # see tests/live/command_log.py
 PREFIX = "exercised: "
+RUN_UNTIL_STOPPED = {"agent", "canary", "node", "serve", "tap serve", "up"}
 # These need a Kubernetes cluster, or the build with planted bugs.
 IN_TOOLS_CHECK = {"fault evict-pod", "fault delete-pod", "fault lose-node", "command mutants"}
 # Each of these counts if its test passed, because some run in namespaces that keep no records.
@@ -67,8 +68,11 @@ def commands_run(folder):
     names = all_commands()
     for one in last.values():
         typed = " ".join(one["words"]) + " "
-        if one["code"] in (None, 0, 1) and not {"--help", "-h", "--dry-run"} & set(one["words"]):
-            yield from (name for name in names if typed.startswith(name + " "))
+        if {"--help", "-h", "--dry-run"} & set(one["words"]):
+            continue
+        for name in (name for name in names if typed.startswith(name + " ")):
+            if one["code"] in (0, 1) or (one["code"] is None and name in RUN_UNTIL_STOPPED):
+                yield name
 
 
 def line_for(records, temporary, since):

@@ -46,9 +46,10 @@ class SummaryTest(unittest.TestCase):
         said = FAILED.replace("</test", "<system-out>first\n2 != 1\n</system-out></test")
         self.assertEqual(summary([said, PASSED], 8, line=-2), (1, "    2 != 1"))
 
-    def test_a_skip_does_not_hide_a_failure_that_the_launcher_saw(self):
-        said = NO_VECTORS.replace("</system", "\nthe records of this failure are kept in x</system")
-        self.assertEqual(summary([PASSED, said]), (1, "1 passed, 1 failed, 0 skipped"))
+    def test_a_skip_does_not_hide_a_failure(self):
+        for words in ("the records of this failure are kept in x", "a_test.cpp:3: FAILED:"):
+            said = NO_VECTORS.replace("</system", f"\n{words}</system")
+            self.assertEqual(summary([PASSED, said]), (1, "1 passed, 1 failed, 0 skipped"))
 
     def test_another_skip_is_red_under_ci_only(self):
         self.assertEqual(summary([PASSED, OTHER_SKIP], ci="true"),

@@ -21,6 +21,8 @@ def lines_of(file):
 def members(value, path=""):
     """{(path, type)} of a JSON value and of the members of its objects."""
     inner = value.items() if isinstance(value, dict) else ()
+    if isinstance(value, list):
+        inner = [("[]", one) for one in value if isinstance(one, dict)]
     return {(path, type(value))}.union(*(members(one, f"{path}/{name}") for name, one in inner))
 
 
