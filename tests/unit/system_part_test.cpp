@@ -4,8 +4,10 @@
 #include <fstream>
 
 #include <fcntl.h>
+#include <sched.h>
 #include <spawn.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -233,8 +235,9 @@ TEST_CASE("who was stopped while it started a program stands still, too") {
   const pid_t pid = ::fork();
   REQUIRE(pid >= 0);
   if (pid == 0) {
-    // NOLINTNEXTLINE(bugprone-unsafe-functions): the test is about vfork
-    if (::vfork() == 0)  // whoever called it waits until the child runs a program, or ends
+    // As in vfork(), which ThreadSanitizer replaces with fork(): the caller waits until the child
+    // runs a program, or ends.
+    if (::syscall(SYS_clone, CLONE_VFORK | SIGCHLD, nullptr, nullptr, nullptr, nullptr) == 0)
       for (;;) ::pause();
     ::_exit(0);
   }
