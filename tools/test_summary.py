@@ -23,6 +23,11 @@ def last_words(output: str) -> str:
     return "".join(f"\n    {line}" for line in output.splitlines()[-LAST_LINES:])
 
 
+def shows_failure(output: str) -> bool:
+    catch2_did_not_finish = "Filters: " in output and "\n=====" not in output
+    return catch2_did_not_finish or any(words in output for words in FAILURES)
+
+
 def judge(path, strict):
     """(passed, failed, skipped, complaints) of one JUnit file as ctest writes it."""
     passed, failed, skipped, complaints = 0, 0, 0, []
@@ -33,7 +38,7 @@ def judge(path, strict):
         # ctest marks a test that it could not start as skipped as well; only SKIP_* properties are
         # true skips.
         if skip is not None and skip.get("message", "").startswith("SKIP_") and \
-                not any(words in output for words in FAILURES):
+                not shows_failure(output):
             if strict and ALLOWED_SKIP not in output:
                 failed += 1
                 complaints.append(f"a skip other than ({ALLOWED_SKIP}): {name}")

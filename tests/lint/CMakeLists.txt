@@ -17,6 +17,9 @@ lint_test("lint: tools/check resumes, and passes only what ran without a sanitiz
   ${CMAKE_CURRENT_SOURCE_DIR}/check_test.py)
 lint_test("lint: the usual linters report what is planted, in new files only"
   ${CMAKE_CURRENT_SOURCE_DIR}/linters_test.py SLOW)
+lint_test("lint: no changed file escapes the record of clang-tidy"
+  ${CMAKE_CURRENT_SOURCE_DIR}/linters_test.py
+  Linters.test_no_changed_file_escapes_the_record_of_clang_tidy)
 lint_test("lint: sources that could take each other's names are compiled apart"
   ${CMAKE_CURRENT_SOURCE_DIR}/source_groups_test.py SLOW)
 lint_test("lint: the daemons and common/ are compiled from their sources as written"
@@ -31,7 +34,7 @@ lint_test("lint: the summary of a test run is honest"
   ${CMAKE_CURRENT_SOURCE_DIR}/test_summary_test.py)
 lint_test("lint: a Python test that skips is counted as skipped"
   ${CMAKE_CURRENT_SOURCE_DIR}/skips_test.py ${CMAKE_CTEST_COMMAND} ${CMAKE_BINARY_DIR}
-  ${ROULETTE_PYTHON_SKIPPED})
+  ${ROULETTE_SCRIPT_SKIPPED} ${ROULETTE_SCRIPT_RAN_NOTHING})
 
 if(TARGET roulette AND TARGET roulette-signer AND TARGET roulette-coordinator AND
    TARGET roulette-ledger)

@@ -2,6 +2,7 @@
 
 Invariant: in a git tree of its own, with parts that are shell commands.
 """
+import os
 import pathlib
 import shutil
 import subprocess
@@ -9,6 +10,7 @@ import sys
 import tempfile
 import time
 import unittest
+from unittest import mock
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 DRIVER = """import runpy, sys
@@ -74,6 +76,11 @@ class Check(unittest.TestCase):
 
     def test_a_change_during_a_part_is_no_pass(self):
         self.assertEqual(self.check(("a", "echo two > source")), (2, ["not run"]))
+
+    def test_the_environment_cannot_select_another_build(self):
+        with mock.patch.dict(os.environ, ROULETTE="a", ROULETTE_BUILD="b", ASAN_OPTIONS="c"):
+            self.assertEqual(self.check(("a", '[ -z "$ROULETTE$ROULETTE_BUILD$ASAN_OPTIONS" ]')),
+                             (0, ["passed"]))
 
     def test_a_failed_preparation_is_no_pass(self):
         self.assertEqual(self.check(("a", "true", "false"), ("b", "true", "exit 2")),

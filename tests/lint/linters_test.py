@@ -96,7 +96,9 @@ class Linters(unittest.TestCase):
         self.plant(".clang-tidy", "Checks: '-*,modernize-use-override'\n")
         self.assertEqual(self.lint("tidy-record")[0], 0)
         self.plant(".clang-tidy", rules)
-        self.assertEqual(self.lint("tidy-changed")[0], 1, "recorded under other rules")
+        code, said = self.lint("tidy-changed")
+        self.assertEqual(code, 1, "recorded under other rules")
+        self.assertIn("signer/used.h:1:", said)
 
     def test_types(self):
         self.plant(*TYPES)

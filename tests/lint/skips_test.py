@@ -1,6 +1,6 @@
 """A Python test that skips exits with 0. Every such test of the suite must be reported as skipped.
 
-  skips_test.py CTEST BUILD_FOLDER PATTERN
+  skips_test.py CTEST BUILD_FOLDER SKIP_PATTERN FAIL_PATTERN
 """
 import json
 import pathlib
@@ -15,6 +15,7 @@ class Sample(unittest.TestCase):
     def test_passes(self): pass
     def test_skips(self): self.skipTest("no root")
     def test_fails(self): self.fail()
+class Empty(unittest.TestCase): pass
 unittest.main()
 """
 
@@ -39,19 +40,20 @@ class Skips(unittest.TestCase):
 
             (folder / "sample.py").write_text(SAMPLE)
             lines = []
-            for case in ("passes", "skips", "fails"):
-                names = f"Sample.test_{case}" + (" Sample.test_skips" if case == "fails" else "")
+            for case, names in {"passes": "Sample.test_passes", "skips": "Sample.test_skips",
+                                "fails": "Sample.test_fails Sample.test_skips",
+                                "empty": "Empty"}.items():
                 lines += [f'add_test({case} "{sys.executable}" sample.py {names})',
                           f"set_tests_properties({case} PROPERTIES SKIP_REGULAR_EXPRESSION "
-                          f"[=[{PATTERN}]=])"]
+                          f"[=[{SKIPS}]=] FAIL_REGULAR_EXPRESSION [=[{FAILS}]=])"]
             (folder / "CTestTestfile.cmake").write_text("\n".join(lines))
             subprocess.run([CTEST, "--output-junit", folder / "result.xml"], cwd=folder,
                            capture_output=True, check=False)
             said = subprocess.run([sys.executable, SUMMARY, folder / "result.xml", "0"], env={},
                                   capture_output=True, text=True, check=False).stdout
-            self.assertEqual(said.splitlines()[-1], "1 passed, 1 failed, 1 skipped")
+            self.assertEqual(said.splitlines()[-1], "1 passed, 2 failed, 1 skipped")
 
 
 if __name__ == "__main__":
-    CTEST, BUILD, PATTERN = sys.argv[1:]
+    CTEST, BUILD, SKIPS, FAILS = sys.argv[1:]
     unittest.main(argv=sys.argv[:1])

@@ -47,7 +47,8 @@ class SummaryTest(unittest.TestCase):
         self.assertEqual(summary([said, PASSED], 8, line=-2), (1, "    2 != 1"))
 
     def test_a_skip_does_not_hide_a_failure(self):
-        for words in ("the records of this failure are kept in x", "a_test.cpp:3: FAILED:"):
+        for words in ("the records of this failure are kept in x", "a_test.cpp:3: FAILED:",
+                      "Filters: a case that exits before Catch2's totals"):
             said = NO_VECTORS.replace("</system", f"\n{words}</system")
             self.assertEqual(summary([PASSED, said]), (1, "1 passed, 1 failed, 0 skipped"))
 

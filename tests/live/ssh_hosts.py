@@ -65,7 +65,8 @@ def main():
         sys.exit(call_inside(sys.argv).returncode)
     except unittest.SkipTest as why:
         print(f"skipped: {why}\nOK (skipped=1)")  # as unittest ends, which ctest looks for
-        sys.exit(SKIPPED)
+        # The launcher takes every other exit code for a failure.
+        sys.exit(0 if "ROULETTE_TEST_KEEPS" in os.environ else SKIPPED)
 
 
 class HostTest(unittest.TestCase):

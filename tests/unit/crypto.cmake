@@ -4,10 +4,13 @@ roulette_test(NAME test_crypto TIER unit
     crypto_schemes_test.cpp crypto_sealed_share_test.cpp
   LINK roulette_crypto roulette_soft_ecdsa)
 
-add_test(NAME "unit: signing is constant time under memcheck and a planted leak is found"
-  COMMAND ${CMAKE_SOURCE_DIR}/tools/check-constant-time $<TARGET_FILE:ct_check>)
-set_tests_properties("unit: signing is constant time under memcheck and a planted leak is found"
-  PROPERTIES LABELS unit TIMEOUT 600 SKIP_RETURN_CODE 77 PROCESSORS ${ROULETTE_ONE_CORE})
+if(NOT ROULETTE_SANITIZE)  # valgrind cannot run a sanitized program
+  set(name "unit: signing is constant time under memcheck and a planted leak is found")
+  add_test(NAME ${name}
+    COMMAND ${CMAKE_SOURCE_DIR}/tools/check-constant-time $<TARGET_FILE:ct_check>)
+  set_tests_properties(${name}
+    PROPERTIES LABELS unit TIMEOUT 600 SKIP_RETURN_CODE 77 PROCESSORS ${ROULETTE_ONE_CORE})
+endif()
 
 add_library(roulette_dkls_parties STATIC dkls_parties.cpp)
 target_link_libraries(roulette_dkls_parties PUBLIC roulette_crypto PRIVATE OpenSSL::Crypto)

@@ -169,6 +169,8 @@ def untold(run: Run, fault: Fault) -> str:
 @remembered
 def last_used_share(run: Run, signer: str) -> float:
     """When it last released a share of a signature that the ledger applied."""
+    if run.reference is None:  # no replica applied anything
+        return -math.inf
     journal = run.journals[signer]
     used: Table[Tuple[str, int], None] = Table.of(
         (command["txid"], one["length"])
