@@ -54,6 +54,10 @@ void Injection::recovered(const std::string& moment) {
 }
 
 bool Injection::take_effect() {
+  if (run_is_ending) {
+    give_up("the run ended before it could begin");
+    return false;
+  }
   sent(victims.begin_workload_fault());
   return !over;
 }

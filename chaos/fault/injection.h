@@ -42,7 +42,7 @@ class Injection {
 
   // ---- for a fault of the chain or of a client (workload_targets.h) ----
   // The fault begins now: calls sent(), and holds blocks as for any fault. False: no fault is
-  // allowed yet, and the injection is over.
+  // allowed yet or the run is ending, and the injection is over.
   [[nodiscard]] bool take_effect();
   // After take_effect(): the fault is over, and the time that the system is watched for begins.
   void finish();
@@ -60,6 +60,7 @@ class Injection {
   Recover recover;
   FaultFacts facts;
   bool records_taken = false;
+  bool run_is_ending = false;
   bool over = false;  // nothing more will happen to it
 };
 

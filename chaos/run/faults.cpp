@@ -76,7 +76,7 @@ struct FaultEngine::State {
   std::vector<FaultInstance> unscheduled = {};
   WorkloadTargets targets = {};
   std::function<void()> injected = [] {};
-  bool ended = false, undoing = false, has_probes = false;
+  bool ended = false, has_probes = false;
   std::size_t retired_fired = 0;  // by the faults that have left `active`
   std::uint64_t successes = 0;
   const MemberLimit member_limit = chaos::member_limit(experiment);
@@ -93,7 +93,7 @@ struct FaultEngine::State {
     }
     void undo_after(Duration delay, std::function<void()> action) override {
       undo = std::move(action);
-      after(state_.undoing ? Duration{} : delay, [this] { undo_once(*this); });
+      after(run_is_ending ? Duration{} : delay, [this] { undo_once(*this); });
     }
     void when_recovery_is_due(std::function<void()> action) override {
       if (recover.after_ms == kRecoverWhenTold)
@@ -597,9 +597,11 @@ void FaultEngine::end() {
 }
 
 void FaultEngine::undo_all() {
-  state_->undoing = true;
   for (const std::size_t position : state_->active) {
-    for (const auto& one : state_->instances[position].strikes) undo_once(*one);
+    for (const auto& one : state_->instances[position].strikes) {
+      one->run_is_ending = true;
+      undo_once(*one);
+    }
   }
 }
 

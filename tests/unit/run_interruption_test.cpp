@@ -40,7 +40,9 @@ struct Calls {
 // Its service never answers.
 class SilentWorkload final : public Workload, Generator, Client, ChainControl {
  public:
-  SilentWorkload(runtime::EventLoop& loop, Calls& seen) : loop_(loop), seen_(seen) {}
+  // `late_payment`: a chain fault finds its payment only while the subject is being finished.
+  SilentWorkload(runtime::EventLoop& loop, Calls& seen, bool late_payment)
+      : loop_(loop), seen_(seen), late_payment_(late_payment) {}
 
  private:
   Status start(const Say& /*say*/) override { return {}; }
@@ -54,6 +56,7 @@ class SilentWorkload final : public Workload, Generator, Client, ChainControl {
     FAIL("an interrupted run waits for its operations");
   }
   Status export_records(const Say& /*say*/) override {
+    if (waiting_ != nullptr && waiting_->take_effect()) seen_.steps.emplace_back("change chain");
     seen_.steps.emplace_back("export");
     return {};
   }
@@ -67,10 +70,17 @@ class SilentWorkload final : public Workload, Generator, Client, ChainControl {
   }
   void query(std::size_t /*endpoint*/, const std::string& /*key*/, const std::string& /*id*/,
              Answered /*done*/) override {}
-  void inject(const ChainFault& /*fault*/, Injection& run) override { CHECK(run.take_effect()); }
+  void inject(const ChainFault& /*fault*/, Injection& run) override {
+    if (late_payment_)
+      waiting_ = &run;
+    else
+      CHECK(run.take_effect());
+  }
 
   runtime::EventLoop& loop_;
   Calls& seen_;
+  bool late_payment_;
+  Injection* waiting_ = nullptr;
   std::vector<std::string> endpoints_{"service"};
 };
 
@@ -182,7 +192,7 @@ class InterruptedRun final : RunScript, RunWatcher {
  private:
   Result<UnderTest> make(RunFolder& folder) override {
     auto subject = std::make_unique<OnePart>(folder.loop(), seen.steps, late_report_);
-    auto workload = std::make_unique<SilentWorkload>(folder.loop(), seen);
+    auto workload = std::make_unique<SilentWorkload>(folder.loop(), seen, late_report_);
     targets_.network = static_cast<Subject&>(*subject).network();
     targets_.chain = static_cast<Workload&>(*workload).chain();
     return UnderTest{std::move(subject), std::move(workload)};
@@ -247,4 +257,10 @@ TEST_CASE("an interruption undoes each kind of fault, finishes the subject and i
 TEST_CASE("a pause that takes effect after the interruption is undone too") {
   const InterruptedRun run(*find_fault("SIGSTOP"), true);
   CHECK(run.seen.steps == Steps{"finish", "resume", "export"});
+}
+
+TEST_CASE("a chain fault that still waits for a payment does not begin after the interruption") {
+  const InterruptedRun run(*find_fault("lag"), true);
+  CHECK(run.seen.steps == Steps{"finish", "export"});
+  CHECK(run.record.at("fired") == false);
 }
