@@ -3,7 +3,8 @@ function(lint_test name)
   launched_test(NAME ${name} TIMEOUT 120 COMMAND ${ROULETTE_PYTHON} ${ARGN})
 endfunction()
 lint_test("lint: the tree keeps its rules" ${CMAKE_SOURCE_DIR}/tools/lint)
-lint_test("lint: each rule reports a planted violation" ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py)
+lint_test("lint: each rule reports a planted violation" ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py
+  SLOW)
 lint_test("lint: the usual linters find nothing in new sources"
   ${CMAKE_SOURCE_DIR}/tools/linters format python javascript)
 # Seconds for each file that differs from tidy_record.txt; tools/check reads them all.

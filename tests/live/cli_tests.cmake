@@ -22,7 +22,7 @@ tool_test(NAME "the reference page of the findings is current" TIMEOUT 30
 tool_test(NAME "every command has an example that it accepts" TIMEOUT 120
   COMMAND manual_test.py Manual.test_examples)
 tool_test(NAME "help names the value and the default of every flag" TIMEOUT 120
-  COMMAND manual_test.py Manual.test_defaults)
+  SLOW COMMAND manual_test.py Manual.test_defaults)
 tool_test(NAME "flags that exclude or need each other are checked" TIMEOUT 60
   COMMAND cli_test.py Cli.test_flags_that_go_together)
 tool_test(NAME "every number that is typed is decimal" TIMEOUT 300
@@ -95,7 +95,8 @@ tool_test(NAME "a SIGTERM during the start ends it and leaves no process" TIMEOU
   COMMAND run_honesty_test.py Honesty.test_signal_during_start)
 
 tool_test(NAME "frost-tr pays under kills" TIMEOUT 180 SLOW COMMAND scheme_run_test.py frost-tr)
-tool_test(NAME "dkls pays under kills in every round" TIMEOUT 180 COMMAND scheme_run_test.py dkls)
+tool_test(NAME "dkls pays under kills in every round" TIMEOUT 180
+  SLOW COMMAND scheme_run_test.py dkls)
 tool_test(NAME "musig2 pays under kills and refuses while one signer is down" TIMEOUT 180
   SLOW COMMAND scheme_run_test.py musig2)
 tool_test(NAME "a single key pays under kills and refuses while it is down" TIMEOUT 180
@@ -103,11 +104,11 @@ tool_test(NAME "a single key pays under kills and refuses while it is down" TIME
 tool_test(NAME "a key in a token pays under kills and refuses while its signer is down" TIMEOUT 180
   SLOW COMMAND scheme_run_test.py hsm)
 tool_test(NAME "a token that fails while payments wait costs none of them" TIMEOUT 180
-  COMMAND token_faults_test.py $<TARGET_FILE:faulty_token>)
+  SLOW COMMAND token_faults_test.py $<TARGET_FILE:faulty_token>)
 tool_test(NAME "each fault of a token in an experiment has the proof of its kind" TIMEOUT 300
   COMMAND token_run_test.py TokenRun.test_each_kind)
 tool_test(NAME "a token that hangs ends its signer, or not, by its patience, and costs no payment"
-  TIMEOUT 150 COMMAND token_run_test.py TokenRun.test_hangs)
+  TIMEOUT 150 SLOW COMMAND token_run_test.py TokenRun.test_hangs)
 tool_test(NAME "a token's fault that no call met makes a run inconclusive" TIMEOUT 150
   COMMAND token_run_test.py TokenRun.test_no_call_no_proof)
 tool_test(NAME "frost with its shares in tokens pays under kills" TIMEOUT 180
@@ -147,7 +148,7 @@ tool_test(NAME "one ledger with its log in a file pays under kills" TIMEOUT 240
   SLOW COMMAND compare_test.py Compare.test_log_in_a_file)
 
 tool_test(NAME "processes killed from outside cost no payment" TIMEOUT 180
-  COMMAND up_test.py Up.test_up)
+  SLOW COMMAND up_test.py Up.test_up)
 tool_test(NAME "the documents' example client pays once, whatever is lost" TIMEOUT 180
   COMMAND pay_example_test.py Examples.test_client)
 tool_test(NAME "the documents' curl line pays" TIMEOUT 120

@@ -22,11 +22,11 @@ tool_test(NAME "signers make and restore shares under a passphrase" TIMEOUT 120
 tool_test(NAME "share and host key move between passphrase, token and key file" TIMEOUT 120
   SLOW COMMAND passphrase_test.py Passphrase.test_resealed)
 tool_test(NAME "renew and reprovision keep each signer's passphrase" TIMEOUT 200
-  COMMAND passphrase_test.py Passphrase.test_whole_group)
+  SLOW COMMAND passphrase_test.py Passphrase.test_whole_group)
 tool_test(NAME "deploy gives each machine its own secrets and nobody else's" TIMEOUT 60
   COMMAND deploy_test.py Deploy.test_files)
 tool_test(NAME "signers on machines of their own make their key, and the wallet is founded on it"
-  TIMEOUT 150 COMMAND deploy_key_test.py DeployKey.test_key)
+  TIMEOUT 150 SLOW COMMAND deploy_key_test.py DeployKey.test_key)
 tool_test(NAME "deploy refuses what cannot be a cluster on several machines" TIMEOUT 60
   COMMAND deploy_test.py Deploy.test_refusals)
 tool_test(NAME "replicas and coordinators join and leave a deployed cluster under load" TIMEOUT 300
@@ -47,7 +47,7 @@ tool_test(NAME "a folder's name that is no text is refused before anything is ma
 tool_test(NAME "signers make their key themselves, killed all the while, and pay with it"
   TIMEOUT 150 COMMAND dkg_test.py Dkg.test_key)
 tool_test(NAME "signers make new shares while clients pay, whoever is killed or lost its own"
-  TIMEOUT 300 COMMAND renew_test.py Renew.test_renewed)
+  TIMEOUT 300 SLOW COMMAND renew_test.py Renew.test_renewed)
 tool_test(NAME "two signers join and one is replaced while clients pay, killed at each step"
   TIMEOUT 400 SLOW COMMAND members_test.py Members.test_change)
 tool_test(NAME "a signer that lost everything signs again in a drill, and its records show it"
@@ -63,7 +63,7 @@ tool_test(NAME "shares of frost-tr are renewed while clients pay, whoever is kil
 tool_test(NAME "shares in tokens are renewed there while clients pay, whoever is killed" TIMEOUT 200
   SLOW COMMAND renew_kinds_test.py RenewKinds.test_tokens)
 tool_test(NAME "killed at each step of its making, a key is one, and everybody has a share"
-  TIMEOUT 200 COMMAND ceremony_points_test.py CeremonyPoints.test_first_key)
+  TIMEOUT 200 SLOW COMMAND ceremony_points_test.py CeremonyPoints.test_first_key)
 tool_test(NAME "killed at each step of its renewal, a key stays, and everybody has a new share"
   TIMEOUT 200 SLOW COMMAND ceremony_points_test.py CeremonyPoints.test_renewal)
 tool_test(NAME "our signer keeps every rule that anybody's must" TIMEOUT 120

@@ -4,7 +4,7 @@ function(hidden_bug_test case name)
 endfunction()
 
 hidden_bug_test(Unconfirmed.test_ignores_mempool "a recovery that ignores the mempool pays twice")
-hidden_bug_test(Unconfirmed.test_reads_mempool "a recovery that reads the mempool passes")
+hidden_bug_test(Unconfirmed.test_reads_mempool "a recovery that reads the mempool passes" SLOW)
 hidden_bug_test(Unconfirmed.test_pays_stuck_again
   "a service that pays an unconfirmed order again fails")
 hidden_bug_test(Unconfirmed.test_bumps_fees "a service that bumps the fee instead passes" SLOW)
@@ -23,7 +23,8 @@ hidden_bug_test(Open.test_without_status
 hidden_bug_test(Open.test_nothing_works "a run in which no order is accepted stops early")
 hidden_bug_test(Open.test_point_never_occurs
   "a point that never occurred is reported with those that did")
-hidden_bug_test(JobQueue.test_late_retry "a BullMQ job that runs again after its lock pays twice")
+hidden_bug_test(JobQueue.test_late_retry "a BullMQ job that runs again after its lock pays twice"
+  SLOW)
 hidden_bug_test(JobQueue.test_stored_transaction
   "a BullMQ job that stores its transaction first passes" SLOW)
 tool_test(NAME "a service that pays again after a delayed answer fails" TIMEOUT 150

@@ -4,7 +4,7 @@ tool_test(NAME "the live page lets nobody in without its link or token, nor anot
 tool_test(NAME "a wrong order to the live page starts nothing, and a preview neither"
   TIMEOUT 60 COMMAND serve_test.py Serve.test_wrong_orders)
 tool_test(NAME "a run started from the live page is seen live as its records tell it afterwards"
-  TIMEOUT 240 COMMAND serve_test.py Serve.test_run)
+  TIMEOUT 240 SLOW COMMAND serve_test.py Serve.test_run)
 tool_test(NAME "a live page's server that ends lets its run write its verdict first"
   TIMEOUT 160 COMMAND serve_test.py Serve.test_end)
 tool_test(NAME "page, status line and metrics show processes stopped from outside, and a renewal"

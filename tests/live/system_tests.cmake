@@ -50,7 +50,7 @@ tool_test(NAME "a node's wallet that is asked in JSON-RPC 2.0 and pays passes" T
 tool_test(NAME "an error under HTTP 200 does not hide that a service pays the retry again"
   TIMEOUT 200 COMMAND payment_client_test.py Envelope.test_careless)
 tool_test(NAME "a careful service passes with TLS, 1xx responses and refusals under HTTP 200"
-  TIMEOUT 200 COMMAND payment_client_test.py Envelope.test_careful_with_tls_and_1xx)
+  TIMEOUT 200 SLOW COMMAND payment_client_test.py Envelope.test_careful_with_tls_and_1xx)
 tool_test(NAME "the node's password goes to a verified server only, and a dry run prints no secret"
   TIMEOUT 60 COMMAND payment_client_test.py DryRun)
 
@@ -81,7 +81,7 @@ tool_test(NAME "a search raises what strikes a payout service to the end of its 
 tool_test(NAME "the tutorial on the built-in cluster works as written" TIMEOUT 200
   SLOW COMMAND tutorial_test.py Tutorial.test_cluster)
 tool_test(NAME "the tutorial on a payout service works as written" TIMEOUT 300
-  COMMAND tutorial_test.py Tutorial.test_service)
+  SLOW COMMAND tutorial_test.py Tutorial.test_service)
 tool_test(NAME "the tutorial on a signer works as written" TIMEOUT 200
   COMMAND tutorial_test.py Tutorial.test_signer)
 tool_test(NAME "the worked example of a failure works as written" TIMEOUT 300

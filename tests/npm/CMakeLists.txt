@@ -11,15 +11,15 @@ target_link_libraries(frost_tr_peer PRIVATE roulette_flags roulette_crypto
   nlohmann_json::nlohmann_json)
 set_target_properties(frost_tr_peer PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 launched_test(NAME "unit: noble's schnorr_FROST and our frost-tr sign in one session, both ways"
-  TIMEOUT 24 COMMAND ${ROULETTE_NODE} --test ${CMAKE_CURRENT_SOURCE_DIR}/frost_interop_test.mjs
+  TIMEOUT 24 SLOW COMMAND ${ROULETTE_NODE} --test ${CMAKE_CURRENT_SOURCE_DIR}/frost_interop_test.mjs
   ENVIRONMENT FROST_TR_PEER=$<TARGET_FILE:frost_tr_peer>)
 
 # A signer written from docs/PROTOCOL.md alone.
 launched_test(NAME "unit: a signer written from the protocol's page signs, and refuses by name"
-  TIMEOUT 24 COMMAND ${ROULETTE_NODE} --test ${CMAKE_CURRENT_SOURCE_DIR}/signer_test.mjs)
+  TIMEOUT 24 SLOW COMMAND ${ROULETTE_NODE} --test ${CMAKE_CURRENT_SOURCE_DIR}/signer_test.mjs)
 launched_test(NAME "unit: that signer tells an experiment what it does, and stands still when told"
   TIMEOUT 60
-  COMMAND ${ROULETTE_NODE} --test ${CMAKE_CURRENT_SOURCE_DIR}/signer_in_experiment_test.mjs)
+  SLOW COMMAND ${ROULETTE_NODE} --test ${CMAKE_CURRENT_SOURCE_DIR}/signer_in_experiment_test.mjs)
 
 # A bundle's envelope by Sigstore's verifier. tests/unit has the program that makes the bundle.
 launched_test(NAME "unit: Sigstore's verifier takes a bundle's envelope, and none that was changed"

@@ -12,7 +12,7 @@ roulette_test(NAME test_fan_out TIER sim TIMEOUT 60
 
 # The commands around it, as a user calls them.
 function(sim_command_test words case)
-  launched_test(NAME "sim: ${words}" TIMEOUT 60 ENVIRONMENT PYTHONIOENCODING=utf-8
+  launched_test(NAME "sim: ${words}" TIMEOUT 60 ${ARGN} ENVIRONMENT PYTHONIOENCODING=utf-8
     COMMAND ${ROULETTE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/sim_command_test.py SimCommand.${case})
 endfunction()
 sim_command_test("a sweep adds up alike for any number of jobs, and each seed runs alike twice"
@@ -26,7 +26,7 @@ sim_command_test("a child of the simulated matrix that is killed fails its point
 sim_command_test("a matrix of points that do not exist is refused and leaves no folder"
   test_matrix_of_no_point_leaves_nothing)
 sim_command_test("a report that cannot be written is no pass" test_stdout_full)
-sim_command_test("a sweep ends with its minutes" test_minutes)
+sim_command_test("a sweep ends with its minutes" test_minutes SLOW)
 sim_command_test("a seed is told alike every time" test_replay)
 sim_command_test("a failing schedule shrinks to a file that fails likewise" test_shrink)
 sim_command_test("a schedule becomes an experiment, and what cannot is named" test_as_experiment)

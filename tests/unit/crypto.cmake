@@ -8,8 +8,8 @@ if(NOT ROULETTE_SANITIZE)  # valgrind cannot run a sanitized program
   set(name "unit: signing is constant time under memcheck and a planted leak is found")
   add_test(NAME ${name}
     COMMAND ${CMAKE_SOURCE_DIR}/tools/check-constant-time $<TARGET_FILE:ct_check>)
-  set_tests_properties(${name}
-    PROPERTIES LABELS unit TIMEOUT 600 SKIP_RETURN_CODE 77 PROCESSORS ${ROULETTE_ONE_CORE})
+  set_tests_properties(${name} PROPERTIES LABELS "unit;slow" TIMEOUT 600
+    SKIP_RETURN_CODE 77 PROCESSORS ${ROULETTE_ONE_CORE})
 endif()
 
 add_library(roulette_dkls_parties STATIC dkls_parties.cpp)
