@@ -82,6 +82,23 @@ Status signal_descendants(std::vector<HeldProcess>& tree, int signal) {
   return first;
 }
 
+// The kernel gives a signal to a process's first thread. That thread cannot take it while it waits
+// in vfork(2) for a child that is now stopped, so the other threads would keep running. SIGCONT
+// withdraws the signal, and the kernel gives the next one to another thread.
+Status stop_other_threads(const std::vector<HeldProcess>& tree) {
+  for (const HeldProcess& held : tree) {
+    const pid_t pid = held.facts().pid;
+    const auto is_child = [pid](const HeldProcess& one) { return one.facts().parent == pid; };
+    if (state_of(pid) != 'D' || std::ranges::none_of(tree, is_child)) continue;
+    const std::vector<pid_t> threads = proc_pids(proc_folder(pid) / "task");
+    const auto is_stopped = [](pid_t thread) { return state_of(thread) == 'T'; };
+    if (threads.size() < 2 || std::ranges::any_of(threads, is_stopped)) continue;
+    for (const int number : {SIGCONT, SIGSTOP})
+      if (Status sent = held.signal(number); !sent && !held.gone()) return sent;
+  }
+  return {};
+}
+
 Result<std::string> head_of_pid_file(const std::string& path) {
   struct stat file {};
   if (::stat(path.c_str(), &file) != 0) return missing(std::strerror(errno));
@@ -220,7 +237,8 @@ Result<std::vector<HeldProcess>> stop_tree(HeldProcess root) {
   if (const Status sent = root.signal(SIGSTOP); !sent) return sent.error();
   std::vector<HeldProcess> tree;
   tree.push_back(std::move(root));
-  const Status stopped = signal_descendants(tree, SIGSTOP);
+  Status stopped = signal_descendants(tree, SIGSTOP);
+  if (stopped) stopped = stop_other_threads(tree);
   if (stopped) return tree;
   for (const HeldProcess& held : tree) static_cast<void>(held.signal(SIGCONT));
   return stopped.error();

@@ -2,6 +2,7 @@
 #include <csignal>
 #include <filesystem>
 #include <fstream>
+#include <thread>
 
 #include <fcntl.h>
 #include <sched.h>
@@ -232,9 +233,11 @@ TEST_CASE("a paused part stands still with all that it started, and goes on as t
 }
 
 TEST_CASE("who was stopped while it started a program stands still, too") {
+  const bool has_second_thread = GENERATE(false, true);
   const pid_t pid = ::fork();
   REQUIRE(pid >= 0);
   if (pid == 0) {
+    if (has_second_thread) std::thread(::pause).detach();
     // As in vfork(), which ThreadSanitizer replaces with fork(): the caller waits until the child
     // runs a program, or ends.
     if (::syscall(SYS_clone, CLONE_VFORK | SIGCHLD, nullptr, nullptr, nullptr, nullptr) == 0)
