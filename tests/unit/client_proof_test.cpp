@@ -1,0 +1,76 @@
+// A fault of a client counts only if the client's history shows it, for a key that the fault names.
+#include "chaos/judge/client_proof.h"
+
+#include <vector>
+
+#include <catch2/catch.hpp>
+
+#include "tests/unit/expected_finding.h"
+
+using namespace roulette;
+using check::ClientRequest;
+using check::test::is_finding;
+
+namespace {
+
+ClientRequest accepted(const char* intent, std::int64_t at_ms, const char* key = "a") {
+  ClientRequest out;
+  out.key = std::string(key);
+  out.intent = std::string(intent);
+  out.invoked_us = at_ms * 1000;
+  out.answered_us = out.invoked_us + 50'000;
+  out.answered = true;
+  out.status = 200;
+  out.told = std::string("accepted");
+  return out;
+}
+
+// Of a fault that lasts from 5 s to 6 s and names the key "a".
+std::optional<check::Finding> defect_of(const char* signal, const std::vector<ClientRequest>& sent,
+                                        const std::optional<check::Finding>& of_others = {}) {
+  check::Stored<ClientRequest> history;
+  for (const ClientRequest& request : sent) history.push_back(request);
+  check::FaultRecord fault;
+  fault.signal = signal;
+  fault.sent_us = 5'000'000;
+  fault.ready_us = 6'000'000;
+  fault.parameters["for_ms"] = 2'000;
+  fault.seen.lists[chaos::kSeenKeys] = {"a"};
+  check::CheckerList list;
+  list.prove = [&](const check::FaultRecord&) { return of_others; };
+  check::prove_client_faults(list, history);
+  return list.prove(fault);
+}
+
+}  // namespace
+
+TEST_CASE("a duplicate is proven by two overlapping copies that were answered during the fault") {
+  const ClientRequest first = accepted("new", 5'100), copy = accepted("duplicate", 5'110);
+  CHECK_FALSE(defect_of("duplicate", {first, copy}).has_value());
+  CHECK(is_finding(defect_of("duplicate", {first, copy}, "no-proof"), "no-proof"));
+  const auto unproven = [](const std::vector<ClientRequest>& sent) {
+    return is_finding(defect_of("duplicate", sent), "copies-not-answered");
+  };
+  ClientRequest unanswered = copy;
+  unanswered.answered = false;
+  CHECK(unproven({first}));
+  CHECK(unproven({first, unanswered}));
+  CHECK(unproven({first, accepted("duplicate", 5'151)}));
+  CHECK(unproven({accepted("new", 4'100), accepted("duplicate", 4'110)}));
+  CHECK(unproven({accepted("new", 5'100, "b"), accepted("duplicate", 5'110, "b")}));
+}
+
+TEST_CASE("a late retry is proven by the service's answer to an order that it accepted long ago") {
+  const ClientRequest order = accepted("new", 3'050), retry = accepted("retry", 5'100);
+  CHECK_FALSE(defect_of("late-retry", {order, retry}).has_value());
+  const auto unproven = [](const std::vector<ClientRequest>& sent) {
+    return is_finding(defect_of("late-retry", sent), "late-retry-not-answered");
+  };
+  ClientRequest from_proxy = retry;
+  from_proxy.status = 502;
+  from_proxy.told = std::string("unknown");
+  CHECK(unproven({order, from_proxy}));
+  CHECK(unproven({accepted("new", 3'051), retry}));
+  for (const char* not_the_order : {"poll", "resolve", "conflict"})
+    CHECK(unproven({accepted(not_the_order, 3'050), retry}));
+}

@@ -1,0 +1,244 @@
+// What an exploration reads from the records of one run, and what a run that did not pass, or did
+// not prove a cell, means for its cells.
+#include <filesystem>
+#include <fstream>
+#include <string>
+#include <vector>
+
+#include <catch2/catch.hpp>
+#include <nlohmann/json.hpp>
+
+#include "chaos/explore/search.h"
+#include "tests/unit/runtime_fixture.h"
+
+using namespace roulette;
+using namespace roulette::explore;
+using chaos::CellStatus;
+using check::VerdictKind;
+using nlohmann::json;
+
+namespace {
+
+using Statuses = std::vector<CellStatus>;
+
+// A proven kill of `victim`, which is back after `down_s`. Rule N is injected at 10 * (N + 1) s.
+json kill_by(int rule, const char* victim = "api", int down_s = 1) {
+  const int sent_us = 10'000'000 * (rule + 1);
+  return {{"rule", rule},
+          {"fault_id", rule + 1},
+          {"fired", true},
+          {"proven", true},
+          {"victim", victim},
+          {"proof", {{"sent_us", sent_us}}},
+          {"ready_us", sent_us + down_s * 1'000'000}};
+}
+
+struct RecordedRun {
+  explicit RecordedRun(const std::vector<json>& faults) {
+    std::filesystem::create_directory(folder.path() / "state");
+    write("faults.ndjson", faults);
+    write("history.ndjson", {});
+    write("state/taps.ndjson", {});
+    cell.faults = "[{}]";
+    verdict.verdict = VerdictKind::Inconclusive;
+  }
+
+  void write(const char* name, const std::vector<json>& lines) const {
+    std::ofstream file(folder.path() / name);
+    for (const json& line : lines) file << line << "\n";
+  }
+
+  [[nodiscard]] Result<RunOutcome> outcome(std::size_t cells) const {
+    return read_outcome(folder.path(), verdict, std::vector<const Cell*>(cells, &cell));
+  }
+
+  runtime::test::TemporaryFolder folder;
+  Cell cell;
+  check::Verdict verdict;
+};
+
+// The cells "a" and "b", which share their first run in this order.
+struct TwoCells {
+  TwoCells() {
+    for (const char* id : {"a", "b"}) {
+      Cell& cell = state.cells.emplace_back();
+      cell.result.id = id;
+      cell.result.status = CellStatus::NotRun;
+      cell.faults = "[{}]";
+      cell.danger = state.cells.size() == 1 ? 2 : 1;
+    }
+  }
+
+  // Ends the next run. `by_cell` says what becomes of "a" and "b", if the run has them.
+  RunOutcome run(std::optional<VerdictKind> verdict, const std::vector<Injection>& by_cell) {
+    trial = search.next(60).value();
+    RunEntry& entry = state.runs.emplace_back();
+    RunOutcome out;
+    entry.folder = out.folder = "runs/" + std::to_string(state.runs.size());
+    entry.verdict = verdict ? check::verdict_name(*verdict) : "error";
+    out.verdict = verdict;
+    for (const std::size_t cell : trial.cells) {
+      entry.cells.push_back(state.cells[cell].result.id);
+      if (by_cell.at(cell) >= Injection::NotProven) out.suspects.push_back(out.cells.size());
+      out.cells.emplace_back().injection = by_cell.at(cell);
+    }
+    search.record(trial, out);
+    return out;
+  }
+
+  [[nodiscard]] Statuses statuses() const {
+    Statuses out;
+    for (const Cell& cell : state.cells) out.push_back(cell.result.status);
+    return out;
+  }
+
+  Exploration state;
+  Search search{state};
+  Trial trial;
+};
+
+const std::vector<Injection> kBothProven{Injection::Proven, Injection::Proven};
+
+}  // namespace
+
+TEST_CASE("a cell of two faults is proven only if both are") {
+  const auto injection = [](const json& first, const json& second) {
+    std::vector<json> faults{kill_by(0), kill_by(1)};
+    faults[0].update(first);
+    faults[1].update(second);
+    RecordedRun run(faults);
+    run.cell.faults = "[{},{}]";
+    return run.outcome(1).value().cells.at(0).injection;
+  };
+  const json proven = json::object(), unproven{{"proven", false}};
+  const json unreached{{"proven", false}, {"fired", false}};
+  const json untried{{"proven", false}, {"fired", false}, {"had_turn", false}};
+  CHECK(injection(proven, proven) == Injection::Proven);
+  for (const auto& [change, expected] :
+       {std::pair{unproven, Injection::NotProven}, std::pair{unreached, Injection::NotReached},
+        std::pair{untried, Injection::NotTried}}) {
+    CAPTURE(change.dump());
+    CHECK(injection(change, proven) == expected);
+    CHECK(injection(proven, change) == expected);
+  }
+}
+
+TEST_CASE("an explored run whose records are missing has no outcome") {
+  for (const char* name : {"faults.ndjson", "history.ndjson", "state/taps.ndjson"}) {
+    CAPTURE(name);
+    const RecordedRun run(std::vector<json>(1, kill_by(0)));
+    CHECK(run.outcome(1).ok());
+    std::filesystem::remove(run.folder.path() / name);
+    CHECK_FALSE(run.outcome(1).ok());
+  }
+}
+
+TEST_CASE("an explored run counts as interrupted only if its verdict says so") {
+  RecordedRun run(std::vector<json>(1, kill_by(0)));
+  run.verdict.findings.inconclusive = {check::Finding("no-fault-tested")};
+  CHECK_FALSE(run.outcome(1).value().interrupted);
+  run.verdict.findings.inconclusive.push_back({"interrupted", {{"why", "SIGINT"}}});
+  const RunOutcome outcome = run.outcome(1).value();
+  CHECK(outcome.interrupted);
+  CHECK(outcome.summary == "SIGINT");
+}
+
+TEST_CASE("the first suspect is the cell whose fault, part or order a finding names") {
+  std::vector<json> faults{kill_by(0, "api", 1), kill_by(1, "api", 5), kill_by(2, "store", 9),
+                           kill_by(3, "api", 2)};
+  faults[0]["proof"]["keys"] = json::array({"order-1"});
+  const auto first_suspect = [&](const check::Finding& finding) {
+    RecordedRun run(faults);
+    run.verdict.findings.inconclusive = {finding};
+    return run.outcome(faults.size()).value().suspects.at(0);
+  };
+  CHECK(first_suspect("nothing-paid") == 3);  // it names nothing
+  CHECK(first_suspect({"cell-not-separated", {{"fault", 3}}}) == 2);
+  CHECK(first_suspect({"never-answered", {{"order", "order-1"}}}) == 0);
+  const check::Finding late("return-not-shown", {{"part", "api"}});
+  CHECK(first_suspect(late) == 1);  // its slowest return
+  faults[3].erase("ready_us");
+  CHECK(first_suspect(late) == 3);  // it never returned
+}
+
+TEST_CASE("a question about an order during a fault does not mean that the fault hit the order") {
+  for (const std::string intent : {"retry", "poll", "resolve"}) {
+    CAPTURE(intent);
+    RecordedRun run(std::vector<json>(1, kill_by(0)));
+    run.write("history.ndjson", {{{"key", "a"}, {"intent", "new"}, {"t_us", 1'000'000}},
+                                 {{"key", "a"}, {"intent", intent}, {"t_us", 10'000'000}}});
+    run.verdict.findings.inconclusive = {check::Finding("never-answered", {{"order", "a"}})};
+    CHECK(run.outcome(1).value().harm_without_fault == (intent != "retry"));
+  }
+}
+
+TEST_CASE("an exploration passes only if the run that held each cell passed") {
+  TwoCells cells;
+  cells.run(VerdictKind::Pass, kBothProven);
+  CHECK(verdict_of(cells.state) == VerdictKind::Pass);
+  for (const char* verdict : {"inconclusive", "error"}) {
+    cells.state.runs[0].verdict = verdict;
+    CHECK(verdict_of(cells.state) == VerdictKind::Inconclusive);
+  }
+  cells.state.runs[0].verdict = "pass";
+  cells.state.runs[0].folder.clear();
+  for (Cell& cell : cells.state.cells) cell.result.life.clear();
+  CHECK(verdict_of(cells.state) == VerdictKind::Inconclusive);
+}
+
+TEST_CASE("a run that ended with an error decides no cell") {
+  TwoCells cells;
+  cells.run(std::nullopt, kBothProven);
+  CHECK(cells.statuses() == Statuses{CellStatus::NotRun, CellStatus::NotRun});
+  CHECK(cells.state.cells[0].attempts == 0);
+}
+
+TEST_CASE("an unproven cell explains an inconclusive run, and is tried again alone") {
+  TwoCells cells;
+  const std::vector<Injection> by_cell{Injection::Proven, Injection::NotProven};
+  cells.run(VerdictKind::Inconclusive, by_cell);
+  CHECK(cells.statuses() == Statuses{CellStatus::NotRun, CellStatus::Unproven});
+  cells.run(VerdictKind::Pass, by_cell);
+  CHECK(cells.trial.cells == CellList{0});
+  CHECK(verdict_of(cells.state) == VerdictKind::Inconclusive);
+  cells.run(VerdictKind::Pass, kBothProven);
+  CHECK(cells.trial.cells == CellList{1});
+  CHECK(verdict_of(cells.state) == VerdictKind::Pass);
+}
+
+TEST_CASE("an exploration whose runs never prove a fault ends, and does not pass") {
+  for (const auto& [injection, status] : {std::pair{Injection::NotTried, CellStatus::Unproven},
+                                          std::pair{Injection::NotReached, CellStatus::Unreachable},
+                                          std::pair{Injection::NotProven, CellStatus::Unproven}}) {
+    CAPTURE(injection);
+    TwoCells cells;
+    while (cells.search.next(60) && cells.state.runs.size() <= std::size_t{2} * kMostAttempts)
+      cells.run(VerdictKind::Inconclusive, {injection, injection});
+    CHECK_FALSE(cells.search.next(60).has_value());
+    CHECK(cells.statuses() == Statuses{status, status});
+    CHECK(verdict_of(cells.state) == VerdictKind::Inconclusive);
+  }
+}
+
+TEST_CASE("a failure that repeats does not violate a cell that its run never injected") {
+  TwoCells cells;
+  cells.run(VerdictKind::Fail, kBothProven);
+  cells.run(VerdictKind::Pass, kBothProven);  // "a" alone
+  cells.run(VerdictKind::Pass, kBothProven);  // "b" alone
+  cells.run(VerdictKind::Fail, {Injection::Proven, Injection::NotReached});
+  REQUIRE(cells.trial.cells == CellList{0, 1});
+  CHECK(cells.statuses() == Statuses{CellStatus::Failed, CellStatus::Exercised});
+  CHECK(cells.state.findings.at(0).cells == std::vector<std::string>{"a"});
+}
+
+TEST_CASE("a later call repeats the finding that an earlier one had no time for") {
+  TwoCells cells;
+  const RunOutcome failed = cells.run(VerdictKind::Fail, kBothProven);
+  Search later(cells.state);
+  CHECK_FALSE(later.investigates());
+  later.resume(cells.trial, failed);
+  const Trial next = later.next(60).value();
+  CHECK(next.purpose == Purpose::Repeat);
+  CHECK(next.cells == CellList{0});
+  CHECK(cells.state.findings.size() == 1);
+}
