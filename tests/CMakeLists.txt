@@ -13,9 +13,9 @@ target_link_libraries(roulette_test_main PUBLIC roulette_flags Catch2::Catch2)
 # machine.
 set(ROULETTE_TEST_PATIENCE 5)
 
-# Python's unittest and `node --test` exit with 0 after a skip, and if they found no test.
+# Python's unittest and `node --test` exit with 0 after a skip; unittest also if it found no test.
 set(ROULETTE_SCRIPT_SKIPPED "OK [(]skipped=[0-9]+|# skipped [1-9]")
-set(ROULETTE_SCRIPT_RAN_NOTHING "Ran 0 tests in|# tests 0")
+set(ROULETTE_SCRIPT_RAN_NOTHING "Ran 0 tests in")
 
 # The weight of a test that harness/weights.txt does not list.
 set(ROULETTE_ONE_CORE 10)
