@@ -326,6 +326,22 @@ TEST_CASE("a shutdown must end drained, with exit code 0 and in time") {
         }}});
 }
 
+TEST_CASE("a scheduled SIGKILL excuses the shutdown that it cuts short, and no earlier one") {
+  Run cut_short;  // signer-1 is killed at 12 501 ms
+  cut_short.add_event(12'470, "signer-1", "shutdown_started");
+  CHECK(status_of(cut_short.judged(), kStops) == InvariantStatus::Pass);
+
+  Run earlier;
+  earlier.add_event(12'470, "signer-1", "shutdown_started");
+  earlier.add_event(
+      12'480, "tool-0", "exited",
+      fields(R"({"name": "signer-1", "pid": 99, "code": 3, "signal": 0, "asked": true})"));
+  expect_fail(earlier, kStops, kEvents, {"stop-exit-code", {{"exit_code", 3}}});
+  // Stored verdicts do not count such a shutdown, and must come out the same.
+  CHECK(invariant(earlier.judged(), kStops).checked ==
+        invariant(cut_short.judged(), kStops).checked);
+}
+
 TEST_CASE("an empty report of limits, or one unsettled ancestor too many, breaks the limits") {
   const char* const id = "limits-respected";
   expect_violations(id, {{{"no-limit-in-report", {{"process", "signer-0"}}},

@@ -18,6 +18,7 @@
 namespace roulette::check {
 namespace {
 
+constexpr std::int64_t kSigkill = 9;
 constexpr std::int64_t kGraceUs = limits::kDrain.us + 2'000'000;  // as the fault engine escalates
 constexpr std::int64_t kClientPatienceUs =
     1'900'000;  // clients give up after 2 s: then nobody is answered
@@ -121,9 +122,11 @@ class Stops {
   }
 
   void check_stop(const Lifecycle& start) {
-    if (killed_meanwhile(start)) return;
-    out_.checked();
     const Exited* exit = next_exit(start.process, start.t_us);
+    const std::optional<std::int64_t> kill_us = kill_within_grace(start);
+    // A kill after an exit for another reason hit the next incarnation, and excuses nothing.
+    if (kill_us && (exit == nullptr || exit->signal == kSigkill || *kill_us <= exit->t_us)) return;
+    if (!kill_us) out_.checked();  // released verdicts count no stop that a kill follows
     if (exit == nullptr)
       return out_.violation(start.at, {"stop-without-exit", {{"process", start.process}}});
     if (exit->signal != 0)
@@ -147,11 +150,12 @@ class Stops {
     check_work(start, *stopped);
   }
 
-  // A SIGKILL, or a power loss, that the plan sent on purpose while it was stopping.
-  bool killed_meanwhile(const Lifecycle& start) {
+  // When the plan sent a SIGKILL, or a power loss, within the grace period of this stop.
+  std::optional<std::int64_t> kill_within_grace(const Lifecycle& start) {
     const std::set<std::int64_t>& kills = kills_us_[start.process];
     const auto next = kills.lower_bound(start.t_us);
-    return next != kills.end() && *next - start.t_us <= kGraceUs;
+    if (next == kills.end() || *next - start.t_us > kGraceUs) return std::nullopt;
+    return *next;
   }
 
   const Exited* next_exit(const std::string& name, std::int64_t from) const {
