@@ -13,7 +13,7 @@ target_link_libraries(roulette_test_main PUBLIC roulette_flags Catch2::Catch2)
 # machine.
 set(ROULETTE_TEST_PATIENCE 5)
 
-# Python's unittest and `node --test` exit with 0 after a skip; unittest also if it found no test.
+# Python's unittest and `node --test` exit with 0 after a skip, and unittest also without tests.
 set(ROULETTE_SCRIPT_SKIPPED "OK [(]skipped=[0-9]+|# skipped [1-9]")
 set(ROULETTE_SCRIPT_RAN_NOTHING "Ran 0 tests in")
 

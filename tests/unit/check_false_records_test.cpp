@@ -1,6 +1,5 @@
 // False records of the built-in cluster, in tables by invariant. Each case changes the run of
 // check_run.h, which passes as it is, and names the finding that the change must cause.
-#include <cstdio>
 #include <fstream>
 
 #include <catch2/catch.hpp>
