@@ -1,0 +1,121 @@
+// Which items of a transaction's inputs the judge of a payout service takes for signatures. A
+// signature that it overlooks hides a reused nonce, and other data must not be counted as one.
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include <catch2/catch.hpp>
+#include <nlohmann/json.hpp>
+
+#include "tests/unit/expected_finding.h"
+#include "tests/unit/system_run.h"
+
+using namespace roulette;
+using check::VerdictKind;
+using check::test::has_finding;
+
+namespace {
+
+using Witness = std::vector<std::string>;  // in hex, like all data here
+
+const std::string kR(64, '1'), kS(64, '2'), kOtherS(64, '3');
+const std::string kKey = "02" + std::string(64, '4'), kScript = "51", kHash(64, '5');
+
+struct Case {
+  const char* what;
+  Witness witness;
+};
+
+std::string sized(const std::string& data) {
+  return to_hex(Bytes{static_cast<std::uint8_t>(data.size() / 2)}) + data;
+}
+std::string integer(const std::string& digits) {
+  return "02" + sized(digits);
+}
+std::string der(const std::string& content) {
+  return "30" + sized(content) + "01";
+}
+
+// The result of `nonce-unique` when a tap has seen two transactions with these witnesses.
+check::InvariantResult nonces_of(const test::SystemRun& run, const Witness& first,
+                                 const Witness& second) {
+  test::TestChain chain;
+  nlohmann::json transactions;
+  for (const Witness& witness : {first, second}) {
+    bitcoin::Transaction tx = chain.pay({run.orders[0]});
+    tx.inputs.at(0).witness.clear();
+    for (const std::string& item : witness) tx.inputs[0].witness.push_back(from_hex(item).value());
+    transactions.push_back(to_hex(bitcoin::serialize(tx)));
+  }
+  run.edit("state/taps.ndjson", {{"fate", "passed"}}, {{"transactions", transactions}});
+  const check::Verdict verdict = run.judged();
+  const auto found =
+      std::ranges::find(verdict.invariants, "nonce-unique", &check::InvariantResult::id);
+  REQUIRE(found != verdict.invariants.end());
+  CHECK(verdict.verdict == (found->findings.empty() ? VerdictKind::Pass : VerdictKind::Fail));
+  return *found;
+}
+
+void each_reuses_the_nonce(const Witness& first, const std::vector<Case>& cases) {
+  const test::SystemRun run;
+  for (const Case& one : cases) {
+    INFO(one.what);
+    CHECK(has_finding(nonces_of(run, first, one.witness).findings,
+                      {"transaction-nonce-reused", {{"nonce", kR}}}));
+  }
+}
+
+void none_is_a_new_signature(const Witness& first, const std::vector<Case>& cases) {
+  const test::SystemRun run;
+  const std::uint64_t without = nonces_of(run, first, {}).checked;
+  for (const Case& one : cases) {
+    INFO(one.what);
+    CHECK(nonces_of(run, first, one.witness).checked == without);
+  }
+}
+
+const Witness kEcdsa{der(integer(kR) + integer(kS)), kKey}, kSchnorr{kR + kS};
+
+}  // namespace
+
+TEST_CASE("a reused ECDSA nonce is found however long the DER integers are") {
+  each_reuses_the_nonce(kEcdsa, {{"32 bytes", {der(integer(kR) + integer(kOtherS)), kKey}},
+                                 {"padded r", {der(integer("00" + kR) + integer(kOtherS)), kKey}},
+                                 {"short s", {der(integer(kR) + integer("07")), kKey}},
+                                 {"multisig", {"", der(integer(kR) + integer(kOtherS)), kScript}}});
+}
+
+TEST_CASE("malformed DER is not counted as a signature") {
+  const std::string r = integer(kR), s = integer(kOtherS);
+  none_is_a_new_signature(kEcdsa, {{"too short", {"30", kKey}},
+                                   {"not a sequence", {"31" + sized(r + s) + "01", kKey}},
+                                   {"no hash type", {"30" + sized(r + s), kKey}},
+                                   {"two hash types", {der(r + s) + "01", kKey}},
+                                   {"r is not an integer", {der("03" + sized(kR) + s), kKey}},
+                                   {"s is not an integer", {der(r + "03" + sized(kOtherS)), kKey}},
+                                   {"r is empty", {der(integer("") + s), kKey}},
+                                   {"r exceeds 256 bits", {der(integer("01" + kR) + s), kKey}},
+                                   {"s is missing", {der(r), kKey}},
+                                   {"s is cut short", {der(r + "0221" + kOtherS), kKey}},
+                                   {"a byte after s", {der(r + s + "00"), kKey}}});
+}
+
+TEST_CASE("a reused Schnorr nonce is found in key-path and script-path spends") {
+  const std::string again = kR + kOtherS;
+  each_reuses_the_nonce(kSchnorr, {{"key path", {again}},
+                                   {"hash type", {again + "01"}},
+                                   {"annex", {again, "50"}},
+                                   {"script path", {again, kScript, "c0" + kHash}},
+                                   {"deeper leaf", {again, kScript, "c1" + kHash + kHash, "50"}},
+                                   {"one key abstains", {"", again, kScript, "c0" + kHash}}});
+}
+
+TEST_CASE("only 64 or 65 bytes before a script and a valid control block are a Schnorr signature") {
+  const std::string again = kR + kOtherS;
+  none_is_a_new_signature(kSchnorr, {{"no internal key", {again, kScript, "c0"}},
+                                     {"partial hash", {again, kScript, "c0" + kHash + "00"}},
+                                     {"other leaf version", {again, kScript, "c2" + kHash}},
+                                     {"the script itself", {again, "c0" + kHash}},
+                                     {"66 bytes", {again + "0101", kScript, "c0" + kHash}},
+                                     {"a preimage", {kHash, kScript, "c0" + kHash}}});
+}
