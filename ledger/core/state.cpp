@@ -206,6 +206,9 @@ Ordinal record(Books& books, const wire::Withdraw& withdraw, wire::RejectReason 
   Withdrawal& again = books.withdrawals.edit(ordinal);
   const WithdrawalId id = again.view.id;
   if (!again.view.planned || again.view.height != 0) return nothing(OutcomeKind::Duplicate, "", id);
+  // Without a new template, the old transaction would settle a withdrawal that has none.
+  if (!books.waiting.empty() || !choose_coins(books, again.view.script, again.view.amount_sat))
+    return nothing(OutcomeKind::Duplicate, "", id);
   Change change(books);
   again.view.planned.reset();
   again.view.signed_tx.clear();
