@@ -11,6 +11,12 @@
 namespace roulette::check {
 namespace {
 
+bool is_of_0_2_or_earlier(const std::string& run_dir) {
+  const nlohmann::json read = read_document(run_dir + "/environment.json", "roulette-environment");
+  const nlohmann::json::json_pointer at("/programs/roulette/version");
+  return read.contains(at) && (read.at(at) == "roulette 0.1.0" || read.at(at) == "roulette 0.2.0");
+}
+
 void read_tokens(const std::string& run_dir, History& history) {
   const chaos::ClusterPlan& plan = history.experiment.cluster;
   for (std::uint16_t i = 0; plan.faulty_tokens && i < plan.signers; ++i) {
@@ -117,6 +123,7 @@ void load::all(const std::string& run_dir, History& history) {
   for (std::uint16_t i = 0; i < plan.signers; ++i) journal(run_dir, i, history);
   for (std::uint16_t i = 0; i < plan.ledgers; ++i) replica(run_dir, i, history);
   replicas_from_the_beginning(history);
+  history.made_by_0_2_or_earlier = is_of_0_2_or_earlier(run_dir);
 }
 
 Result<History> load_history(const std::string& run_dir, const chaos::Experiment& experiment) try {

@@ -313,6 +313,7 @@ struct History : PaymentHistory {
   std::vector<Replica> replicas;    // one per ledger of the plan
   std::vector<ShareEpochs> shares;  // one per signer of the plan
   std::vector<GoesOver> gone_over;  // by time
+  bool made_by_0_2_or_earlier = false;
 
   [[nodiscard]] const Events& log() const override { return events; }
   // What the cluster signed with. Sizes, and which rules there are to check (SignerForm).

@@ -123,10 +123,11 @@ class Stops {
 
   void check_stop(const Lifecycle& start) {
     const Exited* exit = next_exit(start.process, start.t_us);
-    const std::optional<std::int64_t> kill_us = kill_within_grace(start);
-    // A kill after an exit for another reason hit the next incarnation, and excuses nothing.
-    if (kill_us && (exit == nullptr || exit->signal == kSigkill || *kill_us <= exit->t_us)) return;
-    if (!kill_us) out_.checked();  // released verdicts count no stop that a kill follows
+    // After an exit for another reason, a kill hit the next incarnation and excuses nothing. Up to
+    // 0.2.0 it did, and those verdicts must come out the same to stay authentic.
+    const bool cut_short = exit == nullptr || exit->signal == kSigkill;
+    if (killed_meanwhile(start) && (cut_short || history_.made_by_0_2_or_earlier)) return;
+    out_.checked();
     if (exit == nullptr)
       return out_.violation(start.at, {"stop-without-exit", {{"process", start.process}}});
     if (exit->signal != 0)
@@ -150,12 +151,11 @@ class Stops {
     check_work(start, *stopped);
   }
 
-  // When the plan sent a SIGKILL, or a power loss, within the grace period of this stop.
-  std::optional<std::int64_t> kill_within_grace(const Lifecycle& start) {
+  // A SIGKILL, or a power loss, that the plan sent on purpose while it was stopping.
+  bool killed_meanwhile(const Lifecycle& start) {
     const std::set<std::int64_t>& kills = kills_us_[start.process];
     const auto next = kills.lower_bound(start.t_us);
-    if (next == kills.end() || *next - start.t_us > kGraceUs) return std::nullopt;
-    return *next;
+    return next != kills.end() && *next - start.t_us <= kGraceUs;
   }
 
   const Exited* next_exit(const std::string& name, std::int64_t from) const {
