@@ -278,8 +278,14 @@ Status check_folder(const std::string& run_dir) {
 json read_document(const std::string& path, const char* format) {
   std::ostringstream text;
   text << std::ifstream(path, std::ios::binary).rdbuf();
-  json read = json::parse(text.str(), nullptr, false);
-  const bool intact = read.is_object() && read.value("format", json()) == format &&
+  constexpr int kDeepestDocument = 32;  // printing a document recurses
+  bool deep = false;
+  const auto within_depth = [&deep](int depth, json::parse_event_t, const json&) {
+    deep = deep || depth > kDeepestDocument;
+    return !deep;
+  };
+  json read = json::parse(text.str(), within_depth, false);
+  const bool intact = !deep && read.is_object() && read.value("format", json()) == format &&
                       json_document(read) == text.str();
   return intact ? read : json();
 }

@@ -410,6 +410,7 @@ TEST_CASE("a run whose environment does not show its programs and distances is i
       {R"({"kernel": null})", {"file-field-missing", {{"field", "kernel"}}}},
       {R"({"programs": {"etcd": {"path": "/bin/etcd", "version": "3"}}})",
        {"program-not-recorded", {{"program", "etcd"}}}},
+      {R"({"programs": 1})", {"file-field-missing", {{"field", "programs"}}}},
       {R"({"sites": null})", "distances-not-shown"},
       {R"({"sites": {"round_trips": [{"between": ["east", "west"], "least_us": 79999}]}})",
        "distances-not-shown"},

@@ -130,6 +130,18 @@ TEST_CASE("a run that does not describe its tap does not pass") {
   doubted(run, {"tap-not-described", {{"tap", "node-rpc"}}});
 }
 
+TEST_CASE("a description of a run that has the wrong shape is a doubt, and no internal error") {
+  const SystemRun run;
+  json environment = json::parse(run.read("environment.json"));
+  environment["parts"] = json::array();
+  run.write("environment.json", environment.dump(2) + "\n");
+  doubted(run, "part-not-described");
+  const std::size_t depth = 200'000;
+  run.write("environment.json", R"({"format": "roulette-environment", "parts": )" +
+                                    std::string(depth, '[') + std::string(depth, ']') + "}\n");
+  doubted(run, "file-reformatted");
+}
+
 TEST_CASE("a fault that was not injected is explained by how often its point occurred") {
   const SystemRun run;
   edit(run, kFaults, R"({"fault_id": 1})", kNotFired);

@@ -228,6 +228,8 @@ std::optional<Finding> environment_defect(const std::string& run_dir,
     if (!read.contains(field))
       return Finding("file-field-missing", {{"file", name}, {"field", field}});
   }
+  if (!read.at("programs").is_object())
+    return Finding("file-field-missing", {{"file", name}, {"field", std::string("programs")}});
   for (const char* program : kPrograms) {
     const json known = read.at("programs").value(program, json("missing"));
     const bool told = known.is_object() && known.contains("path") && known.contains("sha256") &&

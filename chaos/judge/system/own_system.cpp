@@ -31,7 +31,7 @@ std::optional<Finding> terms_defect(const std::string& run_dir, const chaos::Sys
     return Finding("terms-differ", {{"file", name}});
   const json parts = told.value("parts", json::object()), taps = told.value("taps", json::object());
   for (const chaos::PartPlan& part : plan.parts) {
-    const json ran = parts.value(part.name, json::object());
+    const json ran = parts.contains(part.name) ? parts.at(part.name) : json();
     if (part.is_remote() ? !ran.contains("found")
                          : !ran.contains("pid") || !ran.contains("executable"))
       return Finding("part-not-described", {{"file", name}, {"part", part.name}});
