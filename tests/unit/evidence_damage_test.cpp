@@ -33,7 +33,6 @@ namespace {
 
 namespace fs = std::filesystem;
 using check::test::Finished;
-using check::test::key_of;
 using check::test::put;
 using check::test::Run;
 using check::test::text_of;
