@@ -51,3 +51,12 @@ if(TARGET roulette AND TARGET roulette-signer AND TARGET roulette-coordinator AN
       $<TARGET_FILE:roulette-ledger>)
   endif()
 endif()
+
+set(harness_test ${ROULETTE_PYTHON} ${CMAKE_SOURCE_DIR}/tests/harness/harness_test.py)
+launched_test(NAME "lint: a launched test has folders of its own, and keeps them if it fails"
+  TIMEOUT 30 COMMAND ${harness_test} Launcher)
+launched_test(NAME "lint: a command or fault that no test exercised is reported"
+  TIMEOUT 30 COMMAND ${harness_test} Exercised)
+launched_test(NAME "lint: ctest has each weight, and takes one core for a test without" TIMEOUT 30
+  ENVIRONMENT CTEST=${CMAKE_CTEST_COMMAND} BUILD=${CMAKE_BINARY_DIR}
+  COMMAND ${harness_test} Weights)
