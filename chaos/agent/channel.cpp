@@ -14,24 +14,14 @@
 
 #include "chaos/agent/limits.h"
 #include "chaos/agent/link.h"
+#include "chaos/text/shallow_json.h"
 #include "common/runtime/clock.h"
 
 namespace roulette::agent {
 namespace {
 
 constexpr int kChannelTickMs = 100;
-constexpr int kMaxMessageDepth = 64;
 constexpr const char* kConnectionClosed = "the connection was closed";
-
-nlohmann::json parse_channel_line(const char* begin, const char* end) {
-  bool too_deep = false;
-  const auto check_depth = [&](int depth, nlohmann::json::parse_event_t, nlohmann::json&) {
-    too_deep = too_deep || depth > kMaxMessageDepth;
-    return !too_deep;
-  };
-  nlohmann::json message = nlohmann::json::parse(begin, end, check_depth, false);
-  return too_deep ? nlohmann::json() : message;
-}
 
 }  // namespace
 
@@ -90,7 +80,8 @@ bool Channel::receive() {
   std::size_t begin = 0, end = received_.size();
   received_.append(buffer.data(), static_cast<std::size_t>(got));
   for (; (end = received_.find('\n', end)) != std::string::npos; begin = ++end) {
-    nlohmann::json message = parse_channel_line(&received_[begin], &received_[end]);
+    auto message = chaos::parse_shallow<nlohmann::json>(
+        std::string_view(received_).substr(begin, end - begin));
     bool understood = message.is_object();
     try {
       if (understood) handlers_.message(std::move(message));

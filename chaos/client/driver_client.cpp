@@ -14,6 +14,7 @@
 #include "chaos/client/transports.h"
 #include "chaos/text/quoted_output.h"
 #include "chaos/text/secret_text.h"
+#include "chaos/text/shallow_json.h"
 
 namespace roulette::system {
 namespace {
@@ -167,7 +168,7 @@ void DriverClient::send(const std::string& operation, const Call& call, Replied 
 void DriverClient::on_line(std::string_view line) {
   ++lines_;
   last_id_when_heard_ = last_id_;
-  json message = parse_shallow(line);
+  json message = chaos::parse_shallow<json>(line);
   if (!message.is_object())
     return violation("is not a JSON object: write logs to the standard error");
   ready_ ? on_answer(message) : on_greeting(message);

@@ -14,6 +14,7 @@
 #include "chaos/client/transports.h"
 #include "chaos/http/filled_request.h"
 #include "chaos/text/secret_text.h"
+#include "chaos/text/shallow_json.h"
 #include "chaos/workload/response_error.h"
 
 namespace roulette::system {
@@ -253,7 +254,7 @@ void HttpSteps::on_error(Attempt& attempt, const Error& error) {
 }
 
 void HttpSteps::on_response(Attempt& attempt, HttpResponse& response, const Secrets& sent) {
-  json body = parse_shallow(response.body);
+  json body = chaos::parse_shallow<json>(response.body);
   chaos::Told told =
       response_meaning(plan_, attempt.step, response, body, attempt.poll.has_value());
   const chaos::JsonTests& until = plan_.step(attempt.step).until;
@@ -333,7 +334,7 @@ void HttpSteps::ask_status(std::size_t endpoint, const Call& call, Replied done)
                                             done = std::move(done)](Result<HttpResponse> got) {
     Result<HttpResponse> response = with_valid_status(std::move(got));
     if (!response) return done(response.error());
-    json body = parse_shallow(response->body);
+    json body = chaos::parse_shallow<json>(response->body);
     const bool success = response->status / 100 == 2;
     const bool plain = success && !body.is_discarded() && !reports_error(body);
     const std::string problem = plain ? "" : error_text(*response, secrets(sent, values));

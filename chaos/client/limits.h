@@ -7,8 +7,7 @@
 
 namespace roulette::system {
 
-inline constexpr std::size_t kMaxOpenCalls = 2048;  // further ones are not sent
-inline constexpr std::size_t kMaxResultDepth = 64;  // copying and printing JSON are recursive
+inline constexpr std::size_t kMaxOpenCalls = 2048;                     // further ones are not sent
 inline constexpr std::size_t kMaxSavedBytes = std::size_t{16} * 1024;  // one value of `save`
 inline constexpr std::size_t kMaxHandleBytes = 1024;                   // from a driver
 

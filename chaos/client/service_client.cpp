@@ -6,7 +6,6 @@
 
 #include <netdb.h>
 
-#include "chaos/client/limits.h"
 #include "chaos/client/transports.h"
 #include "chaos/experiment/part_plan.h"
 #include "chaos/experiment/web_address.h"
@@ -53,21 +52,6 @@ Status probe_socket(const chaos::RequestStep& step) {
 }
 
 }  // namespace
-
-nlohmann::json parse_shallow(std::string_view text) {
-  std::size_t depth = 0;
-  bool in_string = false;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const char c = text[i];
-    if (c == '\\') ++i;
-    if (c == '"') in_string = !in_string;
-    if (in_string) continue;
-    if ((c == ']' || c == '}') && depth > 0) --depth;
-    if ((c == '[' || c == '{') && ++depth > kMaxResultDepth)
-      return nlohmann::json::value_t::discarded;
-  }
-  return nlohmann::json::parse(text, nullptr, false);
-}
 
 void NotSent::report(const std::string& why, std::function<void(const Error&)> done) const {
   loop_.post([weak = std::weak_ptr(alive_), why, done = std::move(done)] {

@@ -1,9 +1,8 @@
-// The implementations of ServiceClient, and what they share. Others call open_client().
+// The implementations of ServiceClient. Others call open_client().
 #pragma once
 
 #include <memory>
 #include <string>
-#include <string_view>
 
 #include "chaos/client/service_client.h"
 
@@ -16,8 +15,5 @@ namespace roulette::system {
 [[nodiscard]] Result<std::unique_ptr<ServiceClient>> open_driver(runtime::EventLoop& loop,
                                                                  const chaos::ClientPlan& plan,
                                                                  const ClientOptions& options);
-
-// Discarded where the text is not JSON or is nested deeper than kMaxResultDepth.
-[[nodiscard]] nlohmann::json parse_shallow(std::string_view text);
 
 }  // namespace roulette::system

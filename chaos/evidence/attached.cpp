@@ -10,6 +10,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/text/shallow_json.h"
 #include "common/base/bytes.h"
 #include "common/crypto/hash.h"
 
@@ -262,7 +263,7 @@ constexpr std::array<Source, 3> kSources{
       &AttachedTexts::compare, compare_of}}};
 
 Json shown_of(const Source& source, std::string_view text) {
-  const Json read = Json::parse(text, nullptr, false);
+  const Json read = chaos::parse_shallow<Json>(text);
   if (!read.is_object()) throw Misfit{"not a JSON object"};
   Json out{{"file", source.file}, {"sha256", to_hex(crypto::sha256(as_bytes(text)))}};
   out.update(source.shown(read));

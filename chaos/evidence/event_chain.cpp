@@ -7,6 +7,7 @@
 #include <simdjson.h>
 
 #include "chaos/evidence/limits.h"
+#include "chaos/text/shallow_json.h"
 #include "common/crypto/hash.h"
 
 namespace roulette::evidence {
@@ -60,7 +61,7 @@ std::optional<std::string> process_of(simdjson::dom::parser& parser, const std::
   simdjson::dom::object fields;
   if (line.find("\\u") != std::string::npos ||
       parser.parse(line).get(fields) != simdjson::SUCCESS) {
-    const json event = json::parse(line, nullptr, false);
+    const json event = chaos::parse_shallow<json>(line);
     if (!event.contains("process") || !event["process"].is_string()) return std::nullopt;
     return event["process"].get<std::string>();
   }

@@ -10,6 +10,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/evidence/views.h"
+#include "chaos/text/shallow_json.h"
 
 namespace roulette::evidence {
 namespace {
@@ -121,7 +122,7 @@ void check_manifest(const UnpackedRecords& bundle, Verification& out) {
   const std::string name = kManifestFile;
   const std::string_view text = files.text(name);
   if (text.empty()) return out.find(name + " is missing");
-  const json manifest = json::parse(text, nullptr, false);
+  const json manifest = chaos::parse_shallow<json>(text);
   const std::optional<std::int64_t> views = stated_views(manifest);
   if (!views)
     return out.find(name + " cannot be read: not format 'roulette-manifest' version " +

@@ -7,6 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/text/shallow_json.h"
 #include "chaos/text/terminal_text.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
@@ -83,7 +84,7 @@ void compare_items(const std::string& what, const Tested& earlier, const Tested&
 }  // namespace
 
 Tested tested_of(std::string_view environment_json) {
-  const json environment = json::parse(environment_json, nullptr, false);
+  const json environment = chaos::parse_shallow<json>(environment_json);
   Tested out;
   for (const auto& [name, program] : section_of(environment, "programs").items()) {
     if (!program.is_null()) add_program(name == "roulette" ? kToolPart : name, program, out);

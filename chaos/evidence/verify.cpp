@@ -11,6 +11,7 @@
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/views.h"
 #include "chaos/judge/stated_verdict.h"
+#include "chaos/text/shallow_json.h"
 #include "common/base/strings.h"
 
 namespace roulette::evidence {
@@ -175,7 +176,7 @@ class Verifier {
   // Whose events are not those that were chained.
   void name_chains(const std::string& now) {
     const std::size_t before = out_.findings.size();
-    const json then = json::parse(files_->text("chains.json"), nullptr, false);
+    const json then = chaos::parse_shallow<json>(files_->text("chains.json"));
     const json made = json::parse(now);
     try {
       const json& old = then.at("processes");

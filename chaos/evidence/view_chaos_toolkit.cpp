@@ -10,6 +10,7 @@
 #include "chaos/evidence/view_times.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/judge/verdict_summary.h"
+#include "chaos/text/shallow_json.h"
 #include "common/base/json_text.h"
 
 namespace roulette::evidence {
@@ -100,7 +101,7 @@ json run_of(const Facts& facts, const RunClock& clock, const json& experiment, S
 }
 
 std::string platform_of(const Facts& facts) {
-  const json environment = json::parse(facts.environment, nullptr, false);
+  const json environment = chaos::parse_shallow<json>(facts.environment);
   std::string out;
   for (const char* name : {"kernel", "machine"}) {
     if (environment.is_object() && environment.contains(name) && environment[name].is_string())

@@ -11,6 +11,7 @@
 #include "chaos/evidence/views.h"
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/verdict_summary.h"
+#include "chaos/text/shallow_json.h"
 #include "common/base/json_text.h"
 
 namespace roulette::evidence {
@@ -26,7 +27,7 @@ constexpr std::size_t kMostFaults = 500;   // proven ones, and as many others
 constexpr std::int64_t kMostBars = 1'200;  // of a chart over time
 
 Json parsed(std::string_view text) {
-  Json read = Json::parse(text, nullptr, false);
+  Json read = chaos::parse_shallow<Json>(text);
   return read.is_discarded() ? Json() : read;
 }
 

@@ -6,6 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/text/shallow_json.h"
 #include "common/base/strings.h"
 
 namespace roulette::evidence {
@@ -24,7 +25,7 @@ std::string rfc3339(std::int64_t unix_us) {
 }
 
 RunClock::RunClock(const Facts& facts) {
-  const json journal = json::parse(facts.journal, nullptr, false);
+  const json journal = chaos::parse_shallow<json>(facts.journal);
   const auto seconds = [&](const char* name) {
     const bool there = journal.is_object() && journal.contains(name) &&
                        journal[name].is_number_integer();

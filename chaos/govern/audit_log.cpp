@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "chaos/govern/acts.h"
+#include "chaos/text/shallow_json.h"
 #include "common/base/json_text.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/durable_file.h"
@@ -58,7 +59,7 @@ struct Line {
 
 std::optional<Line> parse_line(std::string_view text) {
   if (text.size() > kLongestEntry) return std::nullopt;
-  const json read = json::parse(text, nullptr, false);
+  const json read = chaos::parse_shallow<json>(text);
   try {
     const json& entry = read.at("entry");
     Line line;

@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/records/record_file.h"
+#include "chaos/text/shallow_json.h"
 #include "common/base/json_text.h"
 
 namespace roulette::check {
@@ -251,7 +252,7 @@ std::uint16_t read_records(const std::string& run_dir, const std::string& file,
                   "a line of more than " + std::to_string(scratch::kMaxLineBytes) + " bytes");
     if (next != Next::Line) break;
     if (number == 1) {
-      const auto defect = header_defect(json::parse(lines.line(), nullptr, false), format);
+      const auto defect = header_defect(chaos::parse_shallow<json>(lines.line()), format);
       if (!defect) continue;
       keep_defect(source, number, *defect);
       return index;  // what follows is in a language this reader does not speak
@@ -278,14 +279,8 @@ Status check_folder(const std::string& run_dir) {
 json read_document(const std::string& path, const char* format) {
   std::ostringstream text;
   text << std::ifstream(path, std::ios::binary).rdbuf();
-  constexpr int kDeepestDocument = 32;  // printing a document recurses
-  bool deep = false;
-  const auto within_depth = [&deep](int depth, json::parse_event_t, const json&) {
-    deep = deep || depth > kDeepestDocument;
-    return !deep;
-  };
-  json read = json::parse(text.str(), within_depth, false);
-  const bool intact = !deep && read.is_object() && read.value("format", json()) == format &&
+  json read = chaos::parse_shallow<json>(text.str());
+  const bool intact = read.is_object() && read.value("format", json()) == format &&
                       json_document(read) == text.str();
   return intact ? read : json();
 }

@@ -13,6 +13,7 @@
 #include "chaos/judge/checker.h"
 #include "chaos/judge/stated_verdict.h"
 #include "chaos/records/record_file.h"
+#include "chaos/text/shallow_json.h"
 #include "common/base/base64.h"
 #include "common/base/bytes.h"
 #include "common/base/json_text.h"
@@ -100,7 +101,9 @@ JournalFile parse_journal(const json& j) {
 bool signed_by_cluster(const std::string& run_dir, const std::string& journal) {
   std::ifstream in(fs::path(run_dir) / "identity.dsse.json", std::ios::binary);
   if (!in) return true;
-  const json envelope = json::parse(in, nullptr, false);
+  std::ostringstream read;
+  read << in.rdbuf();
+  const json envelope = chaos::parse_shallow<json>(read.str());
   const json payload = envelope.is_object() ? envelope.value("payload", json()) : json();
   const auto text = payload.is_string() ? decode_base64(payload.get<std::string>()) : std::nullopt;
   return text && std::string(text->begin(), text->end())
@@ -117,7 +120,7 @@ Result<JournalFile> read_journal(const std::string& run_dir) {
   }
   std::ostringstream text;
   text << in.rdbuf();
-  const json j = json::parse(text.str(), nullptr, false);
+  const json j = chaos::parse_shallow<json>(text.str());
   if (!j.is_object()) return Error{ErrorKind::Preflight, path + ": not a JSON object"};
   const json version = j.value("version", json());
   if (j.value("format", json()) != kFormat || (version != kVersion && version != kOldestVersion)) {

@@ -7,26 +7,15 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/judge/wording.h"
+#include "chaos/text/shallow_json.h"
 
 namespace roulette::check {
 namespace {
 
 using Stated = nlohmann::ordered_json;
 
-constexpr int kDeepestVerdict = 32;  // copying and printing a document recurse
 constexpr const char* kKeysSinceRules2[] = {"rules",    "wording", "findings",  "violation_counts",
                                             "coverage", "outages", "unanswered"};
-
-// Discarded where it is no JSON or nested too deeply.
-Stated parse_stated(std::string_view text) {
-  bool deep = false;
-  const auto within_depth = [&](int depth, Stated::parse_event_t, const Stated&) {
-    deep = deep || depth > kDeepestVerdict;
-    return !deep;
-  };
-  Stated out = Stated::parse(text, within_depth, false);
-  return deep ? Stated(Stated::value_t::discarded) : out;
-}
 
 // Of a list of sentences, how many there are.
 Stated sentence_count(const Stated& list) {
@@ -78,7 +67,7 @@ StatedVerdict compare_data(std::string_view text, const Stated& stated, const Ve
 }  // namespace
 
 std::optional<RulesVersion> stated_rules(std::string_view text) {
-  const Stated stated = parse_stated(text);
+  const Stated stated = chaos::parse_shallow<Stated>(text);
   if (!stated.is_object() || !stated.contains("verdict")) return std::nullopt;
   if (!stated.contains("rules")) return kFirstRules;
   const Stated& rules = stated.at("rules");
@@ -89,13 +78,13 @@ std::optional<RulesVersion> stated_rules(std::string_view text) {
 }
 
 std::int64_t stated_wording(std::string_view text) {
-  const Stated stated = parse_stated(text);
+  const Stated stated = chaos::parse_shallow<Stated>(text);
   const Stated wording = stated.is_object() ? stated.value("wording", Stated()) : Stated();
   return wording.is_number_integer() ? wording.get<std::int64_t>() : 1;
 }
 
 StatedVerdict compare_stated(std::string_view text, const Verdict& derived) {
-  const Stated stated = parse_stated(text);
+  const Stated stated = chaos::parse_shallow<Stated>(text);
   // One spelling: a key that appears twice would show another reader another value.
   if (!stated.is_object() || stated.dump(2) + "\n" != text) return {Match::Differs, "its layout"};
   try {

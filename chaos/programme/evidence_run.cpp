@@ -18,6 +18,7 @@
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/run_journal.h"
 #include "chaos/records/record_file.h"
+#include "chaos/text/shallow_json.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
 #include "common/crypto/hash.h"
@@ -77,7 +78,7 @@ std::int64_t seconds(const json& journal, const char* name) {
 }
 
 RunMark mark_of(const fs::path& run_dir, const std::string& journal_text) {
-  const json journal = json::parse(journal_text, nullptr, false);
+  const json journal = chaos::parse_shallow<json>(journal_text);
   RunMark out;
   out.journal = evidence::sha256_hex(journal_text);
   out.start_s = seconds(journal, "start");
@@ -99,9 +100,9 @@ EvidenceRun measured(const std::string& run_dir, const check::JudgedRun& judged,
   out.marks = {mark_of(run_dir, journal)};
   out.marks.front().verdict = judged.verdict.verdict;
   out.start_s = out.marks.front().start_s;
-  out.end_s = seconds(json::parse(journal, nullptr, false), "end");
+  out.end_s = seconds(chaos::parse_shallow<json>(journal), "end");
   const std::string environment = record_text(fs::path(run_dir) / "environment.json");
-  out.machine = machine_of(json::parse(environment, nullptr, false));
+  out.machine = machine_of(chaos::parse_shallow<json>(environment));
   out.tested = evidence::tested_of(environment);
   out.controls = evidence::control_statements(judged.verdict, *judged.records);
   for (const char* section : {"/cluster", "/system/parts"})

@@ -3,7 +3,6 @@
 #include "chaos/strategy/compare_strategy.h"
 
 #include <filesystem>
-#include <fstream>
 #include <iostream>
 
 #include <nlohmann/json.hpp>
@@ -13,6 +12,7 @@
 #include "chaos/comparison/system_variants.h"
 #include "chaos/experiment/experiment_input.h"
 #include "chaos/experiment/outline.h"
+#include "chaos/judge/record_reader.h"
 #include "chaos/judge/requirements.h"
 #include "chaos/strategy/dry_run.h"
 #include "chaos/strategy/progress.h"
@@ -137,8 +137,8 @@ class Compare final : public Strategy {
 
   void note_machine(const std::string& run_dir) {
     if (!out_.machine_json.empty()) return;
-    std::ifstream file(run_dir + "/environment.json");
-    const nlohmann::json all = nlohmann::json::parse(file, nullptr, false);
+    const nlohmann::json all =
+        check::read_document(run_dir + "/environment.json", "roulette-environment");
     nlohmann::json machine = nlohmann::json::object();
     for (const char* key : {"kernel", "machine", "cores", "fdatasync_p50_us"})
       if (all.is_object() && all.contains(key)) machine[key] = all[key];

@@ -118,6 +118,42 @@ TEST_CASE("records that were changed after the run are not bundled") {
   CHECK_FALSE(make_bundle(run.folder + "/none", key_of("operator")).ok());
 }
 
+TEST_CASE("deep JSON or a long list in a run or a bundle is refused or doubted") {
+  const Finished run;
+  run.sign_as_cluster();
+  const std::string archive = bundle_of(run.folder);
+  const std::string deep = std::string(300'000, '[') + std::string(300'000, ']');
+  std::string wide = "[{}";
+  for (int i = 0; i < 500'000; ++i) wide += ",{}";
+  const std::string value = GENERATE_COPY(as<std::string>{}, deep, wide + "]");
+  // Of two equal keys the parser keeps the last.
+  const auto plant = [&value](std::string& text) {
+    text.insert(text.rfind('}'), R"(, "payload": )" + value + R"(, "version": )" + value);
+  };
+  for (const char* name : {"journal.json", "identity.dsse.json", "manifest.json"}) {
+    CAPTURE(name);
+    CHECK_FALSE(verified(edited(archive, name, plant)).consistent());
+  }
+  for (const char* name : {"journal.json", "verdict.json", "identity.dsse.json"}) {
+    CAPTURE(name);
+    std::string text = text_of(run.folder + "/" + name);
+    const std::string intact = text;
+    plant(text);
+    put(run.folder, name, text);
+    CHECK_FALSE(make_bundle(run.folder, key_of("operator")).ok());
+    put(run.folder, name, intact);
+  }
+  CHECK_FALSE(check_attached({R"({"a": )" + value + R"(, "b": 0, "c": 0})", {}, {}}).ok());
+  std::string environment = text_of(run.folder + "/environment.json");
+  plant(environment);
+  put(run.folder, "environment.json", environment);
+  run.close();
+  run.sign_as_cluster();
+  const Verification found = verified(bundle_of(run.folder));
+  REQUIRE(found.consistent());
+  CHECK(found.verdict->verdict == check::VerdictKind::Inconclusive);
+}
+
 TEST_CASE("what desktops, editors and sync tools leave in a run's folder changes nothing") {
   const Finished run;
   const std::string archive = bundle_of(run.folder);

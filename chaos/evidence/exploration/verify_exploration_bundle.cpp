@@ -11,6 +11,7 @@
 #include "chaos/evidence/seal.h"
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/views.h"
+#include "chaos/text/shallow_json.h"
 
 namespace roulette::evidence {
 namespace {
@@ -20,7 +21,7 @@ constexpr check::RulesVersion kFirstExplorationRules = 3;
 constexpr std::int64_t kFirstExplorationViews = 4;
 
 std::uint64_t version_of(std::string_view exploration) {
-  const nlohmann::json read = nlohmann::json::parse(exploration, nullptr, false);
+  const auto read = chaos::parse_shallow<nlohmann::json>(exploration);
   const bool stated = read.contains("version") && read["version"].is_number_unsigned();
   return stated ? read["version"].get<std::uint64_t>() : 0;
 }

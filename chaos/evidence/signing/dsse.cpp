@@ -3,6 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/text/shallow_json.h"
 #include "common/base/base64.h"
 #include "common/crypto/hash.h"
 
@@ -37,7 +38,7 @@ std::string seal(const Envelope& envelope) {
 
 Result<Envelope> open_envelope(std::string_view text) {
   const Error wrong{ErrorKind::Corrupt, "not a DSSE envelope in canonical form"};
-  const json read = json::parse(text, nullptr, false);
+  const json read = chaos::parse_shallow<json>(text);
   Envelope envelope;
   try {
     const auto payload = decode_base64(read.at("payload").get<std::string>());

@@ -11,6 +11,7 @@
 
 #include "chaos/explore/record/exploration.h"
 #include "chaos/text/secret_text.h"
+#include "chaos/text/shallow_json.h"
 #include "chaos/text/words.h"
 #include "common/base/json_text.h"
 
@@ -280,7 +281,7 @@ void check_references(const Exploration& exploration) {
 Exploration load_exploration(const std::string& text) {
   require(text.size() <= kMostExplorationBytes, "the file",
           "is larger than " + counted(kMostExplorationBytes, "byte"));
-  nlohmann::json read = nlohmann::json::parse(text, nullptr, false);
+  auto read = chaos::parse_shallow<nlohmann::json>(text);
   require(read.is_object(), "the file", "is not a JSON object");
   require(string_member(read, "format") == kExplorationFormat, "format",
           std::string("must be ") + kExplorationFormat);
