@@ -1,18 +1,18 @@
 // `roulette agent`: acts for a run on another host or on a Kubernetes node.
 #include "chaos/cli/command.h"
-#include "chaos/target/system/beside/tap_service.h"
-#include "chaos/target/system/hosts/ssh_host.h"
-#include "chaos/target/system/network/part_network.h"
-#include "chaos/target/system/nodes/node_agents.h"
+#include "chaos/targets/host/ssh_host.h"
+#include "chaos/targets/kubernetes/nodes/node_agents.h"
+#include "chaos/targets/system/beside/tap_service.h"
+#include "chaos/targets/system/network/part_network.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 Result<int> agent_command() {
-  const Status served = agent::serve({{"container", system::container_service},
-                                      {"keeper", system::keeper_service},
-                                      {"network", system::network_service},
-                                      {"tap", system::tap_service}});
+  const Status served = targets::agent::serve({{"container", targets::container_service},
+                                               {"keeper", targets::keeper_service},
+                                               {"network", targets::network_service},
+                                               {"tap", targets::tap_service}});
   return served ? Result<int>(kExitPass) : served.error();
 }
 
@@ -23,4 +23,4 @@ const Registration kAgentCommand(Task::Write, "agent", [](Command& c) {
 });
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

@@ -2,21 +2,21 @@
 #include <filesystem>
 #include <iostream>
 
+#include "chaos/base/attestation/operator_key.h"
 #include "chaos/cli/command.h"
 #include "chaos/cli/report.h"
+#include "chaos/cluster/ceremony/ceremony_bundle.h"
 #include "chaos/evidence/bundle.h"
-#include "chaos/evidence/ceremony/ceremony_bundle.h"
 #include "chaos/evidence/exploration/exploration_bundle.h"
-#include "chaos/evidence/signing/operator_key.h"
-#include "chaos/govern/audit_log.h"
-#include "chaos/govern/governed.h"
-#include "chaos/govern/time_authority.h"
+#include "chaos/evidence/govern/audit_log.h"
+#include "chaos/evidence/govern/governed.h"
+#include "chaos/evidence/govern/time_authority.h"
 #include "chaos/judge/verdict_summary.h"
 #include "common/base/strings.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/durable_file.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 namespace fs = std::filesystem;
@@ -29,32 +29,30 @@ struct BundleOptions {
 constexpr std::size_t kMaxTimeStamp = 1 << 20;
 
 Result<int> bundle_exploration(const std::string& folder, const std::string& out,
-                               const evidence::OperatorKey& key, const evidence::Packing& packing) {
+                               const OperatorKey& key, const evidence::Packing& packing) {
   const auto made = evidence::make_exploration_bundle(folder, out, key, packing);
   if (!made) return made.error();
   std::cerr << "an exploration of " << counted(made->exploration->runs.size(), "run")
-            << ", verdict " << check::verdict_name(explore::verdict_of(*made->exploration))
+            << ", verdict " << judge::verdict_name(explore::verdict_of(*made->exploration))
             << ", signed by " << made->bundle.signer << "\n";
   std::cout << out << "\n";
   return kExitPass;
 }
 
 Result<int> bundle_ceremonies(const std::string& folder, const std::string& out,
-                              const evidence::OperatorKey& key, const evidence::Packing& packing) {
-  const auto made = evidence::make_ceremony_bundle(folder, out, key, packing);
+                              const OperatorKey& key, const evidence::Packing& packing) {
+  const auto made = cluster::make_ceremony_bundle(folder, out, key, packing);
   if (!made) return made.error();
-  std::cerr << joined(made->lines, "\n") << "\nsigned by "
-            << evidence::fingerprint(key.public_key()) << "\n";
+  std::cerr << joined(made->lines, "\n") << "\nsigned by " << fingerprint(key.public_key()) << "\n";
   std::cout << out << "\n";
   return kExitPass;
 }
 
 Result<int> sign_and_pack(const BundleOptions& options, const std::string& out,
                           evidence::Packing packing) {
-  const Result<fs::path> path =
-      options.key.empty() ? evidence::default_key_path() : fs::path(options.key);
+  const Result<fs::path> path = options.key.empty() ? default_key_path() : fs::path(options.key);
   if (!path) return path.error();
-  const auto key = evidence::read_operator_key(*path);
+  const auto key = read_operator_key(*path);
   if (!key) return key.error();
   const auto stamp = options.time_stamp.empty()
                          ? Bytes()
@@ -81,44 +79,46 @@ Result<int> sign_and_pack(const BundleOptions& options, const std::string& out,
   const auto bundle = evidence::write_bundle(options.run_dir, out, *key, packing);
   if (!bundle) return bundle.error();
   if (!report) std::cerr << "bundled without report.html: " << report.error().message << "\n";
-  std::cerr << bundle->files << " files, verdict " << check::verdict_name(bundle->verdict.verdict)
-            << ", signed by " << evidence::fingerprint(key->public_key()) << "\n";
-  for (const std::string& line : check::other_result_lines(bundle->verdict))
+  std::cerr << bundle->files << " files, verdict " << judge::verdict_name(bundle->verdict.verdict)
+            << ", signed by " << fingerprint(key->public_key()) << "\n";
+  for (const std::string& line : judge::other_result_lines(bundle->verdict))
     std::cerr << line << "\n";
   std::cout << out << "\n";
   return kExitPass;
 }
 
-Result<std::optional<govern::TimeAuthority>> authority_to_ask(const BundleOptions& options) {
-  if (!options.time_stamp.empty()) return std::optional<govern::TimeAuthority>();
+Result<std::optional<evidence::govern::TimeAuthority>> authority_to_ask(
+    const BundleOptions& options) {
+  if (!options.time_stamp.empty()) return std::optional<evidence::govern::TimeAuthority>();
   if (!options.tsa_url.empty()) {
-    const Status valid = govern::check_authority_url(options.tsa_url);
+    const Status valid = evidence::govern::check_authority_url(options.tsa_url);
     if (!valid) return valid.error().with_context("--tsa-url");
-    return std::optional(govern::TimeAuthority{options.tsa_url, ""});
+    return std::optional(evidence::govern::TimeAuthority{options.tsa_url, ""});
   }
   if (!options.govern.empty())
-    if (const auto log = govern::log_text(options.govern); !log) return log.error();
-  const auto folder = folder_to_manage(options.govern);
-  if (folder) return govern::read_time_authority(*folder);
+    if (const auto log = evidence::govern::log_text(options.govern); !log) return log.error();
+  const auto folder = evidence::govern::folder_to_manage(options.govern);
+  if (folder) return evidence::govern::read_time_authority(*folder);
   if (folder.error().kind != ErrorKind::Usage)  // Usage: there is no governance
     std::cerr << "warning: no time stamp is requested: " << folder.error().message << "\n";
-  return std::optional<govern::TimeAuthority>();
+  return std::optional<evidence::govern::TimeAuthority>();
 }
 
 Result<int> bundle_command(const BundleOptions& options) {
   const auto configured = authority_to_ask(options);
   if (!configured) return configured.error();
-  const std::optional<govern::TimeAuthority>& authority = *configured;
+  const std::optional<evidence::govern::TimeAuthority>& authority = *configured;
   const std::string suffix = std::string(options.ceremonies ? "-ceremonies" : "") +
                              (options.compress ? ".tar.gz" : ".tar");
   const std::string out = options.out_file.empty()
                               ? (fs::path(options.run_dir) / "").parent_path().string() + suffix
                               : options.out_file;
-  Result<evidence::TimeStamp> stamp = Error{};
+  Result<TimeStamp> stamp = Error{};
   const auto request_stamp = [&](std::string_view envelope) -> std::string {
     if (!authority) return "";
-    const auto issued = govern::request_stamp(*authority, crypto::sha256(as_bytes(envelope)));
-    stamp = issued ? Result<evidence::TimeStamp>(issued->stamp) : issued.error();
+    const auto issued =
+        evidence::govern::request_stamp(*authority, crypto::sha256(as_bytes(envelope)));
+    stamp = issued ? Result<TimeStamp>(issued->stamp) : issued.error();
     return issued ? issued->token : "";
   };
   Result<int> code = sign_and_pack(options, out, {options.compress, request_stamp});
@@ -126,7 +126,7 @@ Result<int> bundle_command(const BundleOptions& options) {
   if (!stamp)
     return Error{ErrorKind::Preflight, out + " was written without a time stamp: " +
                                            stamp.error().message + ". Bundle it again later"};
-  std::cerr << "time-stamped at " << govern::utc_text(stamp->unix_s) << "\n";
+  std::cerr << "time-stamped at " << evidence::govern::utc_text(stamp->unix_s) << "\n";
   return code;
 }
 
@@ -151,4 +151,4 @@ const Registration kBundleCommand(Task::Evidence, "bundle", [](Command& c) {
 });
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

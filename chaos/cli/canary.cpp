@@ -1,19 +1,19 @@
 // `roulette canary`: runs an experiment continuously, in chained segments.
-#include "chaos/canary/canary.h"
+#include "chaos/evidence/canary/canary.h"
 
 #include <filesystem>
 
 #include "chaos/cli/command.h"
-#include "chaos/govern/governed.h"
-#include "chaos/strategy/one_run.h"
+#include "chaos/engine/strategy/one_run.h"
+#include "chaos/evidence/govern/governed.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 struct CanaryOptions {
   std::string file;
-  RunOptions run;
-  canary::CanaryPlan plan;
+  engine::RunOptions run;
+  evidence::canary::CanaryPlan plan;
 };
 
 std::vector<std::string> run_arguments(const CanaryOptions& options) {
@@ -21,7 +21,7 @@ std::vector<std::string> run_arguments(const CanaryOptions& options) {
   const auto add = [&words](const std::string& flag, const std::string& value) {
     if (!value.empty()) words.push_back(flag + "=" + value);
   };
-  const RunOptions& run = options.run;
+  const engine::RunOptions& run = options.run;
   if (run.duration_s) add("--duration", std::to_string(*run.duration_s));
   for (const std::string& variable : run.variables) add("--var", variable);
   add("--bitcoind", run.binaries.bitcoind);
@@ -37,15 +37,17 @@ std::vector<std::string> run_arguments(const CanaryOptions& options) {
 Result<int> canary_command(const CanaryOptions& options) {
   if (std::error_code unused; !std::filesystem::is_regular_file(options.file, unused))
     return Error{ErrorKind::Usage, options.file + ": expected an experiment file"};
-  const Result<Experiment> experiment = complete_experiment(options.file, options.run);
+  const Result<experiment::Experiment> experiment =
+      engine::complete_experiment(options.file, options.run);
   if (!experiment) return experiment.error();
-  if (const auto obeyed = folder_to_obey(options.plan.govern, &*experiment); !obeyed)
+  if (const auto obeyed = evidence::govern::folder_to_obey(options.plan.govern, &*experiment);
+      !obeyed)
     return obeyed.error();
-  canary::CanaryPlan plan = options.plan;
+  evidence::canary::CanaryPlan plan = options.plan;
   plan.folder = std::filesystem::absolute(plan.folder);
   plan.experiment_text = experiment->text;
   plan.run_arguments = run_arguments(options);
-  return canary::run_canary(plan);
+  return evidence::canary::run_canary(plan);
 }
 
 const Registration kCanaryCommand(Task::Run, "canary", [](Command& c) {
@@ -79,4 +81,4 @@ const Registration kCanaryCommand(Task::Run, "canary", [](Command& c) {
 });
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

@@ -13,12 +13,12 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/base/files/record_file.h"
 #include "chaos/cli/command.h"
-#include "chaos/records/record_file.h"
 #include "common/base/strings.h"
 #include "common/runtime/folder_lock.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 namespace fs = std::filesystem;
@@ -45,7 +45,7 @@ bool has_run_name(const fs::path& path) {
 
 bool has_run_files(const fs::path& path) {
   std::error_code unused;
-  return records::record_exists(path / "events.ndjson") || fs::is_directory(path / "work", unused);
+  return files::record_exists(path / "events.ndjson") || fs::is_directory(path / "work", unused);
 }
 
 std::string verdict_of(const fs::path& path) {
@@ -144,4 +144,4 @@ const Registration kCleanCommand(Task::Results, "clean", [](Command& c) {
 });
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

@@ -7,10 +7,10 @@
 #include <cmath>
 #include <utility>
 
-#include "chaos/target/cluster/cluster.h"
+#include "chaos/cluster/target/cluster.h"
 #include "common/crypto/schemes.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 // Created on first use: registrations run before main(), in no fixed order of files.
@@ -73,14 +73,14 @@ void add_runs_folder(Command& command, std::string& folder, const std::string& h
   command.text("--runs FOLDER", folder, help).or_environment("ROULETTE_RUNS");
 }
 
-void add_binaries(Command& command, BinaryOptions& binaries) {
+void add_binaries(Command& command, cluster::BinaryOptions& binaries) {
   const std::string found = "found automatically";
   command.text("--bitcoind PATH", binaries.bitcoind, "Use this bitcoind").by_default(found);
   command.text("--pkcs11 PATH", binaries.pkcs11, "Use this PKCS#11 module").by_default("SoftHSM");
   command.text("--etcd PATH", binaries.etcd, "Use this etcd 3.5 program").by_default(found);
 }
 
-void add_binaries_or_remote_etcd(Command& command, BinaryOptions& binaries) {
+void add_binaries_or_remote_etcd(Command& command, cluster::BinaryOptions& binaries) {
   add_binaries(command, binaries);
   command.flags.back().help += ", or the members of your own etcd: https://HOST:PORT,...";
   command.text("--etcd-ca FILE", binaries.etcd_ca, "Trust this CA certificate for your own etcd");
@@ -88,12 +88,13 @@ void add_binaries_or_remote_etcd(Command& command, BinaryOptions& binaries) {
   command.text("--etcd-key FILE", binaries.etcd_key, "Use this private key with --etcd-cert");
 }
 
-void add_guest_signer(Command& command, BinaryOptions& binaries) {
+void add_guest_signer(Command& command, cluster::BinaryOptions& binaries) {
   command.text("--signer COMMAND", binaries.guest_signer,
                "Run your own implementation as the last signer (docs/PROTOCOL.md)");
 }
 
-void add_cluster_shape(Command& c, ClusterPlan& plan, std::optional<std::uint16_t>& signers,
+void add_cluster_shape(Command& c, experiment::ClusterPlan& plan,
+                       std::optional<std::uint16_t>& signers,
                        std::optional<std::uint16_t>& threshold) {
   c.text("--scheme NAME", plan.scheme, "Sign with one of " + crypto::scheme_names());
   c.text(
@@ -122,4 +123,4 @@ void add_seat(Command& command, std::string& folder, std::string& key) {
   add_operator_key(command, key);
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

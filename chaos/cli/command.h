@@ -18,11 +18,19 @@
 #include <string>
 #include <vector>
 
-#include "chaos/text/exit_code.h"
+#include "chaos/base/text/exit_code.h"
 #include "common/base/result.h"
 #include "common/base/whole_number.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cluster {
+struct BinaryOptions;
+}  // namespace roulette::chaos::cluster
+
+namespace roulette::chaos::experiment {
+struct ClusterPlan;
+}  // namespace roulette::chaos::experiment
+
+namespace roulette::chaos::cli {
 
 // The program as the user typed it, for messages that say what to type next.
 [[nodiscard]] std::string program_name();
@@ -156,18 +164,18 @@ struct Registration {
 [[nodiscard]] std::vector<Command> declare_commands();
 
 // Flags that several commands share.
-struct BinaryOptions;
-struct ClusterPlan;
 void add_runs_folder(Command& command, std::string& folder,
                      const std::string& help = "Create run folders here");
-void add_binaries(Command& command, BinaryOptions& binaries);  // --etcd, --bitcoind, --pkcs11
+void add_binaries(Command& command,
+                  cluster::BinaryOptions& binaries);  // --etcd, --bitcoind, --pkcs11
 // The same, where --etcd may also be the URLs of an etcd that the user runs.
-void add_binaries_or_remote_etcd(Command& command, BinaryOptions& binaries);
-void add_cluster_shape(Command& c, ClusterPlan& plan, std::optional<std::uint16_t>& signers,
+void add_binaries_or_remote_etcd(Command& command, cluster::BinaryOptions& binaries);
+void add_cluster_shape(Command& c, experiment::ClusterPlan& plan,
+                       std::optional<std::uint16_t>& signers,
                        std::optional<std::uint16_t>& threshold);
-void add_guest_signer(Command& command, BinaryOptions& binaries);        // --signer
-void add_operator_key(Command& command, std::string& key);               // --key
-void add_governance_folder(Command& command, std::string& folder);       // --govern
-void add_seat(Command& command, std::string& folder, std::string& key);  // --govern, --key
+void add_guest_signer(Command& command, cluster::BinaryOptions& binaries);  // --signer
+void add_operator_key(Command& command, std::string& key);                  // --key
+void add_governance_folder(Command& command, std::string& folder);          // --govern
+void add_seat(Command& command, std::string& folder, std::string& key);     // --govern, --key
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

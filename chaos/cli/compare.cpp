@@ -1,9 +1,9 @@
 // `roulette compare`: runs one experiment for each signing scheme or variant.
 #include "chaos/cli/command.h"
-#include "chaos/strategy/compare_strategy.h"
+#include "chaos/engine/strategy/compare_strategy.h"
 #include "common/crypto/schemes.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 const Registration kCompareCommand(Task::Run, "compare", [](Command& c) {
@@ -11,7 +11,7 @@ const Registration kCompareCommand(Task::Run, "compare", [](Command& c) {
   c.example = "roulette compare chaos/experiments/compare-signer-kill.yaml --schemes frost,single";
   c.exit_codes = "1: a run failed.";
   c.reads_planted_bug = true;
-  auto& o = c.runs(compare_command);
+  auto& o = c.runs(engine::compare_command);
   c.text("FILE", o.paths,
          "One experiment file of the built-in cluster, or several of your own systems, which all "
          "get the load and the faults of the first")
@@ -36,4 +36,4 @@ const Registration kCompareCommand(Task::Run, "compare", [](Command& c) {
 });
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

@@ -4,7 +4,7 @@
 #include "chaos/cli/help.h"
 #include "common/base/strings.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 int bash_completion_command() {
@@ -45,4 +45,4 @@ const Registration kCompletionBashCommand(Task::Install, "completion bash", [](C
 });
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

@@ -1,11 +1,11 @@
 // `roulette compress`: replaces the records of finished runs with gzip files.
 #include <iostream>
 
+#include "chaos/base/files/record_file.h"
 #include "chaos/cli/command.h"
-#include "chaos/records/record_file.h"
 #include "common/base/strings.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 struct CompressOptions {
@@ -15,7 +15,7 @@ struct CompressOptions {
 Result<int> compress_command(const CompressOptions& options) {
   int code = kExitPass;
   for (const std::string& run_dir : options.run_dirs) {
-    const Result<records::Sizes> sizes = records::compress_records(run_dir);
+    const Result<files::Sizes> sizes = files::compress_records(run_dir);
     if (!sizes)
       code = report_error(sizes.error());
     else if (sizes->files == 0)
@@ -38,4 +38,4 @@ const Registration kCompressCommand(Task::Results, "compress", [](Command& c) {
 });
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

@@ -2,11 +2,11 @@
 #include <iostream>
 
 #include "chaos/cli/command.h"
+#include "chaos/cli/discover/cluster_draft.h"
+#include "chaos/cli/discover/discovered_draft.h"
 #include "chaos/cli/init.h"
-#include "chaos/discover/cluster_draft.h"
-#include "chaos/discover/discovered_draft.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 struct DiscoverOptions {
@@ -47,4 +47,4 @@ const Registration kDiscoverCommand(Task::Write, "discover", [](Command& c) {
 });
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

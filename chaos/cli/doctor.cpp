@@ -9,17 +9,17 @@
 #include <unistd.h>
 #include <nlohmann/json.hpp>
 
+#include "chaos/base/process/own_files.h"
+#include "chaos/base/process/program_answer.h"
 #include "chaos/cli/command.h"
-#include "chaos/govern/governed.h"
-#include "chaos/process/own_files.h"
-#include "chaos/process/program_answer.h"
+#include "chaos/cluster/target/cluster.h"
+#include "chaos/cluster/target/environment.h"
+#include "chaos/cluster/target/node_version.h"
+#include "chaos/cluster/target/remote_etcd.h"
+#include "chaos/cluster/target/supervisor.h"
+#include "chaos/evidence/govern/governed.h"
 #include "chaos/tap/standing_taps.h"
-#include "chaos/target/cluster/cluster.h"
-#include "chaos/target/cluster/environment.h"
-#include "chaos/target/cluster/node_version.h"
-#include "chaos/target/cluster/remote_etcd.h"
-#include "chaos/target/cluster/supervisor.h"
-#include "chaos/target/system/left_parts.h"
+#include "chaos/targets/system/left_parts.h"
 #include "common/etcd/version.h"
 #include "common/runtime/ports.h"
 
@@ -27,7 +27,7 @@
 #error "ROULETTE_SECP256K1_VERSION comes from the build"
 #endif
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 using nlohmann::json;
@@ -36,7 +36,7 @@ namespace fs = std::filesystem;
 struct DoctorOptions {
   std::string runs_dir = "runs";
   bool json = false;
-  BinaryOptions binaries;
+  cluster::BinaryOptions binaries;
 };
 
 struct Finding {
@@ -47,7 +47,7 @@ struct Finding {
 };
 
 Finding kernel() {
-  const Status status = Supervisor::check_kernel();
+  const Status status = cluster::Supervisor::check_kernel();
   return {"pidfd", status.ok(), true,
           status.ok() ? "signals reach only our own processes" : status.error().message};
 }
@@ -68,7 +68,7 @@ Finding ports() {
 }
 
 Finding disk(const std::string& runs_dir) {
-  const Result<std::string> folder = runs_folder(runs_dir);
+  const Result<std::string> folder = engine::runs_folder(runs_dir);
   if (!folder) return {"run folder", false, true, folder.error().message};
   std::error_code error;
   return {"disk", true, true,
@@ -76,8 +76,8 @@ Finding disk(const std::string& runs_dir) {
 }
 
 Finding commit(const std::string& runs_dir) {
-  const Result<std::string> folder = runs_folder(runs_dir);
-  const auto us = folder ? fdatasync_p50_us(*folder) : std::nullopt;
+  const Result<std::string> folder = engine::runs_folder(runs_dir);
+  const auto us = folder ? cluster::fdatasync_p50_us(*folder) : std::nullopt;
   if (!us) return {"fdatasync", false, true, "the run folder cannot be written"};
   return {"fdatasync", true, true,
           "p50 " + std::to_string(*us) + " us (a signature waits for one)"};
@@ -101,31 +101,32 @@ Finding signing_library() {
 }
 
 Finding node(const std::vector<std::string>& argv) {
-  const std::string line = version_line(argv);
-  const auto version = read_node_version(line);
+  const std::string line = cluster::version_line(argv);
+  const auto version = cluster::read_node_version(line);
   if (!version) return {"bitcoind", false, true, argv.back() + " does not report its version"};
   const std::string which = line + " (" + argv.back() + ")";
-  const auto needs = [&](const char* what, const NodeVersion& oldest) {
-    return which + ": " + what + " " + node_version_text(oldest) +
+  const auto needs = [&](const char* what, const cluster::NodeVersion& oldest) {
+    return which + ": " + what + " " + cluster::node_version_text(oldest) +
            " or later: `roulette setup` fetches one, --bitcoind names another";
   };
-  if (*version < kOldestNode) return {"bitcoind", false, true, needs("a run needs", kOldestNode)};
-  if (*version < kOldestOfTwoNodes)
+  if (*version < cluster::kOldestNode)
+    return {"bitcoind", false, true, needs("a run needs", cluster::kOldestNode)};
+  if (*version < cluster::kOldestOfTwoNodes)
     return {"bitcoind", false, false,
-            needs("enough for one node; two (`nodes: 2`) need", kOldestOfTwoNodes)};
+            needs("enough for one node; two (`nodes: 2`) need", cluster::kOldestOfTwoNodes)};
   return {"bitcoind", true, true, which};
 }
 
 Finding etcd_program(const std::string& program) {
-  const std::string line = version_line({program});  // "etcd Version: 3.5.30"
+  const std::string line = cluster::version_line({program});  // "etcd Version: 3.5.30"
   if (line.empty()) return {"etcd", false, true, program + " does not run"};
   const auto warning = etcd_api::version_warning(line.substr(line.rfind(' ') + 1));
   if (!warning) return {"etcd", true, true, line + " (" + program + ")"};
   return {"etcd", false, false, program + ": " + *warning + " (--etcd names another program)"};
 }
 
-void etcd_members(const EtcdAccess& etcd, std::vector<Finding>& out) {
-  const auto warnings = examine_members(etcd);
+void etcd_members(const cluster::EtcdAccess& etcd, std::vector<Finding>& out) {
+  const auto warnings = cluster::examine_members(etcd);
   if (!warnings) {
     out.push_back({"etcd", false, true, warnings.error().message});
     return;
@@ -135,8 +136,8 @@ void etcd_members(const EtcdAccess& etcd, std::vector<Finding>& out) {
     out.push_back({"etcd version", false, false, warning});
 }
 
-void programs(const BinaryOptions& options, std::vector<Finding>& out) {
-  const Result<Binaries> found = find_binaries(options, true);
+void programs(const cluster::BinaryOptions& options, std::vector<Finding>& out) {
+  const Result<cluster::Binaries> found = cluster::find_binaries(options, true);
   if (!found) {
     out.push_back({"programs", false, true, found.error().message});
     return;
@@ -154,24 +155,24 @@ void programs(const BinaryOptions& options, std::vector<Finding>& out) {
 
 // Needed by `report` and for a bundle's page; a verdict does without it.
 Finding page_maker() {
-  const auto node = system::program_on_path("node");
-  const std::string version = node ? version_line({node->string()}) : "";
+  const auto node = program_on_path("node");
+  const std::string version = node ? cluster::version_line({node->string()}) : "";
   return {"Node.js", !version.empty(), false,
           version.empty() ? "not installed: no report.html (apt-get install nodejs)"
                           : version + " (" + node->string() + ")"};
 }
 
 Finding governance() {
-  const auto folder = folder_to_obey("");
+  const auto folder = evidence::govern::folder_to_obey("");
   if (!folder) return {"governance", false, true, folder.error().message};
   return {"governance", true, false, folder->value_or("off: no folder is named or required")};
 }
 
 // Taps stand between a user's programs on purpose, also when no run does.
 void left_by_runs(std::vector<Finding>& out) {
-  for (const std::string& line : system::left_parts())
+  for (const std::string& line : targets::left_parts())
     out.push_back({"left by a run", false, false, line});
-  for (const system::StandingTap& tap : system::standing_taps())
+  for (const tap::StandingTap& tap : tap::standing_taps())
     out.push_back({"tap", true, false,
                    tap.listen + " forwards to " + tap.to +
                        (tap.held ? ", in use by a run"
@@ -218,4 +219,4 @@ const Registration kDoctorCommand(Task::Install, "doctor", [](Command& c) {
 });
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

@@ -1,8 +1,8 @@
 // `roulette escalate`: finds the most severe faults under which the objectives still hold.
 #include "chaos/cli/command.h"
-#include "chaos/strategy/escalate_strategy.h"
+#include "chaos/engine/strategy/escalate_strategy.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 const Registration kEscalateCommand(Task::Run, "escalate", [](Command& c) {
@@ -10,7 +10,7 @@ const Registration kEscalateCommand(Task::Run, "escalate", [](Command& c) {
   c.example = "roulette escalate chaos/experiments/signer-escalation.yaml --p99-ms 500";
   c.exit_codes = "1: an invariant was violated, or no step met the objectives.";
   c.reads_planted_bug = true;
-  auto& o = c.runs(escalate_command);
+  auto& o = c.runs(engine::escalate_command);
   c.text("FILE", o.path, "Experiment file; no step goes beyond its faults").required();
   c.decimal("--availability PERCENT", o.availability_percent,
             "Require this share of payments to be accepted within one second", 100)
@@ -29,4 +29,4 @@ const Registration kEscalateCommand(Task::Run, "escalate", [](Command& c) {
 });
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

@@ -10,22 +10,22 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/cli/command.h"
+#include "chaos/evidence/programme/findings_page.h"
+#include "chaos/evidence/programme/run_story.h"
 #include "chaos/explore/record/grid.h"
-#include "chaos/explore/record/views.h"
 #include "chaos/judge/run_journal.h"
 #include "chaos/judge/verdict_summary.h"
 #include "chaos/judge/wording.h"
-#include "chaos/programme/findings_page.h"
-#include "chaos/programme/run_story.h"
+#include "chaos/view/exploration/views.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 using nlohmann::json;
 namespace fs = std::filesystem;
-using programme::Moment;
+using evidence::programme::Moment;
 
 struct ExplainOptions {
   std::string run_dir;
@@ -35,8 +35,8 @@ struct ExplainOptions {
 constexpr std::size_t kMostLines = 80;
 
 // Of `verdict.reasons[index]`.
-const check::Finding& finding_of_reason(const check::Verdict& verdict, std::size_t index) {
-  const std::vector<check::Finding>& fail = verdict.findings.fail;
+const judge::Finding& finding_of_reason(const judge::Verdict& verdict, std::size_t index) {
+  const std::vector<judge::Finding>& fail = verdict.findings.fail;
   return index < fail.size() ? fail[index] : verdict.findings.inconclusive.at(index - fail.size());
 }
 
@@ -54,32 +54,32 @@ void print_story(const std::vector<Moment>& story) {
     std::printf("  ... and %zu more: --json prints them all\n", story.size() - kMostLines);
 }
 
-void print_text(const check::Verdict& verdict, const std::string& run_dir,
+void print_text(const judge::Verdict& verdict, const std::string& run_dir,
                 const std::string& violation, const std::vector<Moment>& story) {
   std::cout << verdict.summary << ".\n"
             << verdict.headline << "\n"
-            << run_dir << ": " << check::verdict_name(verdict.verdict) << " ("
+            << run_dir << ": " << judge::verdict_name(verdict.verdict) << " ("
             << verdict.faults_fired << " of " << counted(verdict.faults_requested, "fault")
             << " fired, " << counted(verdict.load_settled, verdict.labels.operation) << " "
-            << check::completed_word(verdict) << ")" << std::endl;
+            << judge::completed_word(verdict) << ")" << std::endl;
   if (verdict.reasons.empty())
     std::printf("Every required invariant was checked and holds.\n");
   for (std::size_t i = 0; i < verdict.reasons.size(); ++i) {
     std::printf("- %s\n", verdict.reasons[i].c_str());
-    if (const std::string advice = check::remedy_of(finding_of_reason(verdict, i)); !advice.empty())
+    if (const std::string advice = judge::remedy_of(finding_of_reason(verdict, i)); !advice.empty())
       std::printf("    %s\n", advice.c_str());
   }
-  for (const std::string& id : check::not_applicable(verdict))
+  for (const std::string& id : judge::not_applicable(verdict))
     std::printf("Did not apply: %s\n", id.c_str());
-  for (const std::string& line : check::other_result_lines(verdict))
+  for (const std::string& line : judge::other_result_lines(verdict))
     std::printf("%s\n", line.c_str());
-  for (const std::string& line : check::coverage_lines(verdict))
+  for (const std::string& line : judge::coverage_lines(verdict))
     std::printf("Coverage: %s\n", line.c_str());
   if (violation.empty()) return;
   if (verdict.stories.empty()) {
     std::printf("\nTimeline of the first violation:\n  %s\n", violation.c_str());
   } else {
-    const check::PaymentStory& first = verdict.stories.front();
+    const judge::PaymentStory& first = verdict.stories.front();
     std::printf("\nTimeline of %s:\n  %s\n", first.subject.c_str(), first.title.c_str());
   }
   if (story.empty())
@@ -91,22 +91,22 @@ void print_text(const check::Verdict& verdict, const std::string& run_dir,
     std::printf("\nTo fix it: %s\n", verdict.stories.front().remedy.c_str());
 }
 
-json explanation_json(const check::Verdict& verdict, const std::string& run_dir) {
-  json out{{"verdict", check::verdict_name(verdict.verdict)},
+json explanation_json(const judge::Verdict& verdict, const std::string& run_dir) {
+  json out{{"verdict", judge::verdict_name(verdict.verdict)},
            {"rules", verdict.rules},
            {"summary", verdict.summary},
            {"headline", verdict.headline},
            {"reasons", json::array()},
-           {"violation", programme::first_violation(verdict)},
+           {"violation", evidence::programme::first_violation(verdict)},
            {"story", json::array()}};
   for (std::size_t i = 0; i < verdict.reasons.size(); ++i) {
-    const check::Finding& finding = finding_of_reason(verdict, i);
+    const judge::Finding& finding = finding_of_reason(verdict, i);
     out["reasons"].push_back({{"text", verdict.reasons[i]},
                               {"code", finding.code},
-                              {"remedy", check::remedy_of(finding)}});
+                              {"remedy", judge::remedy_of(finding)}});
   }
-  std::vector<Moment> records = programme::records_of(run_dir, verdict);
-  if (records.empty()) records = programme::story_of(run_dir, verdict);
+  std::vector<Moment> records = evidence::programme::records_of(run_dir, verdict);
+  if (records.empty()) records = evidence::programme::story_of(run_dir, verdict);
   for (const Moment& m : records)
     out["story"].push_back(
         {{"t_us", m.t_us == 0 ? json(nullptr) : json(m.t_us)},
@@ -115,13 +115,13 @@ json explanation_json(const check::Verdict& verdict, const std::string& run_dir)
 }
 
 Result<int> explain_run(const std::string& run_dir, bool as_json) {
-  const Result<check::Verdict> verdict = check::judge_finished(run_dir);
+  const Result<judge::Verdict> verdict = judge::judge_finished(run_dir);
   if (!verdict) return verdict.error();
   if (as_json)
     std::cout << json_document(explanation_json(*verdict, run_dir)) << std::flush;
   else
-    print_text(*verdict, run_dir, programme::first_violation(*verdict),
-               programme::story_of(run_dir, *verdict));
+    print_text(*verdict, run_dir, evidence::programme::first_violation(*verdict),
+               evidence::programme::story_of(run_dir, *verdict));
   return kExitPass;
 }
 
@@ -129,12 +129,12 @@ Result<int> explain_exploration(const fs::path& folder, bool as_json) {
   const Result<explore::Exploration> read = explore::read_exploration(folder);
   if (!read) return read.error();
   if (!as_json) {
-    std::cout << grid_text(*read, folder) << std::flush;
+    std::cout << view::grid_text(*read, folder) << std::flush;
     if (read->findings.empty() || run_of(read->findings.front()).empty()) return kExitPass;
     std::cout << "\nThe run of finding 1:" << std::endl;
     return explain_run((folder / run_of(read->findings.front())).string(), false);
   }
-  json out{{"verdict", check::verdict_name(verdict_of(*read))},
+  json out{{"verdict", judge::verdict_name(verdict_of(*read))},
            {"summary", summary_of(*read)},
            {"headline", effort_of(*read)},
            {"reasons", json::array()}};
@@ -153,7 +153,7 @@ Result<int> explain_command(const ExplainOptions& options) {
   if (options.findings == !options.run_dir.empty() || (options.findings && options.json))
     return Error{ErrorKind::Usage, "name a run folder (RUN), or give --findings alone"};
   if (options.findings) {
-    std::cout << programme::findings_markdown();
+    std::cout << evidence::programme::findings_markdown();
     return kExitPass;
   }
   const fs::path folder = fs::path(options.run_dir).lexically_normal();
@@ -172,4 +172,4 @@ const Registration kExplainCommand(Task::Results, "explain", [](Command& c) {
 });
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

@@ -1,8 +1,8 @@
 // `roulette explore`: finds the fault that makes a user's system fail, without being told where.
 #include "chaos/cli/command.h"
-#include "chaos/strategy/explore_strategy.h"
+#include "chaos/explore/strategy/explore_strategy.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 const Registration kExploreCommand(Task::Run, "explore", [](Command& c) {
@@ -14,12 +14,14 @@ const Registration kExploreCommand(Task::Run, "explore", [](Command& c) {
   c.exit_codes =
       "0: every planned cell held. 1: there is a finding. 2: some cells were not tried, not "
       "reached or not proven.";
-  auto& o = c.runs(explore_command);
+  auto& o = c.runs(explore::explore_command);
   o.program = program_name();
   c.text("FILE", o.path, "Experiment file with a `system` section").required();
-  c.decimal("--minutes N", o.minutes, "Plan no run beyond this many minutes", kMostExploreMinutes)
+  c.decimal("--minutes N", o.minutes, "Plan no run beyond this many minutes",
+            explore::kMostExploreMinutes)
       .by_default("30");
-  c.number("--seed N", o.seed, "Order equally dangerous cells by this seed", 0, kMostExploreSeed)
+  c.number("--seed N", o.seed, "Order equally dangerous cells by this seed", 0,
+           explore::kMostExploreSeed)
       .by_default("seed in the file");
   c.text("--var NAME=VALUE", o.variables, "Override a variable of the file's configuration")
       .one_value_each();
@@ -36,4 +38,4 @@ const Registration kExploreCommand(Task::Run, "explore", [](Command& c) {
 });
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

@@ -9,33 +9,37 @@
 
 #include <sys/prctl.h>
 
-#include "chaos/strategy/one_run.h"
-#include "chaos/text/terminal_text.h"
+#include "chaos/base/text/terminal_text.h"
+#include "chaos/engine/strategy/one_run.h"
 #include "chaos/workload/payments/system_payments.h"
 #include "chaos/workload/signing/system_signing.h"
 #include "common/runtime/environment.h"
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 
-Status describe_payment_system(const chaos::SystemPlan&, const chaos::Say&) {
+Status describe_payment_system(const experiment::SystemPlan&, const targets::Say&) {
   return Error{ErrorKind::Usage, "this file tests your own system (`system:`): use `roulette run`"};
 }
 
-Result<chaos::UnderTest> make_payment_system(runtime::EventLoop&, const chaos::Experiment&,
-                                             const std::string&) {
+Result<UnderTest> make_payment_system(runtime::EventLoop&, const experiment::Experiment&,
+                                      const std::string&) {
   return describe_payment_system({}, {}).error();
 }
 
-Status describe_signing_system(const chaos::SystemPlan&, const chaos::Say&) {
-  return describe_payment_system({}, {});
+}  // namespace roulette::chaos::workload::payments
+
+namespace roulette::chaos::workload::signing {
+
+Status describe_signing_system(const experiment::SystemPlan&, const targets::Say&) {
+  return payments::describe_payment_system({}, {});
 }
 
-Result<chaos::UnderTest> make_signing_system(runtime::EventLoop&, const chaos::Experiment&,
-                                             const std::string&) {
-  return describe_payment_system({}, {}).error();
+Result<UnderTest> make_signing_system(runtime::EventLoop&, const experiment::Experiment&,
+                                      const std::string&) {
+  return describe_signing_system({}, {}).error();
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::signing
 
 int main(int argc, char** argv) {
   roulette::chaos::filter_terminal_output();
@@ -52,13 +56,13 @@ int main(int argc, char** argv) {
   // Whoever kills the script leaves no cluster behind.
   if (::prctl(PR_SET_PDEATHSIG, SIGTERM) != 0) return kExitInternal;
   try {
-    RunOptions options;
+    engine::RunOptions options;
     options.program = argv[2];
     options.runs_dir =
         roulette::runtime::environment_value("ROULETTE_RUNS").value_or(options.runs_dir);
-    const auto experiment = experiment_of(argv[1], options);
-    const auto end = experiment ? run_experiment(*experiment, options) : experiment.error();
-    return told(end ? report_run(*end, options) : report_error(end.error()));
+    const auto experiment = engine::experiment_of(argv[1], options);
+    const auto end = experiment ? engine::run_experiment(*experiment, options) : experiment.error();
+    return told(end ? engine::report_run(*end, options) : report_error(end.error()));
   } catch (const std::exception& error) {
     std::cerr << "internal error: " << error.what() << std::endl;
     return kExitInternal;

@@ -4,27 +4,27 @@
 #include <iostream>
 #include <set>
 
+#include "chaos/base/attestation/key_file.h"
+#include "chaos/base/attestation/operator_key.h"
+#include "chaos/base/text/terminal_text.h"
 #include "chaos/cli/command.h"
-#include "chaos/evidence/signing/key_file.h"
-#include "chaos/evidence/signing/operator_key.h"
+#include "chaos/engine/strategy/one_run.h"
+#include "chaos/engine/strategy/planned.h"
+#include "chaos/evidence/govern/acts.h"
+#include "chaos/evidence/govern/audit_log.h"
+#include "chaos/evidence/govern/exploration_plan.h"
+#include "chaos/evidence/govern/governed.h"
+#include "chaos/evidence/govern/lever.h"
+#include "chaos/evidence/govern/log_stamps.h"
+#include "chaos/evidence/govern/people_change.h"
+#include "chaos/evidence/govern/plan_facts.h"
+#include "chaos/evidence/govern/requirement.h"
+#include "chaos/evidence/govern/time_authority.h"
 #include "chaos/experiment/experiment_input.h"
-#include "chaos/govern/acts.h"
-#include "chaos/govern/audit_log.h"
-#include "chaos/govern/exploration_plan.h"
-#include "chaos/govern/governed.h"
-#include "chaos/govern/lever.h"
-#include "chaos/govern/log_stamps.h"
-#include "chaos/govern/people_change.h"
-#include "chaos/govern/plan_facts.h"
-#include "chaos/govern/requirement.h"
-#include "chaos/govern/time_authority.h"
-#include "chaos/strategy/one_run.h"
-#include "chaos/strategy/planned.h"
-#include "chaos/text/terminal_text.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/durable_file.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 namespace fs = std::filesystem;
@@ -39,7 +39,7 @@ struct GovernOptions {
   std::optional<std::uint32_t> minutes;
   std::uint64_t plan = 0;  // or a proposal
   std::string from, until, act, file, reason, url;
-  RunOptions run;  // what is planned
+  engine::RunOptions run;  // what is planned
 };
 
 constexpr std::size_t kMostNotedBytes = std::size_t{64} << 20;
@@ -69,24 +69,24 @@ Result<std::int64_t> read_time(const std::string& flag, const std::string& text,
   return at;
 }
 
-Result<govern::Seat> seat_of(const GovernOptions& options) {
-  const auto folder = folder_to_manage(options.folder);
+Result<evidence::govern::Seat> seat_of(const GovernOptions& options) {
+  const auto folder = evidence::govern::folder_to_manage(options.folder);
   if (!folder) return folder.error();
-  return seat_in(*folder, options.key);
+  return evidence::govern::seat_in(*folder, options.key);
 }
 
 // "ada:operator:KEY", the key as 64 digits or a file.
-Result<govern::Person> person_of(const std::string& text) {
+Result<evidence::govern::Person> person_of(const std::string& text) {
   const auto invalid = [&text](const std::string& why) {
     return Error{ErrorKind::Usage, "--person " + text + ": " + why};
   };
   const std::size_t name = text.find(':'), role = text.find(':', name + 1);
   if (name == std::string::npos || role == std::string::npos)
     return invalid("write NAME:ROLE:KEY, where KEY is 64 hex digits or a PEM file");
-  govern::Person person;
+  evidence::govern::Person person;
   person.name = text.substr(0, name);
   const std::string word = text.substr(name + 1, role - name - 1), key = text.substr(role + 1);
-  const auto known = govern::role_of(word);
+  const auto known = evidence::govern::role_of(word);
   if (!known) return invalid("the role must be viewer, operator, approver or auditor");
   person.role = *known;
   if (const auto digits = array_from_hex<32>(key)) {
@@ -95,72 +95,75 @@ Result<govern::Person> person_of(const std::string& text) {
   }
   const auto file = runtime::read_whole_file(key, kMostKeyBytes);
   if (!file) return invalid(file.error().message);
-  const auto pem = evidence::public_key_of_file(*file);
+  const auto pem = public_key_of_file(*file);
   if (!pem) return invalid(key + ": " + pem.error().message);
   if (pem->has_value()) {
     person.key = **pem;
     return person;
   }
-  const auto own = evidence::read_operator_key(key);
+  const auto own = read_operator_key(key);
   if (!own) return invalid(own.error().message);
   person.key = own->public_key();
   return person;
 }
 
 void print_plan(std::uint64_t number, const json& plan) {
-  std::cout << "plan " << number << ": " << visible_line(govern::plan_sentence(plan))
+  std::cout << "plan " << number << ": " << visible_line(evidence::govern::plan_sentence(plan))
             << "\n  experiment SHA-256 " << plan.at("experiment").get<std::string>() << "\n";
 }
 
-std::string words_of(const govern::Entry& entry) {
+std::string words_of(const evidence::govern::Entry& entry) {
   std::string out = std::to_string(entry.number) + "  " + time_text(entry.at) + "  " + entry.who +
                     "  " + entry.act;
-  if (entry.act == govern::acts::kFounded) return out;
+  if (entry.act == evidence::govern::acts::kFounded) return out;
   for (const auto& [key, value] : entry.facts.items())
     if (!value.is_structured() && !(value.is_string() && value.get<std::string>().empty()))
       out += "  " + key + "=" + (value.is_string() ? value.get<std::string>() : value.dump());
   return visible_line(out);
 }
 
-void print_people(const govern::People& people, const std::set<std::string>& changed) {
+void print_people(const evidence::govern::People& people, const std::set<std::string>& changed) {
   for (const std::string& name : changed)
     if (people.by_name(name) == nullptr) std::cout << name << ": removed\n";
-  for (const govern::Person& person : people.all)
-    std::cout << person.name << ": " << govern::role_word(person.role) << ", " << to_hex(person.key)
-              << (changed.contains(person.name) ? ", changed" : "") << "\n";
+  for (const evidence::govern::Person& person : people.all)
+    std::cout << person.name << ": " << evidence::govern::role_word(person.role) << ", "
+              << to_hex(person.key) << (changed.contains(person.name) ? ", changed" : "") << "\n";
   std::cout << "approvals needed: " << people.approvals_needed << "\n";
 }
 
 // Who is there now, with what the flags change.
-Result<govern::People> changed(govern::People people, const GovernOptions& options) {
+Result<evidence::govern::People> changed(evidence::govern::People people,
+                                         const GovernOptions& options) {
   for (const std::string& name : options.remove)
-    if (std::erase_if(people.all, [&](const govern::Person& one) { return one.name == name; }) == 0)
+    if (std::erase_if(people.all,
+                      [&](const evidence::govern::Person& one) { return one.name == name; }) == 0)
       return Error{ErrorKind::Usage, "--remove " + name + ": nobody has this name"};
   for (const std::string& text : options.people) {
     auto person = person_of(text);
     if (!person) return person.error();
-    std::erase_if(people.all, [&](const govern::Person& one) { return one.name == person->name; });
+    std::erase_if(people.all,
+                  [&](const evidence::govern::Person& one) { return one.name == person->name; });
     people.all.push_back(std::move(person).value());
   }
   if (options.new_approvals) people.approvals_needed = *options.new_approvals;
   return people;
 }
 
-int tell_change(const govern::Standing& standing, std::uint64_t number) {
+int tell_change(const evidence::govern::Standing& standing, std::uint64_t number) {
   const auto proposal = standing.proposals().find(number);
   if (proposal == standing.proposals().end()) {
     std::cout << "in force\n";
     return kExitPass;
   }
   std::cout << "proposal " << number << ": "
-            << govern::change_lacks(standing.people(), proposal->second.people,
-                                    proposal->second.signers)
+            << evidence::govern::change_lacks(standing.people(), proposal->second.people,
+                                              proposal->second.signers)
             << "\n  sign it: roulette govern agree " << number << "\n";
   return kExitPass;
 }
 
 Result<int> govern_init_command(const GovernOptions& options) {
-  govern::People people;
+  evidence::govern::People people;
   people.approvals_needed = options.approvals;
   people.clusters_too = options.clusters_too;
   for (const std::string& text : options.people) {
@@ -168,44 +171,46 @@ Result<int> govern_init_command(const GovernOptions& options) {
     if (!person) return person.error();
     people.all.push_back(std::move(person).value());
   }
-  const auto sound = govern::read_people(govern::people_json(people));
+  const auto sound = evidence::govern::read_people(evidence::govern::people_json(people));
   if (!sound) return sound.error();
   if (const Status made = runtime::create_folder_durably(options.folder); !made)
     return Error{ErrorKind::Preflight, made.error().message};
   const auto seat = seat_of(options);
   if (!seat) return seat.error();
-  const std::string text = govern::people_json(people).dump(2) + "\n";
+  const std::string text = evidence::govern::people_json(people).dump(2) + "\n";
   const std::pair<const char*, std::string> files[] = {{"lock", ""}, {"people.json", text}};
-  if (const Status founded = govern::found_log(*seat, people); !founded) return founded.error();
+  if (const Status founded = evidence::govern::found_log(*seat, people); !founded)
+    return founded.error();
   for (const auto& [name, content] : files) {
     const Status written =
         runtime::write_file_durably(seat->folder / name, as_bytes(content), 0660);
     if (!written) return Error{ErrorKind::Preflight, written.error().message};
   }
-  std::cout << govern::read_log(*govern::log_text(seat->folder)).fingerprint() << "\n";
+  std::cout << evidence::govern::read_log(*evidence::govern::log_text(seat->folder)).fingerprint()
+            << "\n";
   std::cerr << "created. Give this fingerprint to auditors, for `roulette verify BUNDLE "
                "--governance`. To apply the rules, set "
-            << kGovernVariable << "=" << fs::absolute(seat->folder).string()
-            << "; to enforce them for all users, name the folder in " << govern::kMachineDirectory
-            << "/" << govern::kMachineFile << "\n";
+            << evidence::govern::kGovernVariable << "=" << fs::absolute(seat->folder).string()
+            << "; to enforce them for all users, name the folder in "
+            << evidence::govern::kMachineDirectory << "/" << evidence::govern::kMachineFile << "\n";
   return kExitPass;
 }
 
 Result<int> govern_status_command(const GovernOptions& options) {
-  const auto folder = folder_to_manage(options.folder);
+  const auto folder = evidence::govern::folder_to_manage(options.folder);
   if (!folder) return folder.error();
-  const auto text = govern::log_text(*folder);
+  const auto text = evidence::govern::log_text(*folder);
   if (!text) return text.error();
-  const govern::Reading log = govern::read_log(*text);
+  const evidence::govern::Reading log = evidence::govern::read_log(*text);
   if (!log.findings.empty())
     return Error{ErrorKind::Preflight, (fs::path(*folder) / log.findings.front()).string()};
   std::cout << log.fingerprint() << ", entries: " << log.entries.size() << "\n";
-  for (const govern::Person& person : log.standing.people().all)
-    std::cout << person.name << ": " << govern::role_word(person.role) << "\n";
+  for (const evidence::govern::Person& person : log.standing.people().all)
+    std::cout << person.name << ": " << evidence::govern::role_word(person.role) << "\n";
   std::cout << "approvals needed: " << log.standing.people().approvals_needed << ", for runs on "
             << (log.standing.people().clusters_too ? "systems and clusters" : "systems") << "\n";
-  std::cout << "lever: " << govern::describe_lever(*folder, log.standing).value_or("released")
-            << "\n";
+  std::cout << "lever: "
+            << evidence::govern::describe_lever(*folder, log.standing).value_or("released") << "\n";
   for (const auto& [number, proposal] : log.standing.proposals()) tell_change(log.standing, number);
   const std::int64_t now = std::time(nullptr);
   for (const auto& [number, plan] : log.standing.plans()) {
@@ -213,35 +218,35 @@ Result<int> govern_status_command(const GovernOptions& options) {
     print_plan(number, plan.facts);
     std::cout << "  approvals: " << plan.approvers.size() << " of "
               << log.standing.people().approvals_needed << "\n";
-    if (plan.facts.contains(govern::kExplore))
+    if (plan.facts.contains(evidence::govern::kExplore))
       std::cout << "  time left: " << log.standing.remaining_s(number) << " s\n";
   }
   return kExitPass;
 }
 
 // Whether the entry's clock agrees with it.
-bool print_stamp(const govern::Entry& entry, const govern::LogStamp& stamp) {
+bool print_stamp(const evidence::govern::Entry& entry, const evidence::govern::LogStamp& stamp) {
   std::cout << "entry " << entry.number << " was time-stamped at " << time_text(stamp.at) << "\n";
-  const std::string defect = govern::clock_defect(entry, stamp);
+  const std::string defect = evidence::govern::clock_defect(entry, stamp);
   if (!defect.empty()) std::cerr << "finding: " << defect << "\n";
   return defect.empty();
 }
 
 Result<int> govern_log_command(const GovernOptions& options) {
-  const auto folder = folder_to_manage(options.folder);
+  const auto folder = evidence::govern::folder_to_manage(options.folder);
   if (!folder) return folder.error();
-  const auto text = govern::log_text(*folder);
+  const auto text = evidence::govern::log_text(*folder);
   if (!text) return text.error();
-  const govern::Reading log = govern::read_log(*text);
-  for (const govern::Entry& entry : log.entries) std::cout << words_of(entry) << "\n";
+  const evidence::govern::Reading log = evidence::govern::read_log(*text);
+  for (const evidence::govern::Entry& entry : log.entries) std::cout << words_of(entry) << "\n";
   for (const std::string& finding : log.findings) std::cerr << "NOT AUTHENTIC  " << finding << "\n";
   if (!log.findings.empty()) return kExitFail;
-  const auto authority = govern::read_time_authority(*folder);
+  const auto authority = evidence::govern::read_time_authority(*folder);
   if (!authority) return authority.error();
-  const govern::LogStamps stamps = govern::read_log_stamps(
-      *folder, log, authority->value_or(govern::TimeAuthority()).certificates);
+  const evidence::govern::LogStamps stamps = evidence::govern::read_log_stamps(
+      *folder, log, authority->value_or(evidence::govern::TimeAuthority()).certificates);
   bool good = stamps.findings.empty();
-  for (const govern::LogStamp& stamp : stamps.valid)
+  for (const evidence::govern::LogStamp& stamp : stamps.valid)
     good = print_stamp(log.entries.at(stamp.entry - 1), stamp) && good;
   for (const std::string& finding : stamps.findings)
     std::cerr << "NOT AUTHENTIC  " << visible_line(finding) << "\n";
@@ -249,19 +254,20 @@ Result<int> govern_log_command(const GovernOptions& options) {
 }
 
 Result<int> govern_authority_command(const GovernOptions& options) {
-  if (const Status valid = govern::check_authority_url(options.url); !valid) return valid.error();
-  const auto certificates = evidence::read_authority_certificates(options.file);
+  if (const Status valid = evidence::govern::check_authority_url(options.url); !valid)
+    return valid.error();
+  const auto certificates = read_authority_certificates(options.file);
   if (!certificates) return certificates.error();
-  const auto folder = folder_to_manage(options.folder);
+  const auto folder = evidence::govern::folder_to_manage(options.folder);
   if (!folder) return folder.error();
-  const auto text = govern::log_text(*folder);
+  const auto text = evidence::govern::log_text(*folder);
   if (!text) return text.error();
-  const govern::TimeAuthority authority{options.url, *certificates};
-  const auto trial = govern::request_stamp(authority, crypto::sha256(as_bytes(*text)));
+  const evidence::govern::TimeAuthority authority{options.url, *certificates};
+  const auto trial = evidence::govern::request_stamp(authority, crypto::sha256(as_bytes(*text)));
   if (!trial)
     return Error{ErrorKind::Preflight,
                  trial.error().message + ". Nothing was changed: check the URL and --tsa"};
-  if (const Status kept = govern::write_time_authority(*folder, authority); !kept)
+  if (const Status kept = evidence::govern::write_time_authority(*folder, authority); !kept)
     return kept.error();
   std::cout << "runs, checkpoints and bundles are now time-stamped; the authority's time is "
             << time_text(trial->stamp.unix_s) << "\n";
@@ -271,26 +277,28 @@ Result<int> govern_authority_command(const GovernOptions& options) {
 Result<int> govern_checkpoint_command(const GovernOptions& options) {
   const auto seat = seat_of(options);
   if (!seat) return seat.error();
-  const auto written =
-      govern::write_entry(*seat, govern::acts::kCheckpoint, govern::fixed_facts(json::object()));
+  const auto written = evidence::govern::write_entry(*seat, evidence::govern::acts::kCheckpoint,
+                                                     evidence::govern::fixed_facts(json::object()));
   if (!written) return written.error();
   std::cout << words_of(written->entry) << "\n";
-  const auto stamped = govern::stamp_entry(seat->folder, written->entry);
+  const auto stamped = evidence::govern::stamp_entry(seat->folder, written->entry);
   if (!stamped) return stamped.error();
-  const std::optional<govern::LogStamp>& stamp = *stamped;
+  const std::optional<evidence::govern::LogStamp>& stamp = *stamped;
   return !stamp || print_stamp(written->entry, *stamp) ? kExitPass : kExitFail;
 }
 
 Result<json> facts_to_approve(const fs::path& folder, const GovernOptions& options) {
   // A search writes out what each of its steps requires.
-  Result<Experiment> experiment = options.search ? load_experiment_input(options.file)
-                                                 : complete_experiment(options.file, options.run);
+  Result<experiment::Experiment> experiment =
+      options.search ? experiment::load_experiment_input(options.file)
+                     : engine::complete_experiment(options.file, options.run);
   if (!experiment) return experiment.error();
   if (options.run.seed) experiment->seed = *options.run.seed;
   if (!options.minutes)
-    return planned(folder, *experiment, options.search ? PlanKind::Search : PlanKind::Run);
+    return engine::planned(folder, *experiment,
+                           options.search ? engine::PlanKind::Search : engine::PlanKind::Run);
   experiment->workload.duration_s = *options.minutes * 60;
-  return planned(folder, *experiment, PlanKind::Exploration);
+  return engine::planned(folder, *experiment, engine::PlanKind::Exploration);
 }
 
 Result<int> govern_plan_command(const GovernOptions& options) {
@@ -309,7 +317,8 @@ Result<int> govern_plan_command(const GovernOptions& options) {
   json facts = std::move(drawn).value();
   facts["from"] = *from;
   facts["until"] = *until;
-  const auto entry = govern::write_entry(*seat, govern::acts::kPlanned, govern::fixed_facts(facts));
+  const auto entry = evidence::govern::write_entry(*seat, evidence::govern::acts::kPlanned,
+                                                   evidence::govern::fixed_facts(facts));
   if (!entry) return entry.error();
   print_plan(entry->entry.number, facts);
   std::cout << "  approve it: roulette govern approve " << entry->entry.number << "\n";
@@ -319,12 +328,13 @@ Result<int> govern_plan_command(const GovernOptions& options) {
 Result<int> govern_approve_command(const GovernOptions& options) {
   const auto seat = seat_of(options);
   if (!seat) return seat.error();
-  const auto entry = govern::write_entry(
-      *seat, govern::acts::kApproved, [&](const govern::Standing& standing) -> Result<json> {
+  const auto entry = evidence::govern::write_entry(
+      *seat, evidence::govern::acts::kApproved,
+      [&](const evidence::govern::Standing& standing) -> Result<json> {
         const auto plan = standing.plans().find(options.plan);
         if (plan == standing.plans().end())
           return Error{ErrorKind::Refused, "there is no plan " + std::to_string(options.plan)};
-        const auto schedule = checked_plan(seat->folder, plan->second.facts);
+        const auto schedule = engine::checked_plan(seat->folder, plan->second.facts);
         if (!schedule) return schedule.error();
         print_plan(options.plan, plan->second.facts);
         std::cout << *schedule;
@@ -340,11 +350,12 @@ Result<int> govern_approve_command(const GovernOptions& options) {
 Result<int> govern_change_command(const GovernOptions& options) {
   const auto seat = seat_of(options);
   if (!seat) return seat.error();
-  const auto entry = govern::write_entry(
-      *seat, govern::acts::kPeopleProposed, [&](const govern::Standing& standing) -> Result<json> {
+  const auto entry = evidence::govern::write_entry(
+      *seat, evidence::govern::acts::kPeopleProposed,
+      [&](const evidence::govern::Standing& standing) -> Result<json> {
         const auto people = changed(standing.people(), options);
         if (!people) return people.error();
-        return json{{"people", govern::people_json(*people)}, {"reason", options.reason}};
+        return json{{"people", evidence::govern::people_json(*people)}, {"reason", options.reason}};
       });
   return entry ? Result<int>(tell_change(entry->standing, entry->entry.number)) : entry.error();
 }
@@ -352,14 +363,15 @@ Result<int> govern_change_command(const GovernOptions& options) {
 Result<int> govern_agree_command(const GovernOptions& options) {
   const auto seat = seat_of(options);
   if (!seat) return seat.error();
-  const auto entry = govern::write_entry(
-      *seat, govern::acts::kPeopleAgreed, [&](const govern::Standing& standing) -> Result<json> {
+  const auto entry = evidence::govern::write_entry(
+      *seat, evidence::govern::acts::kPeopleAgreed,
+      [&](const evidence::govern::Standing& standing) -> Result<json> {
         const auto proposal = standing.proposals().find(options.plan);
         if (proposal == standing.proposals().end())
           return Error{ErrorKind::Refused,
                        "there is no open proposal " + std::to_string(options.plan)};
         print_people(proposal->second.people,
-                     govern::changed_people(standing.people(), proposal->second.people));
+                     evidence::govern::changed_people(standing.people(), proposal->second.people));
         return json{{"proposal", options.plan}, {"proposal_hash", to_hex(proposal->second.hash)}};
       });
   return entry ? Result<int>(tell_change(entry->standing, options.plan)) : entry.error();
@@ -373,7 +385,8 @@ Result<int> govern_note_command(const GovernOptions& options) {
   const json facts{{"file", fs::path(options.file).filename().string()},
                    {"sha256", to_hex(crypto::sha256(*file))},
                    {"reason", options.reason}};
-  const auto entry = govern::write_entry(*seat, options.act, govern::fixed_facts(facts));
+  const auto entry =
+      evidence::govern::write_entry(*seat, options.act, evidence::govern::fixed_facts(facts));
   if (!entry) return entry.error();
   std::cout << words_of(entry->entry) << "\n";
   return kExitPass;
@@ -447,7 +460,7 @@ const Registration kGovernPlanCommand(Task::Govern, "govern plan", [](Command& c
   c.toggle("--explore", o.explore, "Request approval for `roulette explore` of the file")
       .excludes({"--search", "--seed", "--duration"});
   c.number("--minutes N", o.minutes, "Allow the exploration this much time, over all its runs", 1,
-           govern::kMostExploredMinutes)
+           evidence::govern::kMostExploredMinutes)
       .needs("--explore");
   c.text("--from TIME", o.from, "Allow the run from this time, in UTC").by_default("now");
   c.text("--until TIME", o.until, "Allow faults until this time").by_default("a day after --from");
@@ -496,4 +509,4 @@ const Registration kGovernNoteCommand(Task::Govern, "govern note", [](Command& c
 });
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

@@ -7,7 +7,7 @@
 
 #include "common/base/strings.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 constexpr std::size_t kColumns = 100;
@@ -149,4 +149,4 @@ std::string help_text(const Manual& manual, const Command& command) {
   return out;
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

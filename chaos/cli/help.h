@@ -9,7 +9,7 @@
 
 #include "chaos/cli/command.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 
 // The program itself, as a command without a name, then declare_commands().
 using Manual = std::vector<Command>;
@@ -30,4 +30,4 @@ using Manual = std::vector<Command>;
 
 [[nodiscard]] std::string help_text(const Manual& manual, const Command& command);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

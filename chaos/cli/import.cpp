@@ -2,11 +2,11 @@
 #include <iostream>
 
 #include "chaos/cli/command.h"
+#include "chaos/cli/import/imported_draft.h"
 #include "chaos/cli/init.h"
-#include "chaos/import/imported_draft.h"
 #include "common/base/strings.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 struct ImportOptions {
@@ -42,4 +42,4 @@ const Registration kImportCommand(Task::Write, "import", [](Command& c) {
 });
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

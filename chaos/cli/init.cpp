@@ -9,12 +9,12 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "chaos/base/text/shell_word.h"
 #include "chaos/cli/command.h"
+#include "chaos/cli/discover/system_draft.h"
 #include "chaos/cli/init.h"
-#include "chaos/discover/system_draft.h"
-#include "chaos/text/shell_word.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 struct InitOptions {
@@ -134,4 +134,4 @@ int write_draft(const std::string& file, std::string_view text, const std::strin
   return kExitPass;
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 
 enum class NextStep : std::uint8_t { DryRun, Explore };
 
@@ -13,4 +13,4 @@ enum class NextStep : std::uint8_t { DryRun, Explore };
 [[nodiscard]] int write_draft(const std::string& file, std::string_view text,
                               const std::string& summary, NextStep next = NextStep::DryRun);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

@@ -5,12 +5,12 @@
 #include <sstream>
 
 #include "chaos/cli/command.h"
+#include "chaos/engine/strategy/progress.h"
 #include "chaos/judge/judged_run.h"
 #include "chaos/judge/run_journal.h"
 #include "chaos/judge/stated_verdict.h"
-#include "chaos/strategy/progress.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 struct JudgeOptions {
@@ -18,29 +18,29 @@ struct JudgeOptions {
   bool json = false, without_signature = false;
 };
 
-Result<check::Verdict> judge_unsigned(const std::string& run_dir) {
-  Result<check::JudgedRun> judged = check::judge_folder_again(run_dir);
+Result<judge::Verdict> judge_unsigned(const std::string& run_dir) {
+  Result<judge::JudgedRun> judged = judge::judge_folder_again(run_dir);
   if (!judged) return judged.error();
   return std::move(judged->verdict);
 }
 
 Result<int> judge_command(const JudgeOptions& options) {
   const std::string run_dir = std::filesystem::path(options.run_dir).lexically_normal().string();
-  const Result<check::Verdict> verdict =
-      options.without_signature ? judge_unsigned(run_dir) : check::judge_finished(run_dir);
+  const Result<judge::Verdict> verdict =
+      options.without_signature ? judge_unsigned(run_dir) : judge::judge_finished(run_dir);
   if (!verdict) return verdict.error();
-  const std::string text = check::verdict_json(*verdict);
+  const std::string text = judge::verdict_json(*verdict);
   if (options.json) std::cout << text << std::flush;
-  print_verdict(*verdict, run_dir, program_name());
+  engine::print_verdict(*verdict, run_dir, program_name());
   std::ostringstream recorded;
   if (std::ifstream file(run_dir + "/verdict.json", std::ios::binary); file)
     recorded << file.rdbuf();
   // Today's worse result replaces the recorded one, and print_verdict() has named both.
   const bool superseded = verdict->other && verdict->other->rules < verdict->rules;
-  const check::Match match = check::compare_stated(recorded.str(), *verdict).match;
-  if (!superseded && match != check::Match::Identical && match != check::Match::OlderWording)
+  const judge::Match match = judge::compare_stated(recorded.str(), *verdict).match;
+  if (!superseded && match != judge::Match::Identical && match != judge::Match::OlderWording)
     std::cerr << "note: " << run_dir << "/verdict.json is missing or differs from this verdict\n";
-  return check::verdict_exit_code(verdict->verdict);
+  return judge::verdict_exit_code(verdict->verdict);
 }
 
 const Registration kJudgeCommand(Task::Results, "judge", [](Command& c) {
@@ -56,4 +56,4 @@ const Registration kJudgeCommand(Task::Results, "judge", [](Command& c) {
 });
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

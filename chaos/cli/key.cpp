@@ -2,33 +2,33 @@
 #include <filesystem>
 #include <iostream>
 
+#include "chaos/base/attestation/operator_key.h"
 #include "chaos/cli/command.h"
-#include "chaos/evidence/signing/operator_key.h"
 #include "common/runtime/process.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 namespace fs = std::filesystem;
 
 Result<int> key_new_command(const std::string& file) {
-  const Result<fs::path> path = file.empty() ? evidence::default_key_path() : fs::path(file);
+  const Result<fs::path> path = file.empty() ? default_key_path() : fs::path(file);
   if (!path) return path.error();
   runtime::KernelEntropy entropy;
-  const auto key = evidence::make_operator_key(*path, entropy);
+  const auto key = make_operator_key(*path, entropy);
   if (!key) return key.error();
-  std::cout << path->string() << "\n" << evidence::fingerprint(key->public_key()) << "\n";
+  std::cout << path->string() << "\n" << fingerprint(key->public_key()) << "\n";
   return kExitPass;
 }
 
 Result<int> key_show_command(const std::string& file) {
-  const Result<fs::path> path = file.empty() ? evidence::default_key_path() : fs::path(file);
+  const Result<fs::path> path = file.empty() ? default_key_path() : fs::path(file);
   if (!path) return path.error();
-  const auto key = evidence::read_operator_key(*path);
+  const auto key = read_operator_key(*path);
   if (!key) return key.error();
-  const auto pem = evidence::public_key_pem(key->public_key());
+  const auto pem = public_key_pem(key->public_key());
   if (!pem) return pem.error();
-  std::cout << evidence::fingerprint(key->public_key()) << "\n" << *pem;
+  std::cout << fingerprint(key->public_key()) << "\n" << *pem;
   return kExitPass;
 }
 
@@ -50,4 +50,4 @@ const Registration kKeyShowCommand(Task::Evidence, "key show", [](Command& c) {
 });
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

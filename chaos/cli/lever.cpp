@@ -3,12 +3,12 @@
 #include <iostream>
 
 #include "chaos/cli/command.h"
-#include "chaos/govern/audit_log.h"
-#include "chaos/govern/governed.h"
-#include "chaos/govern/lever.h"
-#include "chaos/govern/requirement.h"
+#include "chaos/evidence/govern/audit_log.h"
+#include "chaos/evidence/govern/governed.h"
+#include "chaos/evidence/govern/lever.h"
+#include "chaos/evidence/govern/requirement.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 struct LeverOptions {
@@ -24,23 +24,23 @@ std::string whole_reason(const LeverOptions& options) {
 
 // Runs on this machine obey the required folder, whatever an old ROULETTE_GOVERN names.
 Result<std::string> folder_of_lever(const LeverOptions& options) {
-  if (const auto required = govern::machine_requirements();
+  if (const auto required = evidence::govern::machine_requirements();
       options.folder.empty() && required && !required->empty())
     return required->front().folder.string();
-  return folder_to_manage(options.folder);
+  return evidence::govern::folder_to_manage(options.folder);
 }
 
 Status sign_engagement(const std::string& folder, const LeverOptions& options) {
-  const auto seat = seat_in(folder, options.key);
+  const auto seat = evidence::govern::seat_in(folder, options.key);
   if (!seat) return seat.error();
-  const auto engaged = govern::engage_lever(*seat, whole_reason(options));
+  const auto engaged = evidence::govern::engage_lever(*seat, whole_reason(options));
   return engaged ? engaged->logged : engaged.error();
 }
 
 void warn_if_runs_obey_another(const std::string& folder) {
-  if (const auto log = govern::log_text(folder); !log)
+  if (const auto log = evidence::govern::log_text(folder); !log)
     std::cerr << log.error().message << ": runs that use another governance folder continue\n";
-  const auto required = govern::machine_requirements();
+  const auto required = evidence::govern::machine_requirements();
   std::error_code error;
   if (required && !required->empty() &&
       !std::filesystem::equivalent(required->front().folder, folder, error))
@@ -53,15 +53,16 @@ Result<int> lever_engage_command(const LeverOptions& options) {
   const auto folder = folder_of_lever(options);
   if (!folder) return folder.error().with_context("THE LEVER IS NOT ENGAGED");
   const std::string reason = whole_reason(options);
-  const auto engaged = govern::engage_lever({*folder, nullptr}, reason);
+  const auto engaged = evidence::govern::engage_lever({*folder, nullptr}, reason);
   if (!engaged) return engaged.error();
   const Status logged = sign_engagement(*folder, options);
   std::cout << (engaged->was_engaged ? "already engaged" : "engaged")
             << ": running experiments stop now, and none starts until another person releases the "
                "lever\n";
   warn_if_runs_obey_another(*folder);
-  if (reason.size() > govern::kLongestReason)
-    std::cerr << "the first " << govern::kLongestReason << " bytes of the reason are kept\n";
+  if (reason.size() > evidence::govern::kLongestReason)
+    std::cerr << "the first " << evidence::govern::kLongestReason
+              << " bytes of the reason are kept\n";
   if (!logged)
     std::cerr << "the audit log does not record who engaged the lever (" << logged.error().message
               << "): the next run or release logs the stop, and an approver must release it\n";
@@ -71,9 +72,10 @@ Result<int> lever_engage_command(const LeverOptions& options) {
 Result<int> lever_release_command(const LeverOptions& options) {
   const auto folder = folder_of_lever(options);
   if (!folder) return folder.error();
-  const auto seat = seat_in(*folder, options.key);
+  const auto seat = evidence::govern::seat_in(*folder, options.key);
   if (!seat) return seat.error();
-  if (const Status released = govern::release_lever(*seat, whole_reason(options)); !released)
+  if (const Status released = evidence::govern::release_lever(*seat, whole_reason(options));
+      !released)
     return released.error();
   std::cout << "released: experiments can start\n";
   return kExitPass;
@@ -82,9 +84,10 @@ Result<int> lever_release_command(const LeverOptions& options) {
 Result<int> lever_status_command(const LeverOptions& options) {
   const auto folder = folder_of_lever(options);
   if (!folder) return folder.error();
-  const auto text = govern::log_text(*folder);
-  const govern::Reading log = text ? govern::read_log(*text) : govern::Reading();
-  if (const auto engaged = govern::describe_lever(*folder, log.standing)) {
+  const auto text = evidence::govern::log_text(*folder);
+  const evidence::govern::Reading log =
+      text ? evidence::govern::read_log(*text) : evidence::govern::Reading();
+  if (const auto engaged = evidence::govern::describe_lever(*folder, log.standing)) {
     std::cout << *engaged << "\n";
     return kExitFail;
   }
@@ -128,4 +131,4 @@ const Registration kLeverStatusCommand(Task::Govern, "lever status", [](Command&
 });
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

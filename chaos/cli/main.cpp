@@ -10,14 +10,14 @@
 
 #include <CLI/CLI.hpp>
 
+#include "chaos/base/text/nearest.h"
+#include "chaos/base/text/terminal_text.h"
 #include "chaos/cli/command.h"
 #include "chaos/cli/help.h"
-#include "chaos/text/nearest.h"
-#include "chaos/text/terminal_text.h"
 #include "common/base/strings.h"
 #include "common/runtime/planted_bug.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 constexpr char kEmpty[] = "the value is empty: is a variable not set?";
@@ -139,12 +139,12 @@ int dispatch(int argc, char** argv) {
 }
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli
 
 int main(int argc, char** argv) {
   roulette::chaos::filter_terminal_output();
   try {
-    return roulette::chaos::told(roulette::chaos::dispatch(argc, argv));
+    return roulette::chaos::told(roulette::chaos::cli::dispatch(argc, argv));
   } catch (const std::exception& error) {
     std::cerr << "internal error: " << error.what() << std::endl;
     return roulette::chaos::kExitInternal;

@@ -5,7 +5,7 @@
 
 #include "chaos/cli/help.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 struct ManOptions {
@@ -90,4 +90,4 @@ const Registration kManCommand(Task::Install, "man", [](Command& c) {
 });
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

@@ -3,10 +3,10 @@
 #include <iostream>
 
 #include "chaos/cli/command.h"
-#include "chaos/programme/postmortem.h"
+#include "chaos/evidence/programme/postmortem.h"
 #include "common/runtime/durable_file.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 namespace fs = std::filesystem;
@@ -19,7 +19,7 @@ struct PostmortemOptions {
 // may delete, is no place for them.
 Result<int> postmortem_command(const PostmortemOptions& options) {
   const std::string run_dir = fs::path(options.run_dir).lexically_normal().string();
-  const auto incident = programme::read_incident(run_dir);
+  const auto incident = evidence::programme::read_incident(run_dir);
   if (!incident) return incident.error();
   const fs::path folder = options.out_dir;
   const std::pair<fs::path, std::string> drafts[] = {
@@ -53,4 +53,4 @@ const Registration kPostmortemCommand(Task::Results, "postmortem", [](Command& c
 });
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

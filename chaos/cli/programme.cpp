@@ -4,21 +4,21 @@
 #include <filesystem>
 #include <iostream>
 
+#include "chaos/base/attestation/time_token.h"
+#include "chaos/base/text/terminal_text.h"
 #include "chaos/cli/command.h"
 #include "chaos/evidence/bundle.h"
-#include "chaos/evidence/signing/time_token.h"
+#include "chaos/evidence/programme/audit_logs.h"
+#include "chaos/evidence/programme/programme.h"
 #include "chaos/experiment/desktop_files.h"
-#include "chaos/programme/audit_logs.h"
-#include "chaos/programme/programme.h"
-#include "chaos/text/terminal_text.h"
 #include "common/base/strings.h"
 #include "common/runtime/durable_file.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 namespace fs = std::filesystem;
-using programme::Gravity;
+using evidence::programme::Gravity;
 
 struct ProgrammeOptions {
   std::string folder, as_of;
@@ -30,7 +30,7 @@ constexpr char kReport[] = "programme.json";
 constexpr std::size_t kMaxProgrammeBytes = 1 << 20;
 constexpr std::size_t kMostBundles = 1000;
 
-Result<programme::ProgrammeFile> read_file(const fs::path& folder) {
+Result<evidence::programme::ProgrammeFile> read_file(const fs::path& folder) {
   const std::string path = (folder / kProgrammeFile).string();
   const auto text = runtime::read_whole_file(path, kMaxProgrammeBytes);
   if (!text)
@@ -38,14 +38,15 @@ Result<programme::ProgrammeFile> read_file(const fs::path& folder) {
         ErrorKind::Usage,
         text.error().message +
             "; this file names the operator and the testers: see docs/PROGRAMME.md for a template"};
-  return programme::parse_programme({text->begin(), text->end()}, path);
+  return evidence::programme::parse_programme({text->begin(), text->end()}, path);
 }
 
 Result<std::vector<std::string>> bundles_in(const fs::path& folder) {
   std::vector<std::string> out;
   std::error_code error;
   for (fs::directory_iterator i(folder, error), end; !error && i != end; i.increment(error))
-    if (evidence::has_bundle_suffix(i->path()) && !is_desktop_file(i->path().filename().string()))
+    if (evidence::has_bundle_suffix(i->path()) &&
+        !experiment::is_desktop_file(i->path().filename().string()))
       out.push_back(i->path().filename().string());
   if (error) return Error{ErrorKind::Usage, folder.string() + ": " + error.message()};
   if (out.size() > kMostBundles)
@@ -56,26 +57,28 @@ Result<std::vector<std::string>> bundles_in(const fs::path& folder) {
   return out;
 }
 
-Result<programme::Programme> read_year(const fs::path& folder, const programme::ProgrammeFile& file,
-                                       programme::Day as_of) {
-  const auto authority = file.tsa.empty()
-                             ? std::string()
-                             : evidence::read_authority_certificates((folder / file.tsa).string());
+Result<evidence::programme::Programme> read_year(const fs::path& folder,
+                                                 const evidence::programme::ProgrammeFile& file,
+                                                 evidence::programme::Day as_of) {
+  const auto authority =
+      file.tsa.empty() ? std::string() : read_authority_certificates((folder / file.tsa).string());
   if (!authority) return authority.error().with_context("`tsa` of programme.yaml");
   const auto names = bundles_in(folder);
   if (!names) return names.error();
-  programme::AuditLogs logs;
+  evidence::programme::AuditLogs logs;
   for (const auto& entry : file.governance) logs.add_folder(folder, entry, *authority);
-  std::vector<programme::FoundBundle> bundles;
+  std::vector<evidence::programme::FoundBundle> bundles;
   for (const std::string& name : *names) {
     std::cerr << "verifying " << name << std::endl;
     const auto keep_log = [&](std::string text) { logs.add_copy(name, std::move(text)); };
-    bundles.push_back({name, programme::read_test((folder / name).string(), *authority, keep_log)});
+    bundles.push_back(
+        {name, evidence::programme::read_test((folder / name).string(), *authority, keep_log)});
   }
-  return make_programme(file, bundles, logs, as_of, programme::day_of(std::time(nullptr)));
+  return make_programme(file, bundles, logs, as_of,
+                        evidence::programme::day_of(std::time(nullptr)));
 }
 
-Status write(const fs::path& folder, const programme::Programme& made) {
+Status write(const fs::path& folder, const evidence::programme::Programme& made) {
   const std::string page = programme_page(made), report = programme_json(made);
   const Status written =
       runtime::write_file_durably(folder / kPage, as_bytes(std::string_view(page)), 0644);
@@ -83,8 +86,8 @@ Status write(const fs::path& folder, const programme::Programme& made) {
   return runtime::write_file_durably(folder / kReport, as_bytes(std::string_view(report)), 0644);
 }
 
-void print_concerns(const programme::Programme& made) {
-  for (const programme::Concern& concern : made.concerns)
+void print_concerns(const evidence::programme::Programme& made) {
+  for (const evidence::programme::Concern& concern : made.concerns)
     std::cerr << (concern.gravity == Gravity::Finding ? "finding    " : "not shown  ")
               << visible_line((concern.service.empty() ? "" : concern.service + ": ") +
                               concern.what)
@@ -101,9 +104,9 @@ Result<int> programme_command(const ProgrammeOptions& options) {
   const fs::path folder = options.folder;
   const auto file = read_file(folder);
   if (!file) return file.error();
-  programme::Day as_of = programme::day_of(std::time(nullptr));
+  evidence::programme::Day as_of = evidence::programme::day_of(std::time(nullptr));
   if (!options.as_of.empty()) {
-    const auto day = programme::read_day(options.as_of);
+    const auto day = evidence::programme::read_day(options.as_of);
     if (!day)
       return Error{ErrorKind::Usage,
                    "--as-of " + options.as_of + ": not a valid date; write it like 2026-12-31"};
@@ -111,7 +114,7 @@ Result<int> programme_command(const ProgrammeOptions& options) {
   }
   const auto read = read_year(folder, *file, as_of);
   if (!read) return read.error();
-  const programme::Programme& made = *read;
+  const evidence::programme::Programme& made = *read;
   if (const Status written = write(folder, made); !written) return written.error();
   print_concerns(made);
   std::cout << (folder / kPage).string() << "\n" << (folder / kReport).string() << "\n";
@@ -132,4 +135,4 @@ const Registration kProgrammeCommand(Task::Evidence, "programme", [](Command& c)
 });
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

@@ -6,19 +6,19 @@
 #include <filesystem>
 #include <iostream>
 
+#include "chaos/base/files/file_writer.h"
+#include "chaos/base/files/record_file.h"
+#include "chaos/base/files/temporary_path.h"
+#include "chaos/base/process/own_files.h"
+#include "chaos/base/process/program_answer.h"
 #include "chaos/cli/command.h"
 #include "chaos/cli/report.h"
 #include "chaos/evidence/attached.h"
 #include "chaos/evidence/bundle_files.h"
-#include "chaos/explore/record/views.h"
-#include "chaos/process/own_files.h"
-#include "chaos/process/program_answer.h"
-#include "chaos/records/file_writer.h"
-#include "chaos/records/record_file.h"
-#include "chaos/records/temporary_path.h"
+#include "chaos/view/exploration/views.h"
 #include "common/runtime/durable_file.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 namespace fs = std::filesystem;
@@ -37,7 +37,7 @@ constexpr const char* kBrowsers[] = {"chromium", "chromium-browser", "google-chr
 Status run_program(const std::string& what, std::vector<std::string> argv, const fs::path& page) {
   argv.insert(argv.begin(), {"/usr/bin/timeout", std::to_string(kProgramLimitS)});
   const fs::path said = page.string() + ".log";
-  const Status done = system::run_into(argv, said);
+  const Status done = run_into(argv, said);
   std::error_code ignored;
   for (const fs::path& litter : {said, fs::path(said.string() + ".stderr")})
     fs::remove(litter, ignored);
@@ -53,7 +53,7 @@ Result<fs::path> web_folder(const std::string& given) {
 }
 
 Status render(const fs::path& web, const fs::path& model, const fs::path& page) {
-  const std::optional<fs::path> node = system::program_on_path("node");
+  const std::optional<fs::path> node = program_on_path("node");
   if (!node)
     return Error{ErrorKind::Preflight,
                  "a report needs Node.js (18 or newer) on PATH: apt-get install nodejs"};
@@ -68,7 +68,7 @@ Status render(const fs::path& web, const fs::path& model, const fs::path& page) 
 
 Status print_to_pdf(const fs::path& page) {
   for (const char* name : kBrowsers) {
-    const std::optional<fs::path> browser = system::program_on_path(name);
+    const std::optional<fs::path> browser = program_on_path(name);
     if (!browser) continue;
     const fs::path pdf = fs::path(page).replace_extension(".pdf");
     const Status printed = run_program(
@@ -161,7 +161,7 @@ Status make_report(const std::string& run_dir, const std::string& page,
   if (explore::is_exploration(run_dir)) {
     const Result<explore::Exploration> exploration = explore::read_exploration(run_dir);
     if (!exploration) return exploration.error();
-    return runtime::write_file_durably(page, as_bytes(exploration_html(*exploration)), 0644);
+    return runtime::write_file_durably(page, as_bytes(view::exploration_html(*exploration)), 0644);
   }
   if (const Result<fs::path> web = web_folder(web_dir); !web) return web.error();  // before judging
   const Result<std::string> model = report_model(run_dir);
@@ -173,15 +173,15 @@ Status render_report(const std::string& model, const std::string& page,
                      const std::string& web_dir) {
   const Result<fs::path> web = web_folder(web_dir);
   if (!web) return web.error();
-  const auto scratch = records::make_temporary_folder("roulette-report");
+  const auto scratch = files::make_temporary_folder("roulette-report");
   if (!scratch) return scratch.error();
   const fs::path source = (*scratch)->path() / evidence::kReportModelFile;
   const fs::path draft = (*scratch)->path() / evidence::kReportFile;
-  Status done = records::write_scratch_file(source, records::producer_of(model));
+  Status done = files::write_scratch_file(source, files::producer_of(model));
   if (done) done = render(*web, source, draft);
   if (!done) return done;
-  const auto content = [&](const records::Sink& out) { return records::read_record(draft, out); };
-  return records::write_atomically(page, content, {});
+  const auto content = [&](const files::Sink& out) { return files::read_record(draft, out); };
+  return files::write_atomically(page, content, {});
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

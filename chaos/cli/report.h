@@ -5,7 +5,7 @@
 
 #include "common/base/result.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 
 // Writes `page` and prints nothing. `web_dir` holds render.mjs; empty: the installed one.
 // Preflight, with the remedy, if this machine lacks something.
@@ -16,4 +16,4 @@ namespace roulette::chaos {
 [[nodiscard]] Status render_report(const std::string& model, const std::string& page,
                                    const std::string& web_dir);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

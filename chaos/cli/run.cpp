@@ -1,9 +1,9 @@
 // `roulette run`: runs experiments, each to a verdict.
 #include "chaos/cli/command.h"
+#include "chaos/engine/strategy/repeat_strategy.h"
 #include "chaos/fault/fault_kind.h"
-#include "chaos/strategy/repeat_strategy.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 const Registration kRunCommand(Task::Run, "run", [](Command& c) {
@@ -13,8 +13,8 @@ const Registration kRunCommand(Task::Run, "run", [](Command& c) {
   c.exit_codes = "1: the verdict is `fail`, or the run is worse than its --baseline.";
   c.reads_planted_bug = true;
   c.list_title = "Faults that an experiment can inject";
-  for (const auto& fault : fault_table()) c.list.push_back({fault->name, fault->summary});
-  auto& o = c.runs(run_command);
+  for (const auto& fault : fault::fault_table()) c.list.push_back({fault->name, fault->summary});
+  auto& o = c.runs(engine::run_command);
   o.program = program_name();
   c.text("PATH", o.paths, "Experiment files, or folders of them").required();
   c.number("--seed N", o.seed, "Draw the schedule from this seed").by_default("seed in the file");
@@ -40,4 +40,4 @@ const Registration kRunCommand(Task::Run, "run", [](Command& c) {
 });
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

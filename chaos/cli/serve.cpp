@@ -3,15 +3,15 @@
 #include <filesystem>
 #include <iostream>
 
+#include "chaos/base/process/own_files.h"
 #include "chaos/cli/command.h"
-#include "chaos/govern/governed.h"
-#include "chaos/process/own_files.h"
-#include "chaos/serve/console.h"
-#include "chaos/strategy/one_run.h"
-#include "chaos/strategy/planned.h"
-#include "chaos/target/cluster/environment.h"
+#include "chaos/cluster/target/environment.h"
+#include "chaos/engine/strategy/one_run.h"
+#include "chaos/engine/strategy/planned.h"
+#include "chaos/evidence/govern/governed.h"
+#include "chaos/view/serve/console.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 namespace fs = std::filesystem;
@@ -36,31 +36,32 @@ Status check_origin(const std::string& origin) {
 }
 
 // By the same functions as `govern plan`, `govern approve` and `run`.
-serve::Deeds deeds_under(const fs::path& rules) {
-  return {[rules](const serve::RunOrder& order) -> Result<nlohmann::json> {
-            RunOptions options;
+view::serve::Deeds deeds_under(const fs::path& rules) {
+  return {[rules](const view::serve::RunOrder& order) -> Result<nlohmann::json> {
+            engine::RunOptions options;
             options.seed = order.seed;
             options.duration_s = order.duration_s;
-            const auto experiment = complete_experiment(order.file.string(), options);
+            const auto experiment = engine::complete_experiment(order.file.string(), options);
             if (!experiment) return experiment.error();
-            return planned(rules, *experiment, PlanKind::Run);
+            return engine::planned(rules, *experiment, engine::PlanKind::Run);
           },
-          [rules](const nlohmann::json& plan) { return checked_plan(rules, plan); }};
+          [rules](const nlohmann::json& plan) { return engine::checked_plan(rules, plan); }};
 }
 
 Result<int> serve_command(const ServeOptions& options) {
   // The runs that it starts obey the same folder.
-  if (!options.govern.empty()) ::setenv(kGovernVariable, options.govern.c_str(), 1);
+  if (!options.govern.empty())
+    ::setenv(evidence::govern::kGovernVariable, options.govern.c_str(), 1);
   for (const std::string& origin : options.origins)
     if (const Status good = check_origin(origin); !good) return good.error();
-  const Result<std::string> runs = runs_folder(options.runs_dir);
+  const Result<std::string> runs = engine::runs_folder(options.runs_dir);
   if (!runs) return runs.error();
   const auto web = shipped(Shipped::LivePage);
   if (!web)
     return Error{
         ErrorKind::Preflight,
         "cannot find the live page's files: run this program from its installation or checkout"};
-  serve::ConsoleOptions console;
+  view::serve::ConsoleOptions console;
   console.runs_dir = *runs;
   console.web_dir = *web;
   console.tool = own_folder() / "roulette";
@@ -70,18 +71,18 @@ Result<int> serve_command(const ServeOptions& options) {
       options.token_file.empty() ? fs::path(*runs) / "serve.token" : fs::path(options.token_file);
   console.port = options.port;
   console.origins = options.origins;
-  const auto folder = folder_to_obey("");
+  const auto folder = evidence::govern::folder_to_obey("");
   if (!folder) return folder.error();
   if (const std::optional<std::string>& rules = *folder) {
-    watch_lever(*rules);
+    evidence::govern::watch_lever(*rules);
     console.rules = fs::absolute(*rules).lexically_normal();
     console.deeds = deeds_under(console.rules);
   }
 
   runtime::EventLoop loop;
-  auto opened = serve::Console::open(loop, std::move(console));
+  auto opened = view::serve::Console::open(loop, std::move(console));
   if (!opened) return opened.error();
-  serve::Console& live = **opened;
+  view::serve::Console& live = **opened;
   runtime::TerminationSignals signals(loop, [&] {
     std::cerr << "stopping; a run that was started from the page is stopped first" << std::endl;
     live.finish([&loop] { loop.stop(); });
@@ -112,4 +113,4 @@ const Registration kServeCommand(Task::Run, "serve", [](Command& c) {
 });
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

@@ -5,28 +5,28 @@
 
 #include <unistd.h>
 
+#include "chaos/base/process/own_files.h"
+#include "chaos/base/process/spawner.h"
 #include "chaos/cli/command.h"
-#include "chaos/process/own_files.h"
-#include "chaos/process/spawner.h"
-#include "chaos/target/cluster/cluster.h"
-#include "chaos/target/cluster/environment.h"
-#include "chaos/target/cluster/node_version.h"
+#include "chaos/cluster/target/cluster.h"
+#include "chaos/cluster/target/environment.h"
+#include "chaos/cluster/target/node_version.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 // Somebody else's, in a version that will do: empty where there is anything to fetch or to check.
 std::string programs_of_the_machine(const std::filesystem::path& fetched) {
-  const Result<Binaries> found = find_binaries({}, true);
+  const Result<cluster::Binaries> found = cluster::find_binaries({}, true);
   if (!found) return "";
   std::string words;
   for (const auto& argv : {std::vector{found->etcd}, found->bitcoind}) {
-    const std::string version = version_line(argv);
+    const std::string version = cluster::version_line(argv);
     if (version.empty() || argv.back().starts_with(fetched.string() + "/")) return "";
     words += "  " + version + " (" + argv.back() + ")\n";
   }
-  const auto node = read_node_version(version_line(found->bitcoind));
-  return node && *node >= kOldestNode ? words : "";
+  const auto node = cluster::read_node_version(cluster::version_line(found->bitcoind));
+  return node && *node >= cluster::kOldestNode ? words : "";
 }
 
 Result<int> setup_command() {
@@ -57,4 +57,4 @@ const Registration kSetupCommand(Task::Install, "setup", [](Command& c) {
 });
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

@@ -12,7 +12,7 @@
 #include "chaos/tap/tap.h"
 #include "common/base/strings.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 struct TapOptions {
@@ -20,12 +20,12 @@ struct TapOptions {
 };
 
 Result<int> tap_serve_command(const TapOptions& options) {
-  const Result<std::string> control = system::tap_control(options.listen);
+  const Result<std::string> control = tap::tap_control(options.listen);
   if (!control) return control.error();
   const auto warn = [&options](const std::string& what) {
     std::cerr << "tap " << options.listen << ": " << what << '\n';
   };
-  const auto tap = system::Tap::open({options.listen, options.to, *control, warn});
+  const auto tap = tap::Tap::open({options.listen, options.to, *control, warn});
   if (!tap) return tap.error();
   sigset_t ends;
   ::sigemptyset(&ends);
@@ -43,16 +43,16 @@ Result<int> tap_serve_command(const TapOptions& options) {
 }
 
 Result<int> tap_list_command() {
-  for (const system::StandingTap& tap : system::standing_taps()) {
+  for (const tap::StandingTap& tap : tap::standing_taps()) {
     std::cout << tap.listen << " leads to " << tap.to << ", process " << tap.pid << ", "
               << counted(tap.links, "connection") << (tap.held ? ", held by a run" : "")
-              << (tap.outdated ? std::string("; it ") + system::kOutdatedTap : "") << "\n";
+              << (tap.outdated ? std::string("; it ") + tap::kOutdatedTap : "") << "\n";
   }
   return kExitPass;
 }
 
 Result<int> tap_stop_command(const TapOptions& options) {
-  const Status stopped = system::stop_tap(options.listen);
+  const Status stopped = tap::stop_tap(options.listen);
   return stopped ? Result<int>(kExitPass) : stopped.error();
 }
 
@@ -82,4 +82,4 @@ const Registration kTapStopCommand(Task::Write, "tap stop", [](Command& c) {
 });
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

@@ -6,19 +6,19 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/canary/verify_chain.h"
+#include "chaos/base/attestation/operator_key.h"
 #include "chaos/cli/command.h"
+#include "chaos/cluster/ceremony/ceremony_bundle.h"
 #include "chaos/evidence/bundle.h"
-#include "chaos/evidence/ceremony/ceremony_bundle.h"
+#include "chaos/evidence/canary/verify_chain.h"
 #include "chaos/evidence/exploration/exploration_bundle.h"
-#include "chaos/evidence/signing/operator_key.h"
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/views.h"
 #include "chaos/judge/verdict_summary.h"
 #include "common/base/strings.h"
 #include "common/runtime/durable_file.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 namespace fs = std::filesystem;
@@ -67,17 +67,17 @@ std::string time_stamp_words(const evidence::Verification& found) {
 
 // All that is said of the verdict is derived from the records, never quoted from the bundle.
 void print_derived(const evidence::Verification& found) {
-  const check::Verdict& verdict = *found.verdict;
+  const judge::Verdict& verdict = *found.verdict;
   std::cout << "rules: " << verdict.rules << "\n";
-  for (const std::string& line : check::coverage_lines(verdict))
+  for (const std::string& line : judge::coverage_lines(verdict))
     std::cout << "coverage: " << line << "\n";
   for (const evidence::TestedItem& item : found.tested)
     std::cout << "tested: " << evidence::tested_line(item) << "\n";
   print_older_text(found);
-  std::cout << "verdict, derived again from the records: " << check::verdict_name(verdict.verdict)
+  std::cout << "verdict, derived again from the records: " << judge::verdict_name(verdict.verdict)
             << "\n"
             << verdict.headline << "\n";
-  for (const std::string& line : check::other_result_lines(verdict)) std::cout << line << "\n";
+  for (const std::string& line : judge::other_result_lines(verdict)) std::cout << line << "\n";
 }
 
 void print_consistent(const evidence::Verification& found) {
@@ -118,8 +118,8 @@ int verify_code(const evidence::Verification& found) {
 
 json todays_result(const evidence::Verification& found) {
   if (!found.verdict) return nullptr;
-  const check::Verdict& verdict = *found.verdict;
-  return check::verdict_name(verdict.other ? verdict.other->verdict : verdict.verdict);
+  const judge::Verdict& verdict = *found.verdict;
+  return judge::verdict_name(verdict.other ? verdict.other->verdict : verdict.verdict);
 }
 
 json as_json(const evidence::Verification& found) {
@@ -138,7 +138,7 @@ json as_json(const evidence::Verification& found) {
           {"audit_log", found.audit ? json(found.audit->fingerprint) : json(nullptr)},
           {"approved_by", found.audit ? json(found.audit->approvers) : json(nullptr)},
           {"verdict",
-           found.verdict ? json(check::verdict_name(found.verdict->verdict)) : json(nullptr)},
+           found.verdict ? json(judge::verdict_name(found.verdict->verdict)) : json(nullptr)},
           {"rules", found.verdict ? json(found.verdict->rules) : json(nullptr)},
           {"verdict_under_current_rules", todays_result(found)},
           {"covered_by_signature_only", found.older_text},
@@ -149,7 +149,7 @@ json as_json(const evidence::Verification& found) {
 json exploration_counts(const explore::Exploration& exploration) {
   std::map<std::string, std::size_t> cells, runs;
   for (const explore::Cell& cell : exploration.cells)
-    ++cells[std::string(status_row(cell.result.status).word)];
+    ++cells[std::string(record::status_row(cell.result.status).word)];
   for (const explore::RunEntry& run : exploration.runs) ++runs[run.verdict];
   return {{"cells", cells}, {"runs", runs}};
 }
@@ -174,7 +174,7 @@ void print_exploration(const evidence::ExplorationVerification& found) {
   for (const explore::Finding& finding : found.exploration->findings)
     std::cout << "finding: " << finding.code << "\n";
   std::cout << "verdict, derived again from the records: "
-            << check::verdict_name(explore::verdict_of(*found.exploration)) << "\n";
+            << judge::verdict_name(explore::verdict_of(*found.exploration)) << "\n";
 }
 
 Result<int> verify_exploration(const VerifyOptions& options,
@@ -189,7 +189,7 @@ Result<int> verify_exploration(const VerifyOptions& options,
     if (found->exploration) {
       out["exploration"] = exploration_counts(*found->exploration);
       out["exploration"]["allowed_by"] = found->allowed_by;
-      out["verdict"] = check::verdict_name(explore::verdict_of(*found->exploration));
+      out["verdict"] = judge::verdict_name(explore::verdict_of(*found->exploration));
     }
     std::cout << out.dump(2) << "\n";
     return verify_code(bundle);
@@ -203,7 +203,7 @@ Result<int> verify_exploration(const VerifyOptions& options,
 Result<int> verify_ceremonies(const VerifyOptions& options,
                               const evidence::UnpackedRecords& unpacked,
                               const evidence::Requirements& required) {
-  const auto found = evidence::verify_ceremony_bundle(unpacked, required);
+  const auto found = cluster::verify_ceremony_bundle(unpacked, required);
   if (!found) return found.error().with_context(options.bundle);
   const auto& [bundle, history] = *found;
   if (options.json) {
@@ -225,17 +225,18 @@ Result<int> verify_ceremonies(const VerifyOptions& options,
 }
 
 Result<int> verify_segments(const VerifyOptions& options, const evidence::Requirements& required) {
-  const auto verify_one = [&](const fs::path& file) -> Result<canary::BundleFacts> {
+  const auto verify_one = [&](const fs::path& file) -> Result<evidence::canary::BundleFacts> {
     const auto found = evidence::verify_bundle_file(file, required);
     if (!found) return found.error();
-    canary::BundleFacts facts{found->findings, found->run, found->signer, "", 0, found->whole()};
+    evidence::canary::BundleFacts facts{found->findings, found->run, found->signer, "", 0,
+                                        found->whole()};
     if (const auto& verdict = found->verdict) {
-      facts.verdict = check::verdict_name(verdict->verdict);
+      facts.verdict = judge::verdict_name(verdict->verdict);
       facts.seed = verdict->seed;
     }
     return facts;
   };
-  return canary::verify_chain(
+  return evidence::canary::verify_chain(
       {options.bundle, required.trusted, options.head, verify_one, options.json});
 }
 
@@ -245,7 +246,7 @@ Result<int> verify_command(const VerifyOptions& options) {
                                        ": not a valid fingerprint (SHA256: and 64 hex digits)"};
   std::string trusted;
   if (options.trust) {
-    const auto named = evidence::trusted_fingerprint(*options.trust);
+    const auto named = trusted_fingerprint(*options.trust);
     if (!named) return named.error();
     trusted = *named;
   }
@@ -254,7 +255,8 @@ Result<int> verify_command(const VerifyOptions& options) {
                              : runtime::read_whole_file(options.authority, kMaxCertificate);
   if (!authority) return Error{ErrorKind::Usage, authority.error().message};
   std::error_code unused;
-  const bool is_chain = fs::is_directory(fs::path(options.bundle) / canary::kLinks.folder, unused);
+  const bool is_chain =
+      fs::is_directory(fs::path(options.bundle) / evidence::canary::kLinks.folder, unused);
   if (!is_chain && !options.head.empty())
     return Error{ErrorKind::Usage, "--head applies only to the folder of a canary"};
   if (!is_chain && fs::is_directory(options.bundle))
@@ -267,7 +269,7 @@ Result<int> verify_command(const VerifyOptions& options) {
   const auto unpacked = evidence::UnpackedRecords::of_file(options.bundle);
   if (unpacked && evidence::is_exploration_bundle(*unpacked))
     return verify_exploration(options, *unpacked, required);
-  if (unpacked && evidence::is_ceremony_bundle(*unpacked))
+  if (unpacked && cluster::is_ceremony_bundle(*unpacked))
     return verify_ceremonies(options, *unpacked, required);
   const auto found = evidence::verify_unpacked(unpacked, required);
   if (!found) return found.error().with_context(options.bundle);
@@ -303,4 +305,4 @@ const Registration kVerifyCommand(Task::Evidence, "verify", [](Command& c) {
 });
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

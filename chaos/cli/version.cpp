@@ -7,7 +7,7 @@
 #include "common/base/mutants.h"
 #include "common/crypto/schemes.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cli {
 namespace {
 
 int version_command(const bool& as_json) {
@@ -38,4 +38,4 @@ const Registration kVersionCommand(Task::Install, "version", [](Command& c) {
 });
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cli

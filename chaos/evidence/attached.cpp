@@ -10,11 +10,11 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/text/shallow_json.h"
+#include "chaos/base/text/shallow_json.h"
 #include "common/base/bytes.h"
 #include "common/crypto/hash.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 namespace {
 
 using Json = nlohmann::ordered_json;
@@ -263,7 +263,7 @@ constexpr std::array<Source, 3> kSources{
       &AttachedTexts::compare, compare_of}}};
 
 Json shown_of(const Source& source, std::string_view text) {
-  const Json read = chaos::parse_shallow<Json>(text);
+  const Json read = parse_shallow<Json>(text);
   if (!read.is_object()) throw Misfit{"not a JSON object"};
   Json out{{"file", source.file}, {"sha256", to_hex(crypto::sha256(as_bytes(text)))}};
   out.update(source.shown(read));
@@ -296,4 +296,4 @@ Json attached_json(const AttachedTexts& texts) {
   return out;
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

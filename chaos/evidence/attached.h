@@ -11,7 +11,7 @@
 
 #include "common/base/result.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 
 inline constexpr char kMatrixFile[] = "attached/matrix.json";    // `roulette matrix`
 inline constexpr char kMutantsFile[] = "attached/mutants.json";  // `roulette mutants --json`
@@ -28,4 +28,4 @@ struct AttachedTexts {
 // Only for texts that hold.
 [[nodiscard]] nlohmann::ordered_json attached_json(const AttachedTexts& texts);
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

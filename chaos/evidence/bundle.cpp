@@ -7,13 +7,13 @@
 #include "chaos/evidence/views.h"
 #include "chaos/judge/stated_verdict.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 namespace {
 
 Status settle_page(RunFiles& files, const std::string& run_dir, const std::string& model,
                    const Packing& packing) {
   // The page of an earlier release shows that release's views.
-  const bool of_older_release = check::stated_wording(files.text("verdict.json")) < kViews;
+  const bool of_older_release = judge::stated_wording(files.text("verdict.json")) < kViews;
   const bool wanted = of_older_release || !files.has(kReportFile);
   if (wanted && packing.make_page && packing.make_page(model)) {
     if (Status read = files.add_from(run_dir, kReportFile); !read) return read;
@@ -41,9 +41,9 @@ Result<SealedRun> seal_run(const std::string& run_dir, const OperatorKey& key,
         ErrorKind::Preflight,
         run_dir + "/experiment.yaml, " + derived->written_secret +
             ". Every reader of the bundle would see it: remove it and run the experiment again"};
-  const check::Match match =
-      check::compare_stated(files->text("verdict.json"), derived->verdict).match;
-  if (match != check::Match::Identical && match != check::Match::OlderWording)
+  const judge::Match match =
+      judge::compare_stated(files->text("verdict.json"), derived->verdict).match;
+  if (match != judge::Match::Identical && match != judge::Match::OlderWording)
     return Error{ErrorKind::Preflight,
                  run_dir +
                      ": verdict.json does not match the records (`roulette judge` prints their "
@@ -90,4 +90,4 @@ bool has_bundle_suffix(const std::filesystem::path& file) {
          (file.extension() == ".gz" ? file.stem() : file).extension() == ".tar";
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

@@ -24,19 +24,19 @@
 #include <string_view>
 #include <vector>
 
-#include "chaos/evidence/signing/dsse.h"
-#include "chaos/evidence/signing/time_token.h"
+#include "chaos/base/attestation/dsse.h"
+#include "chaos/base/attestation/time_token.h"
+#include "chaos/evidence/govern/audited_run.h"
 #include "chaos/evidence/tested.h"
-#include "chaos/govern/audited_run.h"
 #include "chaos/judge/verdict.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 
 struct Bundle {
   std::string run;
   std::string archive;  // empty after write_bundle()
   std::size_t files = 0;
-  check::Verdict verdict;  // as derived from the records now
+  judge::Verdict verdict;  // as derived from the records now
 };
 
 // Of a finished run's folder. Preflight when the records do not give the verdict that the folder
@@ -70,7 +70,7 @@ struct Verification {
   std::optional<TimeStamp> time_stamp;
   std::string identity;      // the cluster's key that signed the records, hex; empty: none did
   std::optional<govern::AuditedRun> audit;  // by whom the run was allowed; nothing: under no rules
-  std::optional<check::Verdict> verdict;    // derived again under its rules; `other`: today's
+  std::optional<judge::Verdict> verdict;    // derived again under its rules; `other`: today's
   bool report_page = false;               // there is one; how it presents figures nobody checks
   std::vector<std::string> findings;      // each names a file, a record or a process
   std::int64_t views = 0;                 // as the manifest numbers them
@@ -98,12 +98,12 @@ struct Verification {
 // ustar.h says what to do). Usage for the bundle of an exploration (exploration/).
 [[nodiscard]] Result<Verification> verify_bundle(
     std::string_view archive, const std::string& trusted, const std::string& authority = {},
-    const std::string& governance = {}, check::RulesVersion min_rules = check::kFirstRules);
+    const std::string& governance = {}, judge::RulesVersion min_rules = judge::kFirstRules);
 
 // What a bundle must meet; each member is the parameter of verify_bundle() with that name.
 struct Requirements {
   std::string trusted = {}, authority = {}, governance = {};
-  check::RulesVersion min_rules = check::kFirstRules;
+  judge::RulesVersion min_rules = judge::kFirstRules;
 };
 // verify_bundle() for a file of any size, plain or compressed.
 [[nodiscard]] Result<Verification> verify_bundle_file(const std::filesystem::path& file,
@@ -118,4 +118,4 @@ using OnVerifiedRun = std::function<void(const UnpackedRecords&, const Derived&)
                                                    const Requirements& required,
                                                    const OnVerifiedRun& on_run = {});
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

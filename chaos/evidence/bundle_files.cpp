@@ -10,10 +10,12 @@
 #include <nlohmann/json.hpp>
 #include <sys/stat.h>
 
+#include "chaos/base/attestation/run_identity.h"
+#include "chaos/base/files/file_writer.h"
+#include "chaos/base/files/record_file.h"
 #include "chaos/evidence/attached.h"
 #include "chaos/evidence/event_chain.h"
 #include "chaos/evidence/limits.h"
-#include "chaos/evidence/signing/run_identity.h"
 #include "chaos/evidence/statement.h"
 #include "chaos/evidence/views.h"
 #include "chaos/experiment/desktop_files.h"
@@ -22,14 +24,11 @@
 #include "chaos/experiment/request_checks.h"
 #include "chaos/judge/run_journal.h"
 #include "chaos/judge/stated_verdict.h"
-#include "chaos/records/file_writer.h"
-#include "chaos/records/record_file.h"
 #include "common/base/json_text.h"
 #include "common/crypto/hash.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 namespace {
-
 
 namespace fs = std::filesystem;
 
@@ -47,10 +46,10 @@ std::string name_of(const fs::path& folder) {
   return fs::canonical(folder, error).filename().string();
 }
 
-std::set<std::uint64_t> proven_rules(const std::vector<check::FaultRecord>& faults) {
+std::set<std::uint64_t> proven_rules(const std::vector<judge::FaultRecord>& faults) {
   std::set<std::uint64_t> out;
-  for (const check::FaultRecord& fault : faults) out.insert(fault.rule);
-  for (const check::FaultRecord& fault : faults) {
+  for (const judge::FaultRecord& fault : faults) out.insert(fault.rule);
+  for (const judge::FaultRecord& fault : faults) {
     if (!fault.counts()) out.erase(fault.rule);
   }
   return out;
@@ -59,17 +58,17 @@ std::set<std::uint64_t> proven_rules(const std::vector<check::FaultRecord>& faul
 // Changes when the file is written or replaced. No program can set the time of the last change.
 std::string file_version(const fs::path& path) {
   struct stat facts {};
-  if (::stat(records::stored_path(path).c_str(), &facts) != 0) return "";
+  if (::stat(files::stored_path(path).c_str(), &facts) != 0) return "";
   return std::to_string(facts.st_ino) + " " + std::to_string(facts.st_size) + " " +
          std::to_string(facts.st_ctim.tv_sec) + " " + std::to_string(facts.st_ctim.tv_nsec);
 }
 
-records::Producer content_of(const fs::path& path) {
-  return [path](const records::Sink& out) { return records::read_record(path, out); };
+files::Producer content_of(const fs::path& path) {
+  return [path](const files::Sink& out) { return files::read_record(path, out); };
 }
 
 // Sets the size and the hash of `file`.
-Status hash_into(LargeFile& file, const records::Producer& content, const records::Sink& copy) {
+Status hash_into(LargeFile& file, const files::Producer& content, const files::Sink& copy) {
   crypto::Sha256 hash;
   Status read = content([&](std::string_view piece) {
     file.size += piece.size();
@@ -81,20 +80,20 @@ Status hash_into(LargeFile& file, const records::Producer& content, const record
 }
 
 Status judge_into(Derived& out, const RunFiles& files, const std::string& run_dir) {
-  check::RecordDigests digests;
+  judge::RecordDigests digests;
   for (const ListedFile& file : files.listed()) digests[file.name] = file.sha256;
-  const check::RulesVersion rules =
-      check::stated_rules(files.text("verdict.json")).value_or(check::kCurrentRules);
-  Result<check::JudgedRun> judged = check::judge_folder_records(run_dir, rules, digests);
+  const judge::RulesVersion rules =
+      judge::stated_rules(files.text("verdict.json")).value_or(judge::kCurrentRules);
+  Result<judge::JudgedRun> judged = judge::judge_folder_records(run_dir, rules, digests);
   if (!judged) return judged.error();
-  if (rules != check::kCurrentRules) {
-    auto today = check::judge_folder_records(run_dir, check::kCurrentRules, digests);
+  if (rules != judge::kCurrentRules) {
+    auto today = judge::judge_folder_records(run_dir, judge::kCurrentRules, digests);
     if (!today) return today.error();
-    check::note_other_result(judged->verdict, today->verdict);
-    check::note_other_result(today->verdict, judged->verdict);
-    out.today = std::make_shared<check::JudgedRun>(std::move(*today));
+    judge::note_other_result(judged->verdict, today->verdict);
+    judge::note_other_result(today->verdict, judged->verdict);
+    out.today = std::make_shared<judge::JudgedRun>(std::move(*today));
   }
-  out.stated = std::make_shared<check::JudgedRun>(std::move(*judged));
+  out.stated = std::make_shared<judge::JudgedRun>(std::move(*judged));
   if (!out.today) out.today = out.stated;
   return {};
 }
@@ -106,7 +105,7 @@ Status derive_views(Derived& out, const RunFiles& files) {
     out.attached_defect = shown.error().message;
     attached = {};
   }
-  const auto details = std::make_shared<check::Details>(out.stated->details());
+  const auto details = std::make_shared<judge::Details>(out.stated->details());
   out.public_key = details->public_key;
   const Facts facts{files.run(), *out.stated->records, out.stated->verdict, *details,
                     std::string(files.text("environment.json")),
@@ -116,7 +115,7 @@ Status derive_views(Derived& out, const RunFiles& files) {
   out.report = std::move(*report);
   // A view is made again when it is archived, so it keeps alive what `facts` refers to.
   for (const View& view : streamed_views()) {
-    const auto content = [view, facts, details, run = out.stated](const records::Sink& sink) {
+    const auto content = [view, facts, details, run = out.stated](const files::Sink& sink) {
       view.write(facts, sink);
       return Status();
     };
@@ -127,16 +126,16 @@ Status derive_views(Derived& out, const RunFiles& files) {
 
 }  // namespace
 
-Result<LargeFile> hashed_file(const records::Producer& content) {
+Result<LargeFile> hashed_file(const files::Producer& content) {
   LargeFile file{0, "", content};
   if (const Status read = hash_into(file, content, {}); !read) return read.error();
   return file;
 }
 
-Result<LargeFile> stored_file(const fs::path& path, const records::Producer& content) {
+Result<LargeFile> stored_file(const fs::path& path, const files::Producer& content) {
   LargeFile file{0, "", content_of(path)};
-  const Status written = records::write_scratch_file(
-      path, [&](const records::Sink& copy) { return hash_into(file, content, copy); });
+  const Status written = files::write_scratch_file(
+      path, [&](const files::Sink& copy) { return hash_into(file, content, copy); });
   if (!written) return written.error();
   return file;
 }
@@ -170,10 +169,10 @@ Result<RunFiles> RunFiles::read(const std::string& run_dir) {
   std::vector<std::string> names(kTopFiles.begin(), kTopFiles.end());
   for (const char* made_later :
        {kAuditFile, kIdentityFile, kReportFile, kMatrixFile, kMutantsFile, kCompareFile}) {
-    if (records::record_exists(folder / made_later)) names.emplace_back(made_later);
+    if (files::record_exists(folder / made_later)) names.emplace_back(made_later);
   }
-  for (const std::string& file : records::record_names(folder / "state")) {
-    if (!chaos::is_desktop_file(file) && is_record(std::string(kStateFolder) + file))
+  for (const std::string& file : files::record_names(folder / "state")) {
+    if (!experiment::is_desktop_file(file) && is_record(std::string(kStateFolder) + file))
       names.push_back(std::string(kStateFolder) + file);
   }
   std::size_t longest = kLongestView;
@@ -182,7 +181,7 @@ Result<RunFiles> RunFiles::read(const std::string& run_dir) {
   for (const std::string& file : names) {
     const Status added = files.add_from(folder, file);
     if (added) continue;
-    const bool there = records::record_exists(folder / file);
+    const bool there = files::record_exists(folder / file);
     return Error{ErrorKind::Preflight,
                  (there ? "" : run_dir + " is not a finished run: ") + added.error().message};
   }
@@ -192,7 +191,7 @@ Result<RunFiles> RunFiles::read(const std::string& run_dir) {
 Status RunFiles::add_from(const fs::path& folder, const std::string& name) {
   const fs::path path = folder / name;
   if (is_record(name)) versions_[path] = file_version(path);
-  if (std::error_code unused; fs::is_other(fs::status(records::stored_path(path), unused)))
+  if (std::error_code unused; fs::is_other(fs::status(files::stored_path(path), unused)))
     return Error{ErrorKind::Preflight, path.string() + ": not a regular file"};
   if (!is_document(name)) {
     Result<LargeFile> file = hashed_file(content_of(path));
@@ -201,7 +200,7 @@ Status RunFiles::add_from(const fs::path& folder, const std::string& name) {
     return {};
   }
   std::string& document = files_[name] = "";
-  Status done = records::read_record(path, [&](std::string_view piece) {
+  Status done = files::read_record(path, [&](std::string_view piece) {
     if (document.size() <= kMaxDocumentBytes) document += piece;
   });
   if (document.size() <= kMaxDocumentBytes) return done;
@@ -230,9 +229,9 @@ std::vector<ListedFile> RunFiles::listed() const {
   return out;
 }
 
-records::Producer RunFiles::content(const std::string& name) const {
+files::Producer RunFiles::content(const std::string& name) const {
   if (const auto found = large_.find(name); found != large_.end()) return found->second.content;
-  return records::producer_of(text(name));
+  return files::producer_of(text(name));
 }
 
 std::string_view RunFiles::text(const std::string& name) const {
@@ -272,10 +271,10 @@ Result<Derived> derive(const RunFiles& files, const std::string& run_dir) {
   if (const Status done = derive_views(derived, files); !done) return done.error();
   if (const Status same = files.check_unchanged(); !same) return same.error();
   const auto& judged = derived.stated;
-  derived.approval_scope = chaos::outline_of(judged->records->experiment).approval_scope;
-  derived.footprint = json_line(chaos::footprint_of(judged->records->experiment));
+  derived.approval_scope = experiment::outline_of(judged->records->experiment).approval_scope;
+  derived.footprint = json_line(experiment::footprint_of(judged->records->experiment));
   derived.proven_rules = proven_rules(judged->records->faults);
-  derived.written_secret = chaos::secret_in_file(judged->records->experiment);
+  derived.written_secret = experiment::secret_in_file(judged->records->experiment);
   derived.verdict = judged->verdict;
   return derived;
 }
@@ -315,4 +314,4 @@ Status check_cluster_signature(const RunFiles& files, const Derived& derived) {
   return status ? status : wrong(status.error().message);
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

@@ -14,13 +14,13 @@
 #include <utility>
 #include <vector>
 
-#include "chaos/evidence/signing/operator_key.h"
+#include "chaos/base/attestation/operator_key.h"
+#include "chaos/evidence/govern/audited_run.h"
 #include "chaos/evidence/statement.h"
 #include "chaos/evidence/ustar.h"
-#include "chaos/govern/audited_run.h"
 #include "chaos/judge/judged_run.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 
 inline constexpr char kPublicKeyFile[] = "operator.pub.pem";
 inline constexpr char kManifestFile[] = "manifest.json";
@@ -40,12 +40,12 @@ inline constexpr char kRunBundlesFolder[] = "bundles/";  // only in the bundle o
 struct LargeFile {
   std::uint64_t size = 0;
   std::string sha256;
-  records::Producer content;  // unset where only the hash was kept
+  files::Producer content;  // unset where only the hash was kept
 };
-[[nodiscard]] Result<LargeFile> hashed_file(const records::Producer& content);
+[[nodiscard]] Result<LargeFile> hashed_file(const files::Producer& content);
 // Also copies it to a new file in a temporary folder, from which it is read later.
 [[nodiscard]] Result<LargeFile> stored_file(const std::filesystem::path& path,
-                                            const records::Producer& content);
+                                            const files::Producer& content);
 
 class RunFiles {
  public:
@@ -68,7 +68,7 @@ class RunFiles {
   [[nodiscard]] std::vector<ListedFile> listed() const;  // by name
   // A file that is not there is empty.
   [[nodiscard]] ListedFile listed(const std::string& name) const;
-  [[nodiscard]] records::Producer content(const std::string& name) const;
+  [[nodiscard]] files::Producer content(const std::string& name) const;
   void add_large(const std::string& name, LargeFile file) { large_[name] = std::move(file); }
   [[nodiscard]] Status add_from(const std::filesystem::path& folder, const std::string& name);
   // Preflight if a record in the run's folder was written or replaced after it was read.
@@ -91,8 +91,8 @@ class RunFiles {
 };
 
 struct Derived {
-  check::Verdict verdict;  // under the rules that verdict.json names; `other` is today's result
-  std::shared_ptr<const check::JudgedRun> stated, today;  // the same under today's rules
+  judge::Verdict verdict;  // under the rules that verdict.json names; `other` is today's result
+  std::shared_ptr<const judge::JudgedRun> stated, today;  // the same under today's rules
   std::string chains, report;                             // chains.json and report.json
   std::vector<std::pair<std::string, LargeFile>> views;   // the other views
   Bytes public_key;  // of the system's own signature; empty where no record names one
@@ -112,4 +112,4 @@ struct Derived {
 // `run_dir` holds the same records as `files`.
 [[nodiscard]] Result<Derived> derive(const RunFiles& files, const std::string& run_dir);
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

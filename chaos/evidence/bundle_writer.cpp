@@ -1,11 +1,11 @@
 // See bundle_writer.h.
 #include "chaos/evidence/bundle_writer.h"
 
+#include "chaos/base/files/file_writer.h"
+#include "chaos/base/files/limits.h"
 #include "chaos/evidence/limits.h"
-#include "chaos/records/file_writer.h"
-#include "chaos/records/limits.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 namespace {
 
 Error too_large(const RunFiles& files, const std::string& why) {
@@ -27,7 +27,7 @@ Status check_sizes(const RunFiles& files, const std::vector<ListedFile>& listed)
 
 }  // namespace
 
-Status stream_archive(const RunFiles& files, bool with_links, const records::Sink& out) {
+Status stream_archive(const RunFiles& files, bool with_links, const files::Sink& out) {
   const std::vector<ListedFile> listed = files.listed();
   if (Status fits = check_sizes(files, listed); !fits) return fits;
   ListedFile last;  // that was written in full
@@ -51,13 +51,13 @@ Status save_archive(const RunFiles& files, const std::filesystem::path& file, bo
     std::uint64_t expanded = 2 * kUstarBlock;  // at most
     for (const ListedFile& one : files.listed()) expanded += one.size + 2 * kUstarBlock;
     std::error_code error;
-    if (expanded > records::max_expanded_bytes(std::filesystem::file_size(draft, error)))
-      return too_large(files, std::string(records::kExpandsTooFar) + ". Leave out --compress");
+    if (expanded > files::max_expanded_bytes(std::filesystem::file_size(draft, error)))
+      return too_large(files, std::string(files::kExpandsTooFar) + ". Leave out --compress");
     return accept ? accept(draft) : Status();
   };
-  return records::write_atomically(
-      file, [&](const records::Sink& out) { return stream_archive(files, compress, out); },
+  return files::write_atomically(
+      file, [&](const files::Sink& out) { return stream_archive(files, compress, out); },
       {.compress = compress, .accept = check_draft});
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

@@ -9,23 +9,22 @@
 #include "chaos/evidence/bundle.h"
 #include "chaos/evidence/bundle_files.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 
 struct SealedRun {
   RunFiles files;
-  check::Verdict verdict;
+  judge::Verdict verdict;
 };
 // Errors are those of make_bundle().
 [[nodiscard]] Result<SealedRun> seal_run(const std::string& run_dir, const OperatorKey& key,
                                          const Packing& packing);
 
 // `with_links`: a record that equals the one before it becomes a hard link.
-[[nodiscard]] Status stream_archive(const RunFiles& files, bool with_links,
-                                    const records::Sink& out);
+[[nodiscard]] Status stream_archive(const RunFiles& files, bool with_links, const files::Sink& out);
 
 // Replaces `file` only by a complete bundle. `accept` gets the draft, and can still refuse it.
 [[nodiscard]] Status save_archive(
     const RunFiles& files, const std::filesystem::path& file, bool compress,
     const std::function<Status(const std::filesystem::path&)>& accept = {});
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

@@ -10,20 +10,20 @@
 #include "common/base/assert.h"
 #include "common/base/strings.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 namespace {
 
-using check::FaultRecord;
-using check::InvariantResult;
-using check::InvariantStatus;
-using check::VerdictKind;
+using judge::FaultRecord;
+using judge::InvariantResult;
+using judge::InvariantStatus;
+using judge::VerdictKind;
 
 struct ClaimedRun {
-  const check::Verdict& verdict;
-  const check::RunRecords& records;
+  const judge::Verdict& verdict;
+  const judge::RunRecords& records;
 
   [[nodiscard]] VerdictKind result() const {
-    const bool worse = verdict.other && check::is_worse(verdict.other->verdict, verdict.verdict);
+    const bool worse = verdict.other && judge::is_worse(verdict.other->verdict, verdict.verdict);
     return worse ? verdict.other->verdict : verdict.verdict;
   }
 };
@@ -34,9 +34,9 @@ using Faults = std::vector<const FaultRecord*>;
 
 // A delay or a lost message forces no failover.
 bool takes_out(const FaultRecord& fault) {
-  if (!check::hits_network(fault)) return !check::takes_nothing_down(fault);
-  const auto action = chaos::find_fault(fault.signal)->network;
-  return action != chaos::NetworkAction::Delay;
+  if (!judge::hits_network(fault)) return !judge::takes_nothing_down(fault);
+  const auto action = fault::find_fault(fault.signal)->network;
+  return action != fault::NetworkAction::Delay;
 }
 
 Faults proven_faults(const ClaimedRun& run) {
@@ -55,7 +55,7 @@ Faults outage_faults(const ClaimedRun& run) {
 
 Faults recovered_faults(const ClaimedRun& run) {
   std::set<std::pair<std::uint64_t, std::string>> unproven;  // only an open port was seen
-  for (const check::Outage& outage : run.verdict.outages) {
+  for (const judge::Outage& outage : run.verdict.outages) {
     if (!outage.return_proven) unproven.emplace(outage.fault_id, outage.part);
   }
   Faults out = outage_faults(run);
@@ -65,19 +65,19 @@ Faults recovered_faults(const ClaimedRun& run) {
   return out;
 }
 
-template <chaos::RecoverHow... kHow>
+template <targets::RecoverHow... kHow>
 Faults faults_ending_in(const ClaimedRun& run) {
   Faults out = proven_faults(run);
   std::erase_if(out, [](const FaultRecord* fault) {
-    return ((fault->recover != chaos::recover_name(kHow)) && ...);
+    return ((fault->recover != targets::recover_name(kHow)) && ...);
   });
   return out;
 }
 
 // Those that hit every member of a site together. A partition from only some peers is not a loss.
 Faults site_faults(const ClaimedRun& run) {
-  const std::vector<chaos::FaultRule>& rules = run.records.experiment.faults;
-  const auto sites = chaos::outline_of(run.records.experiment).sites;
+  const std::vector<experiment::FaultRule>& rules = run.records.experiment.faults;
+  const auto sites = experiment::outline_of(run.records.experiment).sites;
   Faults out = outage_faults(run);
   std::set<std::pair<std::uint64_t, std::string>> hit;
   for (const FaultRecord* fault : out) {
@@ -105,7 +105,7 @@ struct SystemClaim {
 };
 
 const std::vector<SystemClaim>& system_claims() {
-  using chaos::RecoverHow;
+  using targets::RecoverHow;
   static const std::vector<SystemClaim> claims{
       {"payments",
        "Payments during an outage",
@@ -173,7 +173,7 @@ std::string fault_counts(const Faults& faults) {
 
 // Under `expect: duplicate`, the invariant passes because an order was paid twice.
 bool paid_twice_as_expected(const ClaimedRun& run, const InvariantResult& invariant) {
-  return run.records.experiment.expect == chaos::Expectation::Duplicate &&
+  return run.records.experiment.expect == experiment::Expectation::Duplicate &&
          invariant.id == "no-duplicate-payment" && invariant.status == InvariantStatus::Pass;
 }
 
@@ -188,7 +188,7 @@ void add_system_claim(const SystemClaim& claim, const ClaimedRun& run, ControlSt
     else if (one.status == InvariantStatus::Pass)
       held.push_back(one.id + ": " + counted(one.checked, "check"));
     else
-      open.push_back(one.id + " has the status " + check::status_name(one.status));
+      open.push_back(one.id + " has the status " + judge::status_name(one.status));
   }
   const std::string topic = std::string(claim.topic) + ": ";
   if (!violated.empty()) return out.against.push_back(topic + joined(violated, ", "));
@@ -210,7 +210,7 @@ void add_test_claim(const ClaimedRun& run, ControlStatement& out) {
   if (faults.empty()) return out.not_shown.push_back("Testing: no fault was proven");
   if (run.result() == VerdictKind::Inconclusive)
     return out.not_shown.push_back("Testing: the run was inconclusive");
-  const bool pays_twice = run.records.experiment.expect == chaos::Expectation::Duplicate;
+  const bool pays_twice = run.records.experiment.expect == experiment::Expectation::Duplicate;
   const char* passed = pays_twice ? "PAID TWICE, as the experiment expects" : "passed it";
   out.evidence.push_back(std::string("A test was carried out, and the system ") +
                          (run.result() == VerdictKind::Pass ? passed : "FAILED it") +
@@ -225,14 +225,14 @@ void add_failure(const ClaimedRun& run, ControlStatement& out) {
 }
 
 void add_placement(const ClaimedRun& run, ControlStatement& out) {
-  const chaos::Outline outline = chaos::outline_of(run.records.experiment);
+  const experiment::Outline outline = experiment::outline_of(run.records.experiment);
   if (outline.hosts.empty() && !outline.kubernetes)
     out.not_shown.emplace_back("Separation: all targets, with any keys, were on one machine");
 }
 
 }  // namespace
 
-void add_claim(std::string_view id, const check::Verdict& verdict, const check::RunRecords& records,
+void add_claim(std::string_view id, const judge::Verdict& verdict, const judge::RunRecords& records,
                ControlStatement& out) {
   const ClaimedRun run{verdict, records};
   if (id == "test") return add_test_claim(run, out);
@@ -243,4 +243,4 @@ void add_claim(std::string_view id, const check::Verdict& verdict, const check::
   add_system_claim(*claim, run, out);
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

@@ -5,10 +5,10 @@
 
 #include "chaos/evidence/controls.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 
 // Adds at most one sentence to `out`: none if the claim needs invariants that the run lacks.
-void add_claim(std::string_view id, const check::Verdict& verdict, const check::RunRecords& records,
+void add_claim(std::string_view id, const judge::Verdict& verdict, const judge::RunRecords& records,
                ControlStatement& out);
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

@@ -10,7 +10,7 @@
 #include "chaos/evidence/controls_text.h"
 #include "common/base/json_text.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 namespace {
 
 using Json = nlohmann::ordered_json;
@@ -46,8 +46,8 @@ ControlStatus ControlStatement::status() const {
   return evidence.empty() ? ControlStatus::NotShown : ControlStatus::Supported;
 }
 
-std::vector<ControlStatement> control_statements(const check::Verdict& verdict,
-                                                 const check::RunRecords& records) {
+std::vector<ControlStatement> control_statements(const judge::Verdict& verdict,
+                                                 const judge::RunRecords& records) {
   std::vector<ControlStatement> out;
   for (const Json& entry : catalogue().at("entries")) {
     ControlStatement statement{control_of(entry)};
@@ -59,7 +59,7 @@ std::vector<ControlStatement> control_statements(const check::Verdict& verdict,
   return out;
 }
 
-std::string control_mapping_json(const check::Verdict& verdict, const check::RunRecords& records) {
+std::string control_mapping_json(const judge::Verdict& verdict, const judge::RunRecords& records) {
   Json out = catalogue();
   out["entries"].clear();
   for (const ControlStatement& one : control_statements(verdict, records))
@@ -77,4 +77,4 @@ std::string control_mapping_json(const check::Verdict& verdict, const check::Run
   return json_line(out);
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

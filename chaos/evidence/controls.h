@@ -11,7 +11,7 @@
 #include "chaos/judge/run_records.h"
 #include "chaos/judge/verdict.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 
 struct Control {
   std::string framework, reference, subject;  // "CCSS", "1.05", "Key Material Usage"
@@ -32,10 +32,10 @@ struct ControlStatement {
 };
 // In the order of all_controls(), without those that this run has no invariant for. The worse of
 // the verdict and its `other` result counts.
-[[nodiscard]] std::vector<ControlStatement> control_statements(const check::Verdict& verdict,
-                                                               const check::RunRecords& records);
+[[nodiscard]] std::vector<ControlStatement> control_statements(const judge::Verdict& verdict,
+                                                               const judge::RunRecords& records);
 // The same as `controls` of report.json.
-[[nodiscard]] std::string control_mapping_json(const check::Verdict& verdict,
-                                               const check::RunRecords& records);
+[[nodiscard]] std::string control_mapping_json(const judge::Verdict& verdict,
+                                               const judge::RunRecords& records);
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

@@ -6,11 +6,11 @@
 #include <nlohmann/json.hpp>
 #include <simdjson.h>
 
+#include "chaos/base/text/shallow_json.h"
 #include "chaos/evidence/limits.h"
-#include "chaos/text/shallow_json.h"
 #include "common/crypto/hash.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 namespace {
 
 using nlohmann::json;
@@ -33,7 +33,7 @@ Error malformed(std::uint64_t line, const std::string& what) {
   return Error{ErrorKind::Corrupt, "events.ndjson:" + std::to_string(line) + ": " + what};
 }
 
-Status each_line(const records::Producer& events,
+Status each_line(const files::Producer& events,
                  const std::function<Status(std::uint64_t number, const std::string& line)>& take) {
   std::string line;
   std::uint64_t number = 1;
@@ -61,7 +61,7 @@ std::optional<std::string> process_of(simdjson::dom::parser& parser, const std::
   simdjson::dom::object fields;
   if (line.find("\\u") != std::string::npos ||
       parser.parse(line).get(fields) != simdjson::SUCCESS) {
-    const json event = chaos::parse_shallow<json>(line);
+    const json event = parse_shallow<json>(line);
     if (!event.contains("process") || !event["process"].is_string()) return std::nullopt;
     return event["process"].get<std::string>();
   }
@@ -98,10 +98,10 @@ Hash32 MerkleTree::root() const {
 }
 
 Result<EventChains> chain_events(std::string_view text) {
-  return chain_events(records::producer_of(text));
+  return chain_events(files::producer_of(text));
 }
 
-Result<EventChains> chain_events(const records::Producer& events) {
+Result<EventChains> chain_events(const files::Producer& events) {
   EventChains chains;
   MerkleTree tree;
   simdjson::dom::parser parser;
@@ -121,7 +121,7 @@ Result<EventChains> chain_events(const records::Producer& events) {
   return chains;
 }
 
-Result<LeafHashes> leaf_hashes(const records::Producer& events,
+Result<LeafHashes> leaf_hashes(const files::Producer& events,
                                const std::set<std::uint64_t>& lines) {
   LeafHashes out;
   const Status read = each_line(events, [&](std::uint64_t number, const std::string& line) {
@@ -146,4 +146,4 @@ std::string chains_json(const EventChains& chains) {
          "\n";
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

@@ -17,11 +17,11 @@
 #include <string>
 #include <string_view>
 
-#include "chaos/records/pieces.h"
+#include "chaos/base/files/pieces.h"
 #include "common/base/bytes.h"
 #include "common/base/result.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 
 struct ProcessChain {
   std::uint64_t events = 0;
@@ -36,11 +36,11 @@ struct EventChains {
 // Of the whole text of an events.ndjson. A line that is no JSON object with a `process`, and a text
 // that does not end with a line feed, are Corrupt and named by their line.
 [[nodiscard]] Result<EventChains> chain_events(std::string_view text);
-[[nodiscard]] Result<EventChains> chain_events(const records::Producer& events);
+[[nodiscard]] Result<EventChains> chain_events(const files::Producer& events);
 
 // The Merkle leaves of these lines (from 1), in hex. A line beyond the end is left out.
 using LeafHashes = std::map<std::uint64_t, std::string>;
-[[nodiscard]] Result<LeafHashes> leaf_hashes(const records::Producer& events,
+[[nodiscard]] Result<LeafHashes> leaf_hashes(const files::Producer& events,
                                              const std::set<std::uint64_t>& lines);
 
 // chains.json: `{format: "roulette-chains", version: 1, file, lines, merkle_root,
@@ -59,4 +59,4 @@ class MerkleTree {
   std::map<unsigned, Hash32, std::greater<>> peaks_;  // by height, at most one of each
 };
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

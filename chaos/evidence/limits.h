@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 
 inline constexpr std::uint64_t kMaxMemberBytes = (std::uint64_t{1} << 33) - 1;  // 11 octal digits
 inline constexpr std::size_t kMaxMembers = 100'000;
@@ -16,4 +16,4 @@ inline constexpr char kTooManyMembers[] = "it has more than 100,000 files";
 inline constexpr char kDocumentsTooLarge[] =
     "its files other than NDJSON records, views and runs exceed 256 MiB";
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

@@ -9,10 +9,10 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/base/text/shallow_json.h"
 #include "chaos/evidence/views.h"
-#include "chaos/text/shallow_json.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 namespace {
 
 using nlohmann::json;
@@ -122,7 +122,7 @@ void check_manifest(const UnpackedRecords& bundle, Verification& out) {
   const std::string name = kManifestFile;
   const std::string_view text = files.text(name);
   if (text.empty()) return out.find(name + " is missing");
-  const json manifest = chaos::parse_shallow<json>(text);
+  const json manifest = parse_shallow<json>(text);
   const std::optional<std::int64_t> views = stated_views(manifest);
   if (!views)
     return out.find(name + " cannot be read: not format 'roulette-manifest' version " +
@@ -147,4 +147,4 @@ void check_signature(const RunFiles& files, const std::optional<TestResults>& re
   out.time_stamp = *stamp;
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

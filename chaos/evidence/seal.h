@@ -13,7 +13,7 @@
 #include "chaos/evidence/statement.h"
 #include "chaos/evidence/unpacked_records.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 
 [[nodiscard]] bool is_seal_file(const std::string& name);
 
@@ -28,4 +28,4 @@ void check_manifest(const UnpackedRecords& bundle, Verification& out);
 void check_signature(const RunFiles& files, const std::optional<TestResults>& results,
                      const std::string& trusted, const std::string& authority, Verification& out);
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

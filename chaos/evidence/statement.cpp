@@ -8,7 +8,7 @@
 #include "common/base/json_text.h"
 #include "common/crypto/hash.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 namespace {
 
 using nlohmann::json;
@@ -37,15 +37,15 @@ std::string manifest_json(const std::string& run, std::int64_t views,
                             {"files", std::move(listed)}});
 }
 
-TestResults test_results(const check::Verdict& verdict) {
+TestResults test_results(const judge::Verdict& verdict) {
   TestResults out;
   out.verdict = verdict.verdict;
-  for (const check::InvariantResult& invariant : verdict.invariants) {
+  for (const judge::InvariantResult& invariant : verdict.invariants) {
     switch (invariant.status) {
-      case check::InvariantStatus::Pass: out.passed.push_back(invariant.id); break;
-      case check::InvariantStatus::Fail: out.failed.push_back(invariant.id); break;
-      case check::InvariantStatus::Inconclusive:
-      case check::InvariantStatus::NotExercised: out.warned.push_back(invariant.id); break;
+      case judge::InvariantStatus::Pass: out.passed.push_back(invariant.id); break;
+      case judge::InvariantStatus::Fail: out.failed.push_back(invariant.id); break;
+      case judge::InvariantStatus::Inconclusive:
+      case judge::InvariantStatus::NotExercised: out.warned.push_back(invariant.id); break;
     }
   }
   return out;
@@ -67,4 +67,4 @@ std::string statement_json(const std::string& run, const std::string& manifest,
              {"failedTests", results.failed}}}});
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

@@ -12,7 +12,7 @@
 
 #include "chaos/judge/verdict.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 
 inline constexpr int kManifestVersion = 2;  // 1 did not say which views it lists
 
@@ -32,15 +32,15 @@ struct ListedFile {
                                         const std::vector<ListedFile>& files);
 
 struct TestResults {
-  check::VerdictKind verdict = check::VerdictKind::Inconclusive;
+  judge::VerdictKind verdict = judge::VerdictKind::Inconclusive;
   std::vector<std::string> passed, warned, failed;
   std::string configuration = "experiment.yaml";  // the file that says what was tested
 };
 // The tests of a run are its invariants. Inconclusive and unexercised ones are `warned`.
-[[nodiscard]] TestResults test_results(const check::Verdict& verdict);
+[[nodiscard]] TestResults test_results(const judge::Verdict& verdict);
 
 // Subject: the manifest by its SHA-256. Result PASSED, FAILED or WARNED (inconclusive).
 [[nodiscard]] std::string statement_json(const std::string& run, const std::string& manifest,
                                          std::string_view experiment, const TestResults& results);
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

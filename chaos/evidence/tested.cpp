@@ -7,12 +7,12 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/text/shallow_json.h"
-#include "chaos/text/terminal_text.h"
+#include "chaos/base/text/shallow_json.h"
+#include "chaos/base/text/terminal_text.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 namespace {
 
 using nlohmann::json;
@@ -84,7 +84,7 @@ void compare_items(const std::string& what, const Tested& earlier, const Tested&
 }  // namespace
 
 Tested tested_of(std::string_view environment_json) {
-  const json environment = chaos::parse_shallow<json>(environment_json);
+  const json environment = parse_shallow<json>(environment_json);
   Tested out;
   for (const auto& [name, program] : section_of(environment, "programs").items()) {
     if (!program.is_null()) add_program(name == "roulette" ? kToolPart : name, program, out);
@@ -109,15 +109,15 @@ Tested tested_of(std::string_view environment_json) {
 std::string tested_line(const TestedItem& item) {
   const std::string unknown =
       item.name + (item.name.empty() ? "" : " ") + "was not identified: " + item.problem;
-  return chaos::visible_line(item.part + ": " + item.kind + " " +
-                             (item.value.empty() ? unknown : value_text(item)));
+  return visible_line(item.part + ": " + item.kind + " " +
+                      (item.value.empty() ? unknown : value_text(item)));
 }
 
 std::vector<std::string> TestedChanges::lines() const {
   std::vector<std::string> out = changed;
   out.insert(out.end(), unknown.begin(), unknown.end());
   if (out.empty()) return {"no recorded version, image, executable or script has changed"};
-  std::ranges::transform(out, out.begin(), chaos::visible_line);
+  std::ranges::transform(out, out.begin(), visible_line);
   return out;
 }
 
@@ -140,4 +140,4 @@ TestedChanges compare_tested(const Tested& earlier, const Tested& later) {
   return out;
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 
 inline constexpr char kToolPart[] = "roulette (the tool)";
 
@@ -39,4 +39,4 @@ struct TestedChanges {
 // By content: a file that was only moved has not changed.
 [[nodiscard]] TestedChanges compare_tested(const Tested& earlier, const Tested& later);
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

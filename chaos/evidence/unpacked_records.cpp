@@ -7,12 +7,12 @@
 
 #include <fcntl.h>
 
+#include "chaos/base/files/file_reader.h"
+#include "chaos/base/files/file_writer.h"
+#include "chaos/base/files/limits.h"
 #include "chaos/evidence/limits.h"
-#include "chaos/records/file_reader.h"
-#include "chaos/records/file_writer.h"
-#include "chaos/records/limits.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 namespace {
 
 namespace fs = std::filesystem;
@@ -23,7 +23,7 @@ Error beyond_limit(const char* limit) {
 
 bool is_compressed_bundle(const fs::path& file, std::string_view start) {
   const bool named = file.extension() == ".gz" || file.extension() == ".tgz";
-  return start.starts_with(named ? records::kGzipHeader.substr(0, 2) : records::kGzipHeader);
+  return start.starts_with(named ? files::kGzipHeader.substr(0, 2) : files::kGzipHeader);
 }
 
 }  // namespace
@@ -39,7 +39,7 @@ Result<UnpackedRecords> UnpackedRecords::of_bundle(std::string_view archive) {
 }
 
 Result<UnpackedRecords> UnpackedRecords::of_file(const fs::path& file,
-                                                 const records::Sink& on_stored) {
+                                                 const files::Sink& on_stored) {
   return open(file, false, on_stored);
 }
 
@@ -48,11 +48,11 @@ Result<UnpackedRecords> UnpackedRecords::inner_bundle(const std::string& name) c
 }
 
 Result<UnpackedRecords> UnpackedRecords::open(const fs::path& file, bool is_inner,
-                                              const records::Sink& on_stored) {
+                                              const files::Sink& on_stored) {
   runtime::Descriptor opened(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
   if (!opened)
     return Error{ErrorKind::Preflight, std::string("cannot open: ") + std::strerror(errno)};
-  records::FileReader reader(std::move(opened), on_stored);
+  files::FileReader reader(std::move(opened), on_stored);
   const Result<std::string_view> start = reader.peek();
   if (!start) return Error{ErrorKind::Preflight, start.error().message};
   if (!is_inner && is_compressed_bundle(file, *start))
@@ -65,7 +65,7 @@ Result<UnpackedRecords> UnpackedRecords::open(const fs::path& file, bool is_inne
 
 Result<UnpackedRecords> UnpackedRecords::unpack(const ReadSome& read,
                                                 const std::function<std::uint64_t()>& stored_size) {
-  auto folder = records::make_temporary_folder("roulette-verify");
+  auto folder = files::make_temporary_folder("roulette-verify");
   if (!folder) return folder.error();
   UnpackedRecords out;
   out.folder_ = std::move(*folder);
@@ -74,8 +74,8 @@ Result<UnpackedRecords> UnpackedRecords::unpack(const ReadSome& read,
   const auto read_within_limit = [&](std::uint64_t most) -> Result<std::string_view> {
     Result<std::string_view> piece = read(most);
     if (piece) out.bytes_ += piece->size();
-    if (out.bytes_ + out.linked_bytes_ > records::max_expanded_bytes(stored_size()))
-      return beyond_limit(records::kExpandsTooFar);
+    if (out.bytes_ + out.linked_bytes_ > files::max_expanded_bytes(stored_size()))
+      return beyond_limit(files::kExpandsTooFar);
     return piece;
   };
   const Status done = scan_ustar(read_within_limit, std::bind_front(&UnpackedRecords::add, &out));
@@ -85,7 +85,7 @@ Result<UnpackedRecords> UnpackedRecords::unpack(const ReadSome& read,
   return out;
 }
 
-Status UnpackedRecords::add(const UstarEntry& entry, const records::Producer& content) {
+Status UnpackedRecords::add(const UstarEntry& entry, const files::Producer& content) {
   if (files_.count() == 0) files_ = RunFiles(entry.name.substr(0, entry.name.find('/')), {});
   if (files_.count() == kMaxMembers) return beyond_limit(kTooManyMembers);
   const std::string folder = files_.run() + "/";
@@ -104,7 +104,7 @@ Status UnpackedRecords::add(const UstarEntry& entry, const records::Producer& co
   return {};
 }
 
-Status UnpackedRecords::add_document(const std::string& name, const records::Producer& content) {
+Status UnpackedRecords::add_document(const std::string& name, const files::Producer& content) {
   std::string text;
   Status read = content([&](std::string_view piece) {
     document_bytes_ += piece.size();
@@ -114,7 +114,7 @@ Status UnpackedRecords::add_document(const std::string& name, const records::Pro
   if (document_bytes_ > kMaxDocumentBytes) return beyond_limit(kDocumentsTooLarge);
   files_.add(name, std::move(text));
   if (!RunFiles::is_record(name)) return {};
-  return records::write_scratch_file(place_of(name), files_.content(name));
+  return files::write_scratch_file(place_of(name), files_.content(name));
 }
 
 Status UnpackedRecords::add_link(const std::string& name, const std::string& target) {
@@ -124,11 +124,11 @@ Status UnpackedRecords::add_link(const std::string& name, const std::string& tar
   std::error_code error;
   fs::create_hard_link(place_of(target), place_of(name), error);
   // Not every file system has hard links.
-  return error ? records::write_scratch_file(place_of(name), files_.content(name)) : Status();
+  return error ? files::write_scratch_file(place_of(name), files_.content(name)) : Status();
 }
 
 fs::path UnpackedRecords::place_of(const std::string& name) const {
   return path() / (RunFiles::is_record(name) ? name : sha256_hex(name));
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

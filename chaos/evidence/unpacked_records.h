@@ -13,10 +13,10 @@
 #include <string>
 #include <string_view>
 
+#include "chaos/base/files/temporary_path.h"
 #include "chaos/evidence/bundle_files.h"
-#include "chaos/records/temporary_path.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 
 // Corrupt, with a finding as its message, for anything but a canonical archive of one folder.
 // Preflight where nobody can tell: the file is unreadable or beyond a limit, or TMPDIR is full.
@@ -28,7 +28,7 @@ class UnpackedRecords {
   [[nodiscard]] static Result<UnpackedRecords> of_bundle(std::string_view archive);
   // Plain or compressed; also a pipe. `on_stored` gets the file's own bytes.
   [[nodiscard]] static Result<UnpackedRecords> of_file(const std::filesystem::path& file,
-                                                       const records::Sink& on_stored = {});
+                                                       const files::Sink& on_stored = {});
   // A file of this bundle in kRunBundlesFolder. Usage if it is empty or compressed.
   [[nodiscard]] Result<UnpackedRecords> inner_bundle(const std::string& name) const;
 
@@ -39,17 +39,17 @@ class UnpackedRecords {
  private:
   UnpackedRecords() = default;
   static Result<UnpackedRecords> open(const std::filesystem::path& file, bool is_inner,
-                                      const records::Sink& on_stored);
+                                      const files::Sink& on_stored);
   static Result<UnpackedRecords> unpack(const ReadSome& read,
                                         const std::function<std::uint64_t()>& stored_size);
-  Status add(const UstarEntry& entry, const records::Producer& content);
-  Status add_document(const std::string& name, const records::Producer& content);
+  Status add(const UstarEntry& entry, const files::Producer& content);
+  Status add_document(const std::string& name, const files::Producer& content);
   Status add_link(const std::string& name, const std::string& target);
   [[nodiscard]] std::filesystem::path place_of(const std::string& name) const;
 
-  std::unique_ptr<records::TemporaryPath> folder_;
+  std::unique_ptr<files::TemporaryPath> folder_;
   RunFiles files_{"", {}};
   std::uint64_t bytes_ = 0, linked_bytes_ = 0, document_bytes_ = 0;
 };
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

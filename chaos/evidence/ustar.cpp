@@ -10,7 +10,7 @@
 #include "common/base/strings.h"
 #include "common/base/utf8.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 namespace {
 
 constexpr char kCutShort[] = " (cut short? copy the file again)";
@@ -111,7 +111,7 @@ class Scanner {
 
  private:
   // Stops early at the end of the input.
-  Status pass_until(std::uint64_t end, const records::Sink& out) {
+  Status pass_until(std::uint64_t end, const files::Sink& out) {
     while (at_ < end) {
       const Result<std::string_view> piece = read_(end - at_);
       if (!piece) return piece.error();
@@ -159,7 +159,7 @@ class Scanner {
       return not_canonical(header_at_, entry.name + ": the archive ends within it" + kCutShort);
     };
     const std::uint64_t end = entry.at + entry.size;
-    const records::Producer content = [&](const records::Sink& out) -> Status {
+    const files::Producer content = [&](const files::Sink& out) -> Status {
       if (Status read = pass_until(end, out); !read || at_ == end) return read;
       return cut_short();
     };
@@ -256,7 +256,7 @@ Result<std::string> write_ustar(std::vector<ArchivedFile> files) {
 }
 
 Status write_ustar_file(const std::string& name, std::uint64_t size,
-                        const records::Producer& content, const records::Sink& out) {
+                        const files::Producer& content, const files::Sink& out) {
   out({header_of(name, size).data(), kUstarBlock});
   std::uint64_t written = 0;
   Status made = content([&](std::string_view piece) {
@@ -275,11 +275,11 @@ bool may_link(std::string_view name, std::string_view target) {
 }
 
 void write_ustar_link(const std::string& name, const std::string& target,
-                      const records::Sink& out) {
+                      const files::Sink& out) {
   out({header_of(name, 0, target).data(), kUstarBlock});
 }
 
-void write_ustar_end(const records::Sink& out) { out(std::string(2 * kUstarBlock, '\0')); }
+void write_ustar_end(const files::Sink& out) { out(std::string(2 * kUstarBlock, '\0')); }
 
 ReadSome reader_of(std::string_view bytes) {
   return [bytes](std::uint64_t most) mutable -> Result<std::string_view> {
@@ -295,7 +295,7 @@ Status scan_ustar(const ReadSome& read, const TakeMember& take) {
 
 Result<std::vector<ArchivedFile>> read_ustar(std::string_view archive) {
   std::vector<ArchivedFile> files;
-  const auto take = [&](const UstarEntry& entry, const records::Producer&) -> Status {
+  const auto take = [&](const UstarEntry& entry, const files::Producer&) -> Status {
     if (!entry.link.empty()) return not_canonical(entry.at - kUstarBlock, entry.name + ": a link");
     files.push_back({entry.name, archive.substr(entry.at, entry.size)});
     return {};
@@ -304,4 +304,4 @@ Result<std::vector<ArchivedFile>> read_ustar(std::string_view archive) {
   return files;
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

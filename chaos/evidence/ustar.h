@@ -13,11 +13,11 @@
 #include <string_view>
 #include <vector>
 
-#include "chaos/records/pieces.h"
+#include "chaos/base/files/pieces.h"
 #include "common/base/bytes.h"
 #include "common/base/result.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 
 inline constexpr std::size_t kUstarBlock = 512;
 inline constexpr std::size_t kMaxUstarName = 99;  // bytes; no prefix field is used
@@ -41,11 +41,11 @@ struct ArchivedFile {
 
 // For an archive that is written in pieces, with valid names in ascending order.
 [[nodiscard]] Status write_ustar_file(const std::string& name, std::uint64_t size,
-                                      const records::Producer& content, const records::Sink& out);
+                                      const files::Producer& content, const files::Sink& out);
 // A link's target is the nearest regular file before it, and both are in the run's state/.
 [[nodiscard]] bool may_link(std::string_view name, std::string_view target);
-void write_ustar_link(const std::string& name, const std::string& target, const records::Sink& out);
-void write_ustar_end(const records::Sink& out);
+void write_ustar_link(const std::string& name, const std::string& target, const files::Sink& out);
+void write_ustar_end(const files::Sink& out);
 
 // Why a file is none that read_ustar() could judge, and what to do: it is empty, or packed by
 // another program; empty when neither.
@@ -63,7 +63,7 @@ struct UstarEntry {
 using ReadSome = std::function<Result<std::string_view>(std::uint64_t most)>;
 [[nodiscard]] ReadSome reader_of(std::string_view bytes);
 // The checks of read_ustar() in one pass. `content` can be read once, during the call.
-using TakeMember = std::function<Status(const UstarEntry&, const records::Producer& content)>;
+using TakeMember = std::function<Status(const UstarEntry&, const files::Producer& content)>;
 [[nodiscard]] Status scan_ustar(const ReadSome& read, const TakeMember& take);
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

@@ -4,17 +4,17 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/base/attestation/run_identity.h"
+#include "chaos/base/text/shallow_json.h"
 #include "chaos/evidence/bundle.h"
 #include "chaos/evidence/bundle_files.h"
 #include "chaos/evidence/seal.h"
-#include "chaos/evidence/signing/run_identity.h"
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/views.h"
 #include "chaos/judge/stated_verdict.h"
-#include "chaos/text/shallow_json.h"
 #include "common/base/strings.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 namespace {
 
 namespace fs = std::filesystem;
@@ -39,8 +39,8 @@ class Verifier {
                                "the bundle of each run in ") +
                        kRunBundlesFolder + ": unpack it with tar, and use those"};
     check_manifest(bundle_, out_);
-    const auto rules = check::stated_rules(files_->text("verdict.json"));
-    const bool later_rules = rules && *rules > check::kCurrentRules;
+    const auto rules = judge::stated_rules(files_->text("verdict.json"));
+    const bool later_rules = rules && *rules > judge::kCurrentRules;
     if (rules && *rules < min_rules_)
       find("verdict.json: judged under rules " + std::to_string(*rules) +
            ", and --min-rules asks for " + std::to_string(min_rules_) + " or later");
@@ -52,7 +52,7 @@ class Verifier {
       return Error{ErrorKind::Preflight,
                    "not verified: its verdict names rules " + std::to_string(*rules) +
                        ", and this roulette knows rules up to " +
-                       std::to_string(check::kCurrentRules) + ": use a later one"};
+                       std::to_string(judge::kCurrentRules) + ": use a later one"};
     if (on_run && derived_ && out_.consistent()) on_run(bundle_, *derived_);
     return std::move(out_);
   }
@@ -111,20 +111,20 @@ class Verifier {
   }
 
   // Whether its sentences differ from today's although it declares no older wording.
-  bool compare_verdict(const check::Verdict& derived) {
+  bool compare_verdict(const judge::Verdict& derived) {
     const std::string_view text = files_->text("verdict.json");
-    const check::StatedVerdict stated = check::compare_stated(text, derived);
-    if (stated.match == check::Match::Differs)
+    const judge::StatedVerdict stated = judge::compare_stated(text, derived);
+    if (stated.match == judge::Match::Differs)
       find("verdict.json does not match the records (it differs in " + stated.difference +
-           "): the records give " + check::verdict_name(derived.verdict) +
+           "): the records give " + judge::verdict_name(derived.verdict) +
            (derived.reasons.empty() ? "" : ": ") + joined(derived.reasons, "; "));
     // A bundle is made after its run, so this is somebody's attempt to have views left unchecked.
-    if (out_.views > 0 && out_.views < check::stated_wording(text))
+    if (out_.views > 0 && out_.views < judge::stated_wording(text))
       find(std::string(kManifestFile) + ": it claims views of number " +
            std::to_string(out_.views) + ", which are older than its verdict.json");
-    if (stated.match == check::Match::OlderWording) out_.older_text.emplace_back("verdict.json");
-    if (stated.match == check::Match::OtherWording) out_.unchecked.emplace_back("verdict.json");
-    return stated.match == check::Match::OtherWording;
+    if (stated.match == judge::Match::OlderWording) out_.older_text.emplace_back("verdict.json");
+    if (stated.match == judge::Match::OtherWording) out_.unchecked.emplace_back("verdict.json");
+    return stated.match == judge::Match::OtherWording;
   }
 
   // Where the verdict is worded otherwise, so are the views that quote it.
@@ -176,7 +176,7 @@ class Verifier {
   // Whose events are not those that were chained.
   void name_chains(const std::string& now) {
     const std::size_t before = out_.findings.size();
-    const json then = chaos::parse_shallow<json>(files_->text("chains.json"));
+    const json then = parse_shallow<json>(files_->text("chains.json"));
     const json made = json::parse(now);
     try {
       const json& old = then.at("processes");
@@ -199,7 +199,7 @@ class Verifier {
 
   const UnpackedRecords& bundle_;
   std::string trusted_, authority_, governance_;
-  check::RulesVersion min_rules_;
+  judge::RulesVersion min_rules_;
   const RunFiles* files_ = &bundle_.files();
   std::optional<Derived> derived_;
   Verification out_;
@@ -216,7 +216,7 @@ std::string audit_words(const Verification& found) {
 
 Result<Verification> verify_bundle(std::string_view archive, const std::string& trusted,
                                    const std::string& authority, const std::string& governance,
-                                   check::RulesVersion min_rules) {
+                                   judge::RulesVersion min_rules) {
   if (const std::string why = no_archive(archive); !why.empty())
     return Error{ErrorKind::Preflight, why};
   return verify_unpacked(UnpackedRecords::of_bundle(archive),
@@ -236,4 +236,4 @@ Result<Verification> verify_unpacked(const Result<UnpackedRecords>& bundle,
   return out;
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

@@ -6,14 +6,14 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/base/text/shallow_json.h"
 #include "chaos/evidence/view_json.h"
 #include "chaos/evidence/view_times.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/judge/verdict_summary.h"
-#include "chaos/text/shallow_json.h"
 #include "common/base/json_text.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 namespace {
 
 using nlohmann::json;
@@ -36,7 +36,7 @@ json list_of(const json& experiment, const char* name) {
   return found != experiment.end() && found->is_array() ? *found : json::array();
 }
 
-using Span = check::Interval;
+using Span = judge::Interval;
 
 // The hypothesis as measured in one span; `suffix` as the verdict names its measurements.
 json steady_state(const Facts& facts, const RunClock& clock, const json& experiment,
@@ -62,7 +62,7 @@ json steady_state(const Facts& facts, const RunClock& clock, const json& experim
   return {{"steady_state_met", met}, {"probes", std::move(probes)}};
 }
 
-json fault_activity(const RunClock& clock, const check::FaultRecord& fault, Span load) {
+json fault_activity(const RunClock& clock, const judge::FaultRecord& fault, Span load) {
   const json what{{"type", "action"},
                   {"name", "fault " + std::to_string(fault.fault_id) + ": " + fault.signal +
                                " to " + fault.victim + " at " + fault.point},
@@ -81,12 +81,12 @@ json fault_activity(const RunClock& clock, const check::FaultRecord& fault, Span
 }
 
 json run_of(const Facts& facts, const RunClock& clock, const json& experiment, Span load) {
-  const json said{{"verdict", check::verdict_name(facts.verdict.verdict)},
+  const json said{{"verdict", judge::verdict_name(facts.verdict.verdict)},
                   {"reasons", facts.verdict.reasons},
                   {"rules", facts.verdict.rules},
-                  {"under_other_rules", check::other_result_lines(facts.verdict)},
-                  {"coverage", check::coverage_lines(facts.verdict)},
-                  {"outages", check::outage_lines(facts.verdict)},
+                  {"under_other_rules", judge::other_result_lines(facts.verdict)},
+                  {"coverage", judge::coverage_lines(facts.verdict)},
+                  {"outages", judge::outage_lines(facts.verdict)},
                   {"requested", facts.verdict.load_requested},
                   {"settled", facts.verdict.load_settled},
                   {"rejected", facts.verdict.load_rejected},
@@ -101,7 +101,7 @@ json run_of(const Facts& facts, const RunClock& clock, const json& experiment, S
 }
 
 std::string platform_of(const Facts& facts) {
-  const json environment = chaos::parse_shallow<json>(facts.environment);
+  const json environment = parse_shallow<json>(facts.environment);
   std::string out;
   for (const char* name : {"kernel", "machine"}) {
     if (environment.is_object() && environment.contains(name) && environment[name].is_string())
@@ -112,14 +112,14 @@ std::string platform_of(const Facts& facts) {
 
 }  // namespace
 
-void chaos_toolkit_journal(const Facts& facts, const records::Sink& out) {
+void chaos_toolkit_journal(const Facts& facts, const files::Sink& out) {
   json experiment = json::object();
   const auto& plan = facts.records.experiment;
-  if (!chaos::parse_yaml(plan.text, "experiment.yaml", experiment) || !experiment.is_object())
+  if (!experiment::parse_yaml(plan.text, "experiment.yaml", experiment) || !experiment.is_object())
     experiment = {{"title", plan.title}, {"description", plan.description}};
   if (!experiment.contains("method")) experiment["method"] = json::array();
   const RunClock clock(facts);
-  const check::Phases phases = check::phases_of(facts.records.log());
+  const judge::Phases phases = judge::phases_of(facts.records.log());
   const std::int64_t from = phases.undisturbed.value_or(0);
   const Span before{from, phases.disturbed.value_or(from)}, load{from, phases.drain.value_or(from)};
   json states = json::object();
@@ -137,14 +137,14 @@ void chaos_toolkit_journal(const Facts& facts, const records::Sink& out) {
                   {"end", clock.end()},
                   {"duration", clock.duration_s()},
                   {"status", clock.interrupted() ? "aborted" : "completed"},
-                  {"deviated", !met || facts.verdict.verdict == check::VerdictKind::Fail},
+                  {"deviated", !met || facts.verdict.verdict == judge::VerdictKind::Fail},
                   {"steady_states", std::move(states)},
                   {"run", run_of(facts, clock, experiment, load)},
                   {"rollbacks", json::array()}};
-  const auto element = [&](const check::FaultRecord& fault) {
+  const auto element = [&](const judge::FaultRecord& fault) {
     return fault_activity(clock, fault, load);
   };
   write_with_faults(std::move(journal), "/run", facts, element, out);
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

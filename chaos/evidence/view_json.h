@@ -8,12 +8,12 @@
 #include "chaos/evidence/views.h"
 #include "common/base/json_text.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 
 // The elements are appended to the array at the JSON pointer `array`.
 template <class Element>
 void write_with_faults(nlohmann::json document, const char* array, const Facts& facts,
-                       const Element& element_of, const records::Sink& out) {
+                       const Element& element_of, const files::Sink& out) {
   using nlohmann::json;
   if (facts.records.faults.empty()) return out(json_document(document));
   // No text of a user can look like this mark, because a string ends with a quote.
@@ -24,7 +24,7 @@ void write_with_faults(nlohmann::json document, const char* array, const Facts& 
   ROULETTE_ASSERT(mark != std::string::npos);
   const std::string new_line = text.substr(line, mark - line);
   std::string piece = text.substr(0, mark);
-  for (const check::FaultRecord& fault : facts.records.faults) {
+  for (const judge::FaultRecord& fault : facts.records.faults) {
     std::string element = json_document(element_of(fault));
     element.pop_back();
     for (const char c : element) {
@@ -39,4 +39,4 @@ void write_with_faults(nlohmann::json document, const char* array, const Facts& 
   out(std::string_view(text).substr(mark + kMark.size() - 1));
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

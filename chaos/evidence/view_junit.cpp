@@ -1,15 +1,14 @@
 // JUnit XML: see views.h.
 #include <algorithm>
 
+#include "chaos/base/text/xml_text.h"
 #include "chaos/evidence/views.h"
 #include "chaos/judge/verdict_summary.h"
-#include "chaos/text/xml_text.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 namespace {
 
-using chaos::xml_text;
-using check::InvariantStatus;
+using judge::InvariantStatus;
 
 enum class Result : std::uint8_t { Passed, Failed, Skipped };
 struct Case {
@@ -18,7 +17,7 @@ struct Case {
   std::string message;
 };
 
-Case case_of(const check::InvariantResult& invariant) {
+Case case_of(const judge::InvariantResult& invariant) {
   Case out{"invariants", invariant.id, Result::Passed, {}};
   switch (invariant.status) {
     case InvariantStatus::Pass: break;
@@ -29,12 +28,12 @@ Case case_of(const check::InvariantResult& invariant) {
     case InvariantStatus::Inconclusive:
     case InvariantStatus::NotExercised:
       out.result = Result::Skipped;
-      out.message = std::string(check::status_name(invariant.status)) + ": " + invariant.note;
+      out.message = std::string(judge::status_name(invariant.status)) + ": " + invariant.note;
   }
   return out;
 }
 
-Case case_of(const check::FaultRecord& fault) {
+Case case_of(const judge::FaultRecord& fault) {
   Case out{"faults", "fault " + std::to_string(fault.fault_id) + ": " + fault.signal + " " +
                          fault.victim + " at " + fault.point,
            Result::Passed, {}};
@@ -61,14 +60,14 @@ void write(std::string& out, const Case& one) {
 }
 
 // The rules, and what the verdict rests on.
-std::string verdict_properties(const check::Verdict& verdict) {
+std::string verdict_properties(const judge::Verdict& verdict) {
   const auto property = [](const char* name, const std::string& value) {
     return std::string("      <property name=\"") + name + "\" value=\"" + xml_text(value) +
            "\"/>\n";
   };
   std::string out = "    <properties>\n" + property("rules", std::to_string(verdict.rules));
-  for (const std::string& line : check::coverage_lines(verdict)) out += property("coverage", line);
-  for (const std::string& line : check::outage_lines(verdict)) out += property("outage", line);
+  for (const std::string& line : judge::coverage_lines(verdict)) out += property("coverage", line);
+  for (const std::string& line : judge::outage_lines(verdict)) out += property("outage", line);
   return out + "    </properties>\n";
 }
 
@@ -76,7 +75,7 @@ const Case& case_of(const Case& one) { return one; }
 
 template <class Items>
 void write_suite(const std::string& name, const Items& items, const std::string& properties,
-                 const records::Sink& out) {
+                 const files::Sink& out) {
   const auto count = [&](Result result) {
     return std::to_string(std::count_if(items.begin(), items.end(), [&](const auto& item) {
       return case_of(item).result == result;
@@ -95,16 +94,16 @@ void write_suite(const std::string& name, const Items& items, const std::string&
 
 }  // namespace
 
-void junit_xml(const Facts& facts, const records::Sink& out) {
+void junit_xml(const Facts& facts, const files::Sink& out) {
   std::vector<Case> verdict{{"verdict", "verdict", Result::Passed, {}}};
-  if (facts.verdict.verdict != check::VerdictKind::Pass) {
+  if (facts.verdict.verdict != judge::VerdictKind::Pass) {
     verdict[0].result = Result::Failed;  // inconclusive too: it is not green
-    verdict[0].message = check::verdict_name(facts.verdict.verdict);
+    verdict[0].message = judge::verdict_name(facts.verdict.verdict);
     for (const std::string& reason : facts.verdict.reasons) verdict[0].message += "\n" + reason;
   }
-  if (facts.verdict.other && facts.verdict.other->verdict != check::VerdictKind::Pass) {
+  if (facts.verdict.other && facts.verdict.other->verdict != judge::VerdictKind::Pass) {
     verdict.push_back({"verdict", "verdict under today's rules", Result::Failed, {}});
-    for (const std::string& line : check::other_result_lines(facts.verdict))
+    for (const std::string& line : judge::other_result_lines(facts.verdict))
       verdict.back().message += line + "\n";
   }
   out("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"" + xml_text(facts.run) +
@@ -115,4 +114,4 @@ void junit_xml(const Facts& facts, const records::Sink& out) {
   out("</testsuites>\n");
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

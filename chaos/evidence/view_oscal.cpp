@@ -17,18 +17,18 @@
 #include "common/base/assert.h"
 #include "common/base/json_text.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 namespace {
 
-using check::InvariantStatus;
+using judge::InvariantStatus;
 using nlohmann::json;
 
 constexpr char kOscalVersion[] = "1.1.2";
 constexpr char kNamespace[] = "urn:quorum-roulette:oscal";
 
-std::vector<std::string> components_of(const check::Labels& labels) {
+std::vector<std::string> components_of(const judge::Labels& labels) {
   std::vector<std::string> out;
-  for (const check::Component& component : labels.components) out.push_back(component.name);
+  for (const judge::Component& component : labels.components) out.push_back(component.name);
   out.emplace_back("tool");
   return out;
 }
@@ -47,7 +47,7 @@ std::string uuid5(const std::string& name) {
   return out;
 }
 
-std::string objective_of(const check::InvariantResult& invariant) {
+std::string objective_of(const judge::InvariantResult& invariant) {
   return invariant.id + "_objective";
 }
 
@@ -58,7 +58,7 @@ class Documents {
         clock_(facts),
         components_(components_of(facts.verdict.labels)),
         root_(facts.run + "\n" + sha256_hex(facts.journal) + "\n" +
-              sha256_hex(check::verdict_json(facts.verdict)) + "\n") {}
+              sha256_hex(judge::verdict_json(facts.verdict)) + "\n") {}
 
   [[nodiscard]] json plan() const {
     return {{"assessment-plan",
@@ -79,8 +79,8 @@ class Documents {
               {"back-matter", {{"resources", resources("plan")}}}}}};
   }
 
-  void write_results(const records::Sink& out) const {
-    const auto element = [this](const check::FaultRecord& fault) { return of_fault(fault); };
+  void write_results(const files::Sink& out) const {
+    const auto element = [this](const judge::FaultRecord& fault) { return of_fault(fault); };
     write_with_faults(results(), "/assessment-results/results/0/observations", facts_, element,
                       out);
   }
@@ -93,7 +93,7 @@ class Documents {
         {"description", facts_.records.experiment.title},
         {"start", clock_.start()},
         {"end", clock_.end()},
-        {"props", json::array({prop("verdict", check::verdict_name(facts_.verdict.verdict))})},
+        {"props", json::array({prop("verdict", judge::verdict_name(facts_.verdict.verdict))})},
         {"reviewed-controls", reviewed()},
         {"observations", observations()},
         {"findings", findings()},
@@ -109,10 +109,10 @@ class Documents {
   [[nodiscard]] std::string id(const std::string& what) const { return uuid5(root_ + what); }
 
   [[nodiscard]] std::string coverage_remarks() const {
-    const check::Verdict& verdict = facts_.verdict;
+    const judge::Verdict& verdict = facts_.verdict;
     std::string out = "Judged under rules " + std::to_string(verdict.rules) + ".";
-    for (const auto& lines : {check::other_result_lines(verdict), check::coverage_lines(verdict),
-                              check::outage_lines(verdict)}) {
+    for (const auto& lines : {judge::other_result_lines(verdict), judge::coverage_lines(verdict),
+                              judge::outage_lines(verdict)}) {
       for (const std::string& line : lines) out += "\n" + line;
     }
     return out;
@@ -217,7 +217,7 @@ class Documents {
   [[nodiscard]] json observations() const {
     json out = json::array();
     for (const auto& one : facts_.verdict.invariants) {
-      std::string text = std::string(check::status_name(one.status)) + ": " +
+      std::string text = std::string(judge::status_name(one.status)) + ": " +
                          std::to_string(one.checked) + " compared";
       if (!one.note.empty()) text += "; " + one.note;
       for (const std::string& violation : one.violations) text += "\n" + violation;
@@ -226,7 +226,7 @@ class Documents {
     return out;
   }
 
-  [[nodiscard]] json of_fault(const check::FaultRecord& fault) const {
+  [[nodiscard]] json of_fault(const judge::FaultRecord& fault) const {
     const std::string defect = (fault.fired ? "" : "did not fire: ") + unproven_text(fault);
     const std::string name = "fault " + std::to_string(fault.fault_id) + " " + fault.victim;
     json out = observation(name, name,
@@ -252,7 +252,7 @@ class Documents {
           {{"uuid", id("finding " + one.id)},
            {"title", one.id},
            {"description", std::string("The invariant's status is ") +
-                               check::status_name(one.status) + "."},
+                               judge::status_name(one.status) + "."},
            {"target",
             {{"type", "objective-id"},
              {"target-id", objective_of(one)},
@@ -271,12 +271,12 @@ class Documents {
 
 }  // namespace
 
-void oscal_plan(const Facts& facts, const records::Sink& out) {
+void oscal_plan(const Facts& facts, const files::Sink& out) {
   out(json_document(Documents(facts).plan()));
 }
 
-void oscal_results(const Facts& facts, const records::Sink& out) {
+void oscal_results(const Facts& facts, const files::Sink& out) {
   Documents(facts).write_results(out);
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

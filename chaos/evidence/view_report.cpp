@@ -5,16 +5,16 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/base/text/shallow_json.h"
 #include "chaos/evidence/controls.h"
 #include "chaos/evidence/event_chain.h"
 #include "chaos/evidence/tested.h"
 #include "chaos/evidence/views.h"
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/verdict_summary.h"
-#include "chaos/text/shallow_json.h"
 #include "common/base/json_text.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 namespace {
 
 using Json = nlohmann::ordered_json;
@@ -27,16 +27,16 @@ constexpr std::size_t kMostFaults = 500;   // proven ones, and as many others
 constexpr std::int64_t kMostBars = 1'200;  // of a chart over time
 
 Json parsed(std::string_view text) {
-  Json read = chaos::parse_shallow<Json>(text);
+  Json read = parse_shallow<Json>(text);
   return read.is_discarded() ? Json() : read;
 }
 
 // ---- what was asked for ----
 
-Json plan_json(const chaos::Experiment& e, const check::Labels& labels) {
+Json plan_json(const experiment::Experiment& e, const judge::Labels& labels) {
   Json radius = Json::object(), hypothesis = Json::array();
   for (const auto& [role, count] : e.blast_radius) radius[role_name(role)] = count;
-  for (const chaos::SteadyProbe& probe : e.steady_state)
+  for (const experiment::SteadyProbe& probe : e.steady_state)
     hypothesis.push_back({{"name", probe.name},
                           {"metric", probe.metric},
                           {"least", probe.least},
@@ -44,7 +44,7 @@ Json plan_json(const chaos::Experiment& e, const check::Labels& labels) {
   Json out{{"title", e.title},
            {"description", e.description},
            {"tags", e.tags},
-           {"expect", chaos::expectation_name(e.expect)}};
+           {"expect", experiment::expectation_name(e.expect)}};
   out.update(Json::parse(labels.plan_json));
   out["workload"] = {{"clients", e.workload.clients},
                      {"rate_per_s", e.workload.rate_per_s},
@@ -77,9 +77,9 @@ struct RunSpan {
   }
 };
 
-RunSpan span_of(const check::Events& events) {
+RunSpan span_of(const judge::Events& events) {
   RunSpan span;
-  for (const check::Phase& phase : events.phases) {
+  for (const judge::Phase& phase : events.phases) {
     if (phase.name == "undisturbed") span.begin = phase.t_us;
     if (phase.name == "export") span.end = phase.t_us;
   }
@@ -89,7 +89,7 @@ RunSpan span_of(const check::Events& events) {
 }
 
 // Replaces the line numbers that lane_json() and faults_json() have left in place of hashes.
-Status fill_in_hashes(const records::Producer& events, Json& lanes, Json& faults) {
+Status fill_in_hashes(const files::Producer& events, Json& lanes, Json& faults) {
   std::vector<std::pair<Json*, std::size_t>> places;  // each with its number of digits
   for (Json& lane : lanes) {
     for (Json& slice : lane["slices"]) places.emplace_back(&slice.back(), 16);
@@ -107,23 +107,23 @@ Status fill_in_hashes(const records::Producer& events, Json& lanes, Json& faults
 }
 
 // If there are many, those that begin in one slice become one, which covers them all.
-std::vector<check::Lane::Away> shown_outages(const check::Lane& lane, const RunSpan& span) {
+std::vector<judge::Lane::Away> shown_outages(const judge::Lane& lane, const RunSpan& span) {
   if (std::ssize(lane.away) <= kSlices) return lane.away;
-  std::map<std::int64_t, check::Lane::Away> sliced;
-  for (const check::Lane::Away& one : lane.away) {
+  std::map<std::int64_t, judge::Lane::Away> sliced;
+  for (const judge::Lane::Away& one : lane.away) {
     const auto [place, is_first] = sliced.try_emplace(span.slice(one.time.from), one);
     if (is_first) continue;
-    check::Lane::Away& all = place->second;
+    judge::Lane::Away& all = place->second;
     all.time = {std::min(all.time.from, one.time.from), std::max(all.time.to, one.time.to)};
     all.why = "several outages";
   }
-  std::vector<check::Lane::Away> out;
+  std::vector<judge::Lane::Away> out;
   for (const auto& [slice, all] : sliced) out.push_back(all);
   return out;
 }
 
 // If there are many, only the lowest and the last of each slice.
-std::vector<std::pair<std::int64_t, int>> shown_changes(const check::Details& details,
+std::vector<std::pair<std::int64_t, int>> shown_changes(const judge::Details& details,
                                                         const RunSpan& span) {
   const auto& all = details.members_up;
   if (std::ssize(all) / 2 <= kSlices) return all;
@@ -141,14 +141,14 @@ std::vector<std::pair<std::int64_t, int>> shown_changes(const check::Details& de
 
 // By index: an even sample, the first faults without proof, and the last fault of each target,
 // which shows whether that target recovered.
-std::set<std::size_t> shown_faults(const check::RunRecords& run) {
+std::set<std::size_t> shown_faults(const judge::RunRecords& run) {
   const std::size_t stride = (run.faults.size() + kMostFaults - 1) / kMostFaults;
   std::set<std::size_t> out;
   std::map<std::string, std::size_t> last;
   for (std::size_t i = 0, unproven = 0; i < run.faults.size(); ++i) {
-    const check::FaultRecord& fault = run.faults[i];
+    const judge::FaultRecord& fault = run.faults[i];
     if ((!fault.counts() && ++unproven <= kMostFaults) || i % stride == 0) out.insert(i);
-    if (!fault.fired || check::takes_nothing_down(fault)) continue;
+    if (!fault.fired || judge::takes_nothing_down(fault)) continue;
     std::size_t& latest = last.try_emplace(fault.victim, i).first->second;
     if (fault.sent_us >= run.faults[latest].sent_us) latest = i;
   }
@@ -164,10 +164,10 @@ struct Slice {
 
 // What a process did, in slices of the run that each name their first record, and when it was down.
 // A fault is never in a slice: it is a mark of its own, at its exact moment.
-Json lane_json(const Facts& facts, const check::Lane& lane, const RunSpan& span) {
+Json lane_json(const Facts& facts, const judge::Lane& lane, const RunSpan& span) {
   std::string file;
   std::map<std::int64_t, Slice> sliced;
-  const auto count = [&](const check::Lane::Step& step) {
+  const auto count = [&](const judge::Lane::Step& step) {
     if (step.t_us < span.begin || step.t_us >= span.end) return;
     Slice& slice = sliced[span.slice(step.t_us)];
     if (slice.records++ == 0) slice.line = step.at.line;
@@ -193,7 +193,7 @@ Json lane_json(const Facts& facts, const check::Lane& lane, const RunSpan& span)
 }
 
 // `[[ms, members that serve]]`, each change.
-Json members_json(const check::Details& details, const RunSpan& span) {
+Json members_json(const judge::Details& details, const RunSpan& span) {
   Json out = Json::array();
   for (const auto& [t_us, up] : shown_changes(details, span)) {
     const double at = std::max(0.0, span.ms(t_us));
@@ -203,16 +203,16 @@ Json members_json(const check::Details& details, const RunSpan& span) {
   return out;
 }
 
-Json faults_json(const check::RunRecords& run, const RunSpan& span) {
-  std::map<std::uint64_t, std::map<std::string, const check::FaultMoment*>> moments;
+Json faults_json(const judge::RunRecords& run, const RunSpan& span) {
+  std::map<std::uint64_t, std::map<std::string, const judge::FaultMoment*>> moments;
   const std::set<std::size_t> shown = shown_faults(run);
   for (const std::size_t index : shown) moments.try_emplace(run.faults[index].fault_id);
-  for (const check::FaultMoment& moment : run.log().moments) {
+  for (const judge::FaultMoment& moment : run.log().moments) {
     if (moments.contains(moment.fault_id)) moments[moment.fault_id].emplace(moment.moment, &moment);
   }
   Json out = Json::array();
   for (const std::size_t index : shown) {
-    const check::FaultRecord& fault = run.faults[index];
+    const judge::FaultRecord& fault = run.faults[index];
     const auto at = [&](const std::optional<std::int64_t>& t_us) {
       return t_us && *t_us > 0 ? Json(span.ms(*t_us)) : Json(nullptr);
     };
@@ -227,8 +227,8 @@ Json faults_json(const check::RunRecords& run, const RunSpan& span) {
                    {"victim", fault.victim},
                    {"role", fault.role},
                    {"signal", fault.signal},
-                   {"kills", check::has_effect(fault, chaos::FaultEffect::Kills)},
-                   {"of_message", check::takes_nothing_down(fault)},
+                   {"kills", judge::has_effect(fault, fault::FaultEffect::Kills)},
+                   {"of_message", judge::takes_nothing_down(fault)},
                    {"recover", fault.recover},
                    {"point", fault.point},
                    {"occurrence", fault.occurrence},
@@ -245,9 +245,9 @@ Json faults_json(const check::RunRecords& run, const RunSpan& span) {
   return out;
 }
 
-Json phases_json(const check::Events& events, const RunSpan& span) {
+Json phases_json(const judge::Events& events, const RunSpan& span) {
   Json out = Json::array();
-  for (const check::Phase& phase : events.phases)
+  for (const judge::Phase& phase : events.phases)
     out.push_back({{"name", phase.name}, {"ms", span.ms(phase.t_us)}});
   return out;
 }
@@ -264,9 +264,9 @@ Json curve(std::vector<double> values) {
 }
 
 // The last thing that any fault did or undid, a return too; nothing when none was recorded.
-std::optional<std::int64_t> last_fault_us(const check::RunRecords& run) {
+std::optional<std::int64_t> last_fault_us(const judge::RunRecords& run) {
   std::optional<std::int64_t> last;
-  for (const check::FaultMoment& moment : run.log().moments)
+  for (const judge::FaultMoment& moment : run.log().moments)
     last = std::max(last.value_or(moment.t_us), moment.t_us);
   return last;
 }
@@ -275,17 +275,17 @@ Json phase_figures(const std::vector<double>& values) {
   const auto quick = std::count_if(values.begin(), values.end(),
                                    [](double ms) { return ms <= kSoonMs; });
   const double share = static_cast<double>(quick) / static_cast<double>(values.size());
-  const check::Quantiles q = check::quantiles(values);
+  const judge::Quantiles q = judge::quantiles(values);
   return {{"n", q.n}, {"p50", q.p50}, {"p99", q.p99}, {"max", q.max}, {"signed_within_1_s", share}};
 }
 
 Json latency_json(const Facts& facts, const RunSpan& span) {
-  const check::Phases phases = check::phases_of(facts.records.log());
+  const judge::Phases phases = judge::phases_of(facts.records.log());
   std::map<std::string, std::vector<double>> by_phase;
   std::map<std::int64_t, std::vector<double>> by_second;
   const std::int64_t bar_s = span.bar_s();
   const std::optional<std::int64_t> last_fault = last_fault_us(facts.records);
-  for (const check::Wait& wait : facts.details.waits) {
+  for (const judge::Wait& wait : facts.details.waits) {
     const char* phase = "during";
     if (phases.disturbed && wait.start_us < *phases.disturbed) phase = "before";
     else if (last_fault && wait.start_us > *last_fault) phase = "after";
@@ -296,7 +296,7 @@ Json latency_json(const Facts& facts, const RunSpan& span) {
   for (const auto& [phase, values] : by_phase) figures[phase] = phase_figures(values);
   for (auto& [phase, values] : by_phase) curves[phase] = curve(std::move(values));
   for (auto& [second, values] : by_second) {
-    const check::Quantiles q = check::quantiles(values);
+    const judge::Quantiles q = judge::quantiles(values);
     seconds.push_back({second, q.n, q.p50, q.p99, q.max});
   }
   return {{"curves", std::move(curves)},
@@ -307,7 +307,7 @@ Json latency_json(const Facts& facts, const RunSpan& span) {
 // Operations whose first request told the client nothing, and what became of them.
 Json indeterminate_json(const Facts& facts, const RunSpan& span) {
   Json rows = Json::array();
-  for (const check::UnknownOutcome& one : facts.details.unknown) {
+  for (const judge::UnknownOutcome& one : facts.details.unknown) {
     if (rows.size() == kMostListed) break;
     const bool resolved = one.resolved_us.has_value();
     rows.push_back({{"key", one.key},
@@ -325,11 +325,11 @@ Json indeterminate_json(const Facts& facts, const RunSpan& span) {
 }
 
 // `ms` is null for a block.
-Json stories_json(const check::Verdict& verdict, const RunSpan& span) {
+Json stories_json(const judge::Verdict& verdict, const RunSpan& span) {
   Json out = Json::array();
-  for (const check::PaymentStory& story : verdict.stories) {
+  for (const judge::PaymentStory& story : verdict.stories) {
     Json steps = Json::array();
-    for (const check::StoryStep& step : story.steps)
+    for (const judge::StoryStep& step : story.steps)
       steps.push_back({{"ms", step.t_us ? Json(span.ms(*step.t_us)) : Json(nullptr)},
                        {"who", step.who},
                        {"what", step.what},
@@ -344,8 +344,8 @@ Json stories_json(const check::Verdict& verdict, const RunSpan& span) {
 }
 
 // The reasons that are no violation of an invariant.
-std::vector<std::string> run_reasons(const check::Verdict& verdict) {
-  const std::vector<check::Finding>& fail = verdict.findings.fail;
+std::vector<std::string> run_reasons(const judge::Verdict& verdict) {
+  const std::vector<judge::Finding>& fail = verdict.findings.fail;
   std::vector<std::string> out;
   for (std::size_t i = 0; i < verdict.reasons.size(); ++i) {
     if (i >= fail.size() || fail[i].invariant.empty()) out.push_back(verdict.reasons[i]);
@@ -353,9 +353,9 @@ std::vector<std::string> run_reasons(const check::Verdict& verdict) {
   return out;
 }
 
-std::vector<std::string> recovered_roles(const check::Verdict& verdict) {
+std::vector<std::string> recovered_roles(const judge::Verdict& verdict) {
   std::vector<std::string> out;
-  for (const auto& [role, times] : check::process_recoveries(verdict)) out.push_back(role);
+  for (const auto& [role, times] : judge::process_recoveries(verdict)) out.push_back(role);
   return out;
 }
 
@@ -373,11 +373,11 @@ Json tested_json(std::string_view environment) {
 
 }  // namespace
 
-Result<std::string> report_json(const Facts& facts, const records::Producer& events,
+Result<std::string> report_json(const Facts& facts, const files::Producer& events,
                                 const AttachedTexts& attached) {
   const RunSpan span = span_of(facts.records.log());
   Json lanes = Json::array();
-  for (const check::Lane& lane : facts.details.lanes)
+  for (const judge::Lane& lane : facts.details.lanes)
     lanes.push_back(lane_json(facts, lane, span));
   Json faults = faults_json(facts.records, span);
   if (const Status filled = fill_in_hashes(events, lanes, faults); !filled) return filled.error();
@@ -385,10 +385,10 @@ Result<std::string> report_json(const Facts& facts, const records::Producer& eve
               {"version", 1},
               {"run", facts.run},
               {"plan", plan_json(facts.records.experiment, facts.verdict.labels)},
-              {"verdict", parsed(check::verdict_json(facts.verdict))},
+              {"verdict", parsed(judge::verdict_json(facts.verdict))},
               {"run_reasons", run_reasons(facts.verdict)},
-              {"under_other_rules", check::other_result_lines(facts.verdict)},
-              {"coverage", check::coverage_lines(facts.verdict)},
+              {"under_other_rules", judge::other_result_lines(facts.verdict)},
+              {"coverage", judge::coverage_lines(facts.verdict)},
               {"steady_state", facts.verdict.steady_state},
               {"environment", parsed(facts.environment)},
               {"journal", parsed(facts.journal)},
@@ -405,8 +405,8 @@ Result<std::string> report_json(const Facts& facts, const records::Producer& eve
               {"tested", tested_json(facts.environment)},
               {"summary", facts.verdict.summary},
               {"headline", facts.verdict.headline},
-              {"objectives", check::objective_lines(facts.verdict)},
-              {"outages", check::outage_lines(facts.verdict)},
+              {"objectives", judge::objective_lines(facts.verdict)},
+              {"outages", judge::outage_lines(facts.verdict)},
               {"recovered", recovered_roles(facts.verdict)},
               {"operation", facts.verdict.labels.operation},
               {"stories", stories_json(facts.verdict, span)},
@@ -417,4 +417,4 @@ Result<std::string> report_json(const Facts& facts, const records::Producer& eve
   return json_line(out) + "\n";
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

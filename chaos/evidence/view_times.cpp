@@ -6,10 +6,10 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/text/shallow_json.h"
+#include "chaos/base/text/shallow_json.h"
 #include "common/base/strings.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 
 using nlohmann::json;
 
@@ -25,7 +25,7 @@ std::string rfc3339(std::int64_t unix_us) {
 }
 
 RunClock::RunClock(const Facts& facts) {
-  const json journal = chaos::parse_shallow<json>(facts.journal);
+  const json journal = parse_shallow<json>(facts.journal);
   const auto seconds = [&](const char* name) {
     const bool there = journal.is_object() && journal.contains(name) &&
                        journal[name].is_number_integer();
@@ -36,8 +36,8 @@ RunClock::RunClock(const Facts& facts) {
   interrupted_ = journal.is_object() && journal.value("interrupted", json(false)) == json(true);
   const auto& phases = facts.records.log().phases;
   if (phases.empty()) return;
-  const check::Phase& first = phases.front();
+  const judge::Phase& first = phases.front();
   shift_us_ = (first.wall_us != 0 ? first.wall_us : start_us_) - first.t_us;
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

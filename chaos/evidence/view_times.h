@@ -9,7 +9,7 @@
 
 #include "chaos/evidence/views.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 
 // RFC 3339, UTC, with microseconds.
 [[nodiscard]] std::string rfc3339(std::int64_t unix_us);
@@ -29,4 +29,4 @@ class RunClock {
   bool interrupted_ = false;
 };
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

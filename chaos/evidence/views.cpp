@@ -1,7 +1,7 @@
 // Which views a bundle has, and the one that is only a table: see views.h.
 #include "chaos/evidence/views.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 namespace {
 
 // RFC 4180: quoted when it must be.
@@ -14,7 +14,7 @@ std::string field(std::string_view text) {
 
 }  // namespace
 
-void operations_csv(const Facts& facts, const records::Sink& out) {
+void operations_csv(const Facts& facts, const files::Sink& out) {
   if (!facts.details.requests) return;
   facts.details.requests([&](const std::vector<std::string>& row) {
     std::string line;
@@ -31,9 +31,9 @@ std::vector<View> streamed_views() {
           {"oscal/assessment-results.json", oscal_results}};
 }
 
-std::string unproven_text(const check::FaultRecord& fault) {
+std::string unproven_text(const judge::FaultRecord& fault) {
   if (!fault.fired) return fault.why_not;
-  return fault.defect ? check::text_of(*fault.defect) : "";
+  return fault.defect ? judge::text_of(*fault.defect) : "";
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

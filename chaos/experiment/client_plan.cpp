@@ -4,12 +4,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "chaos/base/request/web_address.h"
+#include "chaos/base/text/quoted_output.h"
 #include "chaos/experiment/read_key.h"
-#include "chaos/experiment/web_address.h"
-#include "chaos/text/quoted_output.h"
 #include "common/base/strings.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 namespace {
 
 using nlohmann::json;
@@ -218,9 +218,9 @@ std::vector<std::string> endpoint_names(const ClientPlan& plan) {
 }
 
 std::string client_in_words(const ClientPlan& plan) {
-  if (plan.driver) return "the driver " + system::quoted_command(plan.driver->command);
+  if (plan.driver) return "the driver " + quoted_command(plan.driver->command);
   const auto without_query = [](const std::string& url) { return url.substr(0, url.find('?')); };
   return plan.request.method + " " + joined(plan.request.urls, ", ", without_query);
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -15,10 +15,10 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "chaos/experiment/plan_defect.h"
-#include "chaos/experiment/request_template.h"
+#include "chaos/base/request/request_template.h"
+#include "chaos/base/text/plan_defect.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 // JSON pointer -> the JSON text of the value there.
 using JsonTests = std::map<std::string, std::string>;
@@ -104,4 +104,4 @@ struct ClientPlan {
 // "POST https://a/sign, https://b/sign" or "the driver node sign.js", without secrets.
 [[nodiscard]] std::string client_in_words(const ClientPlan& plan);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

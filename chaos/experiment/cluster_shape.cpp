@@ -7,7 +7,7 @@
 #include "common/crypto/schemes.h"
 #include "ledger/core/limits.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 void set_shape(ClusterPlan& plan, std::optional<std::uint16_t> signers,
                std::optional<std::uint16_t> threshold) {
@@ -115,4 +115,4 @@ std::uint64_t default_snapshot_interval() {
   return limits::kSnapshotInterval;
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -11,7 +11,7 @@
 #include "chaos/experiment/experiment.h"
 #include "common/crypto/scheme.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 // Sets signers and threshold, where they were said; where not, what the scheme has: 3 of 5, all of
 // 3, or one.
@@ -36,4 +36,4 @@ inline constexpr const char* kInteractiveInvariants[] = {"signature-nonce-unique
 // `*` stands for any text, everything else for itself.
 [[nodiscard]] bool glob_match(std::string_view pattern, std::string_view text);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -7,7 +7,7 @@
 
 #include "chaos/experiment/cluster_shape.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 namespace {
 
 constexpr std::array<std::string_view, 16> kDesktopFiles{
@@ -29,4 +29,4 @@ bool is_desktop_file(std::string_view name) {
                      [&](std::string_view pattern) { return glob_match(pattern, lower); });
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

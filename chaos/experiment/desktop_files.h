@@ -6,9 +6,9 @@
 
 #include <string_view>
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 // `name` is without its folder. Every command that lists a folder skips these files.
 [[nodiscard]] bool is_desktop_file(std::string_view name);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -12,7 +12,7 @@
 
 #include "common/base/strings.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 namespace {
 
 using nlohmann::json;
@@ -117,4 +117,4 @@ std::string yaml_document(const json& document) {
   return without_variables(out);
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -8,10 +8,10 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 [[nodiscard]] std::string json_document(const nlohmann::json& document);
 // For a person to read and edit.
 [[nodiscard]] std::string yaml_document(const nlohmann::json& document);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

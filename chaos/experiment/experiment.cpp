@@ -8,11 +8,11 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/experiment/cluster_shape.h"
+#include "chaos/experiment/fault_rules.h"
 #include "chaos/experiment/network_rules.h"
 #include "chaos/experiment/read_key.h"
 #include "chaos/experiment/run_rules.h"
 #include "chaos/experiment/schema.h"
-#include "chaos/experiment/fault_rules.h"
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/system_sense.h"
@@ -22,7 +22,7 @@
 #include "common/crypto/schemes.h"
 #include "common/runtime/kill_point_table.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 namespace {
 
@@ -123,10 +123,10 @@ FaultRule read_fault(const json& object, const SystemPlan* system) {
   rule.trigger = object.contains("trigger") ? read_trigger(object.at("trigger")) : AtTrigger{};
   read_key(object, "during_recovery", rule.during_recovery);
   if (const std::string name = object.value("do", object.value("signal", "")); !name.empty())
-    rule.fault = Fault(name);  // the schemas admit only names of the table
+    rule.fault = fault::Fault(name);  // the schemas admit only names of the table
   // Those of any kind, so that one which this kind does not have is refused.
-  for (const auto& kind : fault_table()) {
-    for (const FaultParameter& parameter : kind->parameters) {
+  for (const auto& kind : fault::fault_table()) {
+    for (const fault::FaultParameter& parameter : kind->parameters) {
       if (object.contains(parameter.name))
         rule.fault.parameters[parameter.name] = object.at(parameter.name).get<std::uint32_t>();
     }
@@ -134,9 +134,9 @@ FaultRule read_fault(const json& object, const SystemPlan* system) {
   rule.recover.how = rule.fault->recoveries.front();
   if (object.contains("recover")) {
     const json& recover = object.at("recover");
-    const std::string name = recover.value("how", recover_name(rule.recover.how));
-    const auto how = std::ranges::find(kRecoverNames, name);
-    rule.recover.how = static_cast<RecoverHow>(how - kRecoverNames.begin());
+    const std::string name = recover.value("how", targets::recover_name(rule.recover.how));
+    const auto how = std::ranges::find(targets::kRecoverNames, name);
+    rule.recover.how = static_cast<targets::RecoverHow>(how - targets::kRecoverNames.begin());
     read_key(recover, "after_ms", rule.recover.after_ms);
     rule.gives_delay = recover.contains("after_ms");
   }
@@ -258,7 +258,7 @@ void read_extension(const json& object, Experiment& out) {
       if (system && system->sequence && rule.during_recovery)
         system->sequence->during_recovery.push_back(out.faults.size() - 1);
       rule.recover.after_ms = recovery_delay_ms(out, rule, rule.target.part);
-      out.cluster.faulty_tokens |= rule.fault->applies_to(FaultTarget::Token);
+      out.cluster.faulty_tokens |= rule.fault->applies_to(fault::FaultTarget::Token);
       if (!system) move_nonce_points(rule.trigger, out.cluster.scheme);
       if (!system) watch_for_power_loss(rule, out.cluster);
     }
@@ -371,7 +371,7 @@ Status check_renewal(const FaultRule& rule, std::uint32_t victims, const Experim
   const bool once = std::holds_alternative<AtTrigger>(rule.trigger) ||
                     std::holds_alternative<PointTrigger>(rule.trigger);
   const auto others = std::count_if(e.faults.begin(), e.faults.end(), [](const FaultRule& other) {
-    return other.recover.how == RecoverHow::Renewed;
+    return other.recover.how == targets::RecoverHow::Renewed;
   });
   if (rule.target.role != Role::Signer || victims != 1 || !once || others != 1)
     return source.error(at,
@@ -379,9 +379,9 @@ Status check_renewal(const FaultRule& rule, std::uint32_t victims, const Experim
                         "victim, with a point or at_ms");
   for (const FaultRule& other : e.faults) {
     const bool signs = other.target.role == Role::Signer || other.target.role == Role::Coordinator;
-    const RecoverHow how = other.recover.how;
-    const bool stays_away = how == RecoverHow::None || how == RecoverHow::Wiped ||
-                            how == RecoverHow::RolledBack;
+    const targets::RecoverHow how = other.recover.how;
+    const bool stays_away = how == targets::RecoverHow::None || how == targets::RecoverHow::Wiped ||
+                            how == targets::RecoverHow::RolledBack;
     if (signs && stays_away)
       return source.error(at + "/recover",
                           "recovering a signer as `renewed` needs all other signers and "
@@ -403,12 +403,13 @@ Status check_backup(const FaultRule& rule, const Experiment& e, const Source& so
                         "`restored` needs the signer's host key and recovery data, which a dealer "
                         "does not create: set `cluster: {keys: dkg}`");
   for (const FaultRule& other : e.faults) {
-    const RecoverHow how = other.recover.how;
-    if (other.target.role == Role::Signer && takes_records(how) && how != RecoverHow::Restored)
+    const targets::RecoverHow how = other.recover.how;
+    if (other.target.role == Role::Signer && targets::takes_records(how) &&
+        how != targets::RecoverHow::Restored)
       return source.error(at + "/recover",
                           "`restored` needs the signer's journal and the original key shares, so "
                           "no signer in the same run can recover as `" +
-                              std::string(recover_name(how)) +
+                              std::string(targets::recover_name(how)) +
                               "`: put the two faults in separate files");
   }
   return {};
@@ -434,25 +435,25 @@ Status check_fault(const FaultRule& rule, const Experiment& e, const Source& sou
   }
   if (victims == 0) return source.error(at + "/target", "this target selects no process");
   const std::uint32_t budget = e.blast_radius.at(rule.target.role);
-  if (victims > budget && !rule.over_budget && rule.fault->network != NetworkAction::Delay) {
+  if (victims > budget && !rule.over_budget && rule.fault->network != fault::NetworkAction::Delay) {
     return source.error(at + "/target", std::to_string(victims) +
                                             " victims at once exceed the blast radius (" + role +
                                             ": " + std::to_string(budget) +
                                             "): use fewer, or allow it with `over_budget: true`");
   }
-  if (rule.fault->applies_to(FaultTarget::Token) &&
+  if (rule.fault->applies_to(fault::FaultTarget::Token) &&
       (rule.target.role != Role::Signer || !has_token(e.cluster)))
     return source.error(at + "/signal", rule.fault->name +
                                             " requires a signer with a token: use scheme hsm, or "
                                             "vault token (which uses the token only at startup)");
   if (const auto defect = kind_defect(rule))
     return source.error(at + defect->pointer, defect->what);
-  if (rule.recover.how == RecoverHow::Renewed)
+  if (rule.recover.how == targets::RecoverHow::Renewed)
     if (const Status drill = check_renewal(rule, victims, e, source, at); !drill) return drill;
-  if (rule.recover.how == RecoverHow::Restored)
+  if (rule.recover.how == targets::RecoverHow::Restored)
     if (const Status backup = check_backup(rule, e, source, at); !backup) return backup;
   const bool has_records = rule.target.role == Role::Signer || rule.target.role == Role::Ledger;
-  if (takes_records(rule.recover.how) && !has_records) {
+  if (targets::takes_records(rule.recover.how) && !has_records) {
     return source.error(
         at,
         "`wiped` and `rolled-back` apply only to a signer or ledger that is killed (SIGKILL, "
@@ -614,4 +615,4 @@ Result<Experiment> on_remote_etcd(const Experiment& experiment) {
   return parse_experiment(document.dump(1) + "\n", experiment.path);
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

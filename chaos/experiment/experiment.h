@@ -3,7 +3,7 @@
 // Invariant: an Experiment that load_experiment() returned is complete and consistent (2t > n,
 // victims exist, points exist, shares within 0..1); whatever is wrong was refused with file and
 // line (ErrorKind::Usage). It is parsed and checked here; drawing victims is schedule.h's business,
-// running it chaos/target/cluster's.
+// running it chaos/cluster/target's.
 #pragma once
 
 #include <cstdint>
@@ -15,14 +15,14 @@
 #include <variant>
 #include <vector>
 
-#include "chaos/experiment/plan_defect.h"
+#include "chaos/base/text/plan_defect.h"
 #include "chaos/experiment/site_plan.h"
 #include "chaos/fault/fault.h"
-#include "chaos/target/recovery.h"
+#include "chaos/targets/recovery.h"
 #include "common/base/ids.h"
 #include "common/base/result.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 struct SystemPlan;
 
@@ -116,8 +116,8 @@ using Trigger = std::variant<PointTrigger, AtTrigger, EveryTrigger, RouletteTrig
 struct FaultRule {
   Target target;
   Trigger trigger;
-  Fault fault;
-  Recover recover;
+  fault::Fault fault;
+  targets::Recover recover;
   bool gives_delay = false;     // the file has `recover.after_ms`
   bool other_instance = false;  // the victim may be another instance of the sender's program
   bool over_budget = false;  // goes over the blast radius on purpose; the file then expects refusal
@@ -128,7 +128,8 @@ struct FaultRule {
   bool during_recovery = false;  // in a sequence: due as soon as the fault before it is injected
 };
 
-// `sequence`: the faults are tried one at a time, in the file's order (chaos/run/fault_sequence.h).
+// `sequence`: the faults are tried one at a time, in the file's order
+// (chaos/engine/fault_sequence.h).
 struct SequencePlan {
   std::uint32_t wait_ms = 10'000;  // of each fault, for its point
   // A fault that is not injected is listed under coverage, and does not prevent a pass.
@@ -190,4 +191,4 @@ using Variables = std::map<std::string, std::string>;
 // line, where it strikes etcd: what the tool did not start it does not kill.
 [[nodiscard]] Result<Experiment> on_remote_etcd(const Experiment& experiment);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

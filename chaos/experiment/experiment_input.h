@@ -8,7 +8,7 @@
 
 #include "chaos/experiment/experiment.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 [[nodiscard]] Result<std::string> read_experiment_input(const std::string& path,
                                                         const Variables& variables = {});
@@ -16,4 +16,4 @@ namespace roulette::chaos {
 [[nodiscard]] Result<Experiment> load_experiment_input(const std::string& path,
                                                        const Variables& variables = {});
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

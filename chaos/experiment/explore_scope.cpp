@@ -9,13 +9,13 @@
 
 #include "chaos/experiment/document_text.h"
 #include "chaos/experiment/read_key.h"
-#include "chaos/experiment/signing_plan.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/fault/fault_kind.h"
+#include "chaos/workload/signing/signing_plan.h"
 #include "common/base/strings.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 namespace {
 
 using nlohmann::json;
@@ -57,7 +57,7 @@ constexpr Kind kKinds[] = {{"SIGKILL", Use::Default, Use::Default},
 
 Use use_of(const Kind& kind, const SystemPlan& system) {
   if (!system.signing) return kind.payments;
-  const QuorumPlan& quorum = system.signing->quorum;
+  const workload::signing::QuorumPlan& quorum = system.signing->quorum;
   const bool within_radius = system.most_members_down > quorum.parts.size() - quorum.threshold;
   return within_radius && std::string_view(kind.name) == "threshold-enforced" ? Use::Default
                                                                               : kind.signing;
@@ -65,12 +65,12 @@ Use use_of(const Kind& kind, const SystemPlan& system) {
 
 // An approver is not asked for a kind that nothing in the system can have.
 bool has_target(const Kind& kind, const SystemPlan& system) {
-  const FaultKind* fault = find_fault(kind.name);
+  const fault::FaultKind* fault = fault::find_fault(kind.name);
   if (fault == nullptr) return true;
   if (fault->removal)
     return std::ranges::any_of(system.parts, [](auto& part) { return part.pods.has_value(); });
   return !fault->network || !system.taps.empty() ||
-         (fault->network == NetworkAction::Partition &&
+         (fault->network == fault::NetworkAction::Partition &&
           std::ranges::any_of(system.parts, &PartPlan::is_remote));
 }
 
@@ -147,7 +147,7 @@ ExploreScope scope_of_version(ExploreScope scope, const Experiment& explored,
   if (version > 1 || std::ranges::any_of(explored.system->parts, &PartPlan::is_remote))
     return scope;
   std::erase_if(scope.kinds, [](const std::string& kind) {
-    const FaultKind* fault = find_fault(kind);
+    const fault::FaultKind* fault = fault::find_fault(kind);
     return fault != nullptr && fault->network;
   });
   return scope;
@@ -171,4 +171,4 @@ Result<Experiment> derived_experiment(const Experiment& explored, const json& ch
   return parse_experiment(json_document(document), explored.path);
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -13,7 +13,7 @@
 #include "chaos/experiment/experiment.h"
 #include "common/base/result.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 struct ExploreScope {
   std::vector<std::string> parts;  // that may be hit
@@ -40,4 +40,4 @@ struct ExploreScope {
 [[nodiscard]] Result<Experiment> derived_experiment(const Experiment& explored,
                                                     const nlohmann::json& changes);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

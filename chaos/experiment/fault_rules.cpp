@@ -6,7 +6,7 @@
 #include "chaos/experiment/system_plan.h"
 #include "chaos/fault/fault_kind.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 std::optional<PlanDefect> load_defect(const WorkloadPlan& load) {
   if (load.min_amount_sat > load.max_amount_sat)
@@ -28,15 +28,16 @@ std::optional<PlanDefect> kind_defect(const FaultRule& rule) {
   const std::string& name = rule.fault->name;
   if (const auto& fitting = rule.fault->recoveries;
       std::ranges::count(fitting, rule.recover.how) == 0) {
-    return PlanDefect{"/recover", name + " is not recovered by `" + recover_name(rule.recover.how) +
+    return PlanDefect{"/recover", name + " is not recovered by `" +
+                                      targets::recover_name(rule.recover.how) +
                                       "`: leave `recover` out" +
-                                      (fitting.front() == RecoverHow::None
+                                      (fitting.front() == targets::RecoverHow::None
                                            ? ""
                                            : std::string(", or write `how: ") +
-                                                 recover_name(fitting.front()) + "`")};
+                                                 targets::recover_name(fitting.front()) + "`")};
   }
-  FaultParameters given = rule.fault.parameters;
-  for (const FaultParameter& wanted : rule.fault->parameters) {
+  fault::FaultParameters given = rule.fault.parameters;
+  for (const fault::FaultParameter& wanted : rule.fault->parameters) {
     const auto value = given.extract(wanted.name);
     if (!value && wanted.optional) continue;
     if (value && value.mapped() >= wanted.least && value.mapped() <= wanted.most) continue;
@@ -59,4 +60,4 @@ std::uint32_t recovery_delay_ms(const Experiment& experiment, const FaultRule& r
   return restarted_by_others ? 0 : rule.recover.after_ms;
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

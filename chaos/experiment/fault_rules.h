@@ -7,7 +7,7 @@
 
 #include "chaos/experiment/experiment.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 [[nodiscard]] std::optional<PlanDefect> load_defect(const WorkloadPlan& load);
 // Whether it is due before the load ends. The pointer is relative to the rule.
@@ -21,4 +21,4 @@ namespace roulette::chaos {
 [[nodiscard]] std::uint32_t recovery_delay_ms(const Experiment& experiment, const FaultRule& rule,
                                               const std::string& victim);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

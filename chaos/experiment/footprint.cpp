@@ -11,15 +11,15 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/experiment/signing_plan.h"
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/fault/fault_kind.h"
+#include "chaos/workload/signing/signing_plan.h"
 #include "common/base/json_text.h"
 #include "common/crypto/hash.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 namespace {
 
 using nlohmann::json;
@@ -66,15 +66,16 @@ json footprint(const Experiment& experiment, const std::set<std::string>& parts,
 // The fault, a recovery other than its usual one, and the probe.
 std::vector<std::string> kinds_of(const FaultRule& rule) {
   std::vector<std::string> kinds{rule.fault->name};
-  const RecoverHow how = rule.recover.how;
+  const targets::RecoverHow how = rule.recover.how;
   if (how != rule.fault->recoveries.front())
-    kinds.emplace_back(how == RecoverHow::None ? "no-recovery" : recover_name(how));
+    kinds.emplace_back(how == targets::RecoverHow::None ? "no-recovery"
+                                                        : targets::recover_name(how));
   if (!rule.probe.empty()) kinds.push_back(rule.probe);
   return kinds;
 }
 
 std::uint32_t duration_ms(const FaultRule& rule) {
-  std::uint32_t longest = rule.recover.how == RecoverHow::None ? 0 : rule.recover.after_ms;
+  std::uint32_t longest = rule.recover.how == targets::RecoverHow::None ? 0 : rule.recover.after_ms;
   for (const auto& [name, value] : rule.fault.parameters) {
     if (name.ends_with("_ms")) longest = std::max(longest, value);
   }
@@ -84,8 +85,8 @@ std::uint32_t duration_ms(const FaultRule& rule) {
 std::uint32_t allowed_ms(const std::string& kind, const SystemPlan& system,
                          const ExploreScope& scope) {
   if (kind == "hold-blocks" || kind == "late-retry") return kLongestWaitMs;
-  const FaultKind* fault = find_fault(kind);  // null for a recovery or a probe
-  const bool takes_down = fault == nullptr || fault->applies_to(FaultTarget::Part);
+  const fault::FaultKind* fault = fault::find_fault(kind);  // null for a recovery or a probe
+  const bool takes_down = fault == nullptr || fault->applies_to(fault::FaultTarget::Part);
   if (!system.signing || !takes_down) return scope.pause_ms;
   return std::max(scope.pause_ms, system.signing->objectives.outage_ms + kOutageMarginMs);
 }
@@ -111,4 +112,4 @@ json footprint_of(const Experiment& explored, const ExploreScope& scope) {
   return footprint(explored, {scope.parts.begin(), scope.parts.end()}, kinds);
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

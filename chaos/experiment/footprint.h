@@ -12,7 +12,7 @@
 #include "chaos/experiment/experiment.h"
 #include "chaos/experiment/explore_scope.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 // Null if the experiment cannot be a run of an exploration.
 [[nodiscard]] nlohmann::json footprint_of(const Experiment& experiment);
@@ -20,4 +20,4 @@ namespace roulette::chaos {
 // The bounds of every run that explores this file. `scope` is explore_scope() of it.
 [[nodiscard]] nlohmann::json footprint_of(const Experiment& explored, const ExploreScope& scope);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -6,7 +6,7 @@
 #include "chaos/experiment/read_key.h"
 #include "chaos/experiment/system_plan.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 HostPlan read_host(const std::string& name, const nlohmann::json& object) {
   HostPlan out;
@@ -38,4 +38,4 @@ std::optional<PlanDefect> hosts_defect(const SystemPlan& system) {
   return std::nullopt;
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

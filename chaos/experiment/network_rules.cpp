@@ -11,7 +11,7 @@
 #include "chaos/fault/fault_kind.h"
 #include "common/base/strings.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 namespace {
 
 using nlohmann::json;
@@ -108,7 +108,7 @@ Found network_rule_defect(const json& object, const Experiment& e, const FaultRu
   if (Found defect = group_defect(target, e)) return defect;
   const std::string& name = rule.fault->name;
   const bool has_peers = rule.fault->network && rule.target.tap.empty() &&
-                         rule.fault->network != NetworkAction::LoseNode;
+                         rule.fault->network != fault::NetworkAction::LoseNode;
   if (object.contains("from") && !has_peers)
     return PlanDefect{"/from", name + " has no `from` with this target: leave it out"};
   if (!rule.fault->network) return std::nullopt;
@@ -120,9 +120,9 @@ Found network_rule_defect(const json& object, const Experiment& e, const FaultRu
                                      (e.system ? "host" : "role") + ", or one of " +
                                      joined(member_names(e), ", ")};
   }
-  const FaultParameters& given = rule.fault.parameters;
-  if (given.contains(kJitterMs) && given.contains(kDelayMs) &&
-      given.at(kJitterMs) > given.at(kDelayMs))
+  const fault::FaultParameters& given = rule.fault.parameters;
+  if (given.contains(fault::kJitterMs) && given.contains(fault::kDelayMs) &&
+      given.at(fault::kJitterMs) > given.at(fault::kDelayMs))
     return PlanDefect{"/jitter_ms", "it must not exceed `delay_ms`"};
   return e.system ? part_network_defect(*e.system, rule) : std::nullopt;
 }
@@ -187,7 +187,7 @@ void read_network_keys(const json& object, const Experiment& experiment, FaultRu
     for (const std::string& name : named_by(experiment, word)) peers.insert(name);
   }
   rule.fault.peers.assign(peers.begin(), peers.end());
-  read_key(object, kForMs, rule.recover.after_ms);
+  read_key(object, fault::kForMs, rule.recover.after_ms);
 }
 
 Found network_defect(const json& extension, const Experiment& experiment) {
@@ -218,4 +218,4 @@ bool shapes_network(const Experiment& experiment) {
                              [](const FaultRule& rule) { return rule.fault->network.has_value(); });
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -10,7 +10,7 @@
 
 #include "chaos/experiment/experiment.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 // `object`: the `cluster` or `system` of a file. `cluster` is null for a system.
 [[nodiscard]] SitePlan read_sites(const nlohmann::json& object, const ClusterPlan* cluster);
@@ -25,4 +25,4 @@ void read_network_keys(const nlohmann::json& object, const Experiment& experimen
 // Whether the run needs control of the network: for a network fault, or for distances.
 [[nodiscard]] bool shapes_network(const Experiment& experiment);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

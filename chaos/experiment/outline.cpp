@@ -4,12 +4,12 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "chaos/experiment/signing_plan.h"
+#include "chaos/base/text/secret_text.h"
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
-#include "chaos/text/secret_text.h"
+#include "chaos/workload/signing/signing_plan.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 namespace {
 
 std::string location_of(const PartPlan& part) {
@@ -36,7 +36,7 @@ Outline outline_of_system(const SystemPlan& plan) {
   }
   if (!plan.signing) out.locations[kChain] = "regtest node at " + without_secrets(plan.chain.rpc);
   if (plan.signing) {
-    const QuorumPlan& quorum = plan.signing->quorum;
+    const workload::signing::QuorumPlan& quorum = plan.signing->quorum;
     out.operation = "signature";
     out.operations = "signatures";
     out.groups = {{"signer", "signers", static_cast<std::uint32_t>(quorum.parts.size()),
@@ -75,12 +75,13 @@ Outline outline_of(const Experiment& experiment) {
   return out;
 }
 
-std::vector<Victim> possible_victims(const Experiment& experiment, const FaultInstance& fault) {
+std::vector<targets::Victim> possible_victims(const Experiment& experiment,
+                                              const FaultInstance& fault) {
   if (!is_found_late(fault.victims.front().name)) return fault.victims;
-  std::vector<Victim> all;
+  std::vector<targets::Victim> all;
   for (const std::string& part : parts_hit_by(experiment.faults.at(fault.rule), *experiment.system))
     all.emplace_back(part, part);
   return all;
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -15,7 +15,7 @@
 #include "chaos/experiment/place_plan.h"
 #include "chaos/experiment/schedule.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 // Targets that work while enough of them are up.
 struct TargetGroup {
@@ -41,7 +41,7 @@ struct Outline {
 [[nodiscard]] Outline outline_of(const Experiment& experiment);
 
 // The fault's own victims; for a target that the run finds, every part that it can be.
-[[nodiscard]] std::vector<Victim> possible_victims(const Experiment& experiment,
-                                                   const FaultInstance& fault);
+[[nodiscard]] std::vector<targets::Victim> possible_victims(const Experiment& experiment,
+                                                            const FaultInstance& fault);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -10,7 +10,7 @@
 #include "chaos/experiment/system_plan.h"
 #include "chaos/fault/fault_kind.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 namespace {
 
 // A part of this host that is not among `names`. An empty host is this machine.
@@ -30,7 +30,7 @@ std::optional<PlanDefect> network_victim_defect(const SystemPlan& system, const 
                       "a pod sees the clients under the address of a node or an Ingress, so they "
                       "would not be affected: leave out `from`, or put a tap before the service"};
   if (victim.pods) return std::nullopt;
-  if (rule.fault->network == NetworkAction::LoseNode)
+  if (rule.fault->network == fault::NetworkAction::LoseNode)
     return PlanDefect{"/target", victim.name + " has no `pods`, so it has no node to lose: use " +
                                      "`partition` with `target: {host: NAME}`"};
   if (victim.host.empty())
@@ -89,4 +89,4 @@ std::optional<PlanDefect> part_sites_defect(const SystemPlan& system) {
   return std::nullopt;
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

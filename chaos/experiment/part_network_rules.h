@@ -6,9 +6,9 @@
 
 #include <optional>
 
-#include "chaos/experiment/plan_defect.h"
+#include "chaos/base/text/plan_defect.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 struct FaultRule;
 struct SystemPlan;
@@ -19,4 +19,4 @@ struct SystemPlan;
 // The pointer starts at `system`.
 [[nodiscard]] std::optional<PlanDefect> part_sites_defect(const SystemPlan& system);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

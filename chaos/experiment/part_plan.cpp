@@ -6,17 +6,17 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/base/request/request_template.h"
+#include "chaos/base/request/web_address.h"
+#include "chaos/base/text/words.h"
 #include "chaos/experiment/experiment.h"
-#include "chaos/experiment/request_template.h"
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
-#include "chaos/experiment/web_address.h"
 #include "chaos/fault/fault_kind.h"
-#include "chaos/text/words.h"
 #include "common/base/strings.h"
 #include "common/base/whole_number.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 namespace {
 
 using nlohmann::json;
@@ -190,9 +190,9 @@ std::string call_point_defect(const SystemPlan& system, const CallPoint& point) 
 
 std::optional<PlanDefect> disk_fault_defect(const SystemPlan& system, const FaultRule& rule) {
   const bool power = rule.fault->watches_writes;
-  if (!power && !takes_records(rule.recover.how)) return std::nullopt;
+  if (!power && !targets::takes_records(rule.recover.how)) return std::nullopt;
   const std::string at = power ? "/signal" : "/recover/how";
-  const std::string name = power ? rule.fault->name : recover_name(rule.recover.how);
+  const std::string name = power ? rule.fault->name : targets::recover_name(rule.recover.how);
   const std::string remedy = "`data: {dir: PATH, disposable: true}`";
   const std::vector<const PartPlan*> victims = possible_victims(system, rule);
   // Where the run chooses the victim, a fault that finds one without such data is not proven.
@@ -212,17 +212,17 @@ std::optional<PlanDefect> disk_fault_defect(const SystemPlan& system, const Faul
 }
 
 void allow(PartPlan& part, const FaultRule& rule) {
-  part.signals.kill |= rule.fault->effect == FaultEffect::Kills;
-  part.signals.term |= rule.fault->effect == FaultEffect::Stops && !rule.fault->removal;
-  part.needs.eviction |= rule.fault->removal == PodRemoval::Evict;
-  part.needs.deletion |= rule.fault->removal == PodRemoval::Delete;
-  part.needs.node_loss |= rule.fault->network == NetworkAction::LoseNode;
+  part.signals.kill |= rule.fault->effect == fault::FaultEffect::Kills;
+  part.signals.term |= rule.fault->effect == fault::FaultEffect::Stops && !rule.fault->removal;
+  part.needs.eviction |= rule.fault->removal == targets::PodRemoval::Evict;
+  part.needs.deletion |= rule.fault->removal == targets::PodRemoval::Delete;
+  part.needs.node_loss |= rule.fault->network == fault::NetworkAction::LoseNode;
   part.needs.network |= rule.fault->network.has_value();
-  part.signals.pause |= rule.fault->effect == FaultEffect::Pauses;
+  part.signals.pause |= rule.fault->effect == fault::FaultEffect::Pauses;
   if (!has_disposable_data(part)) return;
   part.needs.power_loss |= rule.fault->watches_writes;
-  part.needs.wipe |= rule.recover.how == RecoverHow::Wiped;
-  part.needs.rollback |= rule.recover.how == RecoverHow::RolledBack;
+  part.needs.wipe |= rule.recover.how == targets::RecoverHow::Wiped;
+  part.needs.rollback |= rule.recover.how == targets::RecoverHow::RolledBack;
   part.signals.pause |= part.needs.rollback;  // while its data is copied
 }
 
@@ -360,4 +360,4 @@ SystemPlan with_part_signals(const Experiment& experiment) {
   return out;
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -1,7 +1,7 @@
 // `system.parts` of an experiment file: how each part is found, and how its readiness is probed.
 //
 // Invariant: a part without a defect is found in exactly one way, and its addresses have a host and
-// a port. Whether the part exists is found out by the run (chaos/target/system/part.h).
+// a port. Whether the part exists is found out by the run (chaos/targets/system/part.h).
 #pragma once
 
 #include <cstdint>
@@ -14,14 +14,14 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+#include "chaos/base/request/tls_files.h"
+#include "chaos/base/text/plan_defect.h"
 #include "chaos/experiment/place_plan.h"
-#include "chaos/experiment/tls_files.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 struct Experiment;
 struct FaultRule;
-struct PlanDefect;
 struct SystemPlan;
 
 // `ready:` of a part. Every probe that is given must pass.
@@ -131,4 +131,4 @@ struct CallPoint {
 // The experiment's system, with PartPlan::signals and PartPlan::needs set from its faults.
 [[nodiscard]] SystemPlan with_part_signals(const Experiment& experiment);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -11,9 +11,9 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "chaos/experiment/plan_defect.h"
+#include "chaos/base/text/plan_defect.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 struct SystemPlan;
 
@@ -51,4 +51,4 @@ struct PodsPlan {
 // For approvals and reports: "pods app=payout in namespace pay of context staging".
 [[nodiscard]] std::string pods_text(const PodsPlan& pods, const KubernetesPlan& kubernetes);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

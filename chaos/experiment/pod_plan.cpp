@@ -5,13 +5,13 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/base/text/words.h"
 #include "chaos/experiment/place_plan.h"
 #include "chaos/experiment/read_key.h"
-#include "chaos/experiment/signing_plan.h"
 #include "chaos/experiment/system_plan.h"
-#include "chaos/text/words.h"
+#include "chaos/workload/signing/signing_plan.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 namespace {
 
 // Namespaces of Kubernetes, its distributions and common add-ons: "kube" covers "kube-*" too.
@@ -118,4 +118,4 @@ std::string pods_text(const PodsPlan& pods, const KubernetesPlan& kubernetes) {
          (pods.victims > 1 ? ", " + std::to_string(pods.victims) + " at a time" : "");
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -8,7 +8,7 @@
 
 #include <cstdint>
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 class Prng {
  public:
@@ -56,4 +56,4 @@ class Prng {
   std::uint64_t state_[4]{};
 };
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -5,7 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 template <class T>
 void read_key(const nlohmann::json& object, const char* key, T& out) {
@@ -17,4 +17,4 @@ void read_key(const nlohmann::json& object, const char* key, std::optional<T>& o
   if (const auto found = object.find(key); found != object.end()) out = found->get<T>();
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -5,13 +5,13 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/experiment/signing_plan.h"
+#include "chaos/base/text/secret_text.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/yaml_tree.h"
-#include "chaos/text/secret_text.h"
+#include "chaos/workload/signing/signing_plan.h"
 #include "common/base/strings.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 namespace {
 
 using nlohmann::json;
@@ -119,4 +119,4 @@ std::string secret_in_file(const Experiment& experiment) {
   return "line " + std::to_string(line_at(*lines, found->pointer)) + ": " + found->what;
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -9,7 +9,7 @@
 #include "chaos/experiment/experiment.h"
 #include "common/base/result.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 // ErrorKind::Usage ("FILE:LINE: what") for a request that would not be sent as it is meant.
 [[nodiscard]] Status check_requests(const Experiment& experiment);
@@ -18,4 +18,4 @@ namespace roulette::chaos {
 // write instead"; empty: none was found.
 [[nodiscard]] std::string secret_in_file(const Experiment& experiment);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -3,10 +3,10 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/base/text/words.h"
 #include "chaos/experiment/client_plan.h"
-#include "chaos/text/words.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 namespace {
 
 using nlohmann::json;
@@ -189,4 +189,4 @@ std::optional<PlanDefect> client_sending_defect(const ClientPlan& plan, const st
   return placeholder_in_tests(plan.status->failed, place + "/failed", all);
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

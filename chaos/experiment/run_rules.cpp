@@ -3,10 +3,10 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/base/text/secret_text.h"
 #include "chaos/experiment/yaml_tree.h"
-#include "chaos/text/secret_text.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 namespace {
 
 using nlohmann::json;
@@ -107,4 +107,4 @@ Result<RunRules> run_rules(const Experiment& experiment) {
   return read_rules(document.at("extensions").at(0));
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

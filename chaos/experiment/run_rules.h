@@ -12,10 +12,10 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+#include "chaos/base/request/request_template.h"
 #include "chaos/experiment/experiment.h"
-#include "chaos/experiment/request_template.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 inline constexpr std::size_t kMostKpis = 16;  // of a run; each has a thread that asks
 
@@ -50,4 +50,4 @@ struct RunRules {
 // Of an extension that the schema accepted.
 [[nodiscard]] std::optional<PlanDefect> run_rules_defect(const nlohmann::json& extension);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

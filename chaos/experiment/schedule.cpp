@@ -13,7 +13,7 @@
 #include "common/crypto/hash.h"
 #include "common/runtime/kill_point_table.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 namespace {
 
 // A wheel's last turn leaves time for its point to be passed, within the budget, and to recover: an
@@ -36,7 +36,7 @@ struct Cast {
   struct Point {
     std::string name, group;  // of who passes it
   };
-  std::map<std::string, std::vector<Victim>> groups;  // by number
+  std::map<std::string, std::vector<targets::Victim>> groups;  // by number
   std::vector<Point> points;                          // where a pass can be waited for
 };
 
@@ -65,7 +65,7 @@ Cast cast_of(const Experiment& experiment) {
   Cast cast;
   for (const Role role :
        {Role::Signer, Role::Coordinator, Role::Ledger, Role::Etcd, Role::Bitcoind}) {
-    std::vector<Victim>& members = cast.groups[role_name(role)];
+    std::vector<targets::Victim>& members = cast.groups[role_name(role)];
     for (std::uint16_t i = 0; i < instances_of(experiment.cluster, role); ++i)
       members.emplace_back(ProcessName{role, i});
   }
@@ -76,8 +76,8 @@ Cast cast_of(const Experiment& experiment) {
   return cast;
 }
 
-std::vector<Victim> draw_victims(const Target& target, const std::vector<Victim>& members,
-                                 Prng& prng) {
+std::vector<targets::Victim> draw_victims(const Target& target,
+                                          const std::vector<targets::Victim>& members, Prng& prng) {
   const auto count = static_cast<std::uint16_t>(members.size());
   std::vector<std::uint16_t> chosen = target.index;
   if (chosen.empty()) {
@@ -102,7 +102,7 @@ std::vector<Victim> draw_victims(const Target& target, const std::vector<Victim>
     chosen = drawn_order(count, prng);
     chosen.resize(std::min<std::size_t>(want, chosen.size()));
   }
-  std::vector<Victim> victims;
+  std::vector<targets::Victim> victims;
   for (const std::uint16_t index : chosen) victims.push_back(members.at(index));
   return victims;
 }
@@ -136,11 +136,11 @@ class Drawer {
   }
 
  private:
-  std::vector<Victim> victims_of(const Target& target) {
+  std::vector<targets::Victim> victims_of(const Target& target) {
     if (!target.processes.empty()) return {target.processes.begin(), target.processes.end()};
     if (target.parts.empty() || !target.part.empty())
       return draw_victims(target, cast_.groups.at(group_of(target)), prng_);
-    std::vector<Victim> listed;
+    std::vector<targets::Victim> listed;
     for (const std::string& part : target.parts) listed.emplace_back(part, part);
     return target.mode == TargetMode::All ? listed : draw_victims(target, listed, prng_);
   }
@@ -157,13 +157,13 @@ class Drawer {
 
   // The process whose pass triggers: as named, else the first victim where it has the point, else
   // drawn.
-  Victim trigger_process(const FaultInstance& instance, const PointTrigger& trigger) {
+  targets::Victim trigger_process(const FaultInstance& instance, const PointTrigger& trigger) {
     if (trigger.process) return *trigger.process;
     const auto point = std::find_if(cast_.points.begin(), cast_.points.end(),
                                     [&](const Cast::Point& p) { return p.name == trigger.point; });
     ROULETTE_ASSERT(point != cast_.points.end());  // a file that names another is refused
     if (instance.victims.front().group == point->group) return instance.victims.front();
-    const std::vector<Victim>& members = cast_.groups.at(point->group);
+    const std::vector<targets::Victim>& members = cast_.groups.at(point->group);
     return members[prng_.below(members.size())];
   }
 
@@ -271,13 +271,13 @@ Schedule draw_schedule(const Experiment& experiment) {
 
 std::string fault_action(const FaultInstance& instance) {
   std::string victims;
-  for (const Victim& victim : instance.victims) {
+  for (const targets::Victim& victim : instance.victims) {
     const std::string& name = victim.name;
     victims += (victims.empty() ? "" : ", ") +
                (name.starts_with('(') ? "the " + name.substr(1, name.size() - 2) : name);
   }
   const bool for_good =
-      instance.recover.how == RecoverHow::None && !instance.fault->takes_nothing_down();
+      instance.recover.how == targets::RecoverHow::None && !instance.fault->takes_nothing_down();
   return instance.fault->verb + " " + victims + " (" + instance.fault.text() +
          (for_good ? ", for the rest of the run)" : ")");
 }
@@ -295,17 +295,17 @@ std::string fault_sentence(const FaultInstance& instance) {
 std::string describe(const FaultInstance& instance) {
   std::string out = std::to_string(instance.id) + " rule " + std::to_string(instance.rule) + " " +
                     instance.fault.text();
-  for (const Victim& victim : instance.victims) out += " " + victim.name;
+  for (const targets::Victim& victim : instance.victims) out += " " + victim.name;
   out += " at " + instance.point;
   if (instance.trigger_process) {
     out += " of " + instance.trigger_process->name + " occurrence " +
            std::to_string(instance.occurrence);
   }
   if (instance.at_ms) out += " from " + std::to_string(*instance.at_ms) + " ms";
-  out += std::string(", ") + recover_name(instance.recover.how) + " after " +
+  out += std::string(", ") + targets::recover_name(instance.recover.how) + " after " +
          std::to_string(instance.recover.after_ms) + " ms";
   if (instance.over_budget) out += ", over budget";
   return out;
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -11,23 +11,23 @@
 #include <vector>
 
 #include "chaos/experiment/experiment.h"
-#include "chaos/target/victim.h"
+#include "chaos/targets/victim.h"
 #include "common/base/bytes.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 struct FaultInstance {
   std::uint32_t id = 0;  // 1, 2, ... in the schedule's order
   std::size_t rule = 0;  // index into Experiment::faults
-  std::vector<Victim> victims;
+  std::vector<targets::Victim> victims;
   std::string point;                           // "<role>.process.at_time" for timed ones
-  std::optional<Victim> trigger_process;       // of a point: who passes it
+  std::optional<targets::Victim> trigger_process;       // of a point: who passes it
   std::uint32_t occurrence =
       1;  // passes of the point in the trigger process since it was armed, over its restarts
   std::optional<std::uint32_t>
       at_ms;  // after the load began: when a timed fault strikes, a point is armed
-  Fault fault;
-  Recover recover;
+  fault::Fault fault;
+  targets::Recover recover;
   bool over_budget = false;
 };
 
@@ -42,4 +42,4 @@ struct Schedule {
 // One line an instance. The schedule's hash is made of these, so their form must not change.
 [[nodiscard]] std::string describe(const FaultInstance& instance);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

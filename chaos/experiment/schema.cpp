@@ -10,15 +10,15 @@
 #include <valijson/validation_results.hpp>
 #include <valijson/validator.hpp>
 
+#include "chaos/base/text/nearest.h"
+#include "chaos/base/text/words.h"
 #include "chaos/experiment/schema_text.h"
 #include "chaos/experiment/variables.h"
 #include "chaos/experiment/yaml_tree.h"
-#include "chaos/text/nearest.h"
-#include "chaos/text/words.h"
 #include "common/base/assert.h"
 #include "common/base/strings.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 namespace {
 
 using nlohmann::json;
@@ -268,4 +268,4 @@ std::optional<SchemaViolation> check_experiment_schema(const json& document) {
   return deepest;
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

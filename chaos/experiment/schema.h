@@ -9,7 +9,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 struct SchemaViolation {
   std::string pointer;  // JSON pointer of the value (or of the unknown key)
@@ -19,4 +19,4 @@ struct SchemaViolation {
 [[nodiscard]] std::optional<SchemaViolation> check_experiment_schema(
     const nlohmann::json& document);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -6,7 +6,7 @@
 #include "chaos/experiment/system_faults.h"
 #include "common/base/strings.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 std::string fault_sentence(const Experiment& experiment, const FaultInstance& instance) {
   const FaultRule& rule = experiment.faults.at(instance.rule);
@@ -34,4 +34,4 @@ std::string sequence_sentence(const Experiment& experiment) {
          " s, each after the system has recovered and completed a new operation.";
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -5,7 +5,7 @@
 
 #include "chaos/experiment/schedule.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 // As fault_sentence(instance), for an instance of this experiment's schedule.
 [[nodiscard]] std::string fault_sentence(const Experiment& experiment,
@@ -13,4 +13,4 @@ namespace roulette::chaos {
 // How the faults of a file with `sequence` are tried; empty for any other file.
 [[nodiscard]] std::string sequence_sentence(const Experiment& experiment);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 struct SitePlan {
   std::map<std::string, std::vector<std::string>> members;  // by site
@@ -22,4 +22,4 @@ struct SitePlan {
   [[nodiscard]] std::uint32_t longest_round_trip_ms() const;
 };
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -4,11 +4,11 @@
 #include <algorithm>
 
 #include "chaos/experiment/read_key.h"
-#include "chaos/experiment/signing_plan.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/fault/fault_kind.h"
+#include "chaos/workload/signing/signing_plan.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 namespace {
 
 using nlohmann::json;
@@ -44,7 +44,7 @@ Names all_but(const SystemPlan& system, std::size_t kept, std::size_t first) {
 }
 
 Names probe_victims(const json& object, const SystemPlan& system) {
-  const QuorumPlan& quorum = system.signing->quorum;
+  const workload::signing::QuorumPlan& quorum = system.signing->quorum;
   if (object.at("probe") == kThresholdProbe) return all_but(system, quorum.threshold - 1, 0);
   if (!object.contains("member")) return quorum.parts;
   const auto member = std::ranges::find(quorum.parts, object.at("member").get<std::string>());
@@ -58,7 +58,7 @@ void read_probe(const json& object, const SystemPlan& system, FaultRule& rule) {
   const bool supervised = std::ranges::any_of(system.parts, [&](const PartPlan& part) {
     return part.command.empty() && std::ranges::count(rule.target.parts, part.name) > 0;
   });
-  if (supervised && !object.contains("signal")) rule.fault = Fault("SIGSTOP");
+  if (supervised && !object.contains("signal")) rule.fault = fault::Fault("SIGSTOP");
   rule.recover = {rule.fault->recoveries.front(),
                   object.value("hold_ms", system.signing->objectives.outage_ms + kProbeMarginMs)};
   rule.gives_delay = true;
@@ -179,7 +179,7 @@ Names parts_hit_by(const FaultRule& rule, const SystemPlan& system) {
 std::vector<Names> victim_sets(const FaultRule& rule, const SystemPlan& system) {
   if (rule.probe != kRejoinProbe || rule.target.parts != system.signing->quorum.parts)
     return {rule.target.parts};
-  const QuorumPlan& quorum = system.signing->quorum;
+  const workload::signing::QuorumPlan& quorum = system.signing->quorum;
   std::vector<Names> out;
   for (std::size_t first = 0; first < quorum.parts.size(); ++first) {
     const auto spares_it = [&](const Names& victims) {
@@ -194,7 +194,7 @@ std::vector<Names> victim_sets(const FaultRule& rule, const SystemPlan& system) 
 MemberLimit member_limit(const Experiment& experiment) {
   if (!experiment.system || !experiment.system->signing) return {};
   const SystemPlan& system = *experiment.system;
-  const QuorumPlan& quorum = system.signing->quorum;
+  const workload::signing::QuorumPlan& quorum = system.signing->quorum;
   if (system.most_members_down > 0)
     return {quorum.parts, system.most_members_down, system.most_members_down};
   // A single signer has none to spare, and is tested by killing it all the same.
@@ -203,4 +203,4 @@ MemberLimit member_limit(const Experiment& experiment) {
   return {quorum.parts, std::max(spare, 1U), std::max(spare + (probes ? 1 : 0), 1U)};
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -14,7 +14,7 @@
 
 #include "chaos/experiment/experiment.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 struct FaultInstance;
 
@@ -47,4 +47,4 @@ struct MemberLimit {
 };
 [[nodiscard]] MemberLimit member_limit(const Experiment& experiment);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

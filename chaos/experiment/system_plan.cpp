@@ -7,9 +7,9 @@
 
 #include "chaos/experiment/network_rules.h"
 #include "chaos/experiment/read_key.h"
-#include "chaos/experiment/signing_plan.h"
+#include "chaos/workload/signing/signing_plan.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 namespace {
 
 using nlohmann::json;
@@ -106,7 +106,7 @@ Found leader_defect(const LeaderPlan& leader, const std::vector<PartPlan>& parts
 }
 
 json payment_terms(const SystemPlan& plan) {
-  const PaymentPlan& payment = plan.payment;
+  const workload::payments::PaymentPlan& payment = plan.payment;
   json out{{"accepted", payment.accepted},
            {"refused", payment.refused},
            {"confirmations", plan.chain.confirmations},
@@ -144,18 +144,21 @@ SystemPlan read_system(const json& object) {
   out.sites = read_sites(object, nullptr);
   if (object.contains("leader")) out.leader = read_leader(object.at("leader"));
   if (object.contains("signing")) {
-    out.signing = std::make_shared<SigningPlan>(read_signing(object.at("signing")));
+    out.signing = std::make_shared<workload::signing::SigningPlan>(
+        workload::signing::read_signing(object.at("signing")));
     return out;
   }
   out.chain = read_chain(object.at("chain"));
-  out.payment = read_payment(object.at("payment"));
+  out.payment = workload::payments::read_payment(object.at("payment"));
   out.payment.node_cookie = out.chain.cookie;
   return out;
 }
 
 std::string terms_json(const SystemPlan& plan) {
-  json out = plan.signing ? json{{"signing", json::parse(signing_terms_json(*plan.signing))}}
-                          : payment_terms(plan);
+  json out =
+      plan.signing
+          ? json{{"signing", json::parse(workload::signing::signing_terms_json(*plan.signing))}}
+          : payment_terms(plan);
   out["returns_within_us"] = json::object();
   if (plan.signing) {
     if (json members = endpoint_members(plan); !members.empty())
@@ -194,11 +197,11 @@ std::optional<PlanDefect> defect_of(const SystemPlan& plan) {
   if (plan.leader) {
     if (Found defect = leader_defect(*plan.leader, plan.parts)) return defect;
   }
-  if (plan.signing) return signing_defect(plan);
+  if (plan.signing) return workload::signing::signing_defect(plan);
   const std::string node = address_defect(plan.chain.rpc, plan.chain.tls,
                                           "put user:password in the file that `cookie` names");
   if (!node.empty()) return PlanDefect{"/chain/rpc", node};
-  return payment_defect(plan.payment);
+  return workload::payments::payment_defect(plan.payment);
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

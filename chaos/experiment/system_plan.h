@@ -3,7 +3,7 @@
 //
 // Invariant: a plan without a defect can be carried out as far as its text shows: its names refer
 // to something, and its templates can be filled. The run checks that the system exists
-// (chaos/target/system).
+// (chaos/targets/system).
 #pragma once
 
 #include <cstddef>
@@ -17,11 +17,15 @@
 #include <nlohmann/json_fwd.hpp>
 
 #include "chaos/experiment/part_plan.h"
-#include "chaos/experiment/payment_plan.h"
 #include "chaos/experiment/site_plan.h"
 #include "chaos/experiment/tap_plan.h"
+#include "chaos/workload/payments/payment_plan.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::workload::signing {
+struct SigningPlan;
+}  // namespace roulette::chaos::workload::signing
+
+namespace roulette::chaos::experiment {
 
 inline constexpr std::uint32_t kDefaultHoldBlocksS = 10;
 
@@ -33,8 +37,6 @@ struct ChainPlan {
   std::uint32_t confirmations = 1;
   std::uint32_t hold_blocks_s = kDefaultHoldBlocksS;  // after recovery from a fault; 0: no holds
 };
-
-struct SigningPlan;
 
 // `leader`: a program or a URL that says which part leads at the moment.
 struct LeaderPlan {
@@ -56,9 +58,10 @@ struct SystemPlan {
   std::vector<HostPlan> hosts;
   std::optional<KubernetesPlan> kubernetes;
   SitePlan sites;
-  std::shared_ptr<const SigningPlan> signing;  // if set, `chain` and `payment` are unused
+  std::shared_ptr<const workload::signing::SigningPlan>
+      signing;  // if set, `chain` and `payment` are unused
   ChainPlan chain;
-  PaymentPlan payment;
+  workload::payments::PaymentPlan payment;
   std::optional<LeaderPlan> leader;
   std::uint32_t most_members_down = 0;  // `blast_radius.signers`; 0: the default
   std::uint32_t most_pods_down = 1;     // `blast_radius.pods`: of one part, by one fault
@@ -85,4 +88,4 @@ struct SystemPlan {
 // The pointer starts at `system`.
 [[nodiscard]] std::optional<PlanDefect> defect_of(const SystemPlan& plan);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

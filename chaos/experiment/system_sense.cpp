@@ -5,13 +5,13 @@
 #include <set>
 
 #include "chaos/experiment/fault_rules.h"
-#include "chaos/experiment/signing_plan.h"
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/fault/fault_kind.h"
+#include "chaos/workload/signing/signing_plan.h"
 #include "common/base/strings.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 namespace {
 
 using Found = std::optional<PlanDefect>;
@@ -47,9 +47,9 @@ Found workload_defect(const Experiment& e) {
 }
 
 // "`do: lose-request` or `do: lose-answer`"
-std::string faults_of(FaultTarget target) {
+std::string faults_of(fault::FaultTarget target) {
   std::string out;
-  for (const auto& kind : fault_table()) {
+  for (const auto& kind : fault::fault_table()) {
     if (kind->network) continue;
     if (kind->applies_to(target)) out += (out.empty() ? "`do: " : " or `do: ") + kind->name + "`";
   }
@@ -60,17 +60,17 @@ std::string faults_of(FaultTarget target) {
 // rule.
 Found workload_target_defect(const FaultRule& rule, const SystemPlan& system) {
   const std::string& name = rule.fault->name;
-  if (rule.fault->effect != FaultEffect::Workload) {
+  if (rule.fault->effect != fault::FaultEffect::Workload) {
     const bool chain = rule.target.workload == kChain;
-    return PlanDefect{"/target", name + " is not a fault of the " + (chain ? "chain" : "client") +
-                                     ": write " +
-                                     faults_of(chain ? FaultTarget::Chain : FaultTarget::Client)};
+    return PlanDefect{
+        "/target", name + " is not a fault of the " + (chain ? "chain" : "client") + ": write " +
+                       faults_of(chain ? fault::FaultTarget::Chain : fault::FaultTarget::Client)};
   }
-  const std::string wanted = rule.fault->applies_to(FaultTarget::Chain) ? "chain" : "client";
+  const std::string wanted = rule.fault->applies_to(fault::FaultTarget::Chain) ? "chain" : "client";
   if (rule.target.workload != "(" + wanted + ")")
-    return PlanDefect{"/target", name + " is a fault of the " + wanted +
-                                     ": write `target: " + wanted + "`" +
-                                     (find_fault(name + "-pod") ? ", or `do: evict-pod`" : "")};
+    return PlanDefect{"/target",
+                      name + " is a fault of the " + wanted + ": write `target: " + wanted + "`" +
+                          (fault::find_fault(name + "-pod") ? ", or `do: evict-pod`" : "")};
   if (std::holds_alternative<PointTrigger>(rule.trigger))
     return PlanDefect{"/trigger", name +
                                       " cannot wait for a point: write `at_ms` or `every_ms`, or "
@@ -85,19 +85,20 @@ Found workload_target_defect(const FaultRule& rule, const SystemPlan& system) {
 
 // Whether this kind of fault applies to its target.
 Found target_defect(const FaultRule& rule, const SystemPlan& system) {
-  if (!rule.target.workload.empty() || rule.fault->effect == FaultEffect::Workload)
+  if (!rule.target.workload.empty() || rule.fault->effect == fault::FaultEffect::Workload)
     return workload_target_defect(rule, system);
   const std::string& tap = rule.target.tap;
-  if (!tap.empty() && (rule.fault->removal || rule.fault->network == NetworkAction::LoseNode))
+  if (!tap.empty() &&
+      (rule.fault->removal || rule.fault->network == fault::NetworkAction::LoseNode))
     return PlanDefect{"/do", rule.fault->name + " applies only to a part with `pods`"};
-  if (tap.empty() && !rule.fault->applies_to(FaultTarget::Part))
+  if (tap.empty() && !rule.fault->applies_to(fault::FaultTarget::Part))
     return PlanDefect{"/do",
                       rule.fault->name + " is a fault of a tap: write `target: {tap: NAME}`"};
-  if (!tap.empty() && !rule.fault->applies_to(FaultTarget::Tap))
+  if (!tap.empty() && !rule.fault->applies_to(fault::FaultTarget::Tap))
     return PlanDefect{"/signal",
                       "a tap cannot be killed or paused, because that would disconnect your "
                       "program: write " +
-                          faults_of(FaultTarget::Tap)};
+                          faults_of(fault::FaultTarget::Tap)};
   if (!tap.empty() && !has(system.taps, tap))
     return PlanDefect{"/target/tap",
                       "there is no tap '" + tap + "'; there are: " + listed(system.taps)};
@@ -120,7 +121,7 @@ Found message_defect(const FaultRule& rule) {
 // Whether the rule can be carried out on one of the parts that it may hit.
 Found part_rule_defect(const FaultRule& rule, const Experiment& e, const PartPlan& part) {
   const bool ends = rule.fault->ends_victim();
-  if (!part.pods && (rule.fault->removal || rule.fault->network == NetworkAction::LoseNode))
+  if (!part.pods && (rule.fault->removal || rule.fault->network == fault::NetworkAction::LoseNode))
     return PlanDefect{"/do", rule.fault->name + " applies only to a part with `pods`"};
   if (rule.fault->network && !part.is_remote())
     return PlanDefect{"/target", part.name +
@@ -130,12 +131,13 @@ Found part_rule_defect(const FaultRule& rule, const Experiment& e, const PartPla
     return PlanDefect{"/signal", "the run does not start " + part.name +
                                      ", so it cannot prove that it stays dead: remove `signal`, "
                                      "and the probe will pause it"};
-  if (ends && rule.recover.how == RecoverHow::None && is_restarted_by_others(part))
+  if (ends && rule.recover.how == targets::RecoverHow::None && is_restarted_by_others(part))
     return PlanDefect{"/recover", "a killed " + part.name +
                                       " may be restarted by its supervisor, so it would not stay "
                                       "down: write `signal: SIGSTOP` to keep it paused"};
   // The run's own waiting would miss the objective. In a sequence it does not count.
-  if (e.sequence || !ends || !part.returns_within_ms || rule.recover.how == RecoverHow::None ||
+  if (e.sequence || !ends || !part.returns_within_ms ||
+      rule.recover.how == targets::RecoverHow::None ||
       recovery_delay_ms(e, rule, part.name) < *part.returns_within_ms)
     return std::nullopt;
   return PlanDefect{"/target/part",
@@ -215,7 +217,7 @@ Found anchor_defect(const std::string& name, const SystemPlan& system) {
 }
 
 Found probe_defect(const FaultRule& rule, const SystemPlan& system) {
-  const QuorumPlan& quorum = system.signing->quorum;
+  const workload::signing::QuorumPlan& quorum = system.signing->quorum;
   const bool rejoin = rule.probe == kRejoinProbe;
   const std::size_t needed = quorum.parts.size() - quorum.threshold + (rejoin ? 0 : 1);
   if (needed == 0)
@@ -232,7 +234,8 @@ Found probe_defect(const FaultRule& rule, const SystemPlan& system) {
       return PlanDefect{"/target", "this probe must take down exactly " +
                                        counted(needed, "member") + " of `quorum.parts`"};
   }
-  if (rule.fault->effect != FaultEffect::Kills && rule.fault->effect != FaultEffect::Pauses)
+  if (rule.fault->effect != fault::FaultEffect::Kills &&
+      rule.fault->effect != fault::FaultEffect::Pauses)
     return PlanDefect{"/signal", "a probe kills or pauses members: write SIGKILL or SIGSTOP"};
   if (!rejoin || rule.recover.after_ms > system.signing->objectives.outage_ms) return std::nullopt;
   return PlanDefect{"/hold_ms",
@@ -264,7 +267,7 @@ Found duration_defect(const FaultRule& rule, const Experiment& e) {
 
 Found blast_radius_defect(const FaultRule& rule, const Experiment& e) {
   if (rule.target.mode != TargetMode::All || !rule.target.part.empty()) return std::nullopt;
-  if (rule.fault->network == NetworkAction::Delay) return std::nullopt;
+  if (rule.fault->network == fault::NetworkAction::Delay) return std::nullopt;
   const MemberLimit limit = member_limit(e);
   for (const auto& victims : victim_sets(rule, *e.system)) {
     const auto down = static_cast<std::uint32_t>(std::ranges::count_if(
@@ -282,7 +285,7 @@ Found fault_defect(const FaultRule& rule, const Experiment& e) {
   const SystemPlan& system = *e.system;
   if (Found defect = target_defect(rule, system)) return defect;
   if (Found defect = trigger_defect(rule, system)) return defect;
-  const bool takes_message = rule.fault->effect == FaultEffect::Message;
+  const bool takes_message = rule.fault->effect == fault::FaultEffect::Message;
   if (Found defect = takes_message ? message_defect(rule) : Found{}) return defect;
   if (Found defect = rule.probe.empty() ? Found{} : probe_defect(rule, system)) return defect;
   if (Found defect = parts_defect(rule, e)) return defect;
@@ -311,4 +314,4 @@ std::optional<PlanDefect> system_defect(const Experiment& experiment) {
   return std::nullopt;
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

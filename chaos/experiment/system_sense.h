@@ -6,9 +6,9 @@
 
 #include "chaos/experiment/experiment.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 // Of an experiment with `system:`; the pointer begins at the extension ("/faults/0/target/part").
 [[nodiscard]] std::optional<PlanDefect> system_defect(const Experiment& experiment);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -10,7 +10,7 @@
 #include "common/base/bytes.h"
 #include "common/base/strings.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 namespace {
 
 constexpr std::string_view kDigits = "0123456789";
@@ -128,4 +128,4 @@ std::string tap_point_defect(const TapPlan& tap, const TapPoint& point) {
   return name_defect(point.method);
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -10,9 +10,9 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "chaos/experiment/plan_defect.h"
+#include "chaos/base/text/plan_defect.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 struct PartPlan;
 
@@ -53,4 +53,4 @@ struct TapPoint {
 // with `points` is checked.
 [[nodiscard]] std::string tap_point_defect(const TapPlan& tap, const TapPoint& point);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -12,7 +12,7 @@
 #include "chaos/experiment/yaml_tree.h"
 #include "common/base/strings.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 namespace {
 
 using nlohmann::json;
@@ -254,4 +254,4 @@ Result<Experiment> load_experiment_input(const std::string& path, const Variable
   return parse_experiment(*text, path);
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

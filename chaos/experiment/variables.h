@@ -13,7 +13,7 @@
 #include "chaos/experiment/experiment.h"
 #include "common/base/result.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 // `text` with every "${name}", its double quotes included, replaced by the variable's value, and
 // with the values of `variables` in its `configuration`. ErrorKind::Usage ("NAME:LINE: what") where
@@ -28,4 +28,4 @@ namespace roulette::chaos {
 // "NAME=VALUE" each, as the command line gives them; no name twice.
 [[nodiscard]] Result<Variables> parse_variables(const std::vector<std::string>& given);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

@@ -13,7 +13,7 @@
 
 #include "chaos/experiment/yaml_tree.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 struct YamlDocument {
   nlohmann::json tree;
@@ -32,4 +32,4 @@ struct YamlDocument {
 [[nodiscard]] Result<YamlDocument> parse_yaml_input(const std::string& text,
                                                     const std::string& name);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

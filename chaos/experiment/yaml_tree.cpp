@@ -18,12 +18,12 @@
 #include <yaml-cpp/parser.h>
 #include <nlohmann/json.hpp>
 
+#include "chaos/base/text/secret_text.h"
 #include "chaos/experiment/yaml_input.h"
-#include "chaos/text/secret_text.h"
 #include "common/base/utf8.h"
 #include "common/base/whole_number.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 namespace {
 
 using nlohmann::json;
@@ -455,4 +455,4 @@ Result<std::string> read_input_file(const std::string& path) {
   return text;
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

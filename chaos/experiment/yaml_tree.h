@@ -13,7 +13,7 @@
 
 #include "common/base/result.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::experiment {
 
 // Line numbers from 1, by JSON pointer ("/extensions/0/seed"; "" is the root). A key's line where
 // the value has one.
@@ -30,4 +30,4 @@ using LineMap = std::map<std::string, int>;
 [[nodiscard]] Result<LineMap> parse_yaml(const std::string& text, const std::string& name,
                                          nlohmann::json& out);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::experiment

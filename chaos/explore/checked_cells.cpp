@@ -13,33 +13,33 @@
 #include "chaos/fault/fault_kind.h"
 #include "common/base/strings.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 namespace {
 
 using nlohmann::json;
 
 // Without the name and line of a file that the user has not written.
-std::string reason_of(const chaos::Experiment& explored, const Error& error) {
+std::string reason_of(const experiment::Experiment& explored, const Error& error) {
   const std::size_t end = error.message.find(": ", explored.path.size());
   return end == std::string::npos ? error.message : error.message.substr(end + 2);
 }
 
-std::string sentence_of(const Observation& observation, const chaos::FaultInstance& one,
-                        const chaos::FaultRule& written) {
+std::string sentence_of(const Observation& observation, const experiment::FaultInstance& one,
+                        const experiment::FaultRule& written) {
   if (!written.probe.empty()) return "Probe " + written.probe;
-  std::string out = chaos::fault_action(one);
+  std::string out = experiment::fault_action(one);
   if (!written.target.tap.empty()) out = "Inject " + written.fault.text();
-  if (written.recover.how == chaos::RecoverHow::RolledBack) out += " and roll its data back";
-  if (written.recover.how == chaos::RecoverHow::Wiped) out += " and wipe its data";
-  const auto* trigger = std::get_if<chaos::PointTrigger>(&written.trigger);
+  if (written.recover.how == targets::RecoverHow::RolledBack) out += " and roll its data back";
+  if (written.recover.how == targets::RecoverHow::Wiped) out += " and wipe its data";
+  const auto* trigger = std::get_if<experiment::PointTrigger>(&written.trigger);
   if (trigger != nullptr) {
     out += " at " + trigger->point;
     if (trigger->occurrence > 1) out += ", pass " + std::to_string(trigger->occurrence);
     if (!trigger->after.empty()) out += ", after " + trigger->after;
   }
   if (written.during_recovery) return out + ", during the recovery";
-  if (trigger == nullptr || !chaos::is_found_late(written.target.part)) return out;
-  const bool is_sender = written.target.part == chaos::kSender;
+  if (trigger == nullptr || !experiment::is_found_late(written.target.part)) return out;
+  const bool is_sender = written.target.part == experiment::kSender;
   for (const std::vector<Step>* steps : {&observation.steps, &observation.background}) {
     for (const Step& step : *steps) {
       if (step.point == trigger->point && step.after == trigger->after &&
@@ -52,7 +52,7 @@ std::string sentence_of(const Observation& observation, const chaos::FaultInstan
 }
 
 // Gives each cell its sentence, unless the file refuses one of them.
-Status describe(const chaos::Experiment& explored, const Observation& observation,
+Status describe(const experiment::Experiment& explored, const Observation& observation,
                 std::span<Cell> cells) {
   json faults = json::array();
   std::vector<Cell*> owners;
@@ -62,12 +62,12 @@ Status describe(const chaos::Experiment& explored, const Observation& observatio
       owners.push_back(&cell);
     }
   }
-  const Result<chaos::Experiment> derived = chaos::derived_experiment(
+  const Result<experiment::Experiment> derived = experiment::derived_experiment(
       explored, {{"faults", faults},
                  {"sequence", json::object()},
                  {"workload", {{"duration_s", 86'400}, {"undisturbed_s", 1}}}});
   if (!derived) return derived.error();
-  for (const chaos::FaultInstance& one : chaos::draw_schedule(*derived).instances) {
+  for (const experiment::FaultInstance& one : experiment::draw_schedule(*derived).instances) {
     std::string& sentence = owners.at(one.rule)->sentence;
     sentence +=
         (sentence.empty() ? "" : ". ") + sentence_of(observation, one, derived->faults[one.rule]);
@@ -77,8 +77,8 @@ Status describe(const chaos::Experiment& explored, const Observation& observatio
 
 }  // namespace
 
-std::vector<Cell> checked_cells(const chaos::Experiment& explored, const Observation& observation,
-                                std::vector<Cell> cells) {
+std::vector<Cell> checked_cells(const experiment::Experiment& explored,
+                                const Observation& observation, std::vector<Cell> cells) {
   std::vector<Cell> out;
   if (cells.size() > kMostCells / 2) {
     std::ranges::stable_sort(cells, std::ranges::greater{}, &Cell::danger);
@@ -104,4 +104,4 @@ std::vector<Cell> checked_cells(const chaos::Experiment& explored, const Observa
   return out;
 }
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

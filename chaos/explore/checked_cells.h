@@ -7,10 +7,10 @@
 
 #include "chaos/explore/plan.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 
-[[nodiscard]] std::vector<Cell> checked_cells(const chaos::Experiment& explored,
+[[nodiscard]] std::vector<Cell> checked_cells(const experiment::Experiment& explored,
                                               const Observation& observation,
                                               std::vector<Cell> cells);
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

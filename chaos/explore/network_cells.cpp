@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "chaos/experiment/signing_plan.h"
+#include "chaos/workload/signing/signing_plan.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 namespace {
 
 using nlohmann::json;
@@ -16,7 +16,7 @@ constexpr std::uint32_t kBeyondOutageMs = 500;  // as for a member that is kille
 
 class NetworkPlanner {
  public:
-  NetworkPlanner(const chaos::SystemPlan& system, const chaos::ExploreScope& scope,
+  NetworkPlanner(const experiment::SystemPlan& system, const experiment::ExploreScope& scope,
                  const std::vector<Place>& places)
       : system_(system), scope_(scope), places_(places) {
     for (const Place& place : places) {
@@ -25,21 +25,21 @@ class NetworkPlanner {
   }
 
   std::vector<NetworkCell> all(std::vector<std::string>& not_planned) {
-    for (const chaos::TapPlan& tap : system_.taps) {
+    for (const experiment::TapPlan& tap : system_.taps) {
       if (!carries_calls_of_run(tap))
         cut_tap(tap.name, not_planned);
       else if (scope_.allows("partition"))
         not_planned.push_back("network faults of " + tap.name + ": `chain.rpc` leads through it");
     }
     cut_sender();
-    for (const chaos::PartPlan& part : system_.parts) {
+    for (const experiment::PartPlan& part : system_.parts) {
       if (!scope_.hits(part.name) || is_the_node(system_, part)) continue;
       if (can_be_cut(part.name)) cut_part(part.name);
       if (!part.pods) continue;
       for (const char* kind : {"evict-pod", "delete-pod"})
         out_.push_back({"", part.name, {{"target", {{"part", part.name}}}, {"do", kind}}, false});
     }
-    for (const chaos::HostPlan& host : system_.hosts) {
+    for (const experiment::HostPlan& host : system_.hosts) {
       if (is_shared(host.name) && scope_.allows("partition"))
         cut_shared_host(host.name, not_planned);
     }
@@ -47,25 +47,27 @@ class NetworkPlanner {
   }
 
  private:
-  [[nodiscard]] bool carries_calls_of_run(const chaos::TapPlan& tap) const {
+  [[nodiscard]] bool carries_calls_of_run(const experiment::TapPlan& tap) const {
     return !system_.signing && !tap.listen.empty() &&
-           chaos::same_address(tap.listen, chaos::address_of_url(system_.chain.rpc));
+           experiment::same_address(tap.listen, experiment::address_of_url(system_.chain.rpc));
   }
 
   [[nodiscard]] bool is_shared(const std::string& host) const {
-    return !host.empty() && std::ranges::count(system_.parts, host, &chaos::PartPlan::host) > 1;
+    return !host.empty() &&
+           std::ranges::count(system_.parts, host, &experiment::PartPlan::host) > 1;
   }
 
   // The member that the judge takes this tap for; empty if there is none.
   [[nodiscard]] std::string member_behind(const std::string& tap) const {
-    chaos::SystemPlan cutting = system_;
+    experiment::SystemPlan cutting = system_;
     cutting.cuts_taps = true;
-    const json terms = json::parse(chaos::terms_json(cutting));
+    const json terms = json::parse(experiment::terms_json(cutting));
     return terms.value("tap_members", json::object()).value(tap, "");
   }
 
   [[nodiscard]] bool can_be_cut(const std::string& name) const {
-    const chaos::PartPlan& part = *std::ranges::find(system_.parts, name, &chaos::PartPlan::name);
+    const experiment::PartPlan& part =
+        *std::ranges::find(system_.parts, name, &experiment::PartPlan::name);
     return scope_.hits(name) && part.is_remote() && !lacks_agent(system_, part) &&
            !is_the_node(system_, part) && !is_shared(part.host);
   }
@@ -73,7 +75,7 @@ class NetworkPlanner {
   // A cut that the other members cannot make up for counts as an outage of a signer.
   [[nodiscard]] std::uint32_t length_ms(const std::string& part = "") const {
     if (!system_.signing) return scope_.pause_ms;
-    const chaos::QuorumPlan& quorum = system_.signing->quorum;
+    const workload::signing::QuorumPlan& quorum = system_.signing->quorum;
     const std::uint32_t outage_ms = system_.signing->objectives.outage_ms;
     if (std::ranges::count(quorum.parts, part) > 0 && quorum.parts.size() > quorum.threshold)
       return outage_ms + kBeyondOutageMs;
@@ -148,7 +150,7 @@ class NetworkPlanner {
   void cut_shared_host(const std::string& host, std::vector<std::string>& not_planned) {
     NetworkCell cell{"", "host " + host, {{"target", {{"host", host}}}, {"do", "partition"}}};
     std::uint32_t for_ms = 0;
-    for (const chaos::PartPlan& part : system_.parts) {
+    for (const experiment::PartPlan& part : system_.parts) {
       if (part.host != host) continue;
       if (!scope_.hits(part.name) || is_the_node(system_, part))
         return not_planned.push_back("partitions of host " + host + ": they would cut off " +
@@ -161,8 +163,8 @@ class NetworkPlanner {
     not_planned.push_back("partitions of host " + host + " at a message: it has several parts");
   }
 
-  const chaos::SystemPlan& system_;
-  const chaos::ExploreScope& scope_;
+  const experiment::SystemPlan& system_;
+  const experiment::ExploreScope& scope_;
   const std::vector<Place>& places_;
   const Place* effect_ = nullptr;     // the last one
   std::vector<std::string> senders_;  // that cut_sender() has covered
@@ -171,11 +173,11 @@ class NetworkPlanner {
 
 }  // namespace
 
-std::vector<NetworkCell> network_cells(const chaos::SystemPlan& system,
-                                       const chaos::ExploreScope& scope,
+std::vector<NetworkCell> network_cells(const experiment::SystemPlan& system,
+                                       const experiment::ExploreScope& scope,
                                        const std::vector<Place>& places,
                                        std::vector<std::string>& not_planned) {
   return NetworkPlanner(system, scope, places).all(not_planned);
 }
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

@@ -13,7 +13,7 @@
 #include "chaos/experiment/explore_scope.h"
 #include "chaos/explore/places.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 
 struct NetworkCell {
   std::string row;      // empty: any time
@@ -24,9 +24,9 @@ struct NetworkCell {
 };
 
 // Of every kind, whether or not the scope allows it. Adds what is left out to `not_planned`.
-[[nodiscard]] std::vector<NetworkCell> network_cells(const chaos::SystemPlan& system,
-                                                     const chaos::ExploreScope& scope,
+[[nodiscard]] std::vector<NetworkCell> network_cells(const experiment::SystemPlan& system,
+                                                     const experiment::ExploreScope& scope,
                                                      const std::vector<Place>& places,
                                                      std::vector<std::string>& not_planned);
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

@@ -5,17 +5,18 @@
 #include <string>
 #include <vector>
 
-#include "chaos/experiment/signing_plan.h"
 #include "chaos/explore/places.h"
+#include "chaos/workload/signing/signing_plan.h"
 #include "common/base/strings.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 namespace {
 
 using Names = std::vector<std::string>;
 
 // Faults at random moments rarely meet an operation, so they alone must not give a pass.
-void note_blindness(const chaos::SystemPlan& system, const Observation& observation, Plan& plan) {
+void note_blindness(const experiment::SystemPlan& system, const Observation& observation,
+                    Plan& plan) {
   const std::vector<Place> places = places_of(system, observation);
   const std::vector<const Place*> effects = first_and_last_effect(places);
   const auto is_traced = [](const Place& place) {
@@ -32,7 +33,7 @@ void note_blindness(const chaos::SystemPlan& system, const Observation& observat
                           " is not one of the parts, or cannot be traced. List every process of "
                           "your service under `parts`, and put no proxy before the tap"));
   }
-  const auto cannot_crash = [&](const chaos::PartPlan& part) {
+  const auto cannot_crash = [&](const experiment::PartPlan& part) {
     const auto is_sent_by_it = [&](const Place* place) {
       return std::ranges::count(place->step->senders, part.name) > 0;
     };
@@ -42,7 +43,7 @@ void note_blindness(const chaos::SystemPlan& system, const Observation& observat
     plan.cells.push_back(gap_cell("a crash of its sender",
                                   "the irreversible step is taken in a pod, which only an agent "
                                   "can crash. Add `kubernetes.agent`"));
-  for (const chaos::TapPlan& tap : system.taps) {
+  for (const experiment::TapPlan& tap : system.taps) {
     const auto is_its = [&](const std::string& point) { return point.starts_with(tap.name + "."); };
     if (std::ranges::none_of(places, is_its, &Place::row) &&
         std::ranges::none_of(observation.rare, is_its))
@@ -55,12 +56,12 @@ void note_blindness(const chaos::SystemPlan& system, const Observation& observat
 
 }  // namespace
 
-void note_omissions(const chaos::SystemPlan& system, const chaos::ExploreScope& scope,
+void note_omissions(const experiment::SystemPlan& system, const experiment::ExploreScope& scope,
                     const Observation& observation, Plan& plan) {
   note_blindness(system, observation, plan);
   Names spared;
   Names without_data, remote, without_agent;
-  for (const chaos::PartPlan& part : system.parts) {
+  for (const experiment::PartPlan& part : system.parts) {
     if (scope.hits(part.name) && lacks_agent(system, part)) without_agent.push_back(part.name);
     if (!scope.hits(part.name))
       spared.push_back(part.name);
@@ -90,4 +91,4 @@ void note_omissions(const chaos::SystemPlan& system, const chaos::ExploreScope& 
   note("faults at ", observation.rare, ": seen too seldom to wait for");
 }
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

@@ -7,9 +7,9 @@
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/plan.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 
-void note_omissions(const chaos::SystemPlan& system, const chaos::ExploreScope& scope,
+void note_omissions(const experiment::SystemPlan& system, const experiment::ExploreScope& scope,
                     const Observation& observation, Plan& plan);
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

@@ -9,11 +9,11 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/judge/system/records.h"
+#include "chaos/base/files/record_file.h"
 #include "chaos/judge/wording.h"
-#include "chaos/records/record_file.h"
+#include "chaos/record/system_files.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 namespace {
 
 using nlohmann::json;
@@ -25,7 +25,7 @@ constexpr std::int64_t kRelatedUs = 1'500'000;
 // The judge has read the same file, so a line that is not a record is already among its reasons.
 Status each_record(const std::string& path,
                    const std::function<void(const json&, std::uint32_t line)>& take) {
-  records::RecordStream file(path);
+  files::RecordStream file(path);
   if (!file) return Error{ErrorKind::Preflight, path + " cannot be read"};
   std::uint32_t number = 0;
   for (std::string line; std::getline(file, line);) {
@@ -79,13 +79,13 @@ struct Activity {
 };
 
 // A finding, or the first of its causes, that says which fault or operation it is about.
-const check::Finding* located(const check::Finding& finding) {
+const judge::Finding* located(const judge::Finding& finding) {
   const auto at = finding.records.find("at");
   if (finding.arguments.contains("order") || finding.arguments.contains("fault") ||
       finding.arguments.contains("part") || (at != finding.records.end() && at->second.line > 0))
     return &finding;
-  for (const check::Finding& cause : finding.causes) {
-    if (const check::Finding* found = located(cause)) return found;
+  for (const judge::Finding& cause : finding.causes) {
+    if (const judge::Finding* found = located(cause)) return found;
   }
   return nullptr;
 }
@@ -95,9 +95,9 @@ class Blame {
   Blame(std::string run_dir, RunOutcome& out, const std::vector<Window>& windows)
       : run_dir_(std::move(run_dir)), out_(out), windows_(windows) {}
 
-  Status weigh(const std::vector<check::Finding>& findings) {
-    for (const check::Finding& reason : findings) {
-      if (const check::Finding* finding = located(reason)) locate(*finding);
+  Status weigh(const std::vector<judge::Finding>& findings) {
+    for (const judge::Finding& reason : findings) {
+      if (const judge::Finding* finding = located(reason)) locate(*finding);
     }
     suspect_by_proof();
     if (Status read = read_times(); !read) return read;
@@ -120,7 +120,7 @@ class Blame {
       out_.suspects.push_back(cell);
   }
 
-  void locate(const check::Finding& finding) {
+  void locate(const judge::Finding& finding) {
     const std::string order = finding.text_argument("order");
     const auto at = finding.records.find("at");
     const auto fault = finding.arguments.find("fault");
@@ -133,7 +133,7 @@ class Blame {
     if (const std::string part = finding.text_argument("part"); !part.empty())
       suspect_slowest_return(part);
     if (!order.empty()) activities_[order];
-    for (const check::Finding& output : finding.causes) {
+    for (const judge::Finding& output : finding.causes) {
       if (const std::string txid = output.text_argument("txid"); !txid.empty() && !order.empty())
         payers_[txid].push_back(order);
     }
@@ -179,7 +179,7 @@ class Blame {
       found->second.last_us = std::max(found->second.last_us, at_us);
     });
     if (!read) return read;
-    return each_record(run_dir_ + "/" + system::kTapsRecord.path, [this](const json& record, auto) {
+    return each_record(run_dir_ + "/" + record::kTapsRecord.path, [this](const json& record, auto) {
       const auto first_seen = payers_.extract(record.value("txid", ""));
       if (!first_seen) return;
       const std::int64_t at_us = time_in(record, "t_us").value_or(0);
@@ -259,43 +259,43 @@ constexpr std::string_view kHarmlessDoubts[] = {"fault-did-not-happen",
                                                 "watch-too-short"};
 
 // The first doubt that another run cannot take away, such as an unpaid order or a stall.
-const check::Finding* lasting_doubt(const std::vector<check::Finding>& doubts) {
-  for (const check::Finding& doubt : doubts) {
+const judge::Finding* lasting_doubt(const std::vector<judge::Finding>& doubts) {
+  for (const judge::Finding& doubt : doubts) {
     const bool only_wraps = doubt.code == "required-inconclusive" && !doubt.causes.empty();
-    if (const check::Finding* cause = only_wraps ? lasting_doubt(doubt.causes) : nullptr)
+    if (const judge::Finding* cause = only_wraps ? lasting_doubt(doubt.causes) : nullptr)
       return cause;
     if (!only_wraps && std::ranges::count(kHarmlessDoubts, doubt.code) == 0) return &doubt;
   }
   return nullptr;
 }
 
-void summarise(const check::Verdict& verdict, RunOutcome& out) {
+void summarise(const judge::Verdict& verdict, RunOutcome& out) {
   out.verdict = verdict.verdict;
   out.summary = verdict.reasons.empty() ? verdict.summary : verdict.reasons.front();
   out.held_ms = static_cast<std::uint32_t>(verdict.coverage.chain.held_ms);
-  if (const check::Finding* doubt = lasting_doubt(verdict.findings.inconclusive)) {
+  if (const judge::Finding* doubt = lasting_doubt(verdict.findings.inconclusive)) {
     out.has_lasting_doubt = true;
-    out.summary = check::text_of(*doubt);
+    out.summary = judge::text_of(*doubt);
   }
-  for (const check::Finding& doubt : verdict.findings.inconclusive) {
+  for (const judge::Finding& doubt : verdict.findings.inconclusive) {
     if (doubt.code != "interrupted") continue;
     out.interrupted = true;
     out.summary = doubt.text_argument("why");
   }
   if (verdict.findings.fail.empty()) return;
-  const check::Finding& first = verdict.findings.fail.front();
+  const judge::Finding& first = verdict.findings.fail.front();
   out.finding.invariant = first.invariant;
   out.finding.code = first.code;
   out.summary = verdict.summary;
-  out.finding.text = check::text_of(first);
+  out.finding.text = judge::text_of(first);
   // A timeline knows which fault the operation met.
   const bool has_story = !verdict.stories.empty() && verdict.stories.front().rule == first.code;
-  out.finding.remedy = has_story ? verdict.stories.front().remedy : check::remedy_of(first);
+  out.finding.remedy = has_story ? verdict.stories.front().remedy : judge::remedy_of(first);
 }
 
 }  // namespace
 
-Result<RunOutcome> read_outcome(const std::string& run_dir, const check::Verdict& verdict,
+Result<RunOutcome> read_outcome(const std::string& run_dir, const judge::Verdict& verdict,
                                 const std::vector<const Cell*>& cells) {
   RunOutcome out;
   summarise(verdict, out);
@@ -310,12 +310,12 @@ Result<RunOutcome> read_outcome(const std::string& run_dir, const check::Verdict
     const std::size_t rule = line.value("rule", owners.size());
     if (rule < owners.size()) take_fault(line, out.cells[owners[rule]], windows[owners[rule]]);
   });
-  const check::Reasons& reasons = verdict.findings;
-  if (read && verdict.verdict != check::VerdictKind::Pass)
+  const judge::Reasons& reasons = verdict.findings;
+  if (read && verdict.verdict != judge::VerdictKind::Pass)
     read = Blame(run_dir, out, windows)
                .weigh(reasons.fail.empty() ? reasons.inconclusive : reasons.fail);
   if (!read) return read.error();
   return out;
 }
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

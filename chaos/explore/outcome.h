@@ -13,7 +13,7 @@
 
 #include "chaos/explore/record/exploration.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 
 enum class Injection : std::uint8_t { NotTried, NotReached, NotProven, Proven };
 
@@ -28,7 +28,7 @@ struct CellOutcome {
 
 struct RunOutcome {
   std::string folder;                         // as in RunEntry
-  std::optional<check::VerdictKind> verdict;  // nothing: the run ended with an error
+  std::optional<judge::VerdictKind> verdict;  // nothing: the run ended with an error
   bool interrupted = false;                   // by a signal, a stop rule or the emergency stop
   std::string summary;                        // the first reason against a pass
   Finding finding;                            // of a failure: its invariant, code, text and remedy
@@ -42,7 +42,7 @@ struct RunOutcome {
 
 // `cells` are those of the run, in its order. Does not set `folder` and `stopped_by_rule`.
 [[nodiscard]] Result<RunOutcome> read_outcome(const std::string& run_dir,
-                                              const check::Verdict& verdict,
+                                              const judge::Verdict& verdict,
                                               const std::vector<const Cell*>& cells);
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

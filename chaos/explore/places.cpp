@@ -11,14 +11,14 @@
 
 #include "chaos/experiment/part_plan.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 namespace {
 
 constexpr std::uint32_t kUnknownDistance = 3;
 constexpr std::uint32_t kPollDistance = 6;  // added for a point that an idle system passes too
 
 bool is_after_sync(const Step& step) {
-  const std::optional<chaos::CallPoint> call = chaos::parse_call_point(step.point);
+  const std::optional<experiment::CallPoint> call = experiment::parse_call_point(step.point);
   return call && call->call == "fsync" && call->after;
 }
 
@@ -132,7 +132,7 @@ class Places {
 
 // Most messages of a signing round are irreversible, so there the last one stands for all. Steps of
 // only some operations count if every operation has none.
-std::vector<Place> places_of(const chaos::SystemPlan& system, const Observation& observation) {
+std::vector<Place> places_of(const experiment::SystemPlan& system, const Observation& observation) {
   std::vector<Place> places = Places(observation).all();
   const bool in_every_operation = std::ranges::any_of(observation.steps, &Step::irreversible);
   Place* last = nullptr;
@@ -167,19 +167,19 @@ nlohmann::json trigger_of(const Step& step) {
   return out;
 }
 
-bool lacks_agent(const chaos::SystemPlan& system, const chaos::PartPlan& part) {
+bool lacks_agent(const experiment::SystemPlan& system, const experiment::PartPlan& part) {
   return part.pods && (!system.kubernetes || system.kubernetes->agent_image.empty());
 }
 
-bool is_the_node(const chaos::SystemPlan& system, const chaos::PartPlan& part) {
+bool is_the_node(const experiment::SystemPlan& system, const experiment::PartPlan& part) {
   if (system.signing) return false;
-  std::string node = chaos::address_of_url(system.chain.rpc);
-  for (const chaos::TapPlan& tap : system.taps) {
-    if (chaos::same_address(tap.listen, node)) node = tap.to;
+  std::string node = experiment::address_of_url(system.chain.rpc);
+  for (const experiment::TapPlan& tap : system.taps) {
+    if (experiment::same_address(tap.listen, node)) node = tap.to;
   }
   const std::string program = part.command.empty() ? part.executable : part.command.front();
   return ("/" + program).ends_with("/bitcoind") ||
-         (!part.ready.empty() && chaos::same_address(part.ready, node));
+         (!part.ready.empty() && experiment::same_address(part.ready, node));
 }
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

@@ -13,7 +13,7 @@
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/observe/observation.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 
 struct Place {
   std::string row;             // of the grid
@@ -29,7 +29,7 @@ struct Place {
 }
 
 // They point into `observation`.
-[[nodiscard]] std::vector<Place> places_of(const chaos::SystemPlan& system,
+[[nodiscard]] std::vector<Place> places_of(const experiment::SystemPlan& system,
                                            const Observation& observation);
 // Of the places that are an effect: none, one or two.
 [[nodiscard]] std::vector<const Place*> first_and_last_effect(const std::vector<Place>& places);
@@ -38,9 +38,11 @@ struct Place {
 [[nodiscard]] nlohmann::json trigger_of(const Step& step);
 
 // Pods without an agent can only be evicted and deleted.
-[[nodiscard]] bool lacks_agent(const chaos::SystemPlan& system, const chaos::PartPlan& part);
+[[nodiscard]] bool lacks_agent(const experiment::SystemPlan& system,
+                               const experiment::PartPlan& part);
 
 // The node is not under test, so it gets fewer faults.
-[[nodiscard]] bool is_the_node(const chaos::SystemPlan& system, const chaos::PartPlan& part);
+[[nodiscard]] bool is_the_node(const experiment::SystemPlan& system,
+                               const experiment::PartPlan& part);
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

@@ -9,15 +9,15 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/experiment/signing_plan.h"
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/checked_cells.h"
 #include "chaos/explore/network_cells.h"
 #include "chaos/explore/omissions.h"
 #include "chaos/explore/places.h"
+#include "chaos/workload/signing/signing_plan.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 namespace {
 
 using nlohmann::json;
@@ -103,7 +103,7 @@ std::uint32_t danger_at(const Place& place, std::uint32_t nearest, std::uint32_t
 
 class Planner {
  public:
-  Planner(const chaos::Experiment& explored, const chaos::ExploreScope& scope,
+  Planner(const experiment::Experiment& explored, const experiment::ExploreScope& scope,
           const Observation& observation)
       : explored_(explored), scope_(scope), observation_(observation) {}
 
@@ -166,10 +166,10 @@ class Planner {
  private:
   // A step of a recovery does not say who sent it. The run's own calls may pass a tap too.
   [[nodiscard]] bool is_sent_by_part(const Step& step) const {
-    const auto tap = std::ranges::find(system_.taps, step.via, &chaos::TapPlan::name);
+    const auto tap = std::ranges::find(system_.taps, step.via, &experiment::TapPlan::name);
     const bool run_uses_tap =
         tap != system_.taps.end() && !system_.signing &&
-        chaos::same_address(tap->listen, chaos::address_of_url(system_.chain.rpc));
+        experiment::same_address(tap->listen, experiment::address_of_url(system_.chain.rpc));
     bool in_scope = false;
     for (const Step& usual : observation_.steps) {
       const bool by_part = !usual.client && party("sender", usual.senders).has_value();
@@ -181,8 +181,8 @@ class Planner {
 
   // ---- victims ----
 
-  [[nodiscard]] const chaos::PartPlan& part_named(const std::string& name) const {
-    return *std::ranges::find(system_.parts, name, &chaos::PartPlan::name);
+  [[nodiscard]] const experiment::PartPlan& part_named(const std::string& name) const {
+    return *std::ranges::find(system_.parts, name, &experiment::PartPlan::name);
   }
 
   [[nodiscard]] bool is_node(const std::string& part) const {
@@ -386,7 +386,8 @@ class Planner {
     const Place* chosen = nullptr;
     bool syncs_in_operation = false;
     for (const Place& place : places) {
-      const std::optional<chaos::CallPoint> call = chaos::parse_call_point(place.step->point);
+      const std::optional<experiment::CallPoint> call =
+          experiment::parse_call_point(place.step->point);
       if (!call || call->part != part || call->call != "fsync" || call->after) continue;
       syncs_in_operation = syncs_in_operation || !place.background;
       if (chosen == nullptr || (place.background && !chosen->background)) chosen = &place;
@@ -438,7 +439,8 @@ class Planner {
   }
 
   [[nodiscard]] bool can_probe_rejoin() const {
-    return has_spare_member() && scope_.allows(chaos::kRejoinProbe) && scope_.allows("SIGKILL") &&
+    return has_spare_member() && scope_.allows(experiment::kRejoinProbe) &&
+           scope_.allows("SIGKILL") &&
            std::ranges::all_of(system_.signing->quorum.parts,
                                [this](auto& part) { return takes_signals(part); });
   }
@@ -451,7 +453,7 @@ class Planner {
     std::uint32_t probes_ms = 0;
     for (const std::string& part : cell.cut_off) {
       if (!is_member(part) || !can_probe_rejoin()) continue;
-      rules.push_back({{"probe", chaos::kRejoinProbe}, {"member", part}});
+      rules.push_back({{"probe", experiment::kRejoinProbe}, {"member", part}});
       probes_ms += system_.signing->objectives.outage_ms + kMarginMs;
     }
     add(cell.row.empty() ? kAnyTime : cell.row, kind, cell.victims, rules,
@@ -462,7 +464,7 @@ class Planner {
   // Probes take down other members than the one that they are about, so all must be in scope.
   // A member is killed in the middle of a round, where the others hold the most state about it.
   void probes(const std::vector<Place>& places) {
-    const chaos::QuorumPlan& quorum = system_.signing->quorum;
+    const workload::signing::QuorumPlan& quorum = system_.signing->quorum;
     if (!std::ranges::all_of(quorum.parts, [this](auto& part) { return scope_.hits(part); })) {
       out_.not_planned.emplace_back("probes: `explore.parts` does not list every member");
       return;
@@ -476,15 +478,16 @@ class Planner {
     for (const std::string& member : quorum.parts) {
       if (!can_probe_rejoin()) break;
       const Aim aim = named(member, place);
-      add(place.row, chaos::kRejoinProbe, member,
+      add(place.row, experiment::kRejoinProbe, member,
           json::array({rule(place, aim, "SIGKILL", "restart", down_ms(aim)),
-                       {{"probe", chaos::kRejoinProbe}, {"member", member}}}),
+                       {{"probe", experiment::kRejoinProbe}, {"member", member}}}),
           kOnceEach + 1);
       out_.cells.back().cost_ms += down_ms(aim);
     }
     if (quorum.threshold == 1) return;
-    add_one(chaos::kThresholdProbe, kAnyTime, "", {{"probe", chaos::kThresholdProbe}}, kOnceEach);
-    if (scope_.allows(chaos::kThresholdProbe))
+    add_one(experiment::kThresholdProbe, kAnyTime, "", {{"probe", experiment::kThresholdProbe}},
+            kOnceEach);
+    if (scope_.allows(experiment::kThresholdProbe))
       out_.cells.back().cost_ms += system_.signing->objectives.outage_ms + kRestartEstimateMs;
     else
       out_.not_planned.emplace_back(
@@ -492,16 +495,16 @@ class Planner {
           "`explore: {also: [threshold-enforced]}`");
   }
 
-  const chaos::Experiment& explored_;
-  const chaos::SystemPlan& system_ = *explored_.system;
-  const chaos::ExploreScope& scope_;
+  const experiment::Experiment& explored_;
+  const experiment::SystemPlan& system_ = *explored_.system;
+  const experiment::ExploreScope& scope_;
   const Observation& observation_;
   Plan out_;
 };
 
 }  // namespace
 
-Plan plan_cells(const chaos::Experiment& explored, const chaos::ExploreScope& scope,
+Plan plan_cells(const experiment::Experiment& explored, const experiment::ExploreScope& scope,
                 const Observation& observation) {
   return Planner(explored, scope, observation).first_faults();
 }
@@ -511,16 +514,16 @@ bool has_second_faults(const Cell& cell) {
          cell.danger >= kAtEffect - kPerQuickStep;
 }
 
-Plan plan_second_faults(const chaos::Experiment& explored, const chaos::ExploreScope& scope,
-                        const Observation& observation, const Cell& first,
-                        const std::vector<Step>& recovery) {
+Plan plan_second_faults(const experiment::Experiment& explored,
+                        const experiment::ExploreScope& scope, const Observation& observation,
+                        const Cell& first, const std::vector<Step>& recovery) {
   return Planner(explored, scope, observation).second_faults(first, recovery);
 }
 
 Cell gap_cell(const std::string& name, const std::string& reason) {
   Cell cell = make_cell("(missing)", name, "", json::array(), kUnlikely);
   cell.sentence = "Missing for a pass: " + name;
-  cell.result.status = chaos::CellStatus::Unproven;
+  cell.result.status = record::CellStatus::Unproven;
   cell.result.reason = reason;
   cell.attempts = kMostAttempts;
   return cell;
@@ -532,4 +535,4 @@ Cell hold_cell(std::uint32_t for_ms) {
                    json::array({chain_rule("hold-blocks", {{"for_ms", for_ms}})}), kAtEffect + 1);
 }
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

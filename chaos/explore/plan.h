@@ -12,7 +12,7 @@
 #include "chaos/experiment/explore_scope.h"
 #include "chaos/explore/record/exploration.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 
 inline constexpr std::uint32_t kMostChainMs = 40'000;  // `for_ms` of a chain fault
 inline constexpr std::uint32_t kMostAttempts = 3;      // of one cell
@@ -22,14 +22,15 @@ struct Plan {
   std::vector<std::string> not_planned;
 };
 
-[[nodiscard]] Plan plan_cells(const chaos::Experiment& explored, const chaos::ExploreScope& scope,
+[[nodiscard]] Plan plan_cells(const experiment::Experiment& explored,
+                              const experiment::ExploreScope& scope,
                               const Observation& observation);
 
 // Whether a second kill is tried during the recovery from this cell.
 [[nodiscard]] bool has_second_faults(const Cell& cell);
 // `recovery`: what the system did when it recovered from `first`.
-[[nodiscard]] Plan plan_second_faults(const chaos::Experiment& explored,
-                                      const chaos::ExploreScope& scope,
+[[nodiscard]] Plan plan_second_faults(const experiment::Experiment& explored,
+                                      const experiment::ExploreScope& scope,
                                       const Observation& observation, const Cell& first,
                                       const std::vector<Step>& recovery);
 
@@ -39,4 +40,4 @@ struct Plan {
 // No fault but slow blocks.
 [[nodiscard]] Cell hold_cell(std::uint32_t for_ms);
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

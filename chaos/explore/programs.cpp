@@ -12,12 +12,12 @@
 
 #include <unistd.h>
 
-#include "chaos/process/program_answer.h"
+#include "chaos/base/process/program_answer.h"
 #include "common/base/bytes.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/environment.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 namespace {
 
 namespace fs = std::filesystem;
@@ -60,10 +60,10 @@ void add_program(const fs::path& path, std::set<fs::path>& files) {
   }
 }
 
-std::vector<std::string> words_of(const chaos::PartPlan& part) {
+std::vector<std::string> words_of(const experiment::PartPlan& part) {
   std::vector<std::string> out = part.command;
   out.insert(out.end(), part.start.begin(), part.start.end());
-  if (const auto found = out.empty() ? std::nullopt : system::program_on_path(out.front()))
+  if (const auto found = out.empty() ? std::nullopt : program_on_path(out.front()))
     out.push_back(*found);
   out.push_back(part.executable);
   pid_t pid = 0;
@@ -75,9 +75,9 @@ std::vector<std::string> words_of(const chaos::PartPlan& part) {
 
 }  // namespace
 
-std::string programs_digest(const chaos::SystemPlan& system) {
+std::string programs_digest(const experiment::SystemPlan& system) {
   std::set<fs::path> files;
-  for (const chaos::PartPlan& part : system.parts) {
+  for (const experiment::PartPlan& part : system.parts) {
     for (const std::string& word : words_of(part)) {
       for (const fs::path& path : paths_in(word)) add_program(path, files);
     }
@@ -93,4 +93,4 @@ std::string programs_digest(const chaos::SystemPlan& system) {
   return to_hex(digest.finish());
 }
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

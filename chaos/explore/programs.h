@@ -9,9 +9,9 @@
 
 #include "chaos/experiment/system_plan.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 
 // In hex.
-[[nodiscard]] std::string programs_digest(const chaos::SystemPlan& system);
+[[nodiscard]] std::string programs_digest(const experiment::SystemPlan& system);
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

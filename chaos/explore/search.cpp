@@ -10,11 +10,11 @@
 
 #include "chaos/experiment/prng.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 namespace {
 
-using chaos::CellStatus;
-using check::VerdictKind;
+using judge::VerdictKind;
+using record::CellStatus;
 
 constexpr std::size_t kMostCellsInRun = 200;
 constexpr std::size_t kCellsInHold = 8;  // about so many
@@ -114,7 +114,7 @@ std::optional<Trial> Search::next(double load_s) const {
 // cell that may have made a run inconclusive is tried without others.
 CellList Search::batch(double load_s) const {
   const std::vector<Cell>& cells = exploration_.cells;
-  chaos::Prng prng(exploration_.seed);
+  experiment::Prng prng(exploration_.seed);
   std::vector<std::tuple<std::uint32_t, std::int64_t, std::uint64_t, std::size_t>> open;
   for (std::size_t i = 0; i < cells.size(); ++i) {
     const std::uint64_t tie = prng.next();
@@ -152,7 +152,7 @@ void Search::decide(std::size_t cell, CellStatus status, const std::string& reas
                     const RunOutcome& outcome, const CellOutcome& seen) {
   Cell& decided = exploration_.cells.at(cell);
   decided.rule = seen.rule;
-  chaos::CellResult& result = decided.result;
+  record::CellResult& result = decided.result;
   result.status = status;
   result.reason = reason;
   result.life = outcome.folder;
@@ -320,7 +320,8 @@ void Search::shrink(const CellList& failing, const RunOutcome& outcome) {
   candidates_ = smaller_lists(failing);
   if (failing.size() != 1) return;
   const Cell& cell = cells[failing.front()];
-  const bool retried = cell.result.struck.size() > 1 && cell.result.struck.back() == chaos::kClient;
+  const bool retried =
+      cell.result.struck.size() > 1 && cell.result.struck.back() == experiment::kClient;
   const bool hits_part = cell.faults.find("\"signal\"") != std::string::npos;
   for (std::size_t i = 0; i < cells.size(); ++i) {
     const bool only_holds = is_hold(cells[i]) && cells[i].danger > 0;
@@ -331,4 +332,4 @@ void Search::shrink(const CellList& failing, const RunOutcome& outcome) {
   }
 }
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

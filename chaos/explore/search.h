@@ -14,7 +14,7 @@
 #include "chaos/explore/outcome.h"
 #include "chaos/explore/plan.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 
 using CellList = std::vector<std::size_t>;  // indices into Exploration::cells
 
@@ -47,7 +47,7 @@ class Search {
   void suspect(const Trial& trial, const RunOutcome& outcome);
   void shrink(const CellList& failing, const RunOutcome& outcome);
   [[nodiscard]] std::optional<std::size_t> hold_of_at_least(std::uint32_t for_ms);
-  void decide(std::size_t cell, chaos::CellStatus status, const std::string& reason,
+  void decide(std::size_t cell, record::CellStatus status, const std::string& reason,
               const RunOutcome& outcome, const CellOutcome& seen);
 
   Exploration& exploration_;
@@ -60,4 +60,4 @@ class Search {
 // Whether a cell is still to be tried, or to be tried again.
 [[nodiscard]] bool is_open(const Cell& cell);
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

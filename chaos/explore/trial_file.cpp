@@ -11,7 +11,7 @@
 #include "chaos/experiment/yaml_tree.h"
 #include "common/base/strings.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 namespace {
 
 using nlohmann::json;
@@ -32,10 +32,10 @@ std::uint32_t wait_ms(const Exploration& exploration, const CellList& cells) {
 }
 
 // The user's load, for as long as the cells may need.
-Result<json> changes_for(const chaos::Experiment& explored, const Exploration& exploration,
+Result<json> changes_for(const experiment::Experiment& explored, const Exploration& exploration,
                          const CellList& cells, double load_s) {
   json document;
-  if (const auto read = chaos::parse_yaml(explored.text, explored.path, document); !read)
+  if (const auto read = experiment::parse_yaml(explored.text, explored.path, document); !read)
     return read.error();
   json faults = json::array();
   double cost_s = 0;
@@ -66,9 +66,9 @@ CellList cells_named(const Exploration& exploration, const std::vector<std::stri
   return out;
 }
 
-Result<chaos::Experiment> trial_experiment(const chaos::Experiment& explored,
-                                           const Exploration& exploration, const Trial& trial,
-                                           double load_s) {
+Result<experiment::Experiment> trial_experiment(const experiment::Experiment& explored,
+                                                const Exploration& exploration, const Trial& trial,
+                                                double load_s) {
   Result<json> changes = changes_for(explored, exploration, trial.cells, load_s);
   if (!changes) return changes.error();
   const std::size_t number = exploration.runs.size() + 1;
@@ -84,10 +84,10 @@ Result<chaos::Experiment> trial_experiment(const chaos::Experiment& explored,
     keys["workload"].erase("duplicate_share");
   }
   if (!trial.cells.empty()) keys["sequence"]["optional"] = true;
-  return chaos::derived_experiment(explored, keys);
+  return experiment::derived_experiment(explored, keys);
 }
 
-Result<std::string> reproduction_text(const chaos::Experiment& explored,
+Result<std::string> reproduction_text(const experiment::Experiment& explored,
                                       const Exploration& exploration, const Finding& finding) {
   const CellList cells = cells_named(exploration, finding.cells);
   Result<json> changes = changes_for(explored, exploration, cells, HUGE_VAL);
@@ -99,11 +99,11 @@ Result<std::string> reproduction_text(const chaos::Experiment& explored,
   keys["description"] = (steps.empty() ? "No fault is needed" : steps) +
                         ". The exploration found: " + finding.text +
                         (finding.remedy.empty() ? "" : ". Remedy: " + finding.remedy);
-  const Result<chaos::Experiment> derived = chaos::derived_experiment(explored, keys);
+  const Result<experiment::Experiment> derived = experiment::derived_experiment(explored, keys);
   if (!derived) return derived.error();
   return "# Written by `roulette explore`. `roulette run FILE` repeats the finding; run it in the\n"
          "# same working folder, and again after the fix.\n" +
-         chaos::yaml_document(json::parse(derived->text));
+         experiment::yaml_document(json::parse(derived->text));
 }
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

@@ -8,15 +8,15 @@
 
 #include "chaos/explore/search.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 
 // Of the run that follows those in `exploration.runs`. No fault becomes due after `load_s`.
-[[nodiscard]] Result<chaos::Experiment> trial_experiment(const chaos::Experiment& explored,
-                                                         const Exploration& exploration,
-                                                         const Trial& trial, double load_s);
+[[nodiscard]] Result<experiment::Experiment> trial_experiment(
+    const experiment::Experiment& explored, const Exploration& exploration, const Trial& trial,
+    double load_s);
 
 // YAML, with the explanation and the remedy in its description.
-[[nodiscard]] Result<std::string> reproduction_text(const chaos::Experiment& explored,
+[[nodiscard]] Result<std::string> reproduction_text(const experiment::Experiment& explored,
                                                     const Exploration& exploration,
                                                     const Finding& finding);
 
@@ -24,4 +24,4 @@ namespace roulette::explore {
 [[nodiscard]] CellList cells_named(const Exploration& exploration,
                                    const std::vector<std::string>& ids);
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

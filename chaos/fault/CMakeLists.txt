@@ -9,6 +9,4 @@ foreach(source ${kinds})
 endforeach()
 configure_file(registered_faults.h.in
   ${CMAKE_BINARY_DIR}/generated/chaos/fault/registered_faults.h @ONLY)
-add_library(roulette_chaos_fault STATIC fault_kind.cpp injection.cpp ${kinds})
-target_include_directories(roulette_chaos_fault PRIVATE ${CMAKE_BINARY_DIR}/generated)
-target_link_libraries(roulette_chaos_fault PUBLIC roulette_chaos_target)
+chaos_module(fault_kind.cpp injection.cpp ${kinds})

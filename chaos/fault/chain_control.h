@@ -7,7 +7,7 @@
 
 #include "common/base/time.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::fault {
 
 class Injection;
 
@@ -44,4 +44,4 @@ inline constexpr char kSeenHeight[] = "height";
 inline constexpr char kSeenMempool[] = "mempool";  // those of the payments that were in it
 inline constexpr char kSeenMined[] = "mined";      // those that were in a block of its best chain
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::fault

@@ -10,7 +10,7 @@
 #include "chaos/fault/fault_kind.h"
 #include "chaos/fault/injection.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::fault {
 namespace {
 
 constexpr const char* kDepth = "depth";
@@ -101,17 +101,17 @@ struct ChainFaultWords {
 
 void add_chain_fault(FaultTable& table, ChainAction action, const ChainFaultWords& words,
                      std::vector<FaultParameter> parameters) {
-  table.push_back(
-      std::make_unique<ChainFaultKind>(action, FaultTraits{.name = words.name,
-                                                           .summary = words.summary,
-                                                           .proof = words.proof,
-                                                           .verb = words.verb,
-                                                           .noun = words.noun,
-                                                           .effect = FaultEffect::Workload,
-                                                           .targets = {FaultTarget::Chain},
-                                                           .recoveries = {RecoverHow::None},
-                                                           .parameters = std::move(parameters),
-                                                           .in_timeline = words.in_timeline}));
+  table.push_back(std::make_unique<ChainFaultKind>(
+      action, FaultTraits{.name = words.name,
+                          .summary = words.summary,
+                          .proof = words.proof,
+                          .verb = words.verb,
+                          .noun = words.noun,
+                          .effect = FaultEffect::Workload,
+                          .targets = {FaultTarget::Chain},
+                          .recoveries = {targets::RecoverHow::None},
+                          .parameters = std::move(parameters),
+                          .in_timeline = words.in_timeline}));
 }
 
 }  // namespace
@@ -153,4 +153,4 @@ void register_chain_faults(FaultTable& table) {
       {depth});
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::fault

@@ -13,7 +13,7 @@
 #include "chaos/fault/fault_facts.h"
 #include "common/base/time.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::fault {
 
 class Injection;
 
@@ -50,4 +50,4 @@ using RequestsByKey = std::map<std::string, std::vector<SentRequest>>;
                                                         const FaultFacts& facts,
                                                         const RequestsByKey& requests);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::fault

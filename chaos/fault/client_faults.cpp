@@ -9,7 +9,7 @@
 #include "chaos/fault/fault_kind.h"
 #include "chaos/fault/injection.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::fault {
 namespace {
 
 using Requests = std::vector<SentRequest>;
@@ -97,7 +97,7 @@ void register_client_faults(FaultTable& table) {
       .noun = "duplicate-request fault",
       .effect = FaultEffect::Workload,
       .targets = {FaultTarget::Client},
-      .recoveries = {RecoverHow::None},
+      .recoveries = {targets::RecoverHow::None},
       .in_timeline = "sends new requests several times at once"}));
   table.push_back(std::make_unique<ClientFault>(
       FaultTraits{.name = "late-retry",
@@ -107,9 +107,9 @@ void register_client_faults(FaultTable& table) {
                   .noun = "late-retry fault",
                   .effect = FaultEffect::Workload,
                   .targets = {FaultTarget::Client},
-                  .recoveries = {RecoverHow::None},
+                  .recoveries = {targets::RecoverHow::None},
                   .parameters = {{kAgeMs, 1, kMostAgeMs}},
                   .in_timeline = "sends accepted requests again"}));
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::fault

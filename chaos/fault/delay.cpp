@@ -2,7 +2,7 @@
 #include "chaos/fault/fault_kind.h"
 #include "chaos/fault/injection.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::fault {
 namespace {
 
 constexpr const char* kDelay = "delay_ms";
@@ -19,7 +19,7 @@ class Delay final : public FaultKind {
                    .noun = "delayed message",
                    .effect = FaultEffect::Message,
                    .targets = {FaultTarget::Tap},
-                   .recoveries = {RecoverHow::None},
+                   .recoveries = {targets::RecoverHow::None},
                    .parameters = {{kDelay, 1, kMostDelayMs}}}) {}
 
   void inject(Injection& run) const override {
@@ -46,4 +46,4 @@ void register_delay(FaultTable& table) {
   table.push_back(std::make_unique<Delay>());
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::fault

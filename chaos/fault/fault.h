@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-namespace roulette::chaos {
+namespace roulette::chaos::fault {
 
 class FaultKind;
 using FaultParameters = std::map<std::string, std::uint32_t>;
@@ -28,4 +28,4 @@ class Fault {
   const FaultKind* kind_;
 };
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::fault

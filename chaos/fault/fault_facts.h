@@ -8,11 +8,11 @@
 #include <string>
 #include <vector>
 
+#include "chaos/base/power/power_loss.h"
 #include "chaos/fault/fault.h"
-#include "chaos/fault/power/power_loss.h"
 #include "common/base/time.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::fault {
 
 // How late the exit of a signer may be seen whose token hung for longer than its timeout.
 inline constexpr Duration kTokenHangSlack = seconds(1);
@@ -35,7 +35,7 @@ struct FaultFacts {
   std::optional<std::int64_t> wtermsig, exit_code, reaped_us, restarted_us, ready_us;
   bool stopped = false, continued = false, shutdown_started = false, escalated = false;
   std::optional<std::int64_t> token_calls, token_back_us;
-  std::optional<PowerLoss> dropped;
+  std::optional<power::PowerLoss> dropped;
   Seen seen;
 };
 
@@ -51,4 +51,4 @@ struct ProofDefect {
   std::string doubt = {};  // its argument of that name, if it has one
 };
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::fault

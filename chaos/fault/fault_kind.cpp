@@ -7,7 +7,7 @@
 #include "chaos/fault/registered_faults.h"
 #include "common/base/assert.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::fault {
 
 const FaultTable& fault_table() {
   static const FaultTable kTable = registered_faults();
@@ -36,16 +36,16 @@ bool FaultKind::applies_to(FaultTarget target) const {
   return std::find(targets.begin(), targets.end(), target) != targets.end();
 }
 
-bool FaultKind::ended(Injection& run, const End& end) const {
+bool FaultKind::ended(Injection& run, const targets::End& end) const {
   if (!ends_victim()) return false;
   run.record_end(end);
-  run.over = run.recover.how == RecoverHow::None;
+  run.over = run.recover.how == targets::RecoverHow::None;
   if (run.over) {
     run.victims.leave_down(run.victim);
     return true;
   }
   // At once, so that all victims of the fault are without shares before the first has its own back.
-  const bool at_once = run.recover.how == RecoverHow::Restored;
+  const bool at_once = run.recover.how == targets::RecoverHow::Restored;
   if (at_once) run.take_records();
   run.when_recovery_is_due([&run, at_once] {
     if (!at_once) run.take_records();
@@ -58,9 +58,10 @@ void FaultKind::serves(Injection& run) const {
   if (run.facts.restarted_us) run.recovered(last_moment);
 }
 
-std::vector<RecoverHow> restarts() {
-  return {RecoverHow::Restart,    RecoverHow::None,    RecoverHow::Wiped,
-          RecoverHow::RolledBack, RecoverHow::Renewed, RecoverHow::Restored};
+std::vector<targets::RecoverHow> restarts() {
+  return {targets::RecoverHow::Restart, targets::RecoverHow::None,
+          targets::RecoverHow::Wiped,   targets::RecoverHow::RolledBack,
+          targets::RecoverHow::Renewed, targets::RecoverHow::Restored};
 }
 
 std::optional<ProofDefect> not_gone(const FaultFacts& facts) {
@@ -69,4 +70,4 @@ std::optional<ProofDefect> not_gone(const FaultFacts& facts) {
   return std::nullopt;
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::fault

@@ -16,12 +16,15 @@
 #include "chaos/fault/fault.h"
 #include "chaos/fault/fault_facts.h"
 #include "chaos/fault/network_action.h"
-#include "chaos/target/recovery.h"
+#include "chaos/targets/recovery.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::targets {
+struct End;
+}  // namespace roulette::chaos::targets
+
+namespace roulette::chaos::fault {
 
 class Injection;
-struct End;
 
 enum class FaultTarget : std::uint8_t {
   Process,  // of the built-in cluster
@@ -59,9 +62,9 @@ struct FaultTraits {
   std::string noun;     // for counting: "2 kills"
   FaultEffect effect = FaultEffect::Kills;
   std::vector<FaultTarget> targets;
-  std::vector<RecoverHow> recoveries;  // the first is the default
+  std::vector<targets::RecoverHow> recoveries;  // the first is the default
   std::vector<FaultParameter> parameters = {};
-  bool watches_writes = false;  // the victim must run under chaos/fault/power
+  bool watches_writes = false;  // the victim must run under chaos/base/power
   // What the tool's log calls the end of the fault; empty where it logs none.
   std::string last_moment = "ready";
   std::string message_side = {};  // "request" or "answer", where it applies to only one
@@ -69,8 +72,8 @@ struct FaultTraits {
   std::string token_answer = {};  // what the token itself must have recorded of each call
   bool times_out = false;         // the victim exits when the fault outlasts its timeout
   std::string in_timeline = {};   // what the chain or the client does: "sends a request twice"
-  std::optional<NetworkAction> network = {};  // of a network fault
-  std::optional<PodRemoval> removal = {};     // of a fault that asks Kubernetes to stop a pod
+  std::optional<NetworkAction> network = {};        // of a network fault
+  std::optional<targets::PodRemoval> removal = {};  // of a fault that asks Kubernetes to stop a pod
 };
 
 class FaultKind : public FaultTraits {
@@ -95,11 +98,11 @@ class FaultKind : public FaultTraits {
   // What the victim does while the injection is not over. A fault that ends its victim needs none
   // of these: by default the victim is restarted as `recover` says.
   // False: this fault did not cause that end, and the next one is asked.
-  virtual bool ended(Injection& run, const End& end) const;
+  virtual bool ended(Injection& run, const targets::End& end) const;
   virtual void serves(Injection& run) const;
   virtual void paused(Injection& /*run*/, bool /*stopped*/) const {}
   // Whether it explains an end that nobody ordered.
-  [[nodiscard]] virtual bool explains(const Injection& /*run*/, const End& /*end*/) const {
+  [[nodiscard]] virtual bool explains(const Injection& /*run*/, const targets::End& /*end*/) const {
     return false;
   }
 };
@@ -109,8 +112,8 @@ using FaultTable = std::vector<std::unique_ptr<const FaultKind>>;
 [[nodiscard]] const FaultKind* find_fault(std::string_view name);  // null: there is none
 
 // For kinds that end their victim.
-[[nodiscard]] std::vector<RecoverHow> restarts();
+[[nodiscard]] std::vector<targets::RecoverHow> restarts();
 // Where exit statuses are not known, all that can be shown: it was there, and is gone.
 [[nodiscard]] std::optional<ProofDefect> not_gone(const FaultFacts& facts);
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::fault

@@ -5,7 +5,7 @@
 #include <cstring>
 #include <utility>
 
-namespace roulette::chaos {
+namespace roulette::chaos::fault {
 
 void Injection::sent(int result) {
   facts.send_result = result;
@@ -21,7 +21,7 @@ void Injection::failed(int result) {
   over = true;
 }
 
-void Injection::record_end(const End& end) {
+void Injection::record_end(const targets::End& end) {
   facts.reaped_us = end.at.us;
   facts.wtermsig = end.signal;
   facts.exit_code = end.code;
@@ -31,18 +31,18 @@ void Injection::record_end(const End& end) {
 }
 
 void Injection::take_records() {
-  if (!takes_records(recover.how)) return;
+  if (!targets::takes_records(recover.how)) return;
   const Status taken = victims.take_records(victim, recover.how, fault_id);
   report("take_records_failed", taken);
   records_taken = taken.ok();
   if (!taken) doubt("its records were not taken: " + taken.error().message);
-  if (taken && recover.how == RecoverHow::Restored) log("share_gone");
+  if (taken && recover.how == targets::RecoverHow::Restored) log("share_gone");
 }
 
 void Injection::restart() {
   const Status back = victims.bring_back(victim);
   report("restart_failed", back);
-  if (back && recover.how == RecoverHow::Restored) log("share_restored");
+  if (back && recover.how == targets::RecoverHow::Restored) log("share_restored");
   facts.restarted_us = now().us;
   log("restarted");
 }
@@ -72,4 +72,4 @@ void Injection::give_up(std::string why) {
   over = true;
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::fault

@@ -1,5 +1,5 @@
 // One fault on one victim, from its injection until the victim is back: what a kind of fault works
-// with. The engine (chaos/run/faults.h) provides time and the log, so this module needs neither.
+// with. The engine (chaos/engine/faults.h) provides time and the log, so this module needs neither.
 #pragma once
 
 #include <functional>
@@ -9,14 +9,15 @@
 
 #include "chaos/fault/fault_facts.h"
 #include "chaos/fault/workload_targets.h"
-#include "chaos/target/points.h"
-#include "chaos/target/victims.h"
+#include "chaos/targets/points.h"
+#include "chaos/targets/victims.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::fault {
 
 class Injection {
  public:
-  Injection(Victims& all_victims, Points& all_points) : victims(all_victims), points(all_points) {}
+  Injection(targets::Victims& all_victims, targets::Points& all_points)
+      : victims(all_victims), points(all_points) {}
   virtual ~Injection() = default;
 
   [[nodiscard]] virtual Instant now() const = 0;
@@ -34,7 +35,7 @@ class Injection {
   // Records the time and result (0 or -errno) of the injection. One that failed is over.
   void sent(int result);
   void failed(int result);
-  void record_end(const End& end);
+  void record_end(const targets::End& end);
   void take_records();  // where `recover` says so
   void restart();
   // The victim works again, and the injection is over.
@@ -50,18 +51,18 @@ class Injection {
   void give_up(std::string why);
 
   WorkloadTargets targets;
-  Victims& victims;
-  Points& points;
+  targets::Victims& victims;
+  targets::Points& points;
   std::uint32_t fault_id = 0;
-  Victim victim;
+  targets::Victim victim;
   std::vector<Injection*> together;  // of all victims of this fault, including this one
   std::vector<std::string> peers;    // Fault::peers
-  std::optional<Hit> hit;
-  Recover recover;
+  std::optional<targets::Hit> hit;
+  targets::Recover recover;
   FaultFacts facts;
   bool records_taken = false;
   bool run_is_ending = false;
   bool over = false;  // nothing more will happen to it
 };
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::fault

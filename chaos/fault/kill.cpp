@@ -4,7 +4,7 @@
 #include "chaos/fault/fault_kind.h"
 #include "chaos/fault/injection.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::fault {
 namespace {
 
 class Kill final : public FaultKind {
@@ -35,4 +35,4 @@ void register_kill(FaultTable& table) {
   table.push_back(std::make_unique<Kill>());
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::fault

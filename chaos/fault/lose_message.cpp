@@ -4,7 +4,7 @@
 #include "chaos/fault/fault_kind.h"
 #include "chaos/fault/injection.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::fault {
 namespace {
 
 class LoseMessage final : public FaultKind {
@@ -17,7 +17,7 @@ class LoseMessage final : public FaultKind {
                    .noun = "lost message",
                    .effect = FaultEffect::Message,
                    .targets = {FaultTarget::Tap},
-                   .recoveries = {RecoverHow::None},
+                   .recoveries = {targets::RecoverHow::None},
                    .last_moment = "",
                    .message_side = side,
                    .tap_fate = "lost"}) {}
@@ -32,7 +32,7 @@ class LoseMessage final : public FaultKind {
   }
 
   // The tap reports that the message is gone. Nothing was down, so nothing has to come back.
-  bool ended(Injection& run, const End& end) const override {
+  bool ended(Injection& run, const targets::End& end) const override {
     run.record_end(end);
     run.facts.ready_us = end.at.us;
     run.over = true;
@@ -54,4 +54,4 @@ void register_lose_message(FaultTable& table) {
       "answer", "Drop the answer and its connection: the work is done, unknown to the client."));
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::fault

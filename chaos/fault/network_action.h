@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-namespace roulette::chaos {
+namespace roulette::chaos::fault {
 
 enum class NetworkAction : std::uint8_t {
   Partition,  // nothing passes in either direction, and no connection can be opened
@@ -19,4 +19,4 @@ inline constexpr char kForMs[] = "for_ms";
 inline constexpr char kDelayMs[] = "delay_ms";
 inline constexpr char kJitterMs[] = "jitter_ms";
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::fault

@@ -13,7 +13,7 @@
 #include "chaos/fault/network_action.h"
 #include "common/base/result.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::fault {
 
 struct NetworkFault {
   std::uint32_t id = 0;
@@ -46,4 +46,4 @@ class NetworkControl {
   ~NetworkControl() = default;
 };
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::fault

@@ -8,7 +8,7 @@
 #include "chaos/fault/injection.h"
 #include "chaos/fault/network_control.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::fault {
 namespace {
 
 constexpr std::uint32_t kMostNetworkFaultMs = 600'000;
@@ -109,7 +109,7 @@ void add_network_fault(FaultTable& table, NetworkAction action, const NetworkFau
                      .noun = words.noun,
                      .effect = delays ? FaultEffect::Slows : FaultEffect::Cuts,
                      .targets = {FaultTarget::Process, FaultTarget::Part, FaultTarget::Tap},
-                     .recoveries = {RecoverHow::Continue},
+                     .recoveries = {targets::RecoverHow::Continue},
                      .parameters = {{kForMs, 1, kMostNetworkFaultMs}},
                      .in_timeline = words.in_timeline,
                      .network = action};
@@ -147,4 +147,4 @@ void register_network_faults(FaultTable& table) {
                      "Cut off the node of", "node loss", "loses its node"});
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::fault

@@ -4,7 +4,7 @@
 #include "chaos/fault/fault_kind.h"
 #include "chaos/fault/injection.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::fault {
 namespace {
 
 class Pause final : public FaultKind {
@@ -17,7 +17,7 @@ class Pause final : public FaultKind {
                    .noun = "pause",
                    .effect = FaultEffect::Pauses,
                    .targets = {FaultTarget::Process, FaultTarget::Part},
-                   .recoveries = {RecoverHow::Continue, RecoverHow::None},
+                   .recoveries = {targets::RecoverHow::Continue, targets::RecoverHow::None},
                    .last_moment = "continued"}) {}
 
   void inject(Injection& run) const override { run.sent(run.victims.signal(run.victim, SIGSTOP)); }
@@ -31,7 +31,7 @@ class Pause final : public FaultKind {
     }
     run.log("stopped");
     run.facts.stopped = true;
-    run.over = run.recover.how == RecoverHow::None;
+    run.over = run.recover.how == targets::RecoverHow::None;
     if (run.over) return run.victims.leave_down(run.victim);
     run.when_recovery_is_due([&run] {
       if (run.over) return;
@@ -49,7 +49,7 @@ class Pause final : public FaultKind {
   }
 
   // Another fault ended the paused victim.
-  bool ended(Injection& run, const End& /*end*/) const override {
+  bool ended(Injection& run, const targets::End& /*end*/) const override {
     run.over = true;
     return false;
   }
@@ -68,4 +68,4 @@ void register_pause(FaultTable& table) {
   table.push_back(std::make_unique<Pause>());
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::fault

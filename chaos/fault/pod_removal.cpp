@@ -4,12 +4,13 @@
 #include "chaos/fault/fault_kind.h"
 #include "chaos/fault/injection.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::fault {
 namespace {
 
 class RemovePod final : public FaultKind {
  public:
-  RemovePod(PodRemoval how, const char* own_name, const char* own_summary, const char* own_verb)
+  RemovePod(targets::PodRemoval how, const char* own_name, const char* own_summary,
+            const char* own_verb)
       : FaultKind({.name = own_name,
                    .summary = own_summary,
                    .proof = "The container that ran before is reported as terminated.",
@@ -17,7 +18,7 @@ class RemovePod final : public FaultKind {
                    .noun = "graceful stop",
                    .effect = FaultEffect::Stops,
                    .targets = {FaultTarget::Part},
-                   .recoveries = {RecoverHow::Restart},
+                   .recoveries = {targets::RecoverHow::Restart},
                    .removal = how}) {}
 
   void inject(Injection& run) const override {
@@ -35,12 +36,12 @@ class RemovePod final : public FaultKind {
 }  // namespace
 
 void register_pod_removal(FaultTable& table) {
-  table.push_back(std::make_unique<RemovePod>(PodRemoval::Evict, "evict-pod",
+  table.push_back(std::make_unique<RemovePod>(targets::PodRemoval::Evict, "evict-pod",
                                               "Evict a pod, if its disruption budget allows that.",
                                               "Evict a pod of"));
-  table.push_back(std::make_unique<RemovePod>(PodRemoval::Delete, "delete-pod",
+  table.push_back(std::make_unique<RemovePod>(targets::PodRemoval::Delete, "delete-pod",
                                               "Delete a pod, whatever its disruption budget says.",
                                               "Delete a pod of"));
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::fault

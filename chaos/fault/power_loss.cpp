@@ -4,7 +4,7 @@
 #include "chaos/fault/fault_kind.h"
 #include "chaos/fault/injection.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::fault {
 namespace {
 
 class LosePower final : public FaultKind {
@@ -27,7 +27,7 @@ class LosePower final : public FaultKind {
     if (auto alive = terms.exit_status ? std::nullopt : not_gone(facts)) return alive;
     if (terms.exit_status && facts.wtermsig != SIGKILL) return ProofDefect{"not-killed"};
     if (!facts.dropped) return ProofDefect{"power-loss-undescribed"};
-    const PowerLoss& loss = *facts.dropped;
+    const power::PowerLoss& loss = *facts.dropped;
     if (!loss.doubt.empty()) return ProofDefect{"power-loss-in-doubt", loss.doubt};
     if (loss.writes_seen + loss.syncs_seen == 0) return ProofDefect{"power-loss-unwatched"};
     return std::nullopt;
@@ -40,4 +40,4 @@ void register_power_loss(FaultTable& table) {
   table.push_back(std::make_unique<LosePower>());
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::fault

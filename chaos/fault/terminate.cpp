@@ -5,7 +5,7 @@
 #include "chaos/fault/injection.h"
 #include "common/wire/limits.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::fault {
 namespace {
 
 constexpr Duration kGrace = limits::kDrain + seconds(2);
@@ -52,4 +52,4 @@ void register_terminate(FaultTable& table) {
   table.push_back(std::make_unique<Terminate>());
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::fault

@@ -3,7 +3,7 @@
 #include "chaos/fault/fault_kind.h"
 #include "chaos/fault/injection.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::fault {
 namespace {
 
 struct Failure {
@@ -25,7 +25,7 @@ class TokenFailure final : public FaultKind {
                    .noun = "token fault",
                    .effect = failure.effect,
                    .targets = {FaultTarget::Token},
-                   .recoveries = {RecoverHow::Continue},
+                   .recoveries = {targets::RecoverHow::Continue},
                    .token_answer = failure.answer,
                    .times_out = failure.times_out}),
         control_(failure.control) {}
@@ -39,11 +39,11 @@ class TokenFailure final : public FaultKind {
   }
 
   // By contract (docs/CONFIG.md), a signer exits so when its module exceeds `token_patience_ms`.
-  [[nodiscard]] bool explains(const Injection& run, const End& end) const override {
+  [[nodiscard]] bool explains(const Injection& run, const targets::End& end) const override {
     return times_out && end.code == exit_code(ErrorKind::Preflight) && calls_met(run) > 0;
   }
 
-  bool ended(Injection& run, const End& end) const override {
+  bool ended(Injection& run, const targets::End& end) const override {
     if (!explains(run, end)) return false;
     run.record_end(end);
     run.facts.ready_us.reset();
@@ -102,4 +102,4 @@ void register_token_failure(FaultTable& table) {
   for (const Failure& failure : failures) table.push_back(std::make_unique<TokenFailure>(failure));
 }
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::fault

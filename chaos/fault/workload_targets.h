@@ -4,7 +4,7 @@
 // begun. It must later call either Injection::give_up(), or take_effect() and then finish().
 #pragma once
 
-namespace roulette::chaos {
+namespace roulette::chaos::fault {
 
 class ChainControl;    // chain_control.h
 class ClientControl;   // client_control.h
@@ -17,4 +17,4 @@ struct WorkloadTargets {
   NetworkControl* network = nullptr;  // the subject's
 };
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::fault

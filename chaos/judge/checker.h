@@ -17,7 +17,7 @@
 
 #include "chaos/judge/judged_run.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 
 inline constexpr std::size_t kMaxViolationsKept = 20;  // the rest is counted
 
@@ -105,10 +105,10 @@ struct CheckerList {
 [[nodiscard]] Finding about(const FaultRecord& fault, const char* code);
 
 // The one place that chooses a list (registry.cpp).
-[[nodiscard]] CheckerList checkers_for(const chaos::Experiment& experiment);
+[[nodiscard]] CheckerList checkers_for(const experiment::Experiment& experiment);
 [[nodiscard]] Result<JudgedRun> judge(const std::string& run_dir, CheckerList list,
                                       const RunFacts& facts);
 // The recorded faults are those that file and seed draw: each once, as drawn, and no others.
 void check_schedule(const RunRecords& records, Assessment& out);
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

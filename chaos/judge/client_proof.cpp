@@ -6,23 +6,23 @@
 #include "chaos/fault/client_control.h"
 #include "chaos/fault/fault_kind.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 
 std::optional<Finding> client_fault_defect(
     const FaultRecord& fault, const std::function<std::vector<const ClientRequest*>()>& requests) {
-  const chaos::FaultKind* kind = chaos::find_fault(fault.signal);
-  if (kind == nullptr || !kind->applies_to(chaos::FaultTarget::Client)) return std::nullopt;
-  chaos::RequestsByKey named;
-  for (const std::string& key : fault.seen.list(chaos::kSeenKeys)) named[key];
+  const fault::FaultKind* kind = fault::find_fault(fault.signal);
+  if (kind == nullptr || !kind->applies_to(fault::FaultTarget::Client)) return std::nullopt;
+  fault::RequestsByKey named;
+  for (const std::string& key : fault.seen.list(fault::kSeenKeys)) named[key];
   for (const ClientRequest* one : requests()) {
     const auto found = named.find(one->key);
     if (found == named.end() || one->get() || one->conflict()) continue;
     found->second.push_back(
         {one->intent, one->invoked_us, one->answered_us, one->answered, one->status, one->told});
   }
-  const auto defect = chaos::history_defect(fault.signal, fault, named);
+  const auto defect = fault::history_defect(fault.signal, fault, named);
   if (!defect) return std::nullopt;
   return Finding(defect->code);
 }
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

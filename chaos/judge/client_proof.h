@@ -12,7 +12,7 @@
 #include "chaos/judge/checker.h"
 #include "chaos/judge/client_record.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 
 // Nothing for a fault of another target.
 [[nodiscard]] std::optional<Finding> client_fault_defect(
@@ -20,16 +20,16 @@ namespace roulette::check {
 
 // `requests` is a member of the list's records.
 template <class Request>
-void prove_client_faults(CheckerList& list, const Stored<Request>& requests) {
+void prove_client_faults(CheckerList& list, const scratch::Stored<Request>& requests) {
   list.prove = [&requests, others = std::move(list.prove),
-                by_key = Index<Text, std::vector<const ClientRequest*>>()](
+                by_key = scratch::Index<scratch::Text, std::vector<const ClientRequest*>>()](
                    const FaultRecord& fault) mutable {
     if (std::optional<Finding> defect = others(fault)) return defect;
     return client_fault_defect(fault, [&] {
       if (by_key.empty()) {
         for (const Request& one : requests) by_key[one.key].push_back(&one);
       }
-      const std::vector<std::string> keys = fault.seen.list(chaos::kSeenKeys);
+      const std::vector<std::string> keys = fault.seen.list(fault::kSeenKeys);
       std::vector<const ClientRequest*> named;
       for (const std::string& key : std::set(keys.begin(), keys.end())) {
         for (const ClientRequest* one : by_key[key]) named.push_back(one);
@@ -39,4 +39,4 @@ void prove_client_faults(CheckerList& list, const Stored<Request>& requests) {
   };
 }
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

@@ -3,7 +3,7 @@
 
 #include "chaos/judge/record_reader.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 
 std::uint16_t ClientReader::read(const std::string& run_dir, RunRecords& records) {
   const std::uint16_t index = read_records(run_dir, "history.ndjson", "roulette-history", records,
@@ -108,4 +108,4 @@ void ClientReader::take_end(Fields& fields) {
               std::to_string(numbers_.size()));
 }
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

@@ -9,13 +9,10 @@
 #include <cstdint>
 #include <string>
 
+#include "chaos/base/scratch/index.h"
 #include "chaos/judge/run_records.h"
-#include "chaos/scratch/index.h"
 
-namespace roulette::check {
-
-using scratch::Index;
-using scratch::Set;
+namespace roulette::chaos::judge {
 
 class Fields;
 
@@ -23,15 +20,15 @@ struct ClientRequest {  // an invoke, then an answer or a no_answer
   At at;
   std::uint64_t op = 0;
   std::int64_t invoked_us = 0, intended_us = 0;
-  Text key, coordinator, intent;
+  scratch::Text key, coordinator, intent;
   bool answered = false, unanswered = false;
   bool not_sent = false;  // no byte of it left, so it says nothing about the other side
   At answer_at;
   std::int64_t answered_us = 0;  // of the answer or the no_answer
   int status = 0;
-  Text id, state, problem;
-  Text error;  // why no answer came
-  Text told;   // how the client understood the answer; empty where the record does not say
+  scratch::Text id, state, problem;
+  scratch::Text error;  // why no answer came
+  scratch::Text told;   // how the client understood the answer; empty where the record does not say
   [[nodiscard]] bool get() const { return intent == "poll" || intent == "resolve"; }
   [[nodiscard]] bool conflict() const { return intent == "conflict"; }
   [[nodiscard]] bool ok() const { return answered && status >= 200 && status < 300; }
@@ -62,8 +59,8 @@ class ClientReader {
   void take_end(Fields& fields);
 
   bool ended_ = false;
-  Set<Text> known_keys_;
-  Index<std::uint64_t, std::size_t> numbers_;  // by `op`
+  scratch::Set<scratch::Text> known_keys_;
+  scratch::Index<std::uint64_t, std::size_t> numbers_;  // by `op`
 };
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

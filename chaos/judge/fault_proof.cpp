@@ -8,11 +8,11 @@
 #include "chaos/experiment/tap_plan.h"
 #include "chaos/judge/time_search.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 namespace {
 
-using chaos::FaultKind;
-using chaos::FaultTarget;
+using fault::FaultKind;
+using fault::FaultTarget;
 
 // Whether it was sent at all.
 std::optional<Finding> send_defect(const FaultRecord& fault) {
@@ -23,7 +23,7 @@ std::optional<Finding> send_defect(const FaultRecord& fault) {
 
 // `child`: its victim is a child of the tool.
 std::optional<Finding> kind_defect(const FaultRecord& fault, bool child) {
-  const FaultKind* kind = chaos::find_fault(fault.signal);
+  const FaultKind* kind = fault::find_fault(fault.signal);
   const auto is_possible = [child](FaultTarget target) {
     return child == (target == FaultTarget::Process || target == FaultTarget::Token);
   };
@@ -52,7 +52,7 @@ bool confirmed_by_tap(const RunRecords& records, const FaultRecord& fault, const
 
 // A message is held for one fault: as many of them as faults that were struck at this point so far.
 bool held_for(const RunRecords& records, const FaultRecord& fault) {
-  const auto point = chaos::parse_tap_point(fault.point);
+  const auto point = experiment::parse_tap_point(fault.point);
   if (!point) return false;
   const auto held = std::ranges::count_if(records.intercepted, [&](const TapSeen& seen) {
     return seen.fate == "held" && seen.tap == point->tap && seen.answer == point->answer &&
@@ -118,7 +118,8 @@ std::optional<Finding> sender_defect(const RunRecords& records, const FaultRecor
   if (relation == "other-program" || (relation == "victim" && fault.sender == fault.victim))
     return std::nullopt;
   if (relation == "other-instance-intended") {
-    if (fault.role == chaos::kReceiver || fault.role == chaos::kLeader) return std::nullopt;
+    if (fault.role == experiment::kReceiver || fault.role == experiment::kLeader)
+      return std::nullopt;
     const auto& rules = records.experiment.faults;
     if (fault.rule < rules.size() && rules[fault.rule].other_instance) return std::nullopt;
   }
@@ -129,18 +130,18 @@ std::optional<Finding> sender_defect(const RunRecords& records, const FaultRecor
 
 }  // namespace
 
-bool has_effect(const FaultRecord& fault, chaos::FaultEffect effect) {
-  const FaultKind* kind = chaos::find_fault(fault.signal);
+bool has_effect(const FaultRecord& fault, fault::FaultEffect effect) {
+  const FaultKind* kind = fault::find_fault(fault.signal);
   return kind != nullptr && kind->effect == effect;
 }
 
 bool hits_network(const FaultRecord& fault) {
-  const FaultKind* kind = chaos::find_fault(fault.signal);
+  const FaultKind* kind = fault::find_fault(fault.signal);
   return kind != nullptr && kind->network;
 }
 
 const FaultKind* token_fault(const std::string& name) {
-  const FaultKind* kind = chaos::find_fault(name);
+  const FaultKind* kind = fault::find_fault(name);
   return kind != nullptr && kind->applies_to(FaultTarget::Token) ? kind : nullptr;
 }
 
@@ -155,12 +156,12 @@ std::optional<Finding> proof_defect(const FaultRecord& fault) {
 std::optional<Finding> observed_defect(const RunRecords& records, const FaultRecord& fault) {
   if (auto defect = send_defect(fault)) return defect;
   if (auto defect = kind_defect(fault, false)) return defect;
-  const FaultKind& kind = *chaos::find_fault(fault.signal);
+  const FaultKind& kind = *fault::find_fault(fault.signal);
   if (auto defect = unlogged_moment(records, fault, kind)) return defect;
   if (!confirmed_by_tap(records, fault, kind)) return Finding("loss-not-recorded");
   if (!fault.point.ends_with(".at_time")) {
     if (!fault.has_hit) return Finding("point-not-hit");
-    if (chaos::parse_call_point(fault.point)) {
+    if (experiment::parse_call_point(fault.point)) {
       if (!call_was_held(records, fault)) return Finding("call-not-recorded");
     } else if (!held_for(records, fault)) {
       return Finding("message-not-recorded");
@@ -175,4 +176,4 @@ std::optional<Finding> observed_defect(const RunRecords& records, const FaultRec
   return std::nullopt;
 }
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

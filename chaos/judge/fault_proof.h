@@ -11,18 +11,18 @@
 #include "chaos/fault/fault_kind.h"
 #include "chaos/judge/run_records.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 
 // False for a name that the table of faults does not have.
-[[nodiscard]] bool has_effect(const FaultRecord& fault, chaos::FaultEffect effect);
+[[nodiscard]] bool has_effect(const FaultRecord& fault, fault::FaultEffect effect);
 [[nodiscard]] inline bool pauses_victim(const FaultRecord& fault) {
-  return has_effect(fault, chaos::FaultEffect::Pauses);
+  return has_effect(fault, fault::FaultEffect::Pauses);
 }
 [[nodiscard]] inline bool hits_message(const FaultRecord& fault) {  // of a tap, and no process
-  return has_effect(fault, chaos::FaultEffect::Message);
+  return has_effect(fault, fault::FaultEffect::Message);
 }
 [[nodiscard]] inline bool hits_workload(const FaultRecord& fault) {  // the chain, or a client
-  return has_effect(fault, chaos::FaultEffect::Workload);
+  return has_effect(fault, fault::FaultEffect::Workload);
 }
 [[nodiscard]] inline bool takes_nothing_down(const FaultRecord& fault) {
   return hits_message(fault) || hits_workload(fault);
@@ -33,7 +33,7 @@ namespace roulette::check {
   return pauses_victim(fault) || hits_network(fault);
 }
 // The fault of a token that a record names; null for any other.
-[[nodiscard]] const chaos::FaultKind* token_fault(const std::string& name);
+[[nodiscard]] const fault::FaultKind* token_fault(const std::string& name);
 
 // For a child of the tool, whose exit status the kernel reported.
 [[nodiscard]] std::optional<Finding> proof_defect(const FaultRecord& fault);
@@ -43,4 +43,4 @@ namespace roulette::check {
 [[nodiscard]] std::optional<Finding> observed_defect(const RunRecords& records,
                                                      const FaultRecord& fault);
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

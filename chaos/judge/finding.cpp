@@ -1,7 +1,7 @@
 // See finding.h.
 #include "chaos/judge/finding.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 
 Finding::Finding(const char* its_code, std::initializer_list<Argument> given) : code(its_code) {
   for (const Argument& one : given) {
@@ -30,4 +30,4 @@ std::string Finding::text_argument(const std::string& name) const {
   return text == nullptr ? "" : *text;
 }
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

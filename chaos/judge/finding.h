@@ -13,7 +13,7 @@
 #include <variant>
 #include <vector>
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 
 struct RecordRef {
   std::string file;        // relative to the run folder
@@ -59,4 +59,4 @@ struct Finding {
   friend bool operator==(const Finding&, const Finding&) = default;
 };
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

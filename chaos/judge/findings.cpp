@@ -4,7 +4,7 @@
 #include "chaos/judge/checker.h"
 #include "chaos/judge/wording.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 
 bool Findings::need(std::uint16_t index) {
   const Source& source = records_.source(index);
@@ -71,4 +71,4 @@ Finding about(const FaultRecord& fault, const char* code) {
            {"point", fault.point}}};
 }
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

@@ -7,14 +7,14 @@
 #include <set>
 #include <utility>
 
+#include "chaos/base/files/record_file.h"
 #include "chaos/experiment/desktop_files.h"
 #include "chaos/judge/checker.h"
 #include "chaos/judge/record_reader.h"
 #include "chaos/judge/sequence_rules.h"
-#include "chaos/records/record_file.h"
 #include "common/base/strings.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 namespace {
 
 namespace fs = std::filesystem;
@@ -81,9 +81,9 @@ void check_nothing_unread(const RunRecords& records, Assessment& out) {
     if (!memory_mb.empty() && !memory_mb.contains(role))
       return out.doubt(Topic::Records, {"memory-not-recorded", {{"role", role}}});
   }
-  for (const std::string& name : records::record_names(fs::path(out.run_dir) / "state")) {
+  for (const std::string& name : files::record_names(fs::path(out.run_dir) / "state")) {
     // What a fault took from a signer that never came back is read by nobody.
-    if (chaos::is_desktop_file(name) || name.find(".before-") != std::string::npos) continue;
+    if (experiment::is_desktop_file(name) || name.find(".before-") != std::string::npos) continue;
     if (!was_read(records, "state/" + name))
       out.doubt(Topic::Records, {"record-of-no-process", {{"file", "state/" + name}}});
   }
@@ -123,7 +123,7 @@ void check_floors(const CheckerList& list, Assessment& out) {
     verdict.objectives.push_back(
         {what, "at least " + std::to_string(wanted), std::to_string(count), count >= wanted});
   };
-  const chaos::Floor& floor = list.records->experiment.floor;
+  const experiment::Floor& floor = list.records->experiment.floor;
   at_least(list.format.floor_code, "completed " + list.labels.operation + "s", verdict.load_settled,
            floor.settled);
   at_least("floor-faults", "proven faults", verdict.faults_proven, floor.kills);
@@ -222,15 +222,15 @@ Result<JudgedRun> judge(const std::string& run_dir, CheckerList list, const RunF
   return Error{ErrorKind::Io, error.what()};  // verify must not blame the bundle
 }
 
-Result<Verdict> judge(const std::string& run_dir, const chaos::Experiment& experiment,
+Result<Verdict> judge(const std::string& run_dir, const experiment::Experiment& experiment,
                       const RunFacts& facts) {
   Result<JudgedRun> judged = judge(run_dir, checkers_for(experiment), facts);
   if (!judged) return judged.error();
   return std::move(judged->verdict);
 }
 
-Labels labels_of(const chaos::Experiment& experiment) {
+Labels labels_of(const experiment::Experiment& experiment) {
   return checkers_for(experiment).labels;
 }
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

@@ -15,7 +15,7 @@
 #include "chaos/judge/latency.h"
 #include "common/base/bytes.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 
 // Hands out rows one at a time. It reads the records, so it must not outlive its JudgedRun.
 template <class Row>
@@ -68,4 +68,4 @@ struct JudgedRun {
   std::function<Details()> details;
 };
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

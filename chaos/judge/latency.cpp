@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "chaos/base/stats/quantile.h"
 #include "chaos/fault/fault_kind.h"
-#include "chaos/stats/quantile.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 
 PhaseSamples samples_by_phase(const Events& events, const std::vector<Wait>& waits) {
   const Phases phases = phases_of(events);
@@ -64,8 +64,8 @@ std::vector<Interval> stalls_between(const std::vector<Interval>& waiting,
 std::map<std::string, Recoveries> recoveries(const RunRecords& records) {
   std::map<std::string, Recoveries> out;
   for (const FaultRecord& fault : records.faults) {
-    const chaos::FaultKind* kind = chaos::find_fault(fault.signal);
-    if (!fault.fired || (kind != nullptr && kind->effect == chaos::FaultEffect::Workload)) continue;
+    const fault::FaultKind* kind = fault::find_fault(fault.signal);
+    if (!fault.fired || (kind != nullptr && kind->effect == fault::FaultEffect::Workload)) continue;
     if (fault.ready_us)
       out[fault.role].ms.push_back(Wait{fault.sent_us, *fault.ready_us}.ms());
     else if (kind != nullptr && kind->ends_victim() && fault.recover != "none")
@@ -74,4 +74,4 @@ std::map<std::string, Recoveries> recoveries(const RunRecords& records) {
   return out;
 }
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

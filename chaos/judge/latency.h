@@ -13,7 +13,7 @@
 #include "chaos/judge/run_records.h"
 #include "chaos/judge/verdict.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 
 // An operation, from its client's intended start until it was done, or until the run ended.
 struct Wait {
@@ -45,4 +45,4 @@ struct Recoveries {
 // By role, or by part.
 [[nodiscard]] std::map<std::string, Recoveries> recoveries(const RunRecords& records);
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

@@ -5,13 +5,13 @@
 
 #include "chaos/judge/fault_proof.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 
 std::vector<NetworkCut> network_cuts(const RunRecords& records,
                                      const std::function<bool(const NameSet&)>& works_without) {
   std::map<std::uint64_t, std::vector<const FaultRecord*>> by_fault;
   for (const FaultRecord& fault : records.faults) {
-    if (fault.fired && has_effect(fault, chaos::FaultEffect::Cuts))
+    if (fault.fired && has_effect(fault, fault::FaultEffect::Cuts))
       by_fault[fault.fault_id].push_back(&fault);
   }
   std::vector<NetworkCut> out;
@@ -21,7 +21,7 @@ std::vector<NetworkCut> network_cuts(const RunRecords& records,
     for (const std::string& peer : lines.front()->seen.list("peers")) {
       if (!victims.contains(peer)) peers.insert(peer);
     }
-    const bool peers_lose = !peers.empty() && !peers.contains(chaos::kClient) &&
+    const bool peers_lose = !peers.empty() && !peers.contains(experiment::kClient) &&
                             !works_without(victims) && works_without(peers);
     out.push_back({{lines.front()->sent_us, lines.back()->ready_us.value_or(kForever)},
                    peers_lose ? peers : victims});
@@ -29,4 +29,4 @@ std::vector<NetworkCut> network_cuts(const RunRecords& records,
   return out;
 }
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

@@ -11,7 +11,7 @@
 
 #include "chaos/judge/run_records.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 
 using NameSet = std::set<std::string>;
 
@@ -24,4 +24,4 @@ struct NetworkCut {
 [[nodiscard]] std::vector<NetworkCut> network_cuts(
     const RunRecords& records, const std::function<bool(const NameSet&)>& works_without);
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 
 struct StoryStep {
   std::optional<std::int64_t> t_us;  // nothing: blocks have no time of this clock
@@ -25,4 +25,4 @@ struct PaymentStory {
   std::string remedy;
 };
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

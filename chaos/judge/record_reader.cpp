@@ -8,15 +8,15 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/records/record_file.h"
-#include "chaos/text/shallow_json.h"
+#include "chaos/base/files/record_file.h"
+#include "chaos/base/text/shallow_json.h"
 #include "common/base/json_text.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 namespace {
 
 using nlohmann::json;
-using Kind = JsonValue::Kind;
+using Kind = scratch::JsonValue::Kind;
 
 // Without an early exit, so that the compiler checks many characters at a time.
 bool lower_hex(std::string_view text) {
@@ -68,9 +68,9 @@ void note_defect(Source& source, std::uint32_t line, const std::string& what) {
   keep_defect(source, line, Finding("record-invalid").with_detail(what));
 }
 
-Fields::Fields(const JsonValue& object, Source& source, At at)
+Fields::Fields(const scratch::JsonValue& object, Source& source, At at)
     : object_(object), source_(source), at_(at) {}
-Fields::Fields(const JsonValue& object, Source& source, At at, bool* good)
+Fields::Fields(const scratch::JsonValue& object, Source& source, At at, bool* good)
     : object_(object), source_(source), at_(at), good_(good) {}
 
 void Fields::fail(const std::string& what) {
@@ -78,15 +78,15 @@ void Fields::fail(const std::string& what) {
   *good_ = false;
 }
 
-const JsonValue* Fields::find(const char* name, bool required) {
-  const JsonValue* found = object_.find(name);
+const scratch::JsonValue* Fields::find(const char* name, bool required) {
+  const scratch::JsonValue* found = object_.find(name);
   if (found != nullptr && found->kind != Kind::Null) return found;
   if (required) fail(std::string("field '") + name + "' is missing");
   return nullptr;
 }
 
 bool Fields::has(const char* name) const {
-  const JsonValue* found = object_.find(name);
+  const scratch::JsonValue* found = object_.find(name);
   return found != nullptr && found->kind != Kind::Null;
 }
 
@@ -95,7 +95,7 @@ std::size_t Fields::length(const char* name) const {
 }
 
 std::string Fields::text(const char* name) {
-  const JsonValue* value = find(name, true);
+  const scratch::JsonValue* value = find(name, true);
   if (value == nullptr) return "";
   if (value->kind == Kind::String) return std::string(value->text);
   fail(std::string("field '") + name + "' is not a text");
@@ -139,7 +139,7 @@ std::string Fields::outpoint(const char* name) {
 }
 
 std::int64_t Fields::integer(const char* name) {
-  const JsonValue* value = find(name, true);
+  const scratch::JsonValue* value = find(name, true);
   if (value == nullptr) return 0;
   if (value->kind == Kind::Integer) return value->integer;
   fail(std::string("field '") + name + "' is not an integer");
@@ -159,7 +159,7 @@ std::optional<std::int64_t> Fields::maybe_integer(const char* name) {
 }
 
 bool Fields::boolean(const char* name) {
-  const JsonValue* value = find(name, true);
+  const scratch::JsonValue* value = find(name, true);
   if (value == nullptr) return false;
   if (value->kind == Kind::Boolean) return value->integer != 0;
   fail(std::string("field '") + name + "' is not true or false");
@@ -171,10 +171,10 @@ bool Fields::boolean_or_false(const char* name) {
 }
 
 std::vector<std::string> Fields::text_list(const char* name) {
-  const JsonValue* value = find(name, true);
+  const scratch::JsonValue* value = find(name, true);
   if (value == nullptr) return {};
   std::vector<std::string> texts;
-  for (const JsonValue& element : value->children()) {
+  for (const scratch::JsonValue& element : value->children()) {
     if (element.kind == Kind::String) texts.emplace_back(element.text);
   }
   if (value->kind == Kind::Array && texts.size() == value->children().size()) return texts;
@@ -193,13 +193,13 @@ std::vector<std::string> Fields::any_hex_list(const char* name, std::size_t most
 std::vector<std::string> Fields::hex_between(const char* name, std::size_t least, std::size_t most,
                                              const std::string& wanted) {
   std::vector<std::string> out;
-  const JsonValue* value = find(name, true);
+  const scratch::JsonValue* value = find(name, true);
   if (value == nullptr) return out;
   if (value->kind != Kind::Array) {
     fail(std::string("field '") + name + "' is not a list");
     return out;
   }
-  for (const JsonValue& element : value->children()) {
+  for (const scratch::JsonValue& element : value->children()) {
     const std::string_view text = element.kind == Kind::String ? element.text : "?";
     if (!lower_hex(text) || text.size() % 2 != 0 || text.size() < 2 * least ||
         text.size() > 2 * most) {
@@ -213,10 +213,10 @@ std::vector<std::string> Fields::hex_between(const char* name, std::size_t least
 }
 
 void Fields::each(const char* name, const std::function<void(Fields&)>& take) {
-  const JsonValue* value = find(name, true);
+  const scratch::JsonValue* value = find(name, true);
   if (value == nullptr) return;
   if (value->kind != Kind::Array) return fail(std::string("field '") + name + "' is not a list");
-  for (const JsonValue& element : value->children()) {
+  for (const scratch::JsonValue& element : value->children()) {
     if (element.kind != Kind::Object)
       return fail(std::string("field '") + name + "' holds something else than objects");
     Fields inner(element, source_, at_, good_);
@@ -226,7 +226,7 @@ void Fields::each(const char* name, const std::function<void(Fields&)>& take) {
 
 std::optional<Fields> Fields::object(const char* name) {
   if (!has(name)) return std::nullopt;
-  const JsonValue& value = *object_.find(name);
+  const scratch::JsonValue& value = *object_.find(name);
   if (value.kind == Kind::Object) return Fields(value, source_, at_, good_);
   fail(std::string("field '") + name + "' is not an object");
   return std::nullopt;
@@ -237,7 +237,7 @@ std::uint16_t read_records(const std::string& run_dir, const std::string& file,
                            const std::function<void(Fields&)>& take) {
   const auto index = static_cast<std::uint16_t>(records.sources.size());
   records.sources.push_back({file, false, {}, 0});
-  records::RecordStream in(run_dir + "/" + file);
+  files::RecordStream in(run_dir + "/" + file);
   if (!in) return index;
   records.sources[index].present = true;
   using Next = scratch::JsonLines::Next;
@@ -252,12 +252,12 @@ std::uint16_t read_records(const std::string& run_dir, const std::string& file,
                   "a line of more than " + std::to_string(scratch::kMaxLineBytes) + " bytes");
     if (next != Next::Line) break;
     if (number == 1) {
-      const auto defect = header_defect(chaos::parse_shallow<json>(lines.line()), format);
+      const auto defect = header_defect(parse_shallow<json>(lines.line()), format);
       if (!defect) continue;
       keep_defect(source, number, *defect);
       return index;  // what follows is in a language this reader does not speak
     }
-    const JsonValue* value = lines.parse();
+    const scratch::JsonValue* value = lines.parse();
     if (value == nullptr || value->kind != Kind::Object) {
       keep_defect(source, number, {"record-not-json"});
       continue;
@@ -279,10 +279,10 @@ Status check_folder(const std::string& run_dir) {
 json read_document(const std::string& path, const char* format) {
   std::ostringstream text;
   text << std::ifstream(path, std::ios::binary).rdbuf();
-  json read = chaos::parse_shallow<json>(text.str());
+  json read = parse_shallow<json>(text.str());
   const bool intact = read.is_object() && read.value("format", json()) == format &&
                       json_document(read) == text.str();
   return intact ? read : json();
 }
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

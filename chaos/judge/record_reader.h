@@ -16,12 +16,10 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+#include "chaos/base/scratch/json_line.h"
 #include "chaos/judge/run_records.h"
-#include "chaos/scratch/json_line.h"
 
-namespace roulette::check {
-
-using scratch::JsonValue;
+namespace roulette::chaos::judge {
 
 // Of the file's header. `roulette-ledger`: 2 tells the base and the journal heads, 3 the form of
 // signatures, 4 who asked. `roulette-history`: 2 tells the client's key.
@@ -37,7 +35,7 @@ void note_defect(Source& source, std::uint32_t line, const std::string& what);
 // the getters then return an empty value and `good()` is false.
 class Fields {
  public:
-  Fields(const JsonValue& object, Source& source, At at);
+  Fields(const scratch::JsonValue& object, Source& source, At at);
 
   [[nodiscard]] std::string text(const char* name);
   [[nodiscard]] std::string text_or_empty(const char* name);  // absent and null are empty
@@ -63,7 +61,7 @@ class Fields {
   void each(const char* name, const std::function<void(Fields&)>& take);
   // A nested object; nothing when absent or null.
   [[nodiscard]] std::optional<Fields> object(const char* name);
-  [[nodiscard]] const JsonValue& raw() const { return object_; }
+  [[nodiscard]] const scratch::JsonValue& raw() const { return object_; }
 
   [[nodiscard]] bool good() const { return *good_; }
   void fail(const std::string& what);
@@ -72,9 +70,9 @@ class Fields {
  private:
   [[nodiscard]] std::vector<std::string> hex_between(const char* name, std::size_t least,
                                                      std::size_t most, const std::string& wanted);
-  Fields(const JsonValue& object, Source& source, At at, bool* good);
-  const JsonValue* find(const char* name, bool required);
-  const JsonValue& object_;
+  Fields(const scratch::JsonValue& object, Source& source, At at, bool* good);
+  const scratch::JsonValue* find(const char* name, bool required);
+  const scratch::JsonValue& object_;
   Source& source_;
   At at_;
   bool own_good_ = true;
@@ -101,4 +99,4 @@ void read_events(const std::string& run_dir, RunRecords& records, Events& events
 // A JSON file in the one spelling that the tool writes; null for any other, or another format.
 [[nodiscard]] nlohmann::json read_document(const std::string& path, const char* format);
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

@@ -7,7 +7,7 @@
 
 #include <cstdint>
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 
 using RulesVersion = std::uint32_t;
 
@@ -15,4 +15,4 @@ inline constexpr RulesVersion kFirstRules = 1;  // its verdict.json names no ver
 inline constexpr RulesVersion kNonceRules = 3;  // `nonce-unique` for payments by a user's system
 inline constexpr RulesVersion kCurrentRules = 3;
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

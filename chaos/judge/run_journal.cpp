@@ -9,17 +9,17 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/base/files/record_file.h"
+#include "chaos/base/text/shallow_json.h"
 #include "chaos/experiment/desktop_files.h"
 #include "chaos/judge/checker.h"
 #include "chaos/judge/stated_verdict.h"
-#include "chaos/records/record_file.h"
-#include "chaos/text/shallow_json.h"
 #include "common/base/base64.h"
 #include "common/base/bytes.h"
 #include "common/base/json_text.h"
 #include "common/crypto/hash.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 namespace {
 
 namespace fs = std::filesystem;
@@ -37,7 +37,7 @@ constexpr std::array<const char*, 6> kTopRecords{"audit.ndjson",  "environment.j
 Result<std::string> digest_of(const fs::path& path) {
   crypto::Sha256 hash;
   const Status read =
-      records::read_record(path, [&](std::string_view piece) { hash.update(as_bytes(piece)); });
+      files::read_record(path, [&](std::string_view piece) { hash.update(as_bytes(piece)); });
   if (read) return to_hex(hash.finish());
   if (read.error().kind == ErrorKind::Corrupt) return std::string("damaged");  // so it has changed
   if (read.error().kind == ErrorKind::Io) return read.error();
@@ -49,12 +49,12 @@ Result<RecordDigests> digests(const std::string& run_dir, const RecordDigests& k
   std::vector<std::string> names;
   std::error_code error;
   for (const char* name : kTopRecords) {
-    if (records::record_exists(fs::path(run_dir) / name)) names.emplace_back(name);
+    if (files::record_exists(fs::path(run_dir) / name)) names.emplace_back(name);
   }
   const fs::path state = fs::path(run_dir) / "state";
-  for (const std::string& name : records::record_names(state)) {
-    if (fs::is_regular_file(records::stored_path(state / name), error) &&
-        !chaos::is_desktop_file(name))
+  for (const std::string& name : files::record_names(state)) {
+    if (fs::is_regular_file(files::stored_path(state / name), error) &&
+        !experiment::is_desktop_file(name))
       names.push_back("state/" + name);
   }
   RecordDigests out;
@@ -91,7 +91,7 @@ JournalFile parse_journal(const json& j) {
   out.records = j.at("records").get<std::map<std::string, std::string>>();
   // Written before droppings were left out.
   std::erase_if(out.records, [](const auto& record) {
-    return chaos::is_desktop_file(record.first.substr(record.first.rfind('/') + 1));
+    return experiment::is_desktop_file(record.first.substr(record.first.rfind('/') + 1));
   });
   return out;
 }
@@ -103,7 +103,7 @@ bool signed_by_cluster(const std::string& run_dir, const std::string& journal) {
   if (!in) return true;
   std::ostringstream read;
   read << in.rdbuf();
-  const json envelope = chaos::parse_shallow<json>(read.str());
+  const json envelope = parse_shallow<json>(read.str());
   const json payload = envelope.is_object() ? envelope.value("payload", json()) : json();
   const auto text = payload.is_string() ? decode_base64(payload.get<std::string>()) : std::nullopt;
   return text && std::string(text->begin(), text->end())
@@ -120,7 +120,7 @@ Result<JournalFile> read_journal(const std::string& run_dir) {
   }
   std::ostringstream text;
   text << in.rdbuf();
-  const json j = chaos::parse_shallow<json>(text.str());
+  const json j = parse_shallow<json>(text.str());
   if (!j.is_object()) return Error{ErrorKind::Preflight, path + ": not a JSON object"};
   const json version = j.value("version", json());
   if (j.value("format", json()) != kFormat || (version != kVersion && version != kOldestVersion)) {
@@ -172,8 +172,8 @@ Status check_rules(const std::string& run_dir, RulesVersion rules, RulesVersion 
 }  // namespace
 
 Result<std::string> run_journal_json(const std::string& run_dir,
-                                     const chaos::Experiment& experiment, const RunFacts& facts,
-                                     const RunSpan& span) {
+                                     const experiment::Experiment& experiment,
+                                     const RunFacts& facts, const RunSpan& span) {
   const auto records = digests(run_dir);
   if (!records) return records.error();
   return json_document(json{{"format", kFormat},
@@ -200,7 +200,8 @@ Result<JudgedRun> judge_folder_records(const std::string& run_dir, RulesVersion 
   if (const Status valid = check_rules(run_dir, rules, journal->facts.recorded_under); !valid)
     return valid.error();
   journal->facts.rules = rules;
-  Result<chaos::Experiment> experiment = chaos::load_experiment(run_dir + "/experiment.yaml");
+  Result<experiment::Experiment> experiment =
+      experiment::load_experiment(run_dir + "/experiment.yaml");
   if (!experiment) return Error{ErrorKind::Preflight, experiment.error().message};
   experiment->seed = journal->seed;
   experiment->workload.duration_s = journal->duration_s;
@@ -247,4 +248,4 @@ void require_signature(const std::string& run_dir, Verdict& verdict) {
   if (verdict.other && verdict.other->verdict == VerdictKind::Pass) verdict.other.reset();
 }
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

@@ -13,14 +13,14 @@
 
 #include "chaos/judge/judged_run.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 
 // The text of journal.json for the records that stand in `run_dir` now. Times are Unix seconds.
 struct RunSpan {
   std::int64_t start_s = 0, end_s = 0;
 };
 [[nodiscard]] Result<std::string> run_journal_json(const std::string& run_dir,
-                                                   const chaos::Experiment& experiment,
+                                                   const experiment::Experiment& experiment,
                                                    const RunFacts& facts, const RunSpan& span);
 
 // A finished run, judged by its records alone under today's rules. A folder without a journal that
@@ -44,4 +44,4 @@ using RecordDigests = std::map<std::string, std::string>;
 // of equal ones, that of the folder's own rules. `Verdict::other` has the other one if it differs.
 [[nodiscard]] Result<JudgedRun> judge_folder_again(const std::string& run_dir);
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

@@ -10,14 +10,14 @@
 
 #include "chaos/judge/record_reader.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 namespace {
 
 // From a fault's `proof` or an `exited`; nothing where it has no `dropped`.
-std::optional<chaos::PowerLoss> read_dropped(Fields& fields) {
+std::optional<power::PowerLoss> read_dropped(Fields& fields) {
   auto dropped = fields.object("dropped");
   if (!dropped) return std::nullopt;
-  return chaos::PowerLoss{dropped->count("files"),    dropped->count("writes"),
+  return power::PowerLoss{dropped->count("files"),    dropped->count("writes"),
                           dropped->count("bytes"),    fields.count("writes_seen"),
                           fields.count("syncs_seen"), fields.text("doubt")};
 }
@@ -25,7 +25,7 @@ std::optional<chaos::PowerLoss> read_dropped(Fields& fields) {
 void take_parameters(Fields& fields, FaultRecord& fault) {
   auto parameters = fields.object("parameters");
   if (!parameters) return;
-  for (const JsonValue* member : parameters->raw().members()) {
+  for (const scratch::JsonValue* member : parameters->raw().members()) {
     const std::string name(member->name);
     const std::uint64_t value = parameters->count(name.c_str());
     if (value > UINT32_MAX) parameters->fail("parameter '" + name + "' is too large");
@@ -33,14 +33,14 @@ void take_parameters(Fields& fields, FaultRecord& fault) {
   }
 }
 
-void take_seen(Fields& proof, chaos::Seen& out) {
+void take_seen(Fields& proof, fault::Seen& out) {
   auto seen = proof.object("seen");
   if (!seen) return;
-  for (const JsonValue* member : seen->raw().members()) {
+  for (const scratch::JsonValue* member : seen->raw().members()) {
     const std::string name(member->name);
-    if (member->kind == JsonValue::Kind::Array)
+    if (member->kind == scratch::JsonValue::Kind::Array)
       out.lists[name] = seen->text_list(name.c_str());
-    else if (member->kind == JsonValue::Kind::String)
+    else if (member->kind == scratch::JsonValue::Kind::String)
       out.texts[name] = seen->text(name.c_str());
     else
       out.numbers[name] = seen->integer(name.c_str());
@@ -285,4 +285,4 @@ Phases phases_of(const Events& events) {
   return out;
 }
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

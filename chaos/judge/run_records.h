@@ -12,18 +12,15 @@
 #include <string>
 #include <vector>
 
+#include "chaos/base/scratch/text.h"
 #include "chaos/experiment/experiment.h"
 #include "chaos/fault/fault_facts.h"
 #include "chaos/judge/finding.h"
 #include "chaos/judge/rules.h"
-#include "chaos/scratch/text.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 
 // What grows with the load is kept in scratch space, and is valid while its RunRecords exists.
-using scratch::Stored;
-using scratch::stored;
-using scratch::Text;
 
 // The line a value was read from.
 struct At {
@@ -42,7 +39,7 @@ struct Source {
 };
 
 // ---- faults.ndjson ----
-struct FaultRecord : chaos::FaultFacts {
+struct FaultRecord : fault::FaultFacts {
   At at;
   std::uint64_t fault_id = 0, rule = 0, occurrence = 0;
   std::string role, point, victim, trigger_process, signal, recover, why_not, stays_away;
@@ -60,12 +57,12 @@ struct FaultRecord : chaos::FaultFacts {
 struct TapSeen {  // a message that its parts sent each other
   At at;
   std::int64_t t_us = 0;
-  Text tap, method;  // of a batch all methods, with commas
-  Text fate, txid;   // "passed", "held", "lost"; where an answer names a transaction
+  scratch::Text tap, method;  // of a batch all methods, with commas
+  scratch::Text fate, txid;   // "passed", "held", "lost"; where an answer names a transaction
   bool answer = false;
-  Text sender = {};                // the part that sent the request; empty where that is not known
-  Stored<Text> transactions = {};  // in hex: those that a request broadcasts
-  bool transactions_omitted = false;  // they were too large to be recorded
+  scratch::Text sender = {};  // the part that sent the request; empty where that is not known
+  scratch::Stored<scratch::Text> transactions = {};  // in hex: those that a request broadcasts
+  bool transactions_omitted = false;                 // they were too large to be recorded
 };
 
 // ---- state/parts.ndjson, likewise ----
@@ -83,7 +80,7 @@ struct EventHead {
   At at;
   std::int64_t t_us = 0;
   std::int64_t wall_us = 0;  // 0 where the record has none
-  Text process, boot;
+  scratch::Text process, boot;
 };
 struct Lifecycle : EventHead {
   std::string event;
@@ -101,7 +98,7 @@ struct Exited : EventHead {
   std::int64_t code = 0, signal = 0;
   bool asked = false;
   std::optional<std::uint64_t> cpu_us;      // of the whole life
-  std::optional<chaos::PowerLoss> dropped;  // with its power
+  std::optional<power::PowerLoss> dropped;  // with its power
 };
 struct Traffic : EventHead {  // frames that `name` received from `peer`'s role, over all its lives
   std::string name, peer;
@@ -148,14 +145,14 @@ struct Phases {
 // A workload and a system extend it with their own records.
 struct RunRecords {
   scratch::Lease lease;  // first, so that it ends last
-  chaos::Experiment experiment;
+  experiment::Experiment experiment;
   RulesVersion rules = kCurrentRules;           // to judge by
   RulesVersion recorded_under = kCurrentRules;  // older records lack what later rules read
   bool interrupted = false;  // the end-of-run order was not kept: liveness cannot be judged
   std::vector<Source> sources;
   std::uint16_t faults_file = 0, events_file = 0;
   std::vector<FaultRecord> faults;
-  Stored<TapSeen> taps;
+  scratch::Stored<TapSeen> taps;
   std::vector<TapSeen> intercepted;  // the few of `taps` that did not simply pass
   std::vector<PartEvent> part_events;
 
@@ -168,4 +165,4 @@ struct RunRecords {
   [[nodiscard]] std::set<std::string> lost() const;
 };
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

@@ -7,13 +7,13 @@
 #include "chaos/fault/fault_kind.h"
 #include "chaos/judge/checker.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 namespace {
 
 // What a record says about a fault excuses others (a victim lost for good may miss its records,
 // what was taken from a journal is missing in it), so it must be what the seed drew.
-std::optional<Finding> unlike(const FaultRecord& fault, const chaos::FaultInstance& drawn,
-                              const chaos::Victim& victim) {
+std::optional<Finding> unlike(const FaultRecord& fault, const experiment::FaultInstance& drawn,
+                              const targets::Victim& victim) {
   if (fault.point != drawn.point) return Finding("drawn-other-point", {{"point", drawn.point}});
   if (fault.rule != drawn.rule) return Finding("drawn-other-rule", {{"rule", drawn.rule}});
   if (fault.occurrence != drawn.occurrence)
@@ -25,7 +25,7 @@ std::optional<Finding> unlike(const FaultRecord& fault, const chaos::FaultInstan
       (fault.ready_us && fault.seen.list("peers") != drawn.fault.peers))
     return Finding("drawn-other-signal", {{"signal", drawn.fault.text()}});
   if (fault.role != victim.group) return Finding("drawn-other-role", {{"role", fault.role}});
-  const std::string recover = chaos::recover_name(drawn.recover.how);
+  const std::string recover = targets::recover_name(drawn.recover.how);
   if (fault.recover != recover) return Finding("drawn-other-recovery", {{"recover", recover}});
   if (fault.over_budget == drawn.over_budget) return std::nullopt;
   return Finding("drawn-other-budget");
@@ -35,7 +35,7 @@ std::optional<Finding> unlike(const FaultRecord& fault, const chaos::FaultInstan
 
 // Every instance the seed drew has its line, whatever became of it, and there are no others.
 void check_schedule(const RunRecords& records, Assessment& out) {
-  const chaos::Schedule schedule = chaos::draw_schedule(records.experiment);
+  const experiment::Schedule schedule = experiment::draw_schedule(records.experiment);
   const std::string hash = to_hex(schedule.hash);
   out.verdict.schedule_hash = out.facts.schedule_hash.empty() ? hash : out.facts.schedule_hash;
   if (out.verdict.schedule_hash != hash) {
@@ -43,19 +43,19 @@ void check_schedule(const RunRecords& records, Assessment& out) {
               {"schedule-differs", {{"followed", out.verdict.schedule_hash}, {"drawn", hash}}});
   }
   struct Drawn {
-    const chaos::FaultInstance* instance;
-    const chaos::Victim* victim;
+    const experiment::FaultInstance* instance;
+    const targets::Victim* victim;
   };
   std::map<std::pair<std::uint64_t, std::string>, Drawn> drawn;
   for (const auto* instances : {&schedule.instances, &out.facts.unscheduled}) {
-    for (const chaos::FaultInstance& instance : *instances) {
-      for (const chaos::Victim& victim : instance.victims)
+    for (const experiment::FaultInstance& instance : *instances) {
+      for (const targets::Victim& victim : instance.victims)
         drawn.emplace(std::pair{instance.id, victim.name}, Drawn{&instance, &victim});
     }
   }
   std::set<std::pair<std::uint64_t, std::string>> recorded;
   for (const FaultRecord& fault : records.faults) {
-    const bool chosen_by_run = chaos::is_found_late(fault.role);
+    const bool chosen_by_run = experiment::is_found_late(fault.role);
     const auto found = drawn.find({fault.fault_id, chosen_by_run ? fault.role : fault.victim});
     std::optional<Finding> defect;
     if (found == drawn.end())
@@ -74,8 +74,8 @@ void check_schedule(const RunRecords& records, Assessment& out) {
     if (recorded.contains(id)) continue;
     out.doubt(Topic::Schedule,
               Finding("fault-without-record", {{"fault", id.first}, {"victim", id.second}})
-                  .with_detail(chaos::describe(*fault.instance)));
+                  .with_detail(experiment::describe(*fault.instance)));
   }
 }
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

@@ -5,12 +5,12 @@
 #include <iterator>
 #include <map>
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 namespace {
 
 // The id of the first fault of its cell. A `during_recovery` rule has exactly one fault.
 std::uint64_t cell_of(const RunRecords& records, const FaultRecord& fault) {
-  const std::vector<chaos::FaultRule>& rules = records.experiment.faults;
+  const std::vector<experiment::FaultRule>& rules = records.experiment.faults;
   std::uint64_t rule = fault.rule;
   while (rule > 0 && rule < rules.size() && rules[rule].during_recovery) --rule;
   return fault.fault_id - (fault.rule - rule);
@@ -58,4 +58,4 @@ std::int64_t return_allowance_us(const RunRecords& records, const FaultRecord& f
   return allowed_us;
 }
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

@@ -10,7 +10,7 @@
 
 #include "chaos/judge/run_records.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 
 // It was not injected, and `optional` allows that.
 [[nodiscard]] bool is_waived(const RunRecords& records, const FaultRecord& fault);
@@ -27,4 +27,4 @@ using FirstSuccess = std::function<std::optional<std::int64_t>(std::int64_t)>;
 [[nodiscard]] std::int64_t return_allowance_us(const RunRecords& records, const FaultRecord& fault,
                                                std::int64_t objective_us);
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

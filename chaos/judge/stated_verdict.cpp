@@ -6,10 +6,10 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/base/text/shallow_json.h"
 #include "chaos/judge/wording.h"
-#include "chaos/text/shallow_json.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 namespace {
 
 using Stated = nlohmann::ordered_json;
@@ -67,7 +67,7 @@ StatedVerdict compare_data(std::string_view text, const Stated& stated, const Ve
 }  // namespace
 
 std::optional<RulesVersion> stated_rules(std::string_view text) {
-  const Stated stated = chaos::parse_shallow<Stated>(text);
+  const Stated stated = parse_shallow<Stated>(text);
   if (!stated.is_object() || !stated.contains("verdict")) return std::nullopt;
   if (!stated.contains("rules")) return kFirstRules;
   const Stated& rules = stated.at("rules");
@@ -78,13 +78,13 @@ std::optional<RulesVersion> stated_rules(std::string_view text) {
 }
 
 std::int64_t stated_wording(std::string_view text) {
-  const Stated stated = chaos::parse_shallow<Stated>(text);
+  const Stated stated = parse_shallow<Stated>(text);
   const Stated wording = stated.is_object() ? stated.value("wording", Stated()) : Stated();
   return wording.is_number_integer() ? wording.get<std::int64_t>() : 1;
 }
 
 StatedVerdict compare_stated(std::string_view text, const Verdict& derived) {
-  const Stated stated = chaos::parse_shallow<Stated>(text);
+  const Stated stated = parse_shallow<Stated>(text);
   // One spelling: a key that appears twice would show another reader another value.
   if (!stated.is_object() || stated.dump(2) + "\n" != text) return {Match::Differs, "its layout"};
   try {
@@ -100,4 +100,4 @@ void note_other_result(Verdict& verdict, const Verdict& under_other_rules) {
       OtherResult{under_other_rules.rules, under_other_rules.verdict, under_other_rules.reasons};
 }
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

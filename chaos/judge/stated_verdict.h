@@ -11,7 +11,7 @@
 
 #include "chaos/judge/verdict.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 
 // kFirstRules where it names none; nothing where the text is no verdict or `rules` no version.
 [[nodiscard]] std::optional<RulesVersion> stated_rules(std::string_view text);
@@ -35,4 +35,4 @@ struct StatedVerdict {
 // Sets `verdict.other` where the two results differ.
 void note_other_result(Verdict& verdict, const Verdict& under_other_rules);
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

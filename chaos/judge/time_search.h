@@ -9,7 +9,7 @@
 
 #include "chaos/judge/run_records.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 
 // The events from `from_us` to `to_us`, both included. Every list of events is sorted by time.
 template <class List>
@@ -68,4 +68,4 @@ class TimeSpans {
   return TimeSpans<MachinePause>(std::move(entries));
 }
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

@@ -7,7 +7,7 @@
 #include "chaos/judge/wording.h"
 #include "common/base/strings.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 namespace {
 
 std::string summary_of(const Verdict& verdict) {
@@ -70,4 +70,4 @@ std::vector<std::string> not_applicable(const Verdict& verdict) {
   return out;
 }
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

@@ -20,7 +20,7 @@
 #include "chaos/judge/verdict_coverage.h"
 #include "common/base/result.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 
 enum class InvariantStatus : std::uint8_t { Pass, Fail, Inconclusive, NotExercised };
 [[nodiscard]] const char* status_name(
@@ -94,7 +94,7 @@ struct Labels {
   std::string report_json;     // an object: the sentences and tables of a report (web/page.js)
   std::string identity_json;   // runs are comparable only where this is equal
 };
-[[nodiscard]] Labels labels_of(const chaos::Experiment& experiment);
+[[nodiscard]] Labels labels_of(const experiment::Experiment& experiment);
 
 // A bound that the experiment file sets, beside what the run measured. Not in verdict.json.
 struct Objective {
@@ -154,7 +154,8 @@ struct RunFacts {
       problems;  // steps of the end of the run that failed: at best `inconclusive`
   std::string schedule_hash;
   std::map<std::string, double> memory_mb;
-  std::vector<chaos::FaultInstance> unscheduled;  // struck besides the schedule: a matrix's cells
+  std::vector<experiment::FaultInstance>
+      unscheduled;                                // struck besides the schedule: a matrix's cells
   RulesVersion rules = kCurrentRules;             // to judge by
   RulesVersion recorded_under = kCurrentRules;    // the oldest rules that may judge these records
   // Where these facts are from journal.json: what happened to the folder since the run ended.
@@ -162,8 +163,9 @@ struct RunFacts {
 };
 
 // `run_dir` is a finished run folder. Fails only when the folder itself cannot be read.
-[[nodiscard]] Result<Verdict> judge(const std::string& run_dir, const chaos::Experiment& experiment,
+[[nodiscard]] Result<Verdict> judge(const std::string& run_dir,
+                                    const experiment::Experiment& experiment,
                                     const RunFacts& facts);
 [[nodiscard]] std::string verdict_json(const Verdict& verdict);  // verdict.json of docs/RECORDS.md
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

@@ -12,7 +12,7 @@
 
 #include "chaos/judge/finding.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 
 struct ChainConditions {
   std::optional<std::int64_t> block_interval_ms;  // nothing: the tool did not mine
@@ -44,4 +44,4 @@ struct Outage {
   std::optional<std::int64_t> rejoined_ms = {};  // an upper bound; nothing: it was not shown
 };
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

@@ -5,7 +5,7 @@
 #include "chaos/judge/wording.h"
 #include "common/base/json_text.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 namespace {
 
 using Json = nlohmann::ordered_json;
@@ -153,4 +153,4 @@ std::string verdict_json(const Verdict& v) {
   return json_document(out);
 }
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

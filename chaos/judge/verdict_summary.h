@@ -10,7 +10,7 @@
 
 #include "chaos/judge/verdict.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 
 struct FaultRecord;
 
@@ -36,4 +36,4 @@ void add_fault_steps(const FaultRecord& fault, const std::string& record,
 [[nodiscard]] std::vector<StoryStep> readable_timeline(std::vector<StoryStep> steps);
 [[nodiscard]] std::string short_hash(const std::string& hex);  // "2df5a3030702..."
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

@@ -5,7 +5,7 @@
 
 #include "common/base/strings.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 namespace {
 
 const Wording* wording_for(const std::string& code) {
@@ -92,4 +92,4 @@ std::string seconds_text(double ms) {
   return formatted("%.1f s", ms / 1000);
 }
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

@@ -15,7 +15,7 @@
 
 #include "chaos/judge/finding.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 
 // Raised with every release whose templates or views (chaos/evidence/views.h) give other bytes for
 // the same records. Text of an older wording is covered by the signature only.
@@ -28,10 +28,7 @@ struct Wording {
 };
 
 // One table a file (wording_*.cpp).
-[[nodiscard]] std::span<const Wording> run_wording();      // records, faults, coverage: any run
-[[nodiscard]] std::span<const Wording> cluster_wording();  // the built-in cluster's invariants
-[[nodiscard]] std::span<const Wording> system_wording();   // a user's own system
-[[nodiscard]] std::span<const Wording> signing_wording();  // a user's own signer
+[[nodiscard]] std::span<const Wording> run_wording();  // records, faults, coverage: any run
 [[nodiscard]] std::vector<std::span<const Wording>> wording_tables();  // all of them
 
 [[nodiscard]] std::string text_of(const Finding& finding);
@@ -40,4 +37,4 @@ struct Wording {
 [[nodiscard]] std::string remedy_of(const Finding& finding);
 [[nodiscard]] std::string seconds_text(double ms);  // "1.5 s"
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

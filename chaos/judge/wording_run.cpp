@@ -1,7 +1,7 @@
 // Templates for findings about any run: its records, faults, floors and coverage. See wording.h.
 #include "chaos/judge/wording.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 namespace {
 
 constexpr std::string_view kMoreLoad =
@@ -148,4 +148,4 @@ std::span<const Wording> run_wording() {
   return kTable;
 }
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 
 // A full block in hex, as `getblock` returns it, has 8,000,000 bytes.
 inline constexpr std::size_t kMaxKeptBody = 16 * 1024 * 1024;
@@ -57,4 +57,4 @@ struct FrameReader {
   [[nodiscard]] bool truncated() const { return body_bytes > body.size(); }
 };
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

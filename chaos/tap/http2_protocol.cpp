@@ -12,13 +12,13 @@
 
 #include <nghttp2/nghttp2.h>
 
+#include "chaos/base/text/words.h"
 #include "chaos/tap/frame_reader.h"
 #include "chaos/tap/rpc_message.h"
 #include "chaos/tap/tap_protocol.h"
-#include "chaos/text/words.h"
 #include "common/base/assert.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 namespace {
 
 constexpr std::string_view kPreface = NGHTTP2_CLIENT_MAGIC;
@@ -90,7 +90,7 @@ MessageNames grpc_names(const std::string& path) {
   const std::string service = path.substr(1, slash - 1), method = path.substr(slash + 1);
   const std::string short_service = service.substr(service.rfind('.') + 1);
   // A path of gRPC comes from the service's definition, and holds no id.
-  const bool plain = chaos::is_word_of(service + method, "._") && path.size() <= kMaxRpcMethodBytes;
+  const bool plain = is_word_of(service + method, "._") && path.size() <= kMaxRpcMethodBytes;
   names.add(plain ? service + "/" + method : "grpc");
   for (const std::string& prefix : {service, short_service}) {
     names.alias(prefix + "/" + method);
@@ -301,4 +301,4 @@ Recognised recognise_http2(std::string_view client, std::string_view /*server*/)
 extern const TapProtocolKind kHttp2Protocol{"HTTP/2", recognise_http2,
                                             open_protocol<Http2Protocol>};
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

@@ -8,11 +8,11 @@
 
 #include <zlib.h>
 
-#include "chaos/text/words.h"
+#include "chaos/base/text/words.h"
 #include "common/base/strings.h"
 #include "common/runtime/http_message.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 namespace {
 
 using namespace std::string_view_literals;
@@ -32,7 +32,7 @@ bool read_number(std::string_view text, Number& out, int base) {
 // The members of a field's list, in small letters (RFC 9110, 5.6.1).
 std::vector<std::string> members_of(std::string_view list) {
   std::vector<std::string> members;
-  for (const std::string& written : chaos::split_at(list, ',')) {
+  for (const std::string& written : split_at(list, ',')) {
     std::string member = lower_case(runtime::trimmed(written));
     if (!member.empty() && member != "identity") members.push_back(std::move(member));
   }
@@ -117,7 +117,7 @@ bool HttpFramer::may_be_http(std::string_view line) const {
   if (line == "\r") return true;
   if (kind_ == Kind::Response) return "HTTP/1."sv.starts_with(line.substr(0, 7));
   const std::string_view verb = line.substr(0, line.find(' '));
-  return verb.empty() || (verb.size() <= kMaxVerbBytes && chaos::is_word_of(verb, "-_"));
+  return verb.empty() || (verb.size() <= kMaxVerbBytes && is_word_of(verb, "-_"));
 }
 
 void HttpFramer::on_line(std::string_view line) {
@@ -250,4 +250,4 @@ HttpSeen HttpFramer::take() {
   return seen;
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

@@ -13,7 +13,7 @@
 
 #include "chaos/tap/frame_reader.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 
 inline constexpr std::size_t kMaxHead = 64 * 1024;
 
@@ -92,4 +92,4 @@ class HttpFramer {
   HttpSeen seen_;
 };
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

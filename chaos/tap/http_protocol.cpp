@@ -9,7 +9,7 @@
 #include "chaos/tap/rpc_message.h"
 #include "chaos/tap/tap_protocol.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 namespace {
 
 class HttpProtocol final : public TapProtocol {
@@ -110,4 +110,4 @@ Recognised recognise_http(std::string_view client, std::string_view server) {
 
 extern const TapProtocolKind kHttpProtocol{"HTTP/1.x", recognise_http, open_protocol<HttpProtocol>};
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

@@ -9,11 +9,11 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/base/text/words.h"
 #include "chaos/tap/tap_address.h"
-#include "chaos/text/words.h"
 #include "common/base/strings.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 namespace {
 
 using nlohmann::json;
@@ -53,8 +53,9 @@ std::optional<std::int64_t> LinkWatch::waits_until_us(const TapLink& link,
   return known->second.waits_until_us;
 }
 
-json LinkWatch::seen(const TapLink& link, const TapMessage& message, const MessageNames& names) {
-  std::vector<std::string> recorded = chaos::split_at(names.recorded, ',');
+json LinkWatch::seen(const TapLink& link, const record::TapMessage& message,
+                     const MessageNames& names) {
+  std::vector<std::string> recorded = split_at(names.recorded, ',');
   std::erase_if(recorded,
                 [&](const std::string& name) { return !any_name_matches(name, names.points); });
   if (recorded.empty() || messages_ > kMaxObservedMessages) return nullptr;
@@ -74,4 +75,4 @@ json LinkWatch::seen(const TapLink& link, const TapMessage& message, const Messa
           {"broadcasts", !message.transactions.empty() || message.transactions_omitted}};
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

@@ -14,7 +14,7 @@
 
 #include "chaos/tap/tap_link.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 
 inline constexpr std::int64_t kMaxTraceWaitUs = 1'000'000;
 inline constexpr std::size_t kMaxObservedMessages = 50'000;  // of one tap
@@ -35,7 +35,7 @@ class LinkWatch {
   void forget(const TapLink& link) { links_.erase(&link); }
 
   // The line for the run; null for a message that is not a point, and beyond the limit.
-  [[nodiscard]] nlohmann::json seen(const TapLink& link, const TapMessage& message,
+  [[nodiscard]] nlohmann::json seen(const TapLink& link, const record::TapMessage& message,
                                     const MessageNames& names);
 
  private:
@@ -47,4 +47,4 @@ class LinkWatch {
   std::size_t messages_ = 0;
 };
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

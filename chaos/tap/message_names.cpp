@@ -5,10 +5,10 @@
 #include <array>
 #include <utility>
 
-#include "chaos/text/words.h"
+#include "chaos/base/text/words.h"
 #include "common/base/strings.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 namespace {
 
 constexpr std::size_t kMaxWordBytes = 63;  // as an identifier of PostgreSQL
@@ -33,7 +33,7 @@ bool same_name(std::string_view a, std::string_view b) {
 }
 
 std::vector<std::string> segments_of(std::string_view path) {
-  std::vector<std::string> segments = chaos::split_at(path, '/');
+  std::vector<std::string> segments = split_at(path, '/');
   std::erase(segments, "");
   return segments;
 }
@@ -63,7 +63,7 @@ bool is_plain_segment(std::string_view segment) {
          (version || segment.find_first_of(kDecimalDigits) == std::string_view::npos);
 }
 
-bool passes_tests(const chaos::OwnPoint& point, std::string_view payload, std::int64_t bytes) {
+bool passes_tests(const experiment::OwnPoint& point, std::string_view payload, std::int64_t bytes) {
   return bytes >= point.min_bytes && bytes <= point.max_bytes &&
          std::ranges::all_of(point.contains, [&](const std::string& wanted) {
            return payload.find(wanted) != std::string_view::npos;
@@ -84,7 +84,7 @@ void MessageNames::alias(const std::string& name) {
 void MessageNames::merge(const MessageNames& other) {
   if (points.size() >= kMaxNames) return;
   for (const std::string& name : other.points) alias(name);
-  for (const std::string& name : chaos::split_at(other.recorded, ',')) list_name(recorded, name);
+  for (const std::string& name : split_at(other.recorded, ',')) list_name(recorded, name);
 }
 
 void list_name(std::string& list, std::string_view name) {
@@ -107,14 +107,14 @@ bool any_name_matches(std::string_view written, std::span<const std::string> nam
 }
 
 bool is_plain_word(std::string_view text) {
-  if (text.size() > kMaxWordBytes || !chaos::is_word_of(text, "_-.:") ||
+  if (text.size() > kMaxWordBytes || !is_word_of(text, "_-.:") ||
       (text.size() >= kMinHexId && consists_of(text, "0123456789abcdefABCDEF-")))
     return false;
   std::size_t digits = 0, humps = 0, run = 0;
   for (std::size_t i = 0; i < text.size(); ++i) {
     const bool letter = is_small(text[i]) || is_capital(text[i]);
     const bool hump = i > 0 && is_capital(text[i]) && is_small(text[i - 1]);
-    if (!letter && chaos::is_alphanumeric(text[i])) ++digits;
+    if (!letter && is_alphanumeric(text[i])) ++digits;
     if (hump) ++humps;
     run = letter && !hump ? run + 1 : 0;
     if (run > kMaxLetterRun) return false;
@@ -135,21 +135,21 @@ std::string recorded_path(std::string_view path) {
   if (segments.size() > kMaxRecordedSegments) return "";
   bool secret = false;
   for (std::string& segment : segments) {
-    const bool announces = std::ranges::count(kSecretPrefixes, chaos::folded_name(segment)) > 0;
+    const bool announces = std::ranges::count(kSecretPrefixes, folded_name(segment)) > 0;
     if (std::exchange(secret, announces) || !is_plain_segment(segment)) segment = "*";
   }
   return "/" + joined(segments, "/");
 }
 
-void add_own_names(std::span<const chaos::OwnPoint> own, std::string_view payload,
+void add_own_names(std::span<const experiment::OwnPoint> own, std::string_view payload,
                    std::int64_t bytes, bool primary, MessageNames& names) {
   std::vector<std::string> matched;
-  for (const chaos::OwnPoint& point : own) {
+  for (const experiment::OwnPoint& point : own) {
     if ((point.of.empty() ? primary : any_name_matches(point.of, names.points)) &&
         passes_tests(point, payload, bytes))
       matched.push_back(point.name);
   }
-  for (const chaos::OwnPoint& point : own)
+  for (const experiment::OwnPoint& point : own)
     std::erase_if(names.points,
                   [&](const std::string& name) { return same_name(name, point.name); });
   for (std::string& name : matched) {
@@ -158,4 +158,4 @@ void add_own_names(std::span<const chaos::OwnPoint> own, std::string_view payloa
   }
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

@@ -14,7 +14,7 @@
 
 #include "chaos/experiment/tap_plan.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 
 inline constexpr std::size_t kMaxNames = 1024;  // different ones of one message
 
@@ -44,7 +44,7 @@ void list_name(std::string& list, std::string_view name);
 [[nodiscard]] std::string recorded_path(std::string_view path);
 
 // Adds the file's own points that this message matches. `primary`: points without `of` apply.
-void add_own_names(std::span<const chaos::OwnPoint> own, std::string_view payload,
+void add_own_names(std::span<const experiment::OwnPoint> own, std::string_view payload,
                    std::int64_t bytes, bool primary, MessageNames& names);
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

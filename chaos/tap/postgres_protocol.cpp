@@ -11,12 +11,12 @@
 #include <string>
 #include <utility>
 
+#include "chaos/base/text/words.h"
 #include "chaos/tap/frame_reader.h"
 #include "chaos/tap/sql_statement.h"
 #include "chaos/tap/tap_protocol.h"
-#include "chaos/text/words.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 namespace {
 
 constexpr std::size_t kStartupHead = 8, kTypedHead = 5, kLengthBytes = 4;
@@ -42,7 +42,7 @@ std::string_view take_string(std::string_view& body) {
 
 bool read_typed_frame(FrameReader& frame, std::string_view& data, Framed& out) {
   if (!frame.read_head(data, kTypedHead)) return false;
-  if (chaos::is_alphanumeric(frame.head[0]) && frame.field(1, 4) >= kLengthBytes)
+  if (is_alphanumeric(frame.head[0]) && frame.field(1, 4) >= kLengthBytes)
     return frame.read_body(data, frame.field(1, 4) - kLengthBytes);
   out.gave_up = kMalformedPostgres;
   return false;
@@ -306,4 +306,4 @@ Recognised recognise_postgres(std::string_view client, std::string_view server) 
 extern const TapProtocolKind kPostgresProtocol{"PostgreSQL", recognise_postgres,
                                                open_protocol<PostgresProtocol>};
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

@@ -10,9 +10,9 @@
 #include <string>
 #include <utility>
 
-#include "chaos/judge/system/records.h"
+#include "chaos/record/system_files.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 
 inline constexpr std::int64_t kFreeRecords = 20'000;
 inline constexpr std::int64_t kRecordsPerSecond = 20;
@@ -20,7 +20,7 @@ inline constexpr std::size_t kMaxKnownNames = 1000;
 
 class RecordBudget {
  public:
-  [[nodiscard]] bool admits(const TapMessage& message, std::int64_t now_us) {
+  [[nodiscard]] bool admits(const record::TapMessage& message, std::int64_t now_us) {
     // The judge needs every one of these.
     if (!message.txid.empty() || !message.transactions.empty() || message.transactions_omitted)
       return true;
@@ -40,4 +40,4 @@ class RecordBudget {
   std::int64_t free_ = kFreeRecords, next_us_ = 0;
 };
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

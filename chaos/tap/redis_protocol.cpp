@@ -16,7 +16,7 @@
 #include "common/base/bytes.h"
 #include "common/base/strings.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 namespace {
 
 constexpr std::size_t kMaxPendingCommands = 100'000, kCommandBytes = 256;
@@ -190,4 +190,4 @@ Recognised recognise_redis(std::string_view client, std::string_view server) {
 
 extern const TapProtocolKind kRedisProtocol{"Redis", recognise_redis, open_protocol<RedisProtocol>};
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

@@ -7,7 +7,7 @@
 
 #include "chaos/tap/frame_reader.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 namespace {
 
 constexpr std::size_t kMaxRespLine = 64 * 1024;  // the server's own limit for an inline command
@@ -115,4 +115,4 @@ RespReader::Progress RespReader::end_element() {
   return Progress::Complete;
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

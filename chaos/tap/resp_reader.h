@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 
 inline constexpr std::size_t kMaxRespElements = 100'000;  // whose type is kept
 inline constexpr std::size_t kMaxRespWords = 3;
@@ -54,4 +54,4 @@ class RespReader {
   bool bulk_is_word_ = false;
 };
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

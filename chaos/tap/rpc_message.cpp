@@ -13,11 +13,11 @@
 #include <simdjson.h>
 #include <nlohmann/json.hpp>
 
-#include "chaos/text/words.h"
+#include "chaos/base/text/words.h"
 #include "common/base/bytes.h"
 #include "common/base/strings.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 namespace {
 
 using nlohmann::json;
@@ -310,7 +310,7 @@ RpcRequest request_of(const HttpSeen& request) {
   out.route = route_of(request, !out.rpc && out.unread.empty());
   if (out.rpc) return out;
   const std::string verb = lower_case(request.verb.substr(0, kMaxPlainMethodBytes));
-  out.calls.push_back({chaos::is_word_of(verb, "-_") ? verb : "http", "", false});
+  out.calls.push_back({is_word_of(verb, "-_") ? verb : "http", "", false});
   return out;
 }
 
@@ -371,4 +371,4 @@ void frame_answer(const RpcRequest& request, HttpSeen&& response, Framed& out) {
   out.message->txid = std::move(answer.txid);
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

@@ -12,7 +12,7 @@
 #include "chaos/tap/http_framer.h"
 #include "chaos/tap/tap_protocol.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 
 inline constexpr std::size_t kMaxPipelined = 256;  // requests without an answer
 inline constexpr std::size_t kCallBytes = 256;     // that one call takes until it is answered
@@ -51,4 +51,4 @@ struct RpcAnswer {
 [[nodiscard]] RpcRequest frame_request(HttpSeen&& request, Framed& out);
 void frame_answer(const RpcRequest& request, HttpSeen&& response, Framed& out);
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

@@ -5,10 +5,10 @@
 #include <string>
 #include <utility>
 
-#include "chaos/text/words.h"
+#include "chaos/base/text/words.h"
 #include "common/base/strings.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 namespace {
 
 constexpr std::size_t kMaxSqlTokens = 4096;  // of one statement that are searched for names
@@ -30,7 +30,7 @@ struct SqlToken {
 using SqlTokens = std::vector<SqlToken>;
 
 bool is_identifier_byte(char c) {
-  return chaos::is_alphanumeric(c) || c == '_' || c == '$' || static_cast<unsigned char>(c) > 0x7f;
+  return is_alphanumeric(c) || c == '_' || c == '$' || static_cast<unsigned char>(c) > 0x7f;
 }
 
 // Each returns the length of what `text` starts with; an unterminated one takes the rest.
@@ -184,4 +184,4 @@ std::vector<SqlStatement> sql_statements(std::string_view query) {
   return statements;
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

@@ -10,7 +10,7 @@
 
 #include "chaos/tap/message_names.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 
 inline constexpr std::size_t kMaxSqlStatements = 100'000;  // later ones of a query are left out
 
@@ -22,4 +22,4 @@ struct SqlStatement {
 // Without the empty ones, for which the server sends no result.
 [[nodiscard]] std::vector<SqlStatement> sql_statements(std::string_view query);
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

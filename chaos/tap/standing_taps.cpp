@@ -12,12 +12,12 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/process/own_files.h"
-#include "chaos/process/start_apart.h"
+#include "chaos/base/process/own_files.h"
+#include "chaos/base/process/start_apart.h"
 #include "chaos/tap/tap.h"
 #include "chaos/tap/tap_address.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 namespace {
 
 using nlohmann::json;
@@ -76,7 +76,7 @@ Result<json> ask_tap(const std::string& control, const json& question) {
 Result<std::string> tap_control(const std::string& listen) {
   const Result<std::vector<SocketAddress>> addresses = loopback_addresses(listen);
   if (!addresses) return addresses.error();
-  const Result<std::string> folder = chaos::private_folder(kFolder);
+  const Result<std::string> folder = private_folder(kFolder);
   if (!folder) return folder.error();
   return *folder + "/" + addresses->front().text();
 }
@@ -91,7 +91,7 @@ Result<runtime::Descriptor> connect_tap(const std::string& control) {
 
 std::vector<StandingTap> standing_taps() {
   std::vector<StandingTap> out;
-  const Result<std::string> folder = chaos::private_folder(kFolder);
+  const Result<std::string> folder = private_folder(kFolder);
   if (!folder) return out;
   std::error_code error;
   for (fs::directory_iterator i(*folder, error), end; !error && i != end; i.increment(error)) {
@@ -159,4 +159,4 @@ Status stop_tap(const std::string& listen) {
                  " did not stop in time: end its process, which `roulette tap list` shows");
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

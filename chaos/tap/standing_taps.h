@@ -14,7 +14,7 @@
 #include "common/base/result.h"
 #include "common/runtime/descriptor.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 
 // Said of a tap that was left running during an upgrade.
 inline constexpr const char* kOutdatedTap =
@@ -53,4 +53,4 @@ struct StandingTap {
 // Ends it and waits until it is gone.
 [[nodiscard]] Status stop_tap(const std::string& listen);
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

@@ -15,7 +15,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/process/held_process.h"
+#include "chaos/base/process/held_process.h"
 #include "chaos/tap/link_watch.h"
 #include "chaos/tap/record_budget.h"
 #include "chaos/tap/tap_address.h"
@@ -27,7 +27,7 @@
 #include "common/base/strings.h"
 #include "common/runtime/clock.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 namespace {
 
 using nlohmann::json;
@@ -43,7 +43,7 @@ struct Point {
   bool answer = false;
   std::int64_t occurrence = 1, passes = 0;  // see kHolderCounts
   TapLink* holds = nullptr;
-  TapMessage message = {};                 // that it holds
+  record::TapMessage message = {};         // that it holds
   std::vector<std::int64_t> matches = {};  // the points for whose count it holds it
 };
 
@@ -71,7 +71,7 @@ struct Tap::State final : TapGate {
   std::int64_t lease_until = 0, last_extra_point = 0;
   std::string lease_key;  // lets the holder begin a network fault on another connection
   std::vector<Point> points;
-  std::vector<chaos::OwnPoint> own;  // of the holder's file
+  std::vector<experiment::OwnPoint> own;  // of the holder's file
   RecordBudget budget;
   std::optional<LinkWatch> observed;  // if the holder has asked for it
   std::vector<HeldProcess> paused;    // or about to be
@@ -87,27 +87,29 @@ struct Tap::State final : TapGate {
   // ---- TapGate
   bool waits_for(bool answer) override {
     return any_waiting(answer, [&](const Point& point) {
-      const chaos::OwnPoint* defined = own_point(point);
-      return !chaos::names_burst(defined != nullptr ? defined->of : point.method);
+      const experiment::OwnPoint* defined = own_point(point);
+      return !experiment::names_burst(defined != nullptr ? defined->of : point.method);
     });
   }
   bool waits_for_one_of(bool answer, std::span<const std::string> names) override {
     return any_waiting(answer, [&](const Point& point) {
-      const chaos::OwnPoint* defined = own_point(point);
+      const experiment::OwnPoint* defined = own_point(point);
       if (defined == nullptr) return any_name_matches(point.method, names);
       return defined->of.empty() || any_name_matches(defined->of, names);
     });
   }
   bool waits_for_whole_burst(bool answer, bool unread) override {
     return any_waiting(answer, [&](const Point& point) {
-      const chaos::OwnPoint* defined = own_point(point);
-      return defined != nullptr && (defined->of.empty() ? unread : chaos::names_burst(defined->of));
+      const experiment::OwnPoint* defined = own_point(point);
+      return defined != nullptr &&
+             (defined->of.empty() ? unread : experiment::names_burst(defined->of));
     });
   }
-  std::span<const chaos::OwnPoint> own_points() override { return own; }
+  std::span<const experiment::OwnPoint> own_points() override { return own; }
   TapNetwork* network() override { return &faults; }
   bool has_room() override { return memory < kMaxTapMemory; }
-  bool holds(TapLink& link, TapMessage& message, const std::vector<std::string>& names) override {
+  bool holds(TapLink& link, record::TapMessage& message,
+             const std::vector<std::string>& names) override {
     bool leased = false;  // the clock is read once, and only for a message that matches
     Point* hit = nullptr;
     std::vector<std::int64_t> matches;
@@ -137,12 +139,13 @@ struct Tap::State final : TapGate {
     tell("hit", hit->message, hit);
     return true;
   }
-  void passed(const TapMessage& message) override {
+  void passed(const record::TapMessage& message) override {
     if (holder == nullptr) return;
     if (budget.admits(message, monotonic_us())) return tell("message", message, nullptr);
     if (reported.insert("sampled").second) say(*holder, {{"told", "sampled"}});
   }
-  void seen(const TapLink& link, const TapMessage& message, const MessageNames& names) override {
+  void seen(const TapLink& link, const record::TapMessage& message,
+            const MessageNames& names) override {
     if (!observed) return;
     if (const json line = observed->seen(link, message, names); !line.is_null()) say(*holder, line);
   }
@@ -157,9 +160,10 @@ struct Tap::State final : TapGate {
     };
     return std::ranges::any_of(points, waits) && !lapsed();
   }
-  [[nodiscard]] const chaos::OwnPoint* own_point(const Point& point) const {
+  [[nodiscard]] const experiment::OwnPoint* own_point(const Point& point) const {
     if (own.empty()) return nullptr;
-    const auto found = std::ranges::find(own, lower_case(point.method), &chaos::OwnPoint::name);
+    const auto found =
+        std::ranges::find(own, lower_case(point.method), &experiment::OwnPoint::name);
     return found == own.end() ? nullptr : &*found;
   }
 
@@ -171,7 +175,7 @@ struct Tap::State final : TapGate {
   // The tap has changed what its clients see, and no fault asked for that.
   void interfered(const std::string& what) { report("interfered", what, what); }
 
-  void tell(const char* what, const TapMessage& message, const Point* of) {
+  void tell(const char* what, const record::TapMessage& message, const Point* of) {
     if (holder == nullptr) return;
     json line{{"told", what},
               {"t_us", monotonic_us()},
@@ -232,8 +236,8 @@ struct Tap::State final : TapGate {
 
   std::string define(const json& order) {
     if (own.size() >= kMaxTapPoints) return "too many points are defined";
-    chaos::OwnPoint point{order.at("name"), order.at("of"), order.at("min_bytes"),
-                          order.at("max_bytes")};
+    experiment::OwnPoint point{order.at("name"), order.at("of"), order.at("min_bytes"),
+                               order.at("max_bytes")};
     for (const json& hex : order.at("contains")) {
       const std::optional<Bytes> bytes = from_hex(hex.get<std::string>());
       if (!bytes) return "`contains` is not hexadecimal";
@@ -265,9 +269,9 @@ struct Tap::State final : TapGate {
     lease_until = monotonic_us() + place.lease.us;
     if (std::string wrong = faults.begin(order, monotonic_us()); !wrong.empty()) return wrong;
     for (TapLink& link : links) {
-      if (!faults.does(chaos::NetworkAction::Reset) || link.over()) continue;
+      if (!faults.does(fault::NetworkAction::Reset) || link.over()) continue;
       link.abort();
-      faults.count_connection(chaos::NetworkAction::Reset);
+      faults.count_connection(fault::NetworkAction::Reset);
     }
     say(speaker, {{"told", "begun"}});
     return "";
@@ -384,10 +388,10 @@ struct Tap::State final : TapGate {
   }
 
   void admit(Descriptor client) {
-    faults.count_connection(chaos::NetworkAction::Reset);
-    if (faults.does(chaos::NetworkAction::Reset)) return abort_connection(client.get());
-    faults.count_connection(chaos::NetworkAction::Partition);
-    if (faults.does(chaos::NetworkAction::Partition)) return cut_off.push_back(std::move(client));
+    faults.count_connection(fault::NetworkAction::Reset);
+    if (faults.does(fault::NetworkAction::Reset)) return abort_connection(client.get());
+    faults.count_connection(fault::NetworkAction::Partition);
+    if (faults.does(fault::NetworkAction::Partition)) return cut_off.push_back(std::move(client));
     Descriptor server = connect_first(to, place.mark);
     if (!server) return;
     send_at_once(client.get());
@@ -425,7 +429,7 @@ struct Tap::State final : TapGate {
   }
 
   void admit_cut_off() {
-    if (faults.does(chaos::NetworkAction::Partition)) return;
+    if (faults.does(fault::NetworkAction::Partition)) return;
     for (Descriptor& client : std::exchange(cut_off, {})) admit(std::move(client));
   }
 
@@ -547,4 +551,4 @@ void Tap::run(int stop_fd) {
   while (!state_->stopped) state_->turn(stop_fd);
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

@@ -18,7 +18,7 @@
 #include "common/base/result.h"
 #include "common/base/time.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 
 inline constexpr Duration kTapLease = seconds(2);
 inline constexpr std::size_t kMaxTapLinks = 4096;  // fewer if the limit of open files is low
@@ -67,4 +67,4 @@ class Tap {
   std::unique_ptr<State> state_;
 };
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

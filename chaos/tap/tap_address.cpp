@@ -6,11 +6,11 @@
 #include <arpa/inet.h>
 #include <sys/un.h>
 
-#include "chaos/experiment/web_address.h"
-#include "chaos/process/proc_files.h"
+#include "chaos/base/process/proc_files.h"
+#include "chaos/base/request/web_address.h"
 #include "common/base/strings.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 namespace {
 
 constexpr std::size_t kMappedPrefixBytes = 12;  // ::ffff:0:0/96
@@ -22,7 +22,7 @@ SocketAddress stored(const Address& address) {
   return out;
 }
 
-std::vector<SocketAddress> addresses_of_host(const chaos::AddressParts& parts, std::uint16_t port) {
+std::vector<SocketAddress> addresses_of_host(const AddressParts& parts, std::uint16_t port) {
   std::string host = lower_case(parts.host);
   sockaddr_in four{AF_INET, htons(port), {htonl(INADDR_LOOPBACK)}, {}};
   sockaddr_in6 six{AF_INET6, htons(port), 0, in6addr_loopback, 0};
@@ -103,7 +103,7 @@ Result<std::vector<SocketAddress>> loopback_addresses(std::string_view text) {
   if (text.ends_with('/')) text.remove_suffix(1);
   if (text.find('/') != std::string_view::npos) return refuse("a tap's address is not a URL");
   const std::string quoted = "'" + std::string(text) + "'";
-  const chaos::AddressParts parts(text);
+  const AddressParts parts(text);
   if (!parts.port_text) return refuse(quoted + " has no host or no port");
   if (!parts.port) return refuse("the port of " + quoted + " is not a number from 1 to 65535");
   std::vector<SocketAddress> found = addresses_of_host(parts, *parts.port);
@@ -113,7 +113,7 @@ Result<std::vector<SocketAddress>> loopback_addresses(std::string_view text) {
 
 Result<std::vector<SocketAddress>> server_addresses(std::string_view text) {
   Result<std::vector<SocketAddress>> local = loopback_addresses(text);
-  const chaos::AddressParts parts(text);
+  const AddressParts parts(text);
   if (local || !parts.port || text.find_first_of("@/") != std::string_view::npos) return local;
   const std::string host(parts.host);
   sockaddr_in four{AF_INET, htons(*parts.port), {}, {}};
@@ -151,4 +151,4 @@ bool same_place(std::string_view a, std::string_view b) {
   return false;
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

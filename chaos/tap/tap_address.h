@@ -13,7 +13,7 @@
 #include "common/base/result.h"
 #include "common/runtime/descriptor.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 
 struct SocketAddress {
   sockaddr_storage storage{};
@@ -41,4 +41,4 @@ struct SocketAddress {
 // Whether the texts are equal or share a loopback address.
 [[nodiscard]] bool same_place(std::string_view a, std::string_view b);
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

@@ -12,7 +12,7 @@
 
 #include "chaos/tap/standing_taps.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 namespace {
 
 constexpr std::size_t kMaxToldBytes = 2 * 1024 * 1024;  // of one line, with its transactions
@@ -85,4 +85,4 @@ Result<std::unique_ptr<TapChannel>> local_tap_channel(runtime::EventLoop& loop,
       std::make_unique<LocalTapChannel>(loop, control, std::move(socket).value()));
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

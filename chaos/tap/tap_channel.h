@@ -12,7 +12,7 @@
 #include "common/base/result.h"
 #include "common/runtime/event_loop.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 
 class TapChannel {
  public:
@@ -35,4 +35,4 @@ class TapChannel {
 [[nodiscard]] Result<std::unique_ptr<TapChannel>> local_tap_channel(runtime::EventLoop& loop,
                                                                     const std::string& control);
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

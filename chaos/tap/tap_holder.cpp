@@ -16,14 +16,14 @@
 #include "common/base/bytes.h"
 #include "common/base/strings.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 namespace {
 
 using nlohmann::json;
 
 constexpr Duration kRenewal = milliseconds(400);
 
-TapMessage message_of(const json& told, const std::string& tap) {
+record::TapMessage message_of(const json& told, const std::string& tap) {
   return {tap,
           told.at("method").get<std::string>(),
           told.at("answer").get<bool>(),
@@ -73,7 +73,7 @@ struct TapHolder::State {
   }
 
   void on_healed(const json& told) {
-    const chaos::NetworkEvidence evidence{told.at("affected").get<std::int64_t>(),
+    const fault::NetworkEvidence evidence{told.at("affected").get<std::int64_t>(),
                                           told.at("least_delay_us").get<std::int64_t>(), "tap",
                                           told.value("problem", "")};
     if (const auto waiting = healing.extract(told.at("fault").get<std::uint32_t>()))
@@ -185,7 +185,7 @@ void TapHolder::renew_from_thread() const {
   state_->channel->renew_from_thread();
 }
 
-Status TapHolder::begin_fault(const chaos::NetworkFault& fault) {
+Status TapHolder::begin_fault(const fault::NetworkFault& fault) {
   if (state_->lost) return Error{ErrorKind::Refused, "the run has lost control of it"};
   Status begun = state_->channel->begin_fault({{"do", "begin-fault"},
                                                {"key", state_->key},
@@ -226,8 +226,8 @@ std::string TapHolder::blind_spots() const {
   return reasons.empty() ? "" : tap + " " + joined(reasons, ". It also ");
 }
 
-void TapHolder::define(const std::vector<chaos::OwnPoint>& points) {
-  for (const chaos::OwnPoint& point : points) {
+void TapHolder::define(const std::vector<experiment::OwnPoint>& points) {
+  for (const experiment::OwnPoint& point : points) {
     json contains = json::array();
     for (const std::string& bytes : point.contains)
       contains.push_back(to_hex(Bytes(bytes.begin(), bytes.end())));
@@ -275,4 +275,4 @@ void TapHolder::unguard(pid_t pid) {
   state_->order({{"do", "unguard"}, {"pid", pid}});
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

@@ -13,23 +13,25 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+#include "chaos/base/process/held_process.h"
 #include "chaos/experiment/tap_plan.h"
 #include "chaos/fault/network_control.h"
-#include "chaos/judge/system/records.h"
-#include "chaos/process/held_process.h"
+#include "chaos/record/system_files.h"
 #include "chaos/tap/tap.h"
 #include "chaos/tap/tap_channel.h"
 #include "chaos/tap/tap_route.h"
 #include "common/runtime/event_loop.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 
 class TapHolder {
  public:
   struct Hooks {
-    std::function<void(const TapMessage&)> on_message;                   // passed
-    std::function<void(std::int64_t point, const TapMessage&)> on_hit;   // held until release, lose
-    std::function<void(std::int64_t point, const TapMessage&)> on_loss;  // as lose() ordered
+    std::function<void(const record::TapMessage&)> on_message;  // passed
+    std::function<void(std::int64_t point, const record::TapMessage&)>
+        on_hit;  // held until release, lose
+    std::function<void(std::int64_t point, const record::TapMessage&)>
+        on_loss;  // as lose() ordered
     std::function<void(const std::string& why)> on_lost;
     std::function<void(pid_t)> on_guarded = nullptr;  // may be paused from now on
     // The tap has met a limit that its clients can notice.
@@ -65,7 +67,7 @@ class TapHolder {
   [[nodiscard]] std::string blind_spots() const;
 
   // The file's own points, which last as long as the lease. Call it before arm().
-  void define(const std::vector<chaos::OwnPoint>& points);
+  void define(const std::vector<experiment::OwnPoint>& points);
   // Until the lease ends. A tap of an older version cannot do it, and is reported as lost.
   void observe(Observer observer);
   // Holds the `occurrence`-th message from now on that has the name `method`: a request, or an
@@ -80,8 +82,8 @@ class TapHolder {
   void lose(std::int64_t point);  // with its connection
 
   // As chaos::NetworkControl.
-  using Healed = std::function<void(chaos::NetworkEvidence)>;
-  [[nodiscard]] Status begin_fault(const chaos::NetworkFault& fault);
+  using Healed = std::function<void(fault::NetworkEvidence)>;
+  [[nodiscard]] Status begin_fault(const fault::NetworkFault& fault);
   void end_fault(std::uint32_t id, Healed healed);
 
   // Whoever is to be paused is named first: the tap lets it go on when the lease ends.
@@ -94,4 +96,4 @@ class TapHolder {
   std::shared_ptr<State> state_;
 };
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

@@ -14,7 +14,7 @@
 #include "common/base/assert.h"
 #include "common/runtime/clock.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 namespace {
 
 constexpr std::size_t kReadBytes = 64 * 1024;
@@ -258,7 +258,7 @@ void TapLink::withhold(Pipe& pipe, std::string_view data) {
 void TapLink::act_on(Pipe& pipe, Framed&& framed) {
   if (framed.urgent) pipe.out += std::exchange(pipe.withheld, {});
   if (!framed.unread.empty()) gate_.unread(framed.unread);
-  if (std::optional<TapMessage>& message = framed.message) {
+  if (std::optional<record::TapMessage>& message = framed.message) {
     // A failed answer has no built-in point, and so none of the file's own.
     add_own_names(gate_.own_points(), framed.payload, message->bytes, !framed.names.points.empty(),
                   framed.names);
@@ -368,4 +368,4 @@ void TapLink::write(Pipe& pipe, int to) {
   pipe.shut = true;
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

@@ -20,7 +20,7 @@
 #include "chaos/tap/tap_protocol.h"
 #include "common/runtime/descriptor.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 
 inline constexpr std::size_t kMaxWithheld = 32 * 1024 * 1024;  // of one message
 inline constexpr std::size_t kMaxUnsent = 256 * 1024;          // then its source is not read
@@ -46,19 +46,19 @@ class TapGate {
   [[nodiscard]] virtual bool waits_for_whole_burst(bool /*answer*/, bool /*unread*/) {
     return false;
   }
-  [[nodiscard]] virtual std::span<const chaos::OwnPoint> own_points() { return {}; }
+  [[nodiscard]] virtual std::span<const experiment::OwnPoint> own_points() { return {}; }
   // Null: there are no network faults.
   [[nodiscard]] virtual TapNetwork* network() { return nullptr; }
   // Memory for messages is left.
   [[nodiscard]] virtual bool has_room() = 0;
   // A message or burst that can still be held; `points` are its names. True: it is held. It may add
   // to the message's recorded names.
-  [[nodiscard]] virtual bool holds(TapLink& link, TapMessage& message,
+  [[nodiscard]] virtual bool holds(TapLink& link, record::TapMessage& message,
                                    const std::vector<std::string>& points) = 0;
-  virtual void passed(const TapMessage& message) = 0;
+  virtual void passed(const record::TapMessage& message) = 0;
   // Every message, and every burst that may be recorded, before holds() or passed(). Its time is
   // set.
-  virtual void seen(const TapLink& /*link*/, const TapMessage& /*message*/,
+  virtual void seen(const TapLink& /*link*/, const record::TapMessage& /*message*/,
                     const MessageNames& /*names*/) {}
   // Traffic passed that no point can wait for. `what` is one of a few fixed texts.
   virtual void unread(const std::string& what) = 0;
@@ -96,7 +96,7 @@ class TapLink {
 
  private:
   struct Burst {
-    TapMessage message;
+    record::TapMessage message;
     std::string bytes;  // if it is withheld, or own points may search it
     std::int64_t began_us = 0, last_us = 0;
     bool withheld = false;  // until its end
@@ -154,4 +154,4 @@ class TapLink {
   bool connecting_ = true, lost_ = false;
 };
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

@@ -6,9 +6,9 @@
 
 #include <nlohmann/json.hpp>
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 
-using chaos::NetworkAction;
+using fault::NetworkAction;
 
 bool TapNetwork::Fault::blocks(bool answer) const {
   return active && (action == NetworkAction::Partition || action == NetworkAction::BlackHole ||
@@ -143,4 +143,4 @@ std::optional<std::int64_t> TapWire::deadline_us() const {
   return was_blocked_ ? 0 : network_->due_us(pieces_.front());
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

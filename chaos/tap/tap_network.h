@@ -17,7 +17,7 @@
 
 #include "chaos/fault/network_action.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 
 inline constexpr std::size_t kMaxTapNetworkFaults = 64;
 
@@ -41,9 +41,9 @@ class TapNetwork {
   [[nodiscard]] std::optional<std::int64_t> deadline_us() const;
   [[nodiscard]] bool is_idle() const { return faults_.empty(); }
 
-  [[nodiscard]] bool does(chaos::NetworkAction action) const;
+  [[nodiscard]] bool does(fault::NetworkAction action) const;
   [[nodiscard]] bool blocks(bool answer) const;
-  void count_connection(chaos::NetworkAction action);
+  void count_connection(fault::NetworkAction action);
   [[nodiscard]] Piece admit(std::size_t bytes, bool answer, std::int64_t now_us);
   // A piece is due at once if the lease of its delays has ended.
   [[nodiscard]] std::int64_t due_us(const Piece& piece) const;
@@ -51,7 +51,7 @@ class TapNetwork {
 
  private:
   struct Fault {
-    chaos::NetworkAction action = chaos::NetworkAction::Partition;
+    fault::NetworkAction action = fault::NetworkAction::Partition;
     std::int64_t until_us = 0, delay_us = 0, jitter_us = 0;
     std::int64_t affected = 0, least_delay_us = 0, last_due_us = 0;
     bool active = true, ended = false;
@@ -84,4 +84,4 @@ class TapWire {
   std::deque<TapNetwork::Piece> pieces_;
 };
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

@@ -3,7 +3,7 @@
 
 #include <array>
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 
 extern const TapProtocolKind kHttpProtocol, kHttp2Protocol, kPostgresProtocol, kRedisProtocol;
 
@@ -18,4 +18,4 @@ Recognised recognise_prefix(std::string_view bytes, std::string_view prefix) {
   return prefix.starts_with(bytes) ? Recognised::NotYet : Recognised::No;
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

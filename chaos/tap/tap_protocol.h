@@ -15,10 +15,10 @@
 #include <utility>
 #include <vector>
 
-#include "chaos/judge/system/records.h"
+#include "chaos/record/system_files.h"
 #include "chaos/tap/message_names.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 
 enum class Direction : std::uint8_t { ToServer, ToClient };
 
@@ -35,7 +35,8 @@ struct Framed {
   // The server may reply to these bytes with something that looks like an answer. The client's next
   // bytes then wait briefly, so that the two can be told apart.
   bool awaits_reply = false;
-  std::optional<TapMessage> message = {};  // that ends here: its size, status and transactions
+  std::optional<record::TapMessage> message =
+      {};  // that ends here: its size, status and transactions
   MessageNames names = {};
   std::string payload = {};  // what `contains` searches; never recorded
   std::string unread = {};   // why this message may lack some of its points
@@ -90,4 +91,4 @@ template <class Protocol>
 // Those that another protocol can upgrade to.
 extern const TapProtocolKind kTlsProtocol, kWebSocketProtocol;
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

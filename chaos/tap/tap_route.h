@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 
 struct TapRoute {
   std::string client, tap_in, tap_out, server;
@@ -13,4 +13,4 @@ struct TapRoute {
   std::vector<std::string> client_ancestry = {};  // "PID@START_TICKS", from the client upwards
 };
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

@@ -16,7 +16,7 @@
 
 #include "chaos/tap/tap.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 
 using runtime::Descriptor;
 
@@ -93,4 +93,4 @@ void abort_connection(int socket) {
   static_cast<void>(::connect(socket, &nowhere, sizeof nowhere));
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

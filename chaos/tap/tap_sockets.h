@@ -10,7 +10,7 @@
 #include "common/base/result.h"
 #include "common/runtime/descriptor.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 
 // Preflight where an address is taken.
 [[nodiscard]] Result<std::vector<runtime::Descriptor>> listen_on_all(
@@ -29,4 +29,4 @@ void abort_connection(int socket);
 // Raises the limit of open files as far as that is allowed and needed: two for a connection.
 [[nodiscard]] std::size_t room_for_links();
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

@@ -10,7 +10,7 @@
 #include "chaos/tap/frame_reader.h"
 #include "chaos/tap/tap_protocol.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 namespace {
 
 constexpr std::size_t kRecordHead = 5;
@@ -112,4 +112,4 @@ Recognised recognise_tls(std::string_view client, std::string_view server) {
 
 extern const TapProtocolKind kTlsProtocol{"TLS", recognise_tls, open_protocol<TlsProtocol>};
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

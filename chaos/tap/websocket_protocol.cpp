@@ -13,7 +13,7 @@
 #include "chaos/tap/tap_protocol.h"
 #include "common/base/strings.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 namespace {
 
 constexpr std::uint64_t kFinalFragment = 0x80, kCompressed = 0x40, kOpcodeBits = 0x0f;
@@ -235,4 +235,4 @@ Recognised recognise_websocket(std::string_view /*client*/, std::string_view /*s
 extern const TapProtocolKind kWebSocketProtocol{"WebSocket", recognise_websocket,
                                                 open_protocol<WebSocketProtocol>};
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

@@ -17,7 +17,7 @@
 #include "chaos/experiment/prng.h"
 #include "common/base/result.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::workload {
 
 // Named values of a record. The names that the load itself writes to that record are reserved.
 using RecordFields = std::map<std::string, std::variant<std::string, std::int64_t>>;
@@ -43,7 +43,7 @@ class Generator {
  public:
   virtual ~Generator() = default;
   // The payload of operation `number`, counted from 1. All randomness comes from `prng`.
-  [[nodiscard]] virtual RecordFields next(std::uint64_t number, Prng& prng) = 0;
+  [[nodiscard]] virtual RecordFields next(std::uint64_t number, experiment::Prng& prng) = 0;
   // The payload of an operation that replaces an unanswered or overtaken one, under a new key.
   [[nodiscard]] virtual RecordFields repeated(std::uint64_t number,
                                               const RecordFields& payload) = 0;
@@ -87,4 +87,4 @@ class ExtraOperations {
   ~ExtraOperations() = default;
 };
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::workload

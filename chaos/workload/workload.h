@@ -3,7 +3,7 @@
 // Invariant: the engine calls start(), first_operation(), begin(), ask_complete(), last_questions()
 // and export_records() in this order, on the subject's loop. A workload's checkers and display
 // labels are in chaos/judge, because a finished run is judged from its folder alone. A workload is
-// registered in chaos/run/subjects.cpp.
+// registered in chaos/engine/subjects.cpp.
 #pragma once
 
 #include <cstdint>
@@ -14,11 +14,11 @@
 #include <vector>
 
 #include "chaos/fault/workload_targets.h"
-#include "chaos/target/subject.h"
+#include "chaos/targets/subject.h"
 #include "chaos/workload/operation.h"
 #include "common/base/time.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::workload {
 
 inline constexpr Duration kLongestRetry = seconds(1);
 
@@ -53,10 +53,11 @@ class Workload {
   virtual ~Workload() = default;
 
   // The subject has started. Runs the loop until operations can be sent.
-  [[nodiscard]] virtual Status start(const Say& say) = 0;
+  [[nodiscard]] virtual Status start(const targets::Say& say) = 0;
   // The history is open, and `extra` stays valid while the loop runs. May run the loop. After an
   // error, the run ends without load, faults or verdict.
-  [[nodiscard]] virtual Status first_operation(ExtraOperations& /*extra*/, const Say& /*say*/,
+  [[nodiscard]] virtual Status first_operation(ExtraOperations& /*extra*/,
+                                               const targets::Say& /*say*/,
                                                const std::function<bool()>& /*cancelled*/) {
     return {};
   }
@@ -67,7 +68,7 @@ class Workload {
   [[nodiscard]] virtual Generator& generator() = 0;
   [[nodiscard]] virtual Client& client() = 0;
   // For faults of the chain. Null: this workload has none.
-  [[nodiscard]] virtual ChainControl* chain() { return nullptr; }
+  [[nodiscard]] virtual fault::ChainControl* chain() { return nullptr; }
   [[nodiscard]] virtual Lifetime lifetime() const { return Lifetime::Lasting; }
   // How long an Immediate operation is worth waiting for once the load has ended.
   [[nodiscard]] virtual Duration answer_limit() const { return seconds(10); }
@@ -88,7 +89,7 @@ class Workload {
     return std::nullopt;
   }
 
-  // ---- only in a sequence of faults (chaos/run/fault_sequence.h) ----
+  // ---- only in a sequence of faults (chaos/engine/fault_sequence.h) ----
   [[nodiscard]] virtual Outcomes outcomes() { return {}; }
   // How long a recovered system may take to complete an operation.
   [[nodiscard]] virtual Duration success_limit() const { return answer_limit(); }
@@ -113,8 +114,8 @@ class Workload {
   // How long an operation that needs no quorum any more takes to complete.
   [[nodiscard]] virtual Duration completion_without_quorum() const { return {}; }
   // The steps of Subject::finish(): see LastSteps.
-  [[nodiscard]] virtual Status last_questions(const Say& /*say*/) { return {}; }
-  [[nodiscard]] virtual Status export_records(const Say& /*say*/) { return {}; }
+  [[nodiscard]] virtual Status last_questions(const targets::Say& /*say*/) { return {}; }
+  [[nodiscard]] virtual Status export_records(const targets::Say& /*say*/) { return {}; }
 
  private:
   bool load_paused_ = false;
@@ -122,8 +123,8 @@ class Workload {
 
 // The workload may refer to the subject, so it is destroyed first.
 struct UnderTest {
-  std::unique_ptr<Subject> subject;
+  std::unique_ptr<targets::Subject> subject;
   std::unique_ptr<Workload> workload;
 };
 
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::workload

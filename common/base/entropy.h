@@ -1,5 +1,5 @@
 // Where a machine's random bytes come from. Live: the kernel (runtime). Simulated: the run's seed
-// (chaos/sim only).
+// (chaos/cluster/sim only).
 #pragma once
 
 #include <cstdint>

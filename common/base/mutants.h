@@ -23,7 +23,8 @@ struct Mutant {
   std::string_view wrong;       // what the build does
   std::string_view exposed_by;  // the fault or adversary, named beforehand
   std::string_view must_fail;   // invariants, one of which must; empty: see below
-  std::string_view live_cell = {};       // the experiment in chaos/mutants; empty: simulator only
+  std::string_view live_cell =
+      {};  // the experiment in chaos/cluster/mutants; empty: simulator only
   // The invariant of chaos/judge, or the reason that a process says it is not ready for: then the
   // cluster never starts. Of a control: none.
   std::string_view live_must_fail = {};

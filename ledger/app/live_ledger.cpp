@@ -283,7 +283,7 @@ void LiveLedger::record_digest(const WriteTables& entry) {
   }
 }
 
-// For who looks at a run (chaos/serve): how many payments each block holds.
+// For who looks at a run (chaos/view/serve): how many payments each block holds.
 void LiveLedger::record_block(const WriteTables& entry) {
   for (std::size_t i = 0; i < entry.commands.size(); ++i) {
     const auto* block = std::get_if<wire::BlockConnected>(&entry.commands[i].body);

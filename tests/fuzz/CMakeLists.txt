@@ -7,10 +7,9 @@ target_link_libraries(roulette_dkls_targets PUBLIC roulette_dkls_parties)
 add_library(roulette_fuzz_targets STATIC tap_targets.cpp wire_targets.cpp text_targets.cpp
   record_targets.cpp)
 target_link_libraries(roulette_fuzz_targets PUBLIC roulette_wire roulette_signer_core
-  roulette_ledger_core roulette_ledger_log roulette_chaos_experiment roulette_chaos_sim
-  roulette_chaos_evidence roulette_coordinator_api roulette_group_file roulette_clients_file
-  roulette_chaos_tap roulette_tap_conversations roulette_runtime nlohmann_json::nlohmann_json
-  roulette_dkls_targets roulette_chaos_records roulette_chaos_scratch)
+  roulette_ledger_core roulette_ledger_log roulette_chaos roulette_coordinator_api
+  roulette_group_file roulette_clients_file roulette_tap_conversations roulette_runtime
+  nlohmann_json::nlohmann_json roulette_dkls_targets)
 roulette_test(NAME test_fuzz TIER unit SOURCES fuzz_test.cpp LINK roulette_fuzz_targets)
 
 # In every build, test_fuzz runs the parsers of other programs' bytes under ASan and UBSan. They are
@@ -18,8 +17,8 @@ roulette_test(NAME test_fuzz TIER unit SOURCES fuzz_test.cpp LINK roulette_fuzz_
 if(NOT ROULETTE_SANITIZE)
   set(parsers
     chaos/evidence/ustar.cpp
-    chaos/records/file_reader.cpp
-    chaos/scratch/json_line.cpp
+    chaos/base/files/file_reader.cpp
+    chaos/base/scratch/json_line.cpp
     chaos/tap/http2_protocol.cpp
     chaos/tap/http_framer.cpp
     chaos/tap/http_protocol.cpp

@@ -4,8 +4,8 @@
 
 #include <sstream>
 
-#include "chaos/records/file_reader.h"
-#include "chaos/scratch/json_line.h"
+#include "chaos/base/files/file_reader.h"
+#include "chaos/base/scratch/json_line.h"
 #include "common/base/assert.h"
 #include "common/base/base64.h"
 #include "common/base/utf8.h"
@@ -24,7 +24,7 @@ std::function<std::vector<Bytes>()> seed(std::string_view text) {
 std::optional<std::string> gunzipped(ByteSpan in, std::uint64_t piece_bytes) {
   runtime::Descriptor file(::memfd_create("fuzz", MFD_CLOEXEC));
   ROULETTE_ASSERT(::pwrite(file.get(), in.data(), in.size(), 0) == std::ssize(in));
-  records::FileReader reader(std::move(file));
+  chaos::files::FileReader reader(std::move(file));
   reader.decompress();
   for (std::string out;;) {
     const auto piece = reader.read(piece_bytes);
@@ -46,13 +46,13 @@ void take_gzip(ByteSpan in) {
 
 void take_json_lines(ByteSpan in) {
   std::istringstream text{std::string(text_of(in))};
-  scratch::JsonLines lines(text);
-  while (lines.next() == scratch::JsonLines::Next::Line) {
-    const scratch::JsonValue* value = lines.parse();
+  chaos::scratch::JsonLines lines(text);
+  while (lines.next() == chaos::scratch::JsonLines::Next::Line) {
+    const chaos::scratch::JsonValue* value = lines.parse();
     if (value == nullptr) continue;
     ROULETTE_ASSERT(!value->canonical().empty());
-    if (value->kind != scratch::JsonValue::Kind::Object) continue;
-    for (const scratch::JsonValue* member : value->members())
+    if (value->kind != chaos::scratch::JsonValue::Kind::Object) continue;
+    for (const chaos::scratch::JsonValue* member : value->members())
       ROULETTE_ASSERT(value->find(member->name) == member);
   }
 }

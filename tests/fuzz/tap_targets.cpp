@@ -28,25 +28,26 @@ std::string encoded_turns(const Conversation& conversation) {
   return out;
 }
 
-const system::TapProtocolKind& protocol_of(const Conversation& conversation) {
+const chaos::tap::TapProtocolKind& protocol_of(const Conversation& conversation) {
   const std::string& first = std::ranges::find(conversation.turns, false, &Turn::answer)->bytes;
-  return *std::ranges::find_if(system::tap_protocols(), [&](const system::TapProtocolKind& kind) {
-    return kind.recognise(first, "") == system::Recognised::Yes;
-  });
+  return *std::ranges::find_if(chaos::tap::tap_protocols(),
+                               [&](const chaos::tap::TapProtocolKind& kind) {
+                                 return kind.recognise(first, "") == chaos::tap::Recognised::Yes;
+                               });
 }
 
-std::string messages_in(const system::TapProtocolKind& kind, std::string_view input,
+std::string messages_in(const chaos::tap::TapProtocolKind& kind, std::string_view input,
                         std::size_t piece_bytes) {
-  std::unique_ptr<system::TapProtocol> protocol = kind.open();
+  std::unique_ptr<chaos::tap::TapProtocol> protocol = kind.open();
   std::string log;
   while (input.size() > kTurnHead) {
-    const auto direction = static_cast<system::Direction>(input[0] & 1);
-    std::string_view turn = input.substr(kTurnHead, system::network_number(input.substr(1, 2)));
+    const auto direction = static_cast<chaos::tap::Direction>(input[0] & 1);
+    std::string_view turn = input.substr(kTurnHead, chaos::tap::network_number(input.substr(1, 2)));
     input.remove_prefix(kTurnHead + turn.size());
     static_cast<void>(kind.recognise(turn, ""));
     while (!turn.empty()) {
       const Bytes piece = bytes_of(turn.substr(0, piece_bytes));  // a sanitizer sees its end
-      system::Framed framed = protocol->read(direction, text_of(piece));
+      chaos::tap::Framed framed = protocol->read(direction, text_of(piece));
       if (!framed.gave_up.empty()) return log;
       ROULETTE_ASSERT(framed.taken > 0 && framed.taken <= piece.size());
       ROULETTE_ASSERT(std::ranges::none_of(framed.names.recorded,
@@ -65,7 +66,7 @@ std::string messages_in(const system::TapProtocolKind& kind, std::string_view in
 std::vector<Target> tap_targets() {
   std::vector<Target> targets;
   for (const Conversation& conversation : tap_conversations()) {
-    const system::TapProtocolKind* kind = &protocol_of(conversation);
+    const chaos::tap::TapProtocolKind* kind = &protocol_of(conversation);
     targets.push_back(
         {"tap-" + conversation.name,
          [&conversation] { return std::vector<Bytes>{bytes_of(encoded_turns(conversation))}; },

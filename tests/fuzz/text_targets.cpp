@@ -1,8 +1,8 @@
 // Decoders of text and of files: see targets.h.
-#include "chaos/evidence/signing/operator_key.h"
+#include "chaos/base/attestation/operator_key.h"
 #include "chaos/evidence/ustar.h"
 #include "chaos/experiment/experiment.h"
-#include "chaos/sim/schedule_file.h"
+#include "chaos/cluster/sim/schedule_file.h"
 #include "common/base/assert.h"
 #include "common/bitcoin/address.h"
 #include "common/etcd/gateway_messages.h"
@@ -145,15 +145,16 @@ void take_etcd_answer(ByteSpan in) {
 }
 
 void take_archive(ByteSpan in) {
-  const auto files = evidence::read_ustar(text_of(in));
+  const auto files = chaos::evidence::read_ustar(text_of(in));
   if (!files) return;
   // An archive has one spelling: what was read is what its files make.
-  const auto again = evidence::write_ustar(*files);
+  const auto again = chaos::evidence::write_ustar(*files);
   ROULETTE_ASSERT(again.ok() && *again == text_of(in));
 }
 
 std::vector<Bytes> archive_seeds() {
-  const auto archive = evidence::write_ustar({{"a/manifest.json", "{}"}, {"b.txt", "two\n"}});
+  const auto archive =
+      chaos::evidence::write_ustar({{"a/manifest.json", "{}"}, {"b.txt", "two\n"}});
   ROULETTE_ASSERT(archive.ok());
   return {bytes_of(*archive)};
 }
@@ -161,17 +162,18 @@ std::vector<Bytes> archive_seeds() {
 std::vector<Bytes> schedule_seeds() {
   std::vector<Bytes> out;
   for (std::uint64_t seed = 1; seed <= 6; ++seed) {
-    sim::ScheduleFile file;
-    file.schedule = sim::draw_schedule(seed);
-    out.push_back(bytes_of(sim::encode_schedule_file(file)));
+    chaos::cluster::sim::ScheduleFile file;
+    file.schedule = chaos::cluster::sim::draw_schedule(seed);
+    out.push_back(bytes_of(chaos::cluster::sim::encode_schedule_file(file)));
   }
   return out;
 }
 
 void take_schedule(ByteSpan in) {
-  const auto file = sim::decode_schedule_file(std::string(text_of(in)), "fuzz");
+  const auto file = chaos::cluster::sim::decode_schedule_file(std::string(text_of(in)), "fuzz");
   if (!file) return;
-  const auto again = sim::decode_schedule_file(sim::encode_schedule_file(*file), "fuzz");
+  const auto again = chaos::cluster::sim::decode_schedule_file(
+      chaos::cluster::sim::encode_schedule_file(*file), "fuzz");
   ROULETTE_ASSERT(again.ok() && *again == *file);
 }
 
@@ -221,7 +223,9 @@ std::vector<Target> text_targets() {
        }},
       {"address", [] { return one("bcrt1qw508d6qejxtdg4y5r3zarvary0c5xw7kygt080"); }, take_address},
       {"experiment", [] { return one(kExperiment); },
-       [](ByteSpan in) { (void)chaos::parse_experiment(std::string(text_of(in)), "fuzz.yaml"); }},
+       [](ByteSpan in) {
+         (void)chaos::experiment::parse_experiment(std::string(text_of(in)), "fuzz.yaml");
+       }},
       {"schedule", schedule_seeds, take_schedule},
       {"clients-file", [] { return one(kClients); },
        [](ByteSpan in) { (void)runtime::clients_from_json(text_of(in), "fuzz", "cluster"); }},
@@ -230,12 +234,13 @@ std::vector<Target> text_targets() {
       {"group-file", [] { return one(kGroup); }, take_group},
       {"etcd-answer", etcd_seeds, take_etcd_answer},
       {"archive", archive_seeds, take_archive},
-      {"public-key", [] {
+      {"public-key",
+       [] {
          return one("-----BEGIN PUBLIC KEY-----\n"
                     "MCowBQYDK2VwAyEAGb9ECWmEzf6FQbrBZ9w7lshQhqowtrbLDFw4rXAxZuE=\n"
                     "-----END PUBLIC KEY-----\n");
        },
-       [](ByteSpan in) { (void)evidence::public_key_from_pem(text_of(in)); }},
+       [](ByteSpan in) { (void)chaos::public_key_from_pem(text_of(in)); }},
   };
 }
 

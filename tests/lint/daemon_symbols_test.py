@@ -11,7 +11,7 @@ those are checked by tools/lint.
 import subprocess
 import sys
 
-CHAOS = ("roulette::chaos::", "roulette::sim::", "StandIn", " curl_easy_")
+CHAOS = ("roulette::chaos::", "roulette::chaos::cluster::sim::", "StandIn", " curl_easy_")
 FOREIGN = CHAOS + ("std::random_device", "std::mersenne_twister")
 # ECDSA is a token's business: no daemon can make such a signature itself.
 SIGNS = " secp256k1_ecdsa_sign"

@@ -28,7 +28,8 @@ def main(root, with_bugs, tool, released):
                 here = USED.findall(path.read_text())
                 used.update(here)
                 name = str(path.relative_to(root))
-                simulated = "/core/" in name or name.startswith(("chaos/sim/", "common/crypto/"))
+                simulated = "/core/" in name or name.startswith(
+                    ("chaos/cluster/sim/", "common/crypto/"))
                 if here and simulated and f"  {name}\n" not in listed:
                     problems.append(f"tests/sim/CMakeLists.txt: test_mutants lacks {name}")
     problems += [f"{name} stands in the table and no code has it" for name in table
@@ -37,12 +38,12 @@ def main(root, with_bugs, tool, released):
                  if name not in table]
     problems += [f"{name} stands twice" for name in set(table) if table.count(name) > 1]
     rows = (root / "common/base/mutants.cpp").read_text().split("kMutants[] = {")[1].split("};")[0]
-    cells = {path.stem: path for path in (root / "chaos/mutants").glob("*.yaml")}
+    cells = {path.stem: path for path in (root / "chaos/cluster/mutants").glob("*.yaml")}
     fields = [FIELDS.findall(row) for row in re.findall(r"\{([^{}]*)\}", rows)]
     named = {row[4] for row in fields if len(row) > 4 and row[4]}
     if [row[0] for row in fields] != table:
         problems.append("the rows were not read")
-    problems += [f"no chaos/mutants/{name}.yaml" for name in sorted(named - set(cells))]
+    problems += [f"no chaos/cluster/mutants/{name}.yaml" for name in sorted(named - set(cells))]
     problems += [f"{cells[name]} is nobody's cell" for name in sorted(set(cells) - named)]
     for path in cells.values():
         drawn = subprocess.run([tool, "run", "--dry-run", path], stdout=subprocess.PIPE,

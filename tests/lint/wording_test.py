@@ -8,7 +8,7 @@ import re
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-TABLES = sorted((ROOT / "chaos/judge").rglob("wording_*.cpp"))
+TABLES = sorted((ROOT / "chaos").rglob("wording_*.cpp"))
 SOURCES = [path for path in sorted((ROOT / "chaos").rglob("*.cpp")) if path not in TABLES]
 SOURCES.append(ROOT / "chaos/judge/checker.h")
 STRING = r'"(?:[^"\\]|\\.)*"'
@@ -43,7 +43,7 @@ def argument_names(text, start):
 def findings():
     for path in SOURCES:
         text = path.read_text()
-        if ROOT / "chaos/judge" in path.parents or "check::Finding" in text:
+        if "judge" in path.relative_to(ROOT).parts or "judge::Finding" in text:
             for made in MADE.finditer(text):
                 yield path.name, made[1], argument_names(text, made.end())
 

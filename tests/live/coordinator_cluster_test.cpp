@@ -11,7 +11,8 @@
 #include "tests/live/small_cluster.h"
 
 using namespace roulette;
-using namespace roulette::chaos;
+using namespace roulette::chaos::cluster;
+using namespace roulette::chaos::targets;
 using namespace roulette::chaos::test;
 
 namespace {

@@ -1,6 +1,6 @@
 """Slices of the live kill matrix: every point of a signer, one cell each, but for those of
-provisioning again, which no cluster of a matrix passes (chaos/matrix/matrix.h); and some of them
-where all signers sign, so that each is a refusal.
+provisioning again, which no cluster of a matrix passes (chaos/cluster/matrix/matrix.h); and some
+of them where all signers sign, so that each is a refusal.
 
 Invariant: the matrix is judged by its own files (matrix.json, junit.xml, faults.ndjson), and every
 cell's fault is looked up in its cluster's record.

@@ -8,13 +8,13 @@
 #include <functional>
 #include <thread>
 
-#include "chaos/provision/reprovision.h"
+#include "chaos/cluster/provision/reprovision.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/sqlite.h"
 #include "tests/live/small_cluster.h"
 
 using namespace roulette;
-using namespace roulette::chaos;
+using namespace roulette::chaos::cluster;
 using namespace roulette::chaos::test;
 using Catch::Matchers::Contains;
 

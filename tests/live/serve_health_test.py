@@ -23,7 +23,7 @@ from serve_test import Server
 
 ANSWERS = f"""
 import {{readFileSync}} from "node:fs";
-import {{answersAt}} from "{(ROOT / 'chaos/serve/web/moment.js').as_uri()}";
+import {{answersAt}} from "{(ROOT / 'chaos/view/serve/web/moment.js').as_uri()}";
 const run = JSON.parse(readFileSync(0, "utf8"));
 console.log(JSON.stringify(answersAt(run, run.now_ms, {{live: true}})));"""
 

@@ -14,7 +14,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/target/cluster/node.h"
+#include "chaos/cluster/target/node.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/script.h"
 #include "common/runtime/process.h"
@@ -27,11 +27,11 @@ using nlohmann::json;
 
 inline constexpr Duration kPatience = seconds(30);
 
-inline Binaries binaries() {
+inline cluster::Binaries binaries() {
   const std::string own = std::string(ROULETTE_BINARIES) + "/";
   const std::string deps = std::string(ROULETTE_DEPS) + "/";
   const std::string libraries = deps + "bitcoin/usr/lib/x86_64-linux-gnu";
-  Binaries out;
+  cluster::Binaries out;
   out.signer = own + "roulette-signer";
   out.coordinator = own + "roulette-coordinator";
   out.ledger = own + "roulette-ledger";
@@ -53,41 +53,41 @@ class Small {
     auto opened = runtime::EventLog::open(folder_ / "tool.ndjson", {Role::Tool, 0}, BootId{});
     REQUIRE(opened.ok());
     log_ = std::move(*opened);
-    Supervisor::Hooks hooks;
-    hooks.on_hit = [this](ProcessName name, const Hit& hit) {
+    cluster::Supervisor::Hooks hooks;
+    hooks.on_hit = [this](ProcessName name, const targets::Hit& hit) {
       hits.push_back(hit.point);
       if (on_hit) on_hit(name, hit);
     };
     hooks.on_event = [this](ProcessName name, const std::string& event, const std::string& args) {
       cluster->on_event(name, event, args);
     };
-    hooks.on_exit = [](ProcessName, const ExitFacts&) {};
+    hooks.on_exit = [](ProcessName, const cluster::ExitFacts&) {};
     hooks.on_seen = [](ProcessName, std::uint32_t) {};
     hooks.on_ready = [](ProcessName, bool, const std::string&) {};
     hooks.on_stop_continue = [](ProcessName, bool) {};
-    supervisor = std::make_unique<Supervisor>(loop, *log_, std::move(hooks));
-    ClusterPlan plan;
+    supervisor = std::make_unique<cluster::Supervisor>(loop, *log_, std::move(hooks));
+    experiment::ClusterPlan plan;
     plan.signers = 3;
     plan.threshold = 2;
     plan.ledgers = 1;
     plan.etcd = 1;
     plan.snapshot_interval = snapshot_interval;
-    auto made = Cluster::prepare(plan, 40, (folder_ / "run").string(), binaries(), loop, *log_,
-                                 *supervisor);
+    auto made = cluster::Cluster::prepare(plan, 40, (folder_ / "run").string(), binaries(), loop,
+                                          *log_, *supervisor);
     INFO((made.ok() ? "" : made.error().message));
     REQUIRE(made.ok());
     cluster = std::move(*made);
     const Status started = cluster->start(kPatience, [](const std::string&) {});
     INFO((started.ok() ? "" : started.error().message));
     REQUIRE(started.ok());
-    for (const Endpoint& e : cluster->coordinators())
+    for (const cluster::Endpoint& e : cluster->coordinators())
       http_.push_back(std::make_unique<runtime::HttpClient>(
           loop, runtime::HttpClient::Options{.address = e.host, .port = e.port}));
     const json up = json::parse(cluster->up_json());
     const std::string rpc = up["bitcoind"]["rpc"].get<std::string>();
-    Endpoint at;
+    cluster::Endpoint at;
     at.port = static_cast<std::uint16_t>(std::stoi(rpc.substr(rpc.rfind(':') + 1)));
-    node = std::make_unique<Node>(loop, at, up["bitcoind"]["cookie"].get<std::string>());
+    node = std::make_unique<cluster::Node>(loop, at, up["bitcoind"]["cookie"].get<std::string>());
   }
 
   Answer ask(std::size_t coordinator, runtime::HttpCall call) {
@@ -113,7 +113,7 @@ class Small {
                 .target = "/v1/withdrawals",
                 .headers = {{"idempotency-key", key},
                             {"prefer", "wait=" + std::to_string(wait_s)},
-                            {kClientHeader, *signature}},
+                            {cluster::kClientHeader, *signature}},
                 .body = body.dump()});
   }
 
@@ -164,11 +164,11 @@ class Small {
   bool until(const std::function<bool()>& done) { return loop.run_until(done, kPatience); }
 
   runtime::EventLoop loop;
-  std::unique_ptr<Supervisor> supervisor;
-  std::unique_ptr<Cluster> cluster;
-  std::unique_ptr<Node> node;
+  std::unique_ptr<cluster::Supervisor> supervisor;
+  std::unique_ptr<cluster::Cluster> cluster;
+  std::unique_ptr<cluster::Node> node;
   std::vector<std::string> hits;
-  std::function<void(ProcessName, const Hit&)> on_hit;
+  std::function<void(ProcessName, const targets::Hit&)> on_hit;
 
  private:
   runtime::test::KeptFolder folder_;

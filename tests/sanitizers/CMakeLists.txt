@@ -54,7 +54,7 @@ function(sanitize_targets_below folder)
       target_link_libraries(${target} PRIVATE roulette_flags ${in_every_program})
       add_dependencies(${target} sanitizer_reports)
     endif()
-    if(TARGET precompiled AND type MATCHES "^(EXECUTABLE|STATIC_LIBRARY)$" AND
+    if(TARGET precompiled AND type MATCHES "^(EXECUTABLE|STATIC_LIBRARY|OBJECT_LIBRARY)$" AND
        NOT target MATCHES "_proto$")
       target_precompile_headers(${target} REUSE_FROM precompiled)
       add_dependencies(${target} precompiled_object)
@@ -63,7 +63,7 @@ function(sanitize_targets_below folder)
 endfunction()
 
 add_executable(planted-errors planted_errors.cpp)
-target_link_libraries(planted-errors PRIVATE roulette_chaos_scratch)
+target_link_libraries(planted-errors PRIVATE roulette_chaos)
 set_target_properties(planted-errors PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 
 sanitize_targets_below(${CMAKE_SOURCE_DIR})

@@ -9,12 +9,12 @@
 #include <thread>
 #include <vector>
 
-#include "chaos/scratch/space.h"
-#include "chaos/scratch/text.h"
+#include "chaos/base/scratch/space.h"
+#include "chaos/base/scratch/text.h"
 
 namespace {
 
-using roulette::scratch::Stored;
+using roulette::chaos::scratch::Stored;
 
 // NOLINTBEGIN: every function here is wrong on purpose.
 int use_after_free() {
@@ -53,7 +53,7 @@ int scratch_after_growth() {
 }
 
 int text_overrun() {
-  return *(roulette::scratch::Text("abc").view().data() + 3);
+  return *(roulette::chaos::scratch::Text("abc").view().data() + 3);
 }
 
 int data_race() {

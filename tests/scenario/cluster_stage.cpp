@@ -6,9 +6,9 @@
 
 #include <stdexcept>
 
-#include "chaos/sim/judge.h"
-#include "chaos/sim/narrate.h"
-#include "chaos/sim/world.h"
+#include "chaos/cluster/sim/judge.h"
+#include "chaos/cluster/sim/narrate.h"
+#include "chaos/cluster/sim/world.h"
 #include "common/bitcoin/script.h"
 #include "common/crypto/hash.h"
 
@@ -16,7 +16,7 @@ namespace roulette::scenario {
 namespace {
 
 namespace co = coordinator;
-using namespace sim;
+using namespace roulette::chaos::cluster::sim;
 
 constexpr Duration kPatience = milliseconds(1500);
 constexpr Duration kBound = seconds(30);  // of virtual time, for anything that is waited for
@@ -349,7 +349,7 @@ class ClusterStage final : public Stage {
     });
     records.settled = settled && rest;
     std::string text;
-    for (const Violation& violation : sim::judge(records)) {
+    for (const Violation& violation : judge(records)) {
       text += violation.id + ": " + violation.text + "\n";
     }
     const std::size_t paid = records.keys.size();

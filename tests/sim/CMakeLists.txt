@@ -4,10 +4,10 @@ roulette_test(NAME test_sim TIER sim TIMEOUT 300
     sim_plants_test.cpp sim_liars_test.cpp sim_provision_test.cpp sim_quarantine_test.cpp
     sim_rules_test.cpp sim_schedule_test.cpp sim_scheme_test.cpp sim_shrink_test.cpp
     sim_rounds_test.cpp sim_trims_test.cpp source_rules.cpp
-  LINK roulette_chaos_sim)
+  LINK roulette_chaos)
 target_compile_definitions(test_sim PRIVATE ROULETTE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 roulette_test(NAME test_fan_out TIER sim TIMEOUT 60
-  SOURCES fan_out_test.cpp ${CMAKE_SOURCE_DIR}/chaos/process/fan_out.cpp
+  SOURCES fan_out_test.cpp ${CMAKE_SOURCE_DIR}/chaos/base/process/fan_out.cpp
   LINK roulette_base)
 
 # The commands around it, as a user calls them.
@@ -37,9 +37,9 @@ include(matrix.cmake)
 # stands before the archives' members of the same names, which are then never linked. A few bugs and
 # negative controls are hunted, all by tools/mutants; mutant_names_test.py compares the list.
 set(simulator_with_bugs
-  chaos/sim/mutant_hunt.cpp
-  chaos/sim/world_faults.cpp
-  chaos/sim/world_log.cpp
+  chaos/cluster/sim/mutant_hunt.cpp
+  chaos/cluster/sim/world_faults.cpp
+  chaos/cluster/sim/world_log.cpp
 )
 set(ledger_with_bugs
   ledger/log/etcd_messages.cpp
@@ -93,14 +93,15 @@ target_compile_options(planted_cores PRIVATE $<$<CONFIG:Release>:-O1>)  # built 
 set(planted_objects $<TARGET_OBJECTS:planted_cores>)
 roulette_test(NAME test_mutants TIER sim TIMEOUT 300
   SOURCES mutants_test.cpp ${simulator_with_bugs}
-  LINK ${planted_objects} planted_cores roulette_chaos_sim)
+  LINK ${planted_objects} planted_cores roulette_chaos)
 
 # The live hunt: each released daemon's own objects with the planted ones, in a folder that nothing
 # installs. The hunt starts the daemons that lie beside it.
 set(planted_folder ${CMAKE_BINARY_DIR}/tests/planted-bugs)
-add_executable(planted-hunt planted_hunt.cpp ${CMAKE_SOURCE_DIR}/chaos/sweep/mutants_live.cpp
+add_executable(planted-hunt planted_hunt.cpp
+  ${CMAKE_SOURCE_DIR}/chaos/cluster/sweep/mutants_live.cpp
   ${CMAKE_SOURCE_DIR}/common/base/mutants.cpp)
-target_link_libraries(planted-hunt PRIVATE roulette_one_run nlohmann_json::nlohmann_json)
+target_link_libraries(planted-hunt PRIVATE roulette_chaos nlohmann_json::nlohmann_json)
 target_compile_definitions(planted-hunt PRIVATE ROULETTE_MUTANTS)
 target_compile_options(planted-hunt PRIVATE $<$<CONFIG:Release>:-O1>)
 set_target_properties(planted-hunt PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${planted_folder})

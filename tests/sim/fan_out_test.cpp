@@ -4,7 +4,7 @@
 #include <map>
 #include <set>
 
-#include "chaos/process/fan_out.h"
+#include "chaos/base/process/fan_out.h"
 
 namespace roulette::chaos {
 namespace {

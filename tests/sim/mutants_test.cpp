@@ -5,9 +5,9 @@
 #include <cstdlib>
 #include <iostream>
 
-#include "chaos/sim/mutant_hunt.h"
+#include "chaos/cluster/sim/mutant_hunt.h"
 
-namespace roulette::sim {
+namespace roulette::chaos::cluster::sim {
 namespace {
 
 const mutants::Mutant& mutant(std::string_view name) {
@@ -174,4 +174,4 @@ TEST_CASE("hunt all", "[.]") {
   }
 }
 
-}  // namespace roulette::sim
+}  // namespace roulette::chaos::cluster::sim

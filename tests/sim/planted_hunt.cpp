@@ -4,12 +4,12 @@
 #include <string_view>
 #include <vector>
 
-#include "chaos/sweep/mutants.h"
+#include "chaos/cluster/sweep/mutants.h"
 
 int main(int argc, char** argv) {
   using namespace roulette;
   if (argc < 3) return chaos::report_error({ErrorKind::Usage, "planted-hunt RUNS_DIR NAME..."});
-  chaos::MutantOptions options;
+  chaos::cluster::MutantOptions options;
   options.runs_dir = argv[1];
   std::vector<const mutants::Mutant*> wanted;
   for (const std::string_view name : std::vector(argv + 2, argv + argc)) {
@@ -21,5 +21,5 @@ int main(int argc, char** argv) {
           {ErrorKind::Usage, std::string(name) + " is not a live bug of the suite's daemons"});
     wanted.push_back(mutant);
   }
-  return chaos::hunt_live(options, wanted);
+  return chaos::cluster::hunt_live(options, wanted);
 }

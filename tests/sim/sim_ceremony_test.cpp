@@ -2,10 +2,10 @@
 // judge objects to disks that were tampered with.
 #include <catch2/catch.hpp>
 
-#include "chaos/sim/ceremony_world.h"
+#include "chaos/cluster/sim/ceremony_world.h"
 
 using namespace roulette;
-using namespace roulette::sim;
+using namespace roulette::chaos::cluster::sim;
 
 namespace {
 

@@ -5,9 +5,9 @@
 
 #include <catch2/catch.hpp>
 
-#include "chaos/sim/story.h"
+#include "chaos/cluster/sim/story.h"
 
-namespace roulette::sim {
+namespace roulette::chaos::cluster::sim {
 
 inline std::string report(const StoryOptions& options, const Outcome& outcome) {
   std::string text;
@@ -40,4 +40,4 @@ inline bool reports(const Outcome& outcome, const std::string& id) {
                      [&](const Violation& violation) { return violation.id == id; });
 }
 
-}  // namespace roulette::sim
+}  // namespace roulette::chaos::cluster::sim

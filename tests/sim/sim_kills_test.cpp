@@ -7,7 +7,7 @@
 
 #include "tests/sim/sim_check.h"
 
-namespace roulette::sim {
+namespace roulette::chaos::cluster::sim {
 namespace {
 
 StoryOptions short_story() {
@@ -114,4 +114,4 @@ TEST_CASE("a process that is stopped drains in time, whatever it was doing") {
   }
 }
 
-}  // namespace roulette::sim
+}  // namespace roulette::chaos::cluster::sim

@@ -1,7 +1,7 @@
 // One liar a story: what it says is refused or blamed, and everything settles without it.
 #include "tests/sim/sim_check.h"
 
-namespace roulette::sim {
+namespace roulette::chaos::cluster::sim {
 namespace {
 
 StoryOptions with_liar(FaultKind kind, ProcessName who, std::uint32_t lie) {
@@ -190,4 +190,4 @@ TEST_CASE("a duplicate of a known withdrawal is no alteration") {
   }
 }
 
-}  // namespace roulette::sim
+}  // namespace roulette::chaos::cluster::sim

@@ -3,13 +3,13 @@
 
 #include <algorithm>
 
-#include "chaos/sim/matrix_runs.h"
+#include "chaos/cluster/sim/matrix_runs.h"
 #include "common/runtime/kill_point_table.h"
 
-namespace roulette::sim {
+namespace roulette::chaos::cluster::sim {
 namespace {
 
-using chaos::CellStatus;
+using record::CellStatus;
 
 const MatrixStory kStory;  // frost, seed 1
 
@@ -139,4 +139,4 @@ TEST_CASE("a second place that is never passed is unreachable, not green") {
   CHECK(cells[0].status == CellStatus::Unreachable);
 }
 
-}  // namespace roulette::sim
+}  // namespace roulette::chaos::cluster::sim

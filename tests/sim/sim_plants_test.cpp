@@ -1,7 +1,7 @@
 // The checks bite: a broken host, a lossy peer and a tampered record are each reported by name.
 #include "tests/sim/sim_check.h"
 
-namespace roulette::sim {
+namespace roulette::chaos::cluster::sim {
 namespace {
 
 // Right after the first share of a signer left: its journal's commit has not happened yet.
@@ -201,4 +201,4 @@ TEST_CASE("each check of the judge bites on a tampered record") {
   tampered("incident", [](Records& r) { r.incidents.emplace_back("something"); });
 }
 
-}  // namespace roulette::sim
+}  // namespace roulette::chaos::cluster::sim

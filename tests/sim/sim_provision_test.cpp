@@ -3,7 +3,7 @@
 #include "signer/core/founding.h"
 #include "tests/sim/sim_check.h"
 
-namespace roulette::sim {
+namespace roulette::chaos::cluster::sim {
 namespace {
 
 // Signer 0 loses its disk once something is signed; the operator moves the wallet; all four signers
@@ -235,4 +235,4 @@ TEST_CASE("the judge finds a bad share that is added up, and one that nobody is 
   CHECK(with(other, SignaturesHeard{share.withdrawal_id}));
 }
 
-}  // namespace roulette::sim
+}  // namespace roulette::chaos::cluster::sim

@@ -1,7 +1,7 @@
 // A signer whose disk was put back is kept from signing, in the middle of a story, and no other.
 #include "tests/sim/sim_check.h"
 
-namespace roulette::sim {
+namespace roulette::chaos::cluster::sim {
 namespace {
 
 StoryOptions with_records_taken(std::uint16_t signer, std::uint32_t kept, Duration at) {
@@ -129,4 +129,4 @@ TEST_CASE("a quarantine stands when a longer journal replaced the head that show
   for (const char* text : shrunk) (void)require_green_text(text);
 }
 
-}  // namespace roulette::sim
+}  // namespace roulette::chaos::cluster::sim

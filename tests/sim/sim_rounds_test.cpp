@@ -1,8 +1,8 @@
 // Threshold ECDSA in the simulated cluster: faults and cheating within its rounds and set-ups.
-#include "chaos/sim/quick_seeds.h"
+#include "chaos/cluster/sim/quick_seeds.h"
 #include "tests/sim/sim_check.h"
 
-namespace roulette::sim {
+namespace roulette::chaos::cluster::sim {
 namespace {
 
 StoryOptions dkls_story() {
@@ -181,4 +181,4 @@ TEST_CASE("seeds of random faults settle under dkls") {
   CHECK(probes.hits(Probe::CheatErasedSeeds) > 0);
 }
 
-}  // namespace roulette::sim
+}  // namespace roulette::chaos::cluster::sim

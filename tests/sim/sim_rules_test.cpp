@@ -1,14 +1,14 @@
 // Every rule by which a machine refuses has a party that breaks it, and is what refuses that party.
 //
 // Invariant: the rules are read from the machines' source (source_rules.h), so one without a row
-// here fails by name: whoever adds a rule adds its lie (chaos/sim/schedule.h, CoordinatorLie,
-// ClientLie or SignerLie), or says in kUnreachable why nobody can tell it. A story counts only if
-// the machine said no in the rule's own words and, for signers, in no other rule's.
+// here fails by name: whoever adds a rule adds its lie (chaos/cluster/sim/schedule.h,
+// CoordinatorLie, ClientLie or SignerLie), or says in kUnreachable why nobody can tell it. A story
+// counts only if the machine said no in the rule's own words and, for signers, in no other rule's.
 #include "coordinator/core/limits.h"
 #include "tests/sim/sim_check.h"
 #include "tests/sim/source_rules.h"
 
-namespace roulette::sim {
+namespace roulette::chaos::cluster::sim {
 namespace {
 
 using As = CoordinatorLie;
@@ -488,4 +488,4 @@ TEST_CASE("every rule of a coordinator refuses or blames who breaks it") {
   each_is_refused(Role::Coordinator, coordinator_rows());
 }
 
-}  // namespace roulette::sim
+}  // namespace roulette::chaos::cluster::sim

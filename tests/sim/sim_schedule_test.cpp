@@ -1,7 +1,7 @@
 // Schedules as text: what is written is read back equal, what is wrong is refused with its line.
 #include "tests/sim/sim_check.h"
 
-namespace roulette::sim {
+namespace roulette::chaos::cluster::sim {
 
 TEST_CASE("a schedule that was written is read back equal") {
   std::set<FaultKind> kinds;
@@ -59,4 +59,4 @@ TEST_CASE("a strike at a named point counts the passes of that point alone") {
         std::vector<std::string>{"coordinator.broadcast.transaction.before"});
 }
 
-}  // namespace roulette::sim
+}  // namespace roulette::chaos::cluster::sim

@@ -3,13 +3,13 @@
 // for a wallet with a stock of nonces.
 #include <set>
 
-#include "chaos/sim/remembered_scheme.h"
-#include "chaos/sim/sim_entropy.h"
-#include "chaos/sim/stand_in.h"
-#include "chaos/sim/stocked_wallet.h"
+#include "chaos/cluster/sim/remembered_scheme.h"
+#include "chaos/cluster/sim/sim_entropy.h"
+#include "chaos/cluster/sim/stand_in.h"
+#include "chaos/cluster/sim/stocked_wallet.h"
 #include "tests/sim/sim_check.h"
 
-namespace roulette::sim {
+namespace roulette::chaos::cluster::sim {
 namespace {
 
 using crypto::BadShares;
@@ -306,4 +306,4 @@ TEST_CASE("a session is opened once for all its signers, and another message is 
   CHECK_FALSE(other->verify_share(ids[0], shares[0]));
 }
 
-}  // namespace roulette::sim
+}  // namespace roulette::chaos::cluster::sim

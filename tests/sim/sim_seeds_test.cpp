@@ -3,10 +3,10 @@
 #include <cstdlib>
 #include <iostream>
 
-#include "chaos/sim/required_probes.h"
+#include "chaos/cluster/sim/required_probes.h"
 #include "tests/sim/sim_check.h"
 
-namespace roulette::sim {
+namespace roulette::chaos::cluster::sim {
 
 // A quorum is up nearly all the time, so every template is signed soon, whatever else happens.
 constexpr Duration kContinuity = seconds(3);
@@ -143,4 +143,4 @@ TEST_CASE("hunt", "[.]") {
   }
 }
 
-}  // namespace roulette::sim
+}  // namespace roulette::chaos::cluster::sim

@@ -3,13 +3,13 @@
 
 #include <functional>
 
-#include "chaos/sim/narrate.h"
-#include "chaos/sim/required_probes.h"
-#include "chaos/sim/schedule_file.h"
-#include "chaos/sim/seed_run.h"
-#include "chaos/sim/shrink.h"
+#include "chaos/cluster/sim/narrate.h"
+#include "chaos/cluster/sim/required_probes.h"
+#include "chaos/cluster/sim/schedule_file.h"
+#include "chaos/cluster/sim/seed_run.h"
+#include "chaos/cluster/sim/shrink.h"
 
-namespace roulette::sim {
+namespace roulette::chaos::cluster::sim {
 namespace {
 
 Schedule crowded() {
@@ -247,4 +247,4 @@ TEST_CASE("a told line has time, process and the mark of a fault") {
   CHECK_FALSE(worth_telling({{}, {Role::Coordinator, 0}, "send", "coordinator_heartbeat", 1}));
 }
 
-}  // namespace roulette::sim
+}  // namespace roulette::chaos::cluster::sim

@@ -1,7 +1,7 @@
 // The simulated cluster without faults, and the same run twice.
 #include "tests/sim/sim_check.h"
 
-namespace roulette::sim {
+namespace roulette::chaos::cluster::sim {
 
 TEST_CASE("three withdrawals settle without faults") {
   const Outcome outcome = require_green({});
@@ -32,4 +32,4 @@ TEST_CASE("the same seed gives the same run, another seed another") {
   CHECK(hashes.size() == 8);
 }
 
-}  // namespace roulette::sim
+}  // namespace roulette::chaos::cluster::sim

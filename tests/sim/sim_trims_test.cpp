@@ -3,7 +3,7 @@
 
 #include "tests/sim/sim_check.h"
 
-namespace roulette::sim {
+namespace roulette::chaos::cluster::sim {
 namespace {
 
 constexpr std::uint16_t kReplicas = 3;
@@ -221,4 +221,4 @@ TEST_CASE("without snapshots nothing is trimmed and nothing loaded") {
 }
 
 }  // namespace
-}  // namespace roulette::sim
+}  // namespace roulette::chaos::cluster::sim

@@ -7,7 +7,7 @@
 
 #include <catch2/catch.hpp>
 
-namespace roulette::sim {
+namespace roulette::chaos {
 namespace {
 
 std::string without_comments(const std::string& path) {
@@ -109,4 +109,4 @@ bool says(std::string_view rule, std::string_view said) {
   }
 }
 
-}  // namespace roulette::sim
+}  // namespace roulette::chaos

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-namespace roulette::sim {
+namespace roulette::chaos {
 
 // Of what begins with one of `openings` ("denied(", "CloseConnection{") in these files of the tree.
 // Definitions are none, nor what says that a command was applied.
@@ -23,4 +23,4 @@ namespace roulette::sim {
 // Whether `said` holds the pieces of the rule, in their order.
 [[nodiscard]] bool says(std::string_view rule, std::string_view said);
 
-}  // namespace roulette::sim
+}  // namespace roulette::chaos

@@ -5,20 +5,21 @@
 
 #include <catch2/catch.hpp>
 
+#include "chaos/base/files/limits.h"
 #include "chaos/evidence/limits.h"
 #include "chaos/evidence/unpacked_records.h"
-#include "chaos/records/limits.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
-using namespace roulette::evidence;
+using namespace roulette::chaos::evidence;
 
 namespace {
 
 class Archive {
  public:
   Archive& file(const std::string& name, const std::string& content = "") {
-    REQUIRE(write_ustar_file(name, content.size(), records::producer_of(content), sink()).ok());
+    REQUIRE(
+        write_ustar_file(name, content.size(), chaos::files::producer_of(content), sink()).ok());
     return *this;
   }
   Archive& link(const std::string& name, const std::string& target) {
@@ -31,7 +32,7 @@ class Archive {
   }
 
  private:
-  records::Sink sink() {
+  chaos::files::Sink sink() {
     return [this](std::string_view piece) { bytes_ += piece; };
   }
   std::string bytes_;
@@ -90,7 +91,7 @@ TEST_CASE("hard links count towards the size to which a bundle may expand") {
     return archive.unpacked();
   };
   CHECK(with_links(160).ok());
-  CHECK(is_beyond(with_links(180), records::kExpandsTooFar));
+  CHECK(is_beyond(with_links(180), chaos::files::kExpandsTooFar));
 }
 
 TEST_CASE("a bundle with one file too many is not verified") {
@@ -108,10 +109,10 @@ TEST_CASE("a bundle whose documents together exceed their limit is not verified"
       std::ofstream(path, std::ios::binary | std::ios::app) << piece;
     };
     std::filesystem::remove(path);
-    REQUIRE(write_ustar_file("run/manifest.json", 2, records::producer_of("{}"), append).ok());
+    REQUIRE(write_ustar_file("run/manifest.json", 2, chaos::files::producer_of("{}"), append).ok());
     // Only the header is written. The content and the archive's end are a hole in the file.
     const Status written =
-        write_ustar_file("run/report.html", size, records::producer_of(""), append);
+        write_ustar_file("run/report.html", size, chaos::files::producer_of(""), append);
     CHECK_FALSE(written.ok());
     std::filesystem::resize_file(path, std::filesystem::file_size(path) + size + 2 * kUstarBlock);
     return UnpackedRecords::of_file(path);

@@ -4,7 +4,7 @@
 #include "tests/unit/check_run.h"
 #include "tests/unit/expected_finding.h"
 
-namespace roulette::check::test {
+namespace roulette::chaos::judge::test {
 namespace {
 
 constexpr const char* kFirst = "state/ledger-0.ndjson";
@@ -179,4 +179,4 @@ TEST_CASE("a kept journal head that no signature told is seen, and so is one tha
 }
 
 }  // namespace
-}  // namespace roulette::check::test
+}  // namespace roulette::chaos::judge::test

@@ -3,15 +3,15 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/comparison/comparison.h"
+#include "chaos/engine/comparison/comparison.h"
 
-namespace roulette::check {
+namespace roulette::chaos::engine {
 namespace {
 
 // One withdrawal, asked at `at_ms` and signed at `signed_ms` (never, when it is 0).
-void add(History& history, const std::string& key, std::int64_t at_ms, std::int64_t signed_ms,
-         int status = 202) {
-  Operation op;
+void add(cluster::History& history, const std::string& key, std::int64_t at_ms,
+         std::int64_t signed_ms, int status = 202) {
+  judge::Operation op;
   op.op = history.operations.size() + 1;
   op.key = key;
   op.intent = "new";
@@ -24,21 +24,21 @@ void add(History& history, const std::string& key, std::int64_t at_ms, std::int6
   op.state = status == 202 ? "planned" : "";
   history.operations.push_back(op);
   if (signed_ms == 0) return;
-  SignedApplied event;
+  cluster::SignedApplied event;
   event.t_us = signed_ms * 1000;
   event.withdrawal_id = "id-" + key;
   history.events.signed_applied.push_back(event);
 }
 
-void add_phase(History& history, const std::string& name, std::int64_t at_ms) {
-  Phase phase;
+void add_phase(cluster::History& history, const std::string& name, std::int64_t at_ms) {
+  judge::Phase phase;
   phase.name = name;
   phase.t_us = at_ms * 1000;
   history.events.phases.push_back(phase);
 }
 
-void add_fault(History& history, const std::string& role, std::int64_t at_ms) {
-  FaultRecord fault;
+void add_fault(cluster::History& history, const std::string& role, std::int64_t at_ms) {
+  judge::FaultRecord fault;
   fault.role = role;
   fault.recover = "restart";
   fault.fired = true;
@@ -47,33 +47,34 @@ void add_fault(History& history, const std::string& role, std::int64_t at_ms) {
 }
 
 // Load from 1 s to 10 s.
-History a_run() {
-  History history;
+cluster::History a_run() {
+  cluster::History history;
   add_phase(history, "undisturbed", 1000);
   add_phase(history, "disturbed", 3000);
   add_phase(history, "drain", 10'000);
   return history;
 }
 
-RunFigures measured(const History& history) {
+RunFigures measured(const cluster::History& history) {
   RunFigures out;
   measure_figures(history, 1000, out);
   return out;
 }
 
-void add_life(History& history, const std::string& name, std::optional<std::uint64_t> cpu_us) {
-  Spawned spawned;
+void add_life(cluster::History& history, const std::string& name,
+              std::optional<std::uint64_t> cpu_us) {
+  judge::Spawned spawned;
   spawned.name = name;
   history.events.spawned.push_back(spawned);
-  Exited exited;
+  judge::Exited exited;
   exited.name = name;
   exited.cpu_us = cpu_us;
   history.events.exited.push_back(exited);
 }
 
-void add_traffic(History& history, const std::string& name, const std::string& peer,
+void add_traffic(cluster::History& history, const std::string& name, const std::string& peer,
                  std::uint64_t messages, std::uint64_t bytes) {
-  Traffic traffic;
+  judge::Traffic traffic;
   traffic.name = name;
   traffic.peer = peer;
   traffic.messages = messages;
@@ -83,7 +84,7 @@ void add_traffic(History& history, const std::string& name, const std::string& p
 
 RunFigures figures(double stall_ms, std::uint64_t failed = 0, double disturbed_p99 = 30) {
   RunFigures out;
-  out.verdict = VerdictKind::Pass;
+  out.verdict = judge::VerdictKind::Pass;
   out.requested = 100;
   out.failed = failed;
   out.settled = 100 - failed;
@@ -110,7 +111,7 @@ bool says(const std::string& text, const std::string& words) {
 }  // namespace
 
 TEST_CASE("a stall is the longest time with something outstanding and nothing reaching signed") {
-  History history = a_run();
+  cluster::History history = a_run();
   add(history, "a", 1000, 1100);
   // Nothing is asked from 1100 to 4000: no stall, whatever the time.
   add(history, "b", 4000, 4700);  // 700 ms
@@ -135,7 +136,7 @@ TEST_CASE("a stall is the longest time with something outstanding and nothing re
 }
 
 TEST_CASE("a blow's stall lies between it and the next one, and says when the load ended first") {
-  History history = a_run();
+  cluster::History history = a_run();
   add(history, "a", 3900, 4800);
   add(history, "b", 5900, 6100);
   add_fault(history, "signer", 4000);
@@ -151,7 +152,7 @@ TEST_CASE("a blow's stall lies between it and the next one, and says when the lo
 }
 
 TEST_CASE("late counts from the intended start, and only what was signed") {
-  History history = a_run();
+  cluster::History history = a_run();
   add(history, "a", 2000, 2999);  // 999.5 ms after the intended start
   add(history, "b", 2000, 3000);  // 1000.5 ms
   add(history, "c", 2000, 0);
@@ -159,8 +160,8 @@ TEST_CASE("late counts from the intended start, and only what was signed") {
 }
 
 TEST_CASE("the CPU of every life counts, and one life that tells nothing makes it null") {
-  History history = a_run();
-  TransactionRecord tx;
+  cluster::History history = a_run();
+  cluster::TransactionRecord tx;
   tx.prevouts.resize(2);
   history.transactions.push_back(tx);
   add_life(history, "signer-0", 1000);
@@ -181,7 +182,7 @@ TEST_CASE("the CPU of every life counts, and one life that tells nothing makes i
 }
 
 TEST_CASE("messages are counted where they arrive, between signers and coordinators only") {
-  History history = a_run();
+  cluster::History history = a_run();
   add_life(history, "signer-0", 1);
   add_life(history, "coordinator-0", 1);
   add_traffic(history, "signer-0", "coordinator", 3, 300);
@@ -253,7 +254,7 @@ TEST_CASE("repeats become one number as the column says, and a missing value sta
   CHECK(frost["intervals"]["longest_stall_ms"]["n"] == 2);
   CHECK(json["schemes"][1]["longest_stall_ms"].is_null());
   // One variant has no run with records: that is no pass.
-  CHECK(comparison_verdict(both) == VerdictKind::Inconclusive);
+  CHECK(comparison_verdict(both) == judge::VerdictKind::Inconclusive);
   const std::string csv = comparison_csv(both);
   CHECK(std::count(csv.begin(), csv.end(), '\n') == 3);
   CHECK(says(comparison_table(both), "frost"));
@@ -262,7 +263,7 @@ TEST_CASE("repeats become one number as the column says, and a missing value sta
 TEST_CASE("a comparison's table names its baseline and what the HSM is, and fits 100 columns") {
   RunFigures slow = figures(123'456, 99, 98'765);
   slow.p50_ms = {12.3, 45'678.9};
-  slow.verdict = VerdictKind::Inconclusive;
+  slow.verdict = judge::VerdictKind::Inconclusive;
   Comparison all = comparison({slow}, {slow});
   for (const char* name : {"musig2", "hsm", "a-variant-with-a-name-that-is-much-too-long"})
     all.variants.push_back(
@@ -288,13 +289,13 @@ TEST_CASE("a comparison's table names its baseline and what the HSM is, and fits
 
 TEST_CASE("a comparison is as good as its worst run") {
   RunFigures bad = figures(1);
-  CHECK(comparison_verdict(comparison({figures(1)}, {bad})) == VerdictKind::Pass);
-  bad.verdict = VerdictKind::Inconclusive;
-  CHECK(comparison_verdict(comparison({figures(1)}, {bad})) == VerdictKind::Inconclusive);
+  CHECK(comparison_verdict(comparison({figures(1)}, {bad})) == judge::VerdictKind::Pass);
+  bad.verdict = judge::VerdictKind::Inconclusive;
+  CHECK(comparison_verdict(comparison({figures(1)}, {bad})) == judge::VerdictKind::Inconclusive);
   RunFigures wrong = figures(1);
-  wrong.verdict = VerdictKind::Fail;
-  CHECK(comparison_verdict(comparison({figures(1), bad}, {wrong})) == VerdictKind::Fail);
-  CHECK(comparison_verdict(comparison({}, {})) == VerdictKind::Inconclusive);
+  wrong.verdict = judge::VerdictKind::Fail;
+  CHECK(comparison_verdict(comparison({figures(1), bad}, {wrong})) == judge::VerdictKind::Fail);
+  CHECK(comparison_verdict(comparison({}, {})) == judge::VerdictKind::Inconclusive);
 }
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::engine

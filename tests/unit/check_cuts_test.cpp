@@ -4,16 +4,16 @@
 #include <string>
 #include <vector>
 
+#include "chaos/cluster/judge/checkers.h"
+#include "chaos/cluster/judge/timelines.h"
 #include "chaos/experiment/network_rules.h"
 #include "chaos/fault/network_action.h"
-#include "chaos/judge/cluster/checkers.h"
-#include "chaos/judge/cluster/timelines.h"
 
 namespace {
 
-using roulette::check::History;
-using roulette::check::InvariantStatus;
-using roulette::check::Timelines;
+using roulette::chaos::cluster::History;
+using roulette::chaos::cluster::Timelines;
+using roulette::chaos::judge::InvariantStatus;
 
 constexpr std::int64_t kCutUs = 10'000'000, kHealedUs = 20'000'000, kBackUs = 23'000'000;
 constexpr std::int64_t kRunEndUs = 30'000'000;
@@ -22,7 +22,7 @@ constexpr std::int64_t kRunEndUs = 30'000'000;
 History cut_cluster(const std::string& kind, const std::vector<std::string>& victims,
                     const std::vector<std::string>& peers) {
   History history;
-  for (const std::string& name : roulette::chaos::member_names(history.experiment)) {
+  for (const std::string& name : roulette::chaos::experiment::member_names(history.experiment)) {
     auto& event = history.events.up_down.emplace_back();
     event.name = name;
     event.up = true;
@@ -52,7 +52,7 @@ bool is_always_quorate(const History& history) {
 
 History delayed_cluster(const std::vector<std::string>& victims) {
   History history = cut_cluster("network-delay", victims, {});
-  for (auto& fault : history.faults) fault.parameters[roulette::chaos::kDelayMs] = 500;
+  for (auto& fault : history.faults) fault.parameters[roulette::chaos::fault::kDelayMs] = 500;
   return history;
 }
 
@@ -78,7 +78,7 @@ InvariantStatus continuity_of(History history, std::int64_t baseline_ms,
     payment.status = 202;
     payment.state = "signed";
   }
-  roulette::check::Findings findings(history, "quorum-continuity");
+  roulette::chaos::judge::Findings findings(history, "quorum-continuity");
   check_quorum_continuity(history, findings);
   const auto result = findings.result();
   REQUIRE(result.checked == 2);

@@ -9,7 +9,7 @@
 #include "tests/unit/check_run.h"
 #include "tests/unit/expected_finding.h"
 
-namespace roulette::check::test {
+namespace roulette::chaos::judge::test {
 namespace {
 
 using bitcoin::Transaction;
@@ -424,4 +424,4 @@ TEST_CASE("a run whose environment does not show its programs and distances is i
   }
 }
 
-}  // namespace roulette::check::test
+}  // namespace roulette::chaos::judge::test

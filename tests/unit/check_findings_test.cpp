@@ -1,14 +1,14 @@
 // Findings as data, their wording, the coverage of a verdict, and requests that got no answer.
 #include <catch2/catch.hpp>
 
-#include "chaos/judge/cluster/timelines.h"
+#include "chaos/cluster/judge/timelines.h"
 #include "chaos/judge/stated_verdict.h"
-#include "chaos/judge/system/system_records.h"
 #include "chaos/judge/verdict_summary.h"
+#include "chaos/workload/payments/judge/system_records.h"
 #include "tests/unit/check_run.h"
 #include "tests/unit/expected_finding.h"
 
-namespace roulette::check::test {
+namespace roulette::chaos::judge::test {
 namespace {
 
 Run paying_twice() {
@@ -44,26 +44,26 @@ Records with_an_unanswered_request() {
 }
 
 Verdict measured_on_cluster(RulesVersion rules) {
-  auto history = with_an_unanswered_request<History>();
+  auto history = with_an_unanswered_request<cluster::History>();
   history.rules = rules;
-  BroadcastResult& sent = history.events.broadcast_results.emplace_back();
+  cluster::BroadcastResult& sent = history.events.broadcast_results.emplace_back();
   sent.withdrawal_id = "done";
   sent.outcome = "accepted";
   sent.t_us = 1'010'000;
   Verdict verdict;
-  measure_cluster(history, verdict);
+  cluster::measure_cluster(history, verdict);
   return verdict;
 }
 
 Verdict measured_on_service(RulesVersion rules) {
-  auto history = with_an_unanswered_request<SystemHistory>();
+  auto history = with_an_unanswered_request<workload::payments::SystemHistory>();
   history.rules = rules;
-  const auto plan = std::make_shared<chaos::SystemPlan>();
+  const auto plan = std::make_shared<experiment::SystemPlan>();
   plan->payment.accepted = {202};
   plan->payment.refused = {409};
   history.experiment.system = plan;
   Verdict verdict;
-  measure_payments(history, service_progress(history), verdict);
+  measure_payments(history, workload::payments::service_progress(history), verdict);
   return verdict;
 }
 
@@ -96,12 +96,12 @@ TEST_CASE("an expected finding with a mistyped argument fails its test", "[!shou
 
 TEST_CASE("a template takes arguments, references and causes, and leaves a user's text alone") {
   const Finding missing("file-missing", {{"file", "{file} [x] %s"}});
-  CHECK(check::text_of(missing) == "{file} [x] %s is missing");
-  CHECK(check::text_of(Finding("interrupted", {{"why", ""}})) == "interrupted");
-  CHECK(check::text_of(Finding("record-torn", {{"at", RecordRef{"faults.ndjson", 3}}})) ==
+  CHECK(text_of(missing) == "{file} [x] %s is missing");
+  CHECK(text_of(Finding("interrupted", {{"why", ""}})) == "interrupted");
+  CHECK(text_of(Finding("record-torn", {{"at", RecordRef{"faults.ndjson", 3}}})) ==
         "faults.ndjson:3: the last line is truncated");
   const Finding nested = Finding("faults-unreadable").because(missing);
-  CHECK(check::text_of(nested) == "{file} [x] %s is missing: no fault is proven");
+  CHECK(text_of(nested) == "{file} [x] %s is missing: no fault is proven");
   CHECK_FALSE(remedy_of(missing).empty());
   CHECK(remedy_of(nested) == remedy_of(missing));
 }
@@ -152,10 +152,10 @@ TEST_CASE("a request that was never answered counts in the latency figures until
 }
 
 TEST_CASE("a signing session that never completed counts in the latency figures") {
-  auto history = with_an_unanswered_request<History>();
+  auto history = with_an_unanswered_request<cluster::History>();
   history.events.opened.emplace_back().t_us = 2'000'000;
   Verdict verdict;
-  measure_cluster(history, verdict);
+  cluster::measure_cluster(history, verdict);
   CHECK(verdict.signing_disturbed.unanswered == 1);
   CHECK(verdict.signing_disturbed.max == 7000);
 }
@@ -183,4 +183,4 @@ TEST_CASE("a stated verdict may differ in its sentences, and in no other value")
         Match::Differs);
 }
 
-}  // namespace roulette::check::test
+}  // namespace roulette::chaos::judge::test

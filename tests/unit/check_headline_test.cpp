@@ -4,7 +4,7 @@
 #include "check_run.h"
 #include "tests/unit/expected_finding.h"
 
-namespace roulette::check::test {
+namespace roulette::chaos::judge::test {
 
 TEST_CASE("a verdict's headline counts kills and payments, and says that none was lost") {
   Run run;
@@ -46,4 +46,4 @@ TEST_CASE("what was required and not exercised is a reason, and else did not app
   CHECK(not_applicable(verdict)[0].starts_with("safe-refusal ("));
 }
 
-}  // namespace roulette::check::test
+}  // namespace roulette::chaos::judge::test

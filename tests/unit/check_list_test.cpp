@@ -7,7 +7,7 @@
 #include "chaos/judge/record_reader.h"
 #include "tests/unit/check_run.h"
 
-namespace roulette::check::test {
+namespace roulette::chaos::judge::test {
 namespace {
 
 struct BareRecords : RunRecords {
@@ -102,4 +102,4 @@ TEST_CASE("no list of checkers passes a run that the judge's own checks doubt") 
   }
 }
 
-}  // namespace roulette::check::test
+}  // namespace roulette::chaos::judge::test

@@ -3,12 +3,12 @@
 
 #include <utility>
 
+#include "chaos/cluster/judge/restores.h"
 #include "chaos/experiment/schedule.h"
-#include "chaos/judge/cluster/restores.h"
 #include "tests/unit/check_run.h"
 #include "tests/unit/expected_finding.h"
 
-namespace roulette::check {
+namespace roulette::chaos::cluster {
 namespace {
 
 constexpr std::int64_t kEnded = 1000, kGone = 1001, kRestored = 2000, kBack = 2500;
@@ -51,8 +51,8 @@ struct Lost {
     history.replicas = {replica};
   }
 
-  static FaultRecord fault_of(const std::string& victim) {
-    FaultRecord fault;
+  static judge::FaultRecord fault_of(const std::string& victim) {
+    judge::FaultRecord fault;
     fault.fault_id = 1;
     fault.role = "signer";
     fault.victim = victim;
@@ -67,44 +67,44 @@ struct Lost {
     return fault;
   }
   void tell(const std::string& name, const std::string& moment, std::int64_t t_us) {
-    FaultMoment told;
+    judge::FaultMoment told;
     told.t_us = t_us;
     told.name = name;
     told.moment = moment;
     told.fault_id = 1;
     history.events.moments.push_back(told);
   }
-  FaultMoment& told(std::size_t which) { return history.events.moments[which]; }
+  judge::FaultMoment& told(std::size_t which) { return history.events.moments[which]; }
   LedgerCommand& payment() { return history.replicas[0].entries[0].commands[0]; }
 
-  [[nodiscard]] Reasons weighed() const {
-    Reasons out;
+  [[nodiscard]] judge::Reasons weighed() const {
+    judge::Reasons out;
     weigh_lost_shares(history, out);
     return out;
   }
   // signer-0's proves nothing, and fails nobody by that alone.
-  void unproven(const Finding& why) const {
-    CHECK(test::is_finding(unrestored_share(history, history.faults[0]), why));
+  void unproven(const judge::Finding& why) const {
+    CHECK(judge::test::is_finding(unrestored_share(history, history.faults[0]), why));
     CHECK(weighed().fail.empty());
     CHECK(told_of_lost_shares(history).ends_with(", 1 SIGNS AGAIN"));
   }
-  void fails(const Finding& why) const {
-    const Reasons reasons = weighed();
+  void fails(const judge::Finding& why) const {
+    const judge::Reasons reasons = weighed();
     REQUIRE(reasons.fail.size() == 1);
-    CHECK(test::is_finding(reasons.fail.front(), why));
+    CHECK(judge::test::is_finding(reasons.fail.front(), why));
   }
 };
 
 // The first fault of the made run took signer-1's share, which it had again before it was back.
-test::Run run_with_lost_share() {
-  test::Run run;
-  run.experiment.faults[0].recover.how = chaos::RecoverHow::Restored;
-  run.facts.schedule_hash = to_hex(chaos::draw_schedule(run.experiment).hash);
+judge::test::Run run_with_lost_share() {
+  judge::test::Run run;
+  run.experiment.faults[0].recover.how = targets::RecoverHow::Restored;
+  run.facts.schedule_hash = to_hex(experiment::draw_schedule(run.experiment).hash);
   run.line("faults.ndjson", {{"fault_id", 1}})["recover"] = "restored";
-  const test::json who{{"fault_id", 1}, {"name", "signer-1"}};
+  const judge::test::json who{{"fault_id", 1}, {"name", "signer-1"}};
   for (const auto& [moment, at_ms] :
        {std::pair{"share_gone", 12'600}, std::pair{"share_restored", 12'800}}) {
-    test::json fields = who;
+    judge::test::json fields = who;
     fields["moment"] = moment;
     run.add_event(at_ms, "tool-0", "fault", fields);
   }
@@ -113,7 +113,7 @@ test::Run run_with_lost_share() {
 
 TEST_CASE("shares are back when a payment is signed with them") {
   Lost run;
-  for (const FaultRecord& fault : run.history.faults)
+  for (const judge::FaultRecord& fault : run.history.faults)
     CHECK_FALSE(unrestored_share(run.history, fault));
   CHECK(run.weighed().fail.empty());
   CHECK(told_of_lost_shares(run.history) == "; 2 signers lost their shares at once and sign again");
@@ -153,7 +153,7 @@ TEST_CASE("a loss or a return that the log does not tell proves nothing") {
 
 TEST_CASE("only a signature with a share that was released since shows that a signer signs") {
   Lost run;
-  const Finding none("restored-share-unused");
+  const judge::Finding none("restored-share-unused");
   SECTION("a share from before") {
     run.history.events.released[0].t_us = kEnded - 1;
     run.unproven(none);
@@ -172,7 +172,7 @@ TEST_CASE("only a signature with a share that was released since shows that a si
   }
   SECTION("one that the ledger refused") {
     run.payment().outcome = "refused";
-    CHECK(test::is_finding(unrestored_share(run.history, run.history.faults[0]), none));
+    CHECK(judge::test::is_finding(unrestored_share(run.history, run.history.faults[0]), none));
   }
   SECTION("a journal that cannot be read") {
     run.history.sources[2].defects = {"torn"};
@@ -205,25 +205,25 @@ TEST_CASE("a signer that does not come back, or not to sign, fails the run") {
 }
 
 TEST_CASE("a run in which a share came back passes, and with a lie about it does not") {
-  test::Run run = run_with_lost_share();
+  judge::test::Run run = run_with_lost_share();
   SECTION("as it was") {
-    const Verdict verdict = run.judged();
+    const judge::Verdict verdict = run.judged();
     CHECK(verdict.reasons.empty());
     CHECK(verdict.headline.ends_with("; signer-1 lost its share and signs again"));
   }
   SECTION("it was never gone") {
     run.event({{"moment", "share_gone"}})["moment"] = "sent";
-    CHECK(run.judged().verdict == VerdictKind::Inconclusive);
+    CHECK(run.judged().verdict == judge::VerdictKind::Inconclusive);
   }
   SECTION("it came back when it served already") {
     run.event({{"moment", "share_restored"}})["t_us"] = run.event({{"moment", "sent"}})["t_us"];
-    CHECK(run.judged().verdict == VerdictKind::Inconclusive);
+    CHECK(run.judged().verdict == judge::VerdictKind::Inconclusive);
   }
   SECTION("its signer tells the loss itself") {
     run.event({{"moment", "share_gone"}})["process"] = "signer-1";
-    CHECK(run.judged().verdict != VerdictKind::Pass);
+    CHECK(run.judged().verdict != judge::VerdictKind::Pass);
   }
 }
 
 }  // namespace
-}  // namespace roulette::check
+}  // namespace roulette::chaos::cluster

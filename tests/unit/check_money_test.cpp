@@ -10,7 +10,7 @@
 #include "common/crypto/hash.h"
 #include "tests/unit/expected_finding.h"
 
-namespace roulette::check::test {
+namespace roulette::chaos::judge::test {
 namespace {
 
 constexpr auto kPass = InvariantStatus::Pass;
@@ -47,7 +47,7 @@ TEST_CASE("two outputs to one withdrawal in one transaction are a duplicate") {
 }
 
 // The third payment becomes a second one for the first one's order.
-static Run asked_anew(chaos::Expectation expect, std::int64_t amount_sat = 100'000) {
+static Run asked_anew(experiment::Expectation expect, std::int64_t amount_sat = 100'000) {
   Run::Options options;
   options.third_sat = amount_sat;
   Run run(options);
@@ -61,13 +61,13 @@ static Run asked_anew(chaos::Expectation expect, std::int64_t amount_sat = 100'0
 }
 
 TEST_CASE("an order paid under two keys is a duplicate, though each key is paid once") {
-  Run run = asked_anew(chaos::Expectation::Progress);
+  Run run = asked_anew(experiment::Expectation::Progress);
   expect_fail(run, "no-duplicate-payment", "state/chain.ndjson",
               {"order-paid-under-several-keys", {{"times", 2}}});
 }
 
 TEST_CASE("a duplicate that is expected is named, and its absence shows nothing") {
-  Run run = asked_anew(chaos::Expectation::Duplicate);
+  Run run = asked_anew(experiment::Expectation::Duplicate);
   const Verdict verdict = run.judged();
   CHECK(status_of(verdict, "no-duplicate-payment") == InvariantStatus::Pass);
   CHECK(has_note(invariant(verdict, "no-duplicate-payment"),
@@ -75,24 +75,24 @@ TEST_CASE("a duplicate that is expected is named, and its absence shows nothing"
                   {{"txids", std::vector{run.paid[0].txid, run.paid[2].txid}}}}));
   Run without;
   without.experiment.workload.idempotency = false;
-  without.experiment.expect = chaos::Expectation::Duplicate;
+  without.experiment.expect = experiment::Expectation::Duplicate;
   CHECK(status_of(without.judged(), "no-duplicate-payment") == InvariantStatus::Inconclusive);
 }
 
 TEST_CASE("a second payment under one key is a duplicate whatever was expected") {
-  Run run = asked_anew(chaos::Expectation::Duplicate);
+  Run run = asked_anew(experiment::Expectation::Duplicate);
   run.blocks[9] = {run.spend_spare(run.paid[0].script, run.paid[0].amount_sat)};
   expect_fail(run, "no-duplicate-payment", "state/chain.ndjson", "key-paid-again");
 }
 
 TEST_CASE("a key that replaces another where clients use keys makes the record unusable") {
-  Run run = asked_anew(chaos::Expectation::Progress);
+  Run run = asked_anew(experiment::Expectation::Progress);
   run.experiment.workload.idempotency = true;
   CHECK(status_of(run.judged(), "no-duplicate-payment") == InvariantStatus::Inconclusive);
 }
 
 TEST_CASE("a key that replaces one of another amount makes the record unusable") {
-  Run run = asked_anew(chaos::Expectation::Duplicate, 100'001);
+  Run run = asked_anew(experiment::Expectation::Duplicate, 100'001);
   CHECK(status_of(run.judged(), "no-duplicate-payment") == InvariantStatus::Inconclusive);
 }
 
@@ -235,7 +235,8 @@ TEST_CASE("an interrupted run does not call unsettled withdrawals lost") {
 TEST_CASE("a declared lasting quorum loss may leave withdrawals and names them") {
   Run run;
   drop_payment_of_3(run);
-  for (chaos::FaultRule& rule : run.experiment.faults) rule.recover.how = chaos::RecoverHow::None;
+  for (experiment::FaultRule& rule : run.experiment.faults)
+    rule.recover.how = targets::RecoverHow::None;
   for (json& fault : run.files["faults.ndjson"]) fault["recover"] = "none";
   const Verdict verdict = run.judged();
   CHECK(status_of(verdict, "no-lost-withdrawal") == kPass);
@@ -448,4 +449,4 @@ TEST_CASE("a payment that does not come from the wallet is seen") {
   expect_fail(run, "chain-matches-ledger", kChain, "paid-from-other-wallet");
 }
 
-}  // namespace roulette::check::test
+}  // namespace roulette::chaos::judge::test

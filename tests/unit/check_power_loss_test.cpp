@@ -1,11 +1,11 @@
 // What a fault's line must say for a power loss to count, and what the tool's log must say of it.
 #include <catch2/catch.hpp>
 
-#include "chaos/judge/cluster/told.h"
+#include "chaos/cluster/judge/told.h"
 #include "chaos/judge/fault_proof.h"
 #include "tests/unit/expected_finding.h"
 
-using namespace roulette::check;
+using namespace roulette::chaos::judge;
 
 namespace {
 
@@ -19,7 +19,7 @@ FaultRecord power_loss() {
   fault.send_result = 0;
   fault.sent_us = 1000;
   fault.wtermsig = 9;
-  fault.dropped = roulette::chaos::PowerLoss{
+  fault.dropped = roulette::chaos::power::PowerLoss{
       .files = 1, .writes = 2, .bytes = 300, .writes_seen = 9, .syncs_seen = 4, .doubt = ""};
   return fault;
 }
@@ -29,10 +29,10 @@ FaultRecord power_loss() {
 TEST_CASE("a power loss is proven by the death and by what was dropped") {
   FaultRecord fault = power_loss();
   CHECK_FALSE(proof_defect(fault));
-  fault.dropped = roulette::chaos::PowerLoss{};
+  fault.dropped = roulette::chaos::power::PowerLoss{};
   fault.dropped->syncs_seen = 1;  // all was synced: a fact, no defect
   CHECK_FALSE(proof_defect(fault));
-  fault.dropped = roulette::chaos::PowerLoss{};
+  fault.dropped = roulette::chaos::power::PowerLoss{};
   CHECK(test::is_finding(proof_defect(fault), "power-loss-unwatched"));
   fault.dropped->writes_seen = 7;
   fault.dropped->doubt = "table is mapped for writing";
@@ -49,23 +49,23 @@ TEST_CASE("a power loss is proven by the death and by what was dropped") {
 }
 
 TEST_CASE("what was dropped stands in the tool's log at the victim's end, too") {
-  History history;
+  roulette::chaos::cluster::History history;
   const FaultRecord fault = power_loss();
-  CHECK(untold_loss(history, fault).has_value());
+  CHECK(roulette::chaos::cluster::untold_loss(history, fault).has_value());
   Exited end;
   end.name = "signer-1";
   end.t_us = 1500;
   end.signal = 9;
   end.dropped = fault.dropped;
   history.events.exited = {end};
-  CHECK_FALSE(untold_loss(history, fault).has_value());
+  CHECK_FALSE(roulette::chaos::cluster::untold_loss(history, fault).has_value());
   history.events.exited[0].dropped->writes = 0;
-  CHECK(untold_loss(history, fault).has_value());
+  CHECK(roulette::chaos::cluster::untold_loss(history, fault).has_value());
   history.events.exited = {end};
   history.events.exited[0].name = "signer-2";
-  CHECK(untold_loss(history, fault).has_value());
+  CHECK(roulette::chaos::cluster::untold_loss(history, fault).has_value());
   FaultRecord kill = fault;
   kill.signal = "SIGKILL";
   kill.dropped.reset();
-  CHECK_FALSE(untold_loss(history, kill).has_value());
+  CHECK_FALSE(roulette::chaos::cluster::untold_loss(history, kill).has_value());
 }

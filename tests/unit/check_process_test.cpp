@@ -4,16 +4,16 @@
 
 #include <algorithm>
 
-#include "chaos/judge/cluster/timelines.h"
-#include "chaos/judge/cluster/token_faults.h"
-#include "chaos/judge/cluster/told.h"
+#include "chaos/cluster/judge/timelines.h"
+#include "chaos/cluster/judge/token_faults.h"
+#include "chaos/cluster/judge/told.h"
 #include "check_run.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/script.h"
 #include "common/crypto/hash.h"
 #include "tests/unit/expected_finding.h"
 
-namespace roulette::check::test {
+namespace roulette::chaos::judge::test {
 namespace {
 
 constexpr auto kPass = InvariantStatus::Pass;
@@ -140,7 +140,7 @@ TEST_CASE("503 quorum-lost while a quorum stood steadily is a refusal without a 
   // Where signing takes half a second before anybody is struck, a coordinator may still believe,
   // two seconds after the signers went on, that they are gone.
   run.delay_signing(0, 500);
-  CHECK(status_of(run.judged(), "quorum-continuity") != check::InvariantStatus::Fail);
+  CHECK(status_of(run.judged(), "quorum-continuity") != InvariantStatus::Fail);
 }
 
 // Withdrawal 3, signed at 17 413, reaches the node at this moment instead; -1: nobody ever said so.
@@ -273,7 +273,7 @@ TEST_CASE("a run that never lost its quorum does not exercise refusal") {
 }
 
 TEST_CASE("a signer without its key is gone from the first call recorded to have met the fault") {
-  History history;
+  cluster::History history;
   history.experiment.cluster.scheme = "hsm";
   history.experiment.cluster.signers = history.experiment.cluster.threshold = 1;
   FaultRecord fault;
@@ -283,10 +283,10 @@ TEST_CASE("a signer without its key is gone from the first call recorded to have
   fault.token_back_us = 13'000'000;
   const auto lost = [&] {
     history.faults = {fault};
-    return Timelines(history).quorum_lost(history.experiment.cluster, {0, 60'000'000});
+    return cluster::Timelines(history).quorum_lost(history.experiment.cluster, {0, 60'000'000});
   };
   CHECK(lost().empty());  // nothing but the tool's word
-  std::vector<TokenAnswer>& answers = history.tokens["signer-0"];
+  std::vector<cluster::TokenAnswer>& answers = history.tokens["signer-0"];
   answers = {{{}, 9'000'000, "refuse"}, {{}, 10'500'000, "slow"}, {{}, 14'000'000, "refuse"}};
   CHECK(lost().empty());  // before, another fault's, behind it
   answers.push_back({{}, 11'000'000, "refuse"});
@@ -306,8 +306,8 @@ TEST_CASE("a signer without its key is gone from the first call recorded to have
 }
 
 // A signer with its key in a token that hung from 11 s (sent at 10 s) to `back_ms`; patience 2 s.
-History hung_token(std::int64_t back_ms) {
-  History history;
+cluster::History hung_token(std::int64_t back_ms) {
+  cluster::History history;
   history.experiment.cluster.scheme = "hsm";
   history.experiment.cluster.signers = history.experiment.cluster.threshold = 1;
   history.experiment.cluster.token_patience_ms = 2000;
@@ -330,38 +330,39 @@ Exited exited_at(std::int64_t ms, std::int64_t code = 2) {
 }
 
 TEST_CASE("a token that hangs excuses the end of its own signer, by patience and code alone") {
-  const History history = hung_token(16'000);
-  CHECK(ended_by_token(history, exited_at(13'000)));
-  CHECK(ended_by_token(history, exited_at(12'800)));  // the patience began before the line
-  CHECK_FALSE(ended_by_token(history, exited_at(12'700)));  // it had patience left
-  CHECK(ended_by_token(history, exited_at(16'900)));        // seen late
-  CHECK_FALSE(ended_by_token(history, exited_at(17'100)));  // its token answered again
-  CHECK_FALSE(ended_by_token(history, exited_at(13'000, 1)));
+  const cluster::History history = hung_token(16'000);
+  CHECK(cluster::ended_by_token(history, exited_at(13'000)));
+  CHECK(cluster::ended_by_token(history, exited_at(12'800)));  // the patience began before the line
+  CHECK_FALSE(cluster::ended_by_token(history, exited_at(12'700)));  // it had patience left
+  CHECK(cluster::ended_by_token(history, exited_at(16'900)));        // seen late
+  CHECK_FALSE(cluster::ended_by_token(history, exited_at(17'100)));  // its token answered again
+  CHECK_FALSE(cluster::ended_by_token(history, exited_at(13'000, 1)));
   Exited killed = exited_at(13'000);
   killed.signal = 6;
-  CHECK_FALSE(ended_by_token(history, killed));
+  CHECK_FALSE(cluster::ended_by_token(history, killed));
   Exited other = exited_at(13'000);
   other.name = "signer-1";
-  CHECK_FALSE(ended_by_token(history, other));
-  CHECK_FALSE(ended_by_token(hung_token(12'700), exited_at(13'000)));  // shorter than its patience
-  History refusing = history;
+  CHECK_FALSE(cluster::ended_by_token(history, other));
+  CHECK_FALSE(
+      cluster::ended_by_token(hung_token(12'700), exited_at(13'000)));  // shorter than its patience
+  cluster::History refusing = history;
   refusing.faults[0].signal = "token-refusing";
   refusing.tokens["signer-0"] = {{{}, 11'000'000, "refuse"}};
-  CHECK_FALSE(ended_by_token(refusing, exited_at(13'000)));
-  History unmet = history;
+  CHECK_FALSE(cluster::ended_by_token(refusing, exited_at(13'000)));
+  cluster::History unmet = history;
   unmet.tokens["signer-0"].clear();
-  CHECK_FALSE(ended_by_token(unmet, exited_at(13'000)));
+  CHECK_FALSE(cluster::ended_by_token(unmet, exited_at(13'000)));
 }
 
 TEST_CASE("a signer that a hung token ended is gone until it is started again") {
-  History history = hung_token(16'000);
+  cluster::History history = hung_token(16'000);
   const auto lost = [&] {
-    return Timelines(history).quorum_lost(history.experiment.cluster, {0, 60'000'000});
+    return cluster::Timelines(history).quorum_lost(history.experiment.cluster, {0, 60'000'000});
   };
   REQUIRE(lost().size() == 1);
   CHECK(lost().front().from == 11'000'000);
   CHECK(lost().front().to == 15'750'000);  // it lives on
-  CHECK(outlived_its_token(history, history.faults[0]));
+  CHECK(cluster::outlived_its_token(history, history.faults[0]));
   history.events.exited = {exited_at(13'000)};
   Spawned again;
   again.name = "signer-0";
@@ -370,9 +371,9 @@ TEST_CASE("a signer that a hung token ended is gone until it is started again") 
   REQUIRE(lost().size() == 1);
   CHECK(lost().front().from == 11'000'000);
   CHECK(lost().front().to == 16'100'000);
-  CHECK_FALSE(outlived_its_token(history, history.faults[0]));
-  History brief = hung_token(13'900);  // within what a busy machine may need
-  CHECK_FALSE(outlived_its_token(brief, brief.faults[0]));
+  CHECK_FALSE(cluster::outlived_its_token(history, history.faults[0]));
+  cluster::History brief = hung_token(13'900);  // within what a busy machine may need
+  CHECK_FALSE(cluster::outlived_its_token(brief, brief.faults[0]));
 }
 
 TEST_CASE("a loss in which nobody asked proves no refusal") {
@@ -637,10 +638,10 @@ namespace {
 InvariantResult checkpoints_of(const std::vector<std::uint64_t>& first,
                                const std::vector<std::uint64_t>& second,
                                std::int64_t second_started_us) {
-  History history;
+  cluster::History history;
   history.sources.push_back({kEvents, true, {}, 0});
   const auto tell = [&](const std::string& name, const std::string& event, std::uint64_t index) {
-    DigestEvent e;
+    cluster::DigestEvent e;
     e.process = name;
     e.boot = name == "ledger-1" && second_started_us > 0 && event != "checkpoint" ? "2" : name;
     e.t_us = static_cast<std::int64_t>(index);
@@ -649,7 +650,7 @@ InvariantResult checkpoints_of(const std::vector<std::uint64_t>& first,
     history.events.digests.push_back(e);
   };
   for (const auto& [name, told] : {std::pair{"ledger-0", first}, std::pair{"ledger-1", second}}) {
-    Replica replica;
+    cluster::Replica replica;
     replica.name = name;
     history.replicas.push_back(replica);
     for (const std::uint64_t index : told) tell(name, "checkpoint", index);
@@ -662,7 +663,7 @@ InvariantResult checkpoints_of(const std::vector<std::uint64_t>& first,
   history.events.lifecycle.push_back(started);
   Findings out(history, "ledger-replicas-agree");
   out.checked();
-  check_checkpoints_told(history, out);
+  cluster::check_checkpoints_told(history, out);
   return out.result();
 }
 
@@ -728,4 +729,4 @@ TEST_CASE("without the event log nothing about processes is known") {
   }
 }
 
-}  // namespace roulette::check::test
+}  // namespace roulette::chaos::judge::test

@@ -5,10 +5,10 @@
 #include <filesystem>
 #include <fstream>
 
-#include "chaos/judge/cluster/checkers.h"
-#include "chaos/judge/requirements.h"
+#include "chaos/cluster/judge/checkers.h"
+#include "chaos/cluster/judge/requirements.h"
 
-namespace roulette::check {
+namespace roulette::chaos::cluster {
 namespace {
 
 // The faults' lines, and what stands before them.
@@ -28,8 +28,8 @@ std::string fault(const std::string& target, const std::string& signal, const st
          "}\n";
 }
 
-chaos::Experiment parsed(const std::string& text) {
-  auto experiment = chaos::parse_experiment(text, "mine.yaml");
+experiment::Experiment parsed(const std::string& text) {
+  auto experiment = experiment::parse_experiment(text, "mine.yaml");
   INFO((experiment ? "" : experiment.error().message));
   REQUIRE(experiment);
   return *experiment;
@@ -119,7 +119,8 @@ TEST_CASE("a file in JSON gets its list too, and what no file says survives") {
 }
 
 TEST_CASE("a signing experiment gets no list of requirements") {
-  const auto experiment = chaos::load_experiment(ROULETTE_EXPERIMENTS "/signing/keeps-key.yaml");
+  const auto experiment =
+      experiment::load_experiment(ROULETTE_EXPERIMENTS "/signing/keeps-key.yaml");
   REQUIRE(experiment);
   const auto complete = with_requirements(*experiment);
   REQUIRE(complete);
@@ -130,7 +131,7 @@ TEST_CASE("the shipped experiments without a list must show all fifteen, in the 
   std::size_t without = 0;
   for (const auto& entry : std::filesystem::directory_iterator(ROULETTE_EXPERIMENTS)) {
     if (entry.is_directory()) continue;  // a user's system has no `require`
-    const auto experiment = chaos::load_experiment(entry.path().string());
+    const auto experiment = experiment::load_experiment(entry.path().string());
     INFO(entry.path());
     REQUIRE(experiment);
     const auto complete = with_requirements(*experiment);
@@ -143,4 +144,4 @@ TEST_CASE("the shipped experiments without a list must show all fifteen, in the 
   CHECK(without >= 2);
 }
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::cluster

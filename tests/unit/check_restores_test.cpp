@@ -1,10 +1,10 @@
 // A signer that lost everything: what shows that it is back, and what gives it away.
 #include <catch2/catch.hpp>
 
-#include "chaos/judge/cluster/restores.h"
+#include "chaos/cluster/judge/restores.h"
 #include "tests/unit/expected_finding.h"
 
-namespace roulette::check {
+namespace roulette::chaos::cluster {
 namespace {
 
 constexpr std::int64_t kBack = 1000;
@@ -26,7 +26,7 @@ struct Drilled {
     for (const char* file : {"events.ndjson", "state/ledger-0.ndjson", "state/signer-0.ndjson",
                              "state/signer-1.ndjson", "state/signer-2.ndjson"})
       history.sources.push_back({file, true, {}, 0});
-    FaultRecord fault;
+    judge::FaultRecord fault;
     fault.fault_id = 1;
     fault.role = "signer";
     fault.victim = "signer-1";
@@ -43,7 +43,7 @@ struct Drilled {
       Journal journal;
       journal.signer = "signer-" + std::to_string(i);
       journal.source = static_cast<std::uint16_t>(2 + i);
-      journal.heads = stored(heads(journal.signer + " ", 9));
+      journal.heads = scratch::stored(heads(journal.signer + " ", 9));
       history.journals.push_back(journal);
       history.shares.push_back({journal.signer, {{1, 1}, {5, 2}}, false, 0});
     }
@@ -64,15 +64,15 @@ struct Drilled {
     return {history.journals[signer].signer, history.journals[signer].heads[length - 1], length,
             epoch};
   }
-  [[nodiscard]] Reasons weighed() const {
-    Reasons out;
+  [[nodiscard]] judge::Reasons weighed() const {
+    judge::Reasons out;
     weigh_restores(history, out);
     return out;
   }
-  void fails(const Finding& why) const {
-    const Reasons reasons = weighed();
+  void fails(const judge::Finding& why) const {
+    const judge::Reasons reasons = weighed();
     REQUIRE_FALSE(reasons.fail.empty());
-    CHECK(test::is_finding(reasons.fail.front(), why));
+    CHECK(judge::test::is_finding(reasons.fail.front(), why));
   }
 };
 
@@ -159,4 +159,4 @@ TEST_CASE("between two share epochs nobody signs with the other one's signers") 
 }
 
 }  // namespace
-}  // namespace roulette::check
+}  // namespace roulette::chaos::cluster

@@ -2,10 +2,10 @@
 // changes one record. tests/live/dkls_records.py changes the records of a real run.
 #include <catch2/catch.hpp>
 
-#include "chaos/judge/cluster/checkers.h"
+#include "chaos/cluster/judge/checkers.h"
 #include "tests/unit/expected_finding.h"
 
-namespace roulette::check::test {
+namespace roulette::chaos::judge::test {
 namespace {
 
 // G, 2G and their sum.
@@ -21,7 +21,7 @@ EventHead logged_by(std::size_t signer, std::uint32_t line) {
   return {{0, line}, 0, 0, kSigners[signer], "boot of " + kSigners[signer]};
 }
 
-struct Session : History {
+struct Session : cluster::History {
   Session() {
     sources.push_back({"events.ndjson", true, {}, 0});
     experiment.cluster.threshold = 2;
@@ -37,17 +37,17 @@ struct Session : History {
     }
   }
 
-  RoundComputed& round(std::size_t signer, std::size_t number) {
+  cluster::RoundComputed& round(std::size_t signer, std::size_t number) {
     return events.rounds.at(3 * signer + number - 1);
   }
 
   void add_share(std::uint32_t signer) {
-    SigningRecord record;
+    cluster::SigningRecord record;
     record.session_digest = "session";
     record.nonces = {kPoints[signer] + kSum};
     journals.emplace_back().signer = kSigners[signer];
     journals.back().records.push_back(record);
-    ShareEvent& share = events.released.emplace_back();
+    cluster::ShareEvent& share = events.released.emplace_back();
     static_cast<EventHead&>(share) = logged_by(signer, 40 + signer);
     share.signer = kSigners[signer];
     share.session_digest = "session";
@@ -61,7 +61,7 @@ struct Session : History {
   }
 };
 
-using Check = void (*)(const History&, Findings&);
+using Check = void (*)(const cluster::History&, Findings&);
 
 InvariantResult result_of(Check check, const Session& session) {
   Findings out(session, "invariant");
@@ -93,7 +93,7 @@ const Finding kNoSecondRound("round-not-logged", {{"signer", "signer-0"}, {"roun
 
 TEST_CASE("a nonce point must come from its own signer's second round, for its own input") {
   expect_violations(
-      check_nonce_points,
+      cluster::check_nonce_points,
       {{"a journal record has a point that nobody logged",
         [](Session& s) { s.journals[0].records[0].nonces = {kSum + kSum}; }, kNoSecondRound},
        {"a journal record is of another session",
@@ -112,9 +112,9 @@ TEST_CASE("a nonce point must come from its own signer's second round, for its o
 
 TEST_CASE("a signer uses a session id once, and for the request that its peers use it for") {
   expect_violations(
-      check_session_ids,
+      cluster::check_session_ids,
       {{"a signer uses it again for the same request",
-        [](Session& s) { s.events.rounds.push_back(RoundComputed(s.round(0, 2))); },
+        [](Session& s) { s.events.rounds.push_back(cluster::RoundComputed(s.round(0, 2))); },
         {"session-id-repeated", {{"signer", "signer-0"}}}},
        {"the peer uses it for another request",
         [](Session& s) { s.round(1, 2).session_digest = "other"; },
@@ -128,7 +128,7 @@ TEST_CASE("a signer uses a session id once, and for the request that its peers u
 
 TEST_CASE("seeds are made once, shared with the peer, and used in each round once") {
   expect_violations(
-      check_seeds,
+      cluster::check_seeds,
       {{"the same seeds are made twice",
         [](Session& s) {
           s.events.seeds_made.push_back({logged_by(0, 50), kSigners[1], "seed"});
@@ -147,7 +147,7 @@ TEST_CASE("seeds are made once, shared with the peer, and used in each round onc
         [](Session& s) { s.events.rounds.pop_back(); },
         {"round-not-logged", {{"signer", "signer-1"}, {"round", 3}}}},
        {"the last round is computed twice",
-        [](Session& s) { s.events.rounds.push_back(RoundComputed(s.round(1, 3))); },
+        [](Session& s) { s.events.rounds.push_back(cluster::RoundComputed(s.round(1, 3))); },
         {"round-out-of-order", {{"signer", "signer-1"}, {"round", 3}}}},
        {"they are used after a check failed with their peer",
         [](Session& s) { s.fail_check("extension", "signer-1"); },
@@ -158,10 +158,10 @@ TEST_CASE("a failed check that does not concern the seeds is inconclusive, and n
   for (const auto& [check, peer] : {std::pair{"extension", "signer-2"}, {"seal", "signer-1"}}) {
     Session session;
     session.fail_check(check, peer);
-    const InvariantResult result = result_of(check_seeds, session);
+    const InvariantResult result = result_of(cluster::check_seeds, session);
     CHECK(result.status == InvariantStatus::Inconclusive);
     CHECK(has_note(result, {"protocol-check-failed", {{"check", check}}}));
   }
 }
 
-}  // namespace roulette::check::test
+}  // namespace roulette::chaos::judge::test

@@ -9,10 +9,10 @@
 #include <unistd.h>
 #include <catch2/catch.hpp>
 
+#include "chaos/cluster/judge/checkers.h"
+#include "chaos/cluster/judge/journal_chain.h"
+#include "chaos/cluster/sim/soft_ecdsa.h"
 #include "chaos/experiment/schedule.h"
-#include "chaos/judge/cluster/checkers.h"
-#include "chaos/judge/cluster/journal_chain.h"
-#include "chaos/sim/soft_ecdsa.h"
 #include "common/base/assert.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/chain_facts.h"
@@ -28,7 +28,7 @@
 #include "common/wire/commands.h"
 #include "tests/unit/expected_finding.h"
 
-namespace roulette::check::test {
+namespace roulette::chaos::judge::test {
 namespace {
 
 using bitcoin::Transaction;
@@ -213,21 +213,21 @@ void Run::make_experiment() {
   experiment.cluster.etcd = 3;
   experiment.workload.duration_s = 10;
   experiment.workload.undisturbed_s = 2;
-  chaos::FaultRule kill;
+  experiment::FaultRule kill;
   const auto victim = static_cast<std::uint16_t>(in_token() ? 0 : 1);
   kill.target.index = {victim};
-  kill.trigger = chaos::PointTrigger{"signer.persist.signing_record.after", 1,
+  kill.trigger = experiment::PointTrigger{"signer.persist.signing_record.after", 1,
                                      ProcessName{Role::Signer, victim}};
-  chaos::FaultRule pause;
+  experiment::FaultRule pause;
   pause.target.index = {0, 1};
-  pause.trigger = chaos::AtTrigger{4000};
-  pause.fault = chaos::Fault("SIGSTOP");
-  pause.recover = {chaos::RecoverHow::Continue, 3000};
+  pause.trigger = experiment::AtTrigger{4000};
+  pause.fault = fault::Fault("SIGSTOP");
+  pause.recover = {targets::RecoverHow::Continue, 3000};
   pause.over_budget = true;
   if (in_token()) {
     pause.target.index = {0};
-    pause.fault = chaos::Fault("token-refusing");
-    for (const NamedChecker& named : all_checkers()) {
+    pause.fault = fault::Fault("token-refusing");
+    for (const cluster::NamedChecker& named : cluster::all_checkers()) {
       if (named.id != std::string("nonce-never-reused")) experiment.require.emplace_back(named.id);
     }
   }
@@ -236,7 +236,7 @@ void Run::make_experiment() {
   experiment.floor.kills = in_token() ? 2 : 3;
   experiment.floor.points = 2;
   experiment.steady_state = {{"settle-rate", "settled_per_second", 0.1, 10}};
-  facts.schedule_hash = to_hex(chaos::draw_schedule(experiment).hash);
+  facts.schedule_hash = to_hex(experiment::draw_schedule(experiment).hash);
   for (const char* role : {"bitcoind", "coordinator", "etcd", "ledger", "signer"})
     facts.memory_mb[role] = 12.5;
 }
@@ -268,7 +268,7 @@ TxOut Run::created(const bitcoin::OutPoint& outpoint) const {
 }
 
 Bytes Run::signature(const Hash32& message) const {
-  if (in_token()) return sim::SoftEcdsa(secret_).der(message);
+  if (in_token()) return cluster::sim::SoftEcdsa(secret_).der(message);
   const auto secret = crypto::output_secret(Secret<32>(secret_));
   ROULETTE_ASSERT(secret.ok());
   const auto made = crypto::schnorr_sign(*secret, message, {});
@@ -582,11 +582,12 @@ void Run::make_events() {
 
 void Run::make_faults() {
   auto& out = files["faults.ndjson"];
-  for (const chaos::FaultInstance& instance : chaos::draw_schedule(experiment).instances) {
+  for (const experiment::FaultInstance& instance :
+       experiment::draw_schedule(experiment).instances) {
     const bool kill = instance.fault.text() == "SIGKILL";
     const bool stop = instance.fault.text() == "SIGSTOP";
     const double sent = kill ? 12'501 : 14'000;
-    for (const chaos::Victim& victim : instance.victims) {
+    for (const targets::Victim& victim : instance.victims) {
       json proof{{"send_result", 0},
                  {"sent_us", us(sent)},
                  {"wtermsig", kill ? json(9) : json(nullptr)},
@@ -921,10 +922,11 @@ void Run::resolve_journals() {
     Hash32 head{};
     for (json& line : lines) {
       if (line.value("kind", "") == "provisioned") {
-        head = next_head(head, ProvisionedRecord{line.at("signer"), line.at("cluster_id"),
-                                                 line.at("threshold_key"), line.at("share_epoch")});
+        head = cluster::next_head(
+            head, cluster::ProvisionedRecord{line.at("signer"), line.at("cluster_id"),
+                                             line.at("threshold_key"), line.at("share_epoch")});
       } else {
-        SigningRecord record;
+        cluster::SigningRecord record;
         record.session_digest = line.at("session_digest").get<std::string>();
         for (const json& nonce : line.at("nonces"))
           record.nonces.emplace_back(nonce.get<std::string>());
@@ -936,7 +938,7 @@ void Run::resolve_journals() {
               {input.at("outpoint").get<std::string>(), input.at("amount_sat"),
                input.at("script").get<std::string>()});
         }
-        head = next_head(head, record);
+        head = cluster::next_head(head, record);
       }
       line["head"] = to_hex(head);
       own.push_back(to_hex(head));
@@ -1108,8 +1110,8 @@ std::string Run::write() {
 }
 
 void Run::take_journal(std::size_t records_left, std::int64_t back_at_ms) {
-  experiment.faults[0].recover.how = chaos::RecoverHow::RolledBack;
-  facts.schedule_hash = to_hex(chaos::draw_schedule(experiment).hash);
+  experiment.faults[0].recover.how = targets::RecoverHow::RolledBack;
+  facts.schedule_hash = to_hex(experiment::draw_schedule(experiment).hash);
   json& fault = line("faults.ndjson", {{"fault_id", 1}});
   fault.update({{"recover", "rolled-back"}, {"restarted_us", us(double(back_at_ms))}});
   add_event(back_at_ms, "tool-0", "fault",
@@ -1136,7 +1138,7 @@ void Run::keep_judged(const std::string& folder, const Verdict& verdict) const {
   const json extension{
       {"cluster", cluster},
       {"workload", {{"idempotency", experiment.workload.idempotency ? "keys" : "off"}}},
-      {"expect", chaos::expectation_name(experiment.expect)}};
+      {"expect", experiment::expectation_name(experiment.expect)}};
   std::ofstream(to / "experiment.yaml") << json{{"extensions", json::array({extension})}};
   std::ofstream(to / "journal.json") << json{{"format", "roulette-run"},
                                              {"version", 2},
@@ -1194,4 +1196,4 @@ void expect_open(Run& run, const std::string& id, const Finding& why) {
   CHECK(std::ranges::count(verdict.findings.inconclusive, id, &Finding::invariant) > 0);
 }
 
-}  // namespace roulette::check::test
+}  // namespace roulette::chaos::judge::test

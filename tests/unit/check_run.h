@@ -21,7 +21,7 @@
 #include "common/bitcoin/transaction.h"
 #include "common/crypto/scheme.h"
 
-namespace roulette::check::test {
+namespace roulette::chaos::judge::test {
 
 using nlohmann::json;
 
@@ -47,7 +47,7 @@ class Run {
   Run() : Run(Options{}) {}
   explicit Run(const Options& options);
 
-  chaos::Experiment experiment;
+  experiment::Experiment experiment;
   RunFacts facts;
   std::vector<Paid> paid;                                 // 0..3
   std::vector<std::vector<bitcoin::Transaction>> blocks;  // by height, without coinbases
@@ -147,4 +147,4 @@ void expect_fail(Run& run, const std::string& id, const std::string& file, const
 // The invariant cannot be judged, says why, and the run is no pass.
 void expect_open(Run& run, const std::string& id, const Finding& why);
 
-}  // namespace roulette::check::test
+}  // namespace roulette::chaos::judge::test

@@ -1,14 +1,14 @@
 // Planted violations of the invariants about keys, signatures, nonces, shares and policy.
 #include <catch2/catch.hpp>
 
-#include "chaos/judge/cluster/journal_chain.h"
+#include "chaos/cluster/judge/journal_chain.h"
 #include "check_run.h"
 #include "common/bitcoin/script.h"
 #include "common/crypto/hash.h"
 #include "signer/core/signer.h"
 #include "tests/unit/expected_finding.h"
 
-namespace roulette::check::test {
+namespace roulette::chaos::judge::test {
 namespace {
 
 constexpr auto kFail = InvariantStatus::Fail;
@@ -324,7 +324,7 @@ TEST_CASE("the checker's journal chain is the signer's own") {
   theirs.payload_digest = crypto::sha256(as_bytes("payload"));
   theirs.txid = bitcoin::txid(run.paid[1].tx);
   theirs.inputs.push_back({run.paid[1].tx.inputs[1].outpoint, run.paid[1].prevouts[1]});
-  SigningRecord ours;
+  cluster::SigningRecord ours;
   ours.session_digest = to_hex(theirs.session_digest);
   ours.nonces = {to_hex(theirs.own_nonces[0])};
   ours.withdrawal_id = to_hex(theirs.withdrawal_id.value());
@@ -333,14 +333,15 @@ TEST_CASE("the checker's journal chain is the signer's own") {
   ours.inputs = {{bitcoin::to_text(theirs.inputs[0].outpoint), theirs.inputs[0].prevout.amount_sat,
                   to_hex(theirs.inputs[0].prevout.script)}};
   const Hash32 before = crypto::sha256(as_bytes("before"));
-  CHECK(next_head(before, ours) == signer::chain_head(before, signer::encode_record(theirs)));
+  CHECK(cluster::next_head(before, ours) ==
+        signer::chain_head(before, signer::encode_record(theirs)));
   signer::Provisioned provisioned;
   provisioned.signer = SignerId(2);
   provisioned.cluster_id = "a cluster";
   provisioned.share_epoch = 3;
   provisioned.threshold_key.fill(2);
-  CHECK(next_head(
-            {}, ProvisionedRecord{"signer-2", "a cluster", to_hex(provisioned.threshold_key), 3}) ==
+  CHECK(cluster::next_head({}, cluster::ProvisionedRecord{"signer-2", "a cluster",
+                                                          to_hex(provisioned.threshold_key), 3}) ==
         signer::chain_head({}, signer::encode_record(provisioned)));
 }
 
@@ -605,4 +606,4 @@ TEST_CASE("without transactions.ndjson the policy is not judged") {
   CHECK(verdict.verdict == VerdictKind::Inconclusive);
 }
 
-}  // namespace roulette::check::test
+}  // namespace roulette::chaos::judge::test

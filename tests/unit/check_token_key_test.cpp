@@ -4,8 +4,8 @@
 // Invariant: which invariant (or, of a fault's proof, which reason) finds a lie stands in its test.
 #include <catch2/catch.hpp>
 
+#include "chaos/cluster/sim/soft_ecdsa.h"
 #include "chaos/experiment/schedule.h"
-#include "chaos/sim/soft_ecdsa.h"
 #include "check_run.h"
 #include "common/bitcoin/script.h"
 #include "common/bitcoin/spend.h"
@@ -13,7 +13,7 @@
 #include "common/crypto/hash.h"
 #include "tests/unit/expected_finding.h"
 
-namespace roulette::check::test {
+namespace roulette::chaos::judge::test {
 namespace {
 
 constexpr auto kEcdsa = crypto::SignatureForm::Ecdsa;
@@ -53,7 +53,7 @@ Bytes der_in(const Run& run, std::size_t i) {
 }
 
 Bytes high_s(const Run& run, std::size_t i) {
-  return *crypto::der_of(sim::with_other_s(*crypto::compact_of(der_in(run, i))));
+  return *crypto::der_of(cluster::sim::with_other_s(*crypto::compact_of(der_in(run, i))));
 }
 
 std::string text_of(const bitcoin::Transaction& tx) {
@@ -67,7 +67,7 @@ Bytes signed_for(const Run& run, std::size_t i, const std::string& whose, std::i
   prevouts[0].amount_sat = amount_sat;
   const auto hashes = bitcoin::sighashes(kEcdsa, run.paid[i].tx, prevouts);
   REQUIRE(hashes.ok());
-  return sim::SoftEcdsa(crypto::sha256(as_bytes(whose))).der(hashes->front(), again);
+  return cluster::sim::SoftEcdsa(crypto::sha256(as_bytes(whose))).der(hashes->front(), again);
 }
 
 std::string share_of(const std::string& der) {
@@ -104,9 +104,9 @@ std::string sign_again(Run& run) {
 
 // The second fault lets the token hang: its signer ends after two seconds, and is started again.
 void let_it_hang(Run& run) {
-  run.experiment.faults[1].fault = chaos::Fault("token-hangs");
+  run.experiment.faults[1].fault = fault::Fault("token-hangs");
   run.experiment.cluster.token_patience_ms = 2000;
-  run.facts.schedule_hash = to_hex(chaos::draw_schedule(run.experiment).hash);
+  run.facts.schedule_hash = to_hex(experiment::draw_schedule(run.experiment).hash);
   run.event({{"event", "down"}, {"why", "token-refusing"}})["why"] = "token-hangs";
   auto& calls = run.files[kToken];
   calls.resize(1);
@@ -207,7 +207,7 @@ TEST_CASE("a signature by another key breaks the policy, with that key beside it
   expect_fail(plain, "signing-policy-respected", kLedger, "signature-invalid");
   TokenRun shown;
   auto tx = resigned(shown, 0, theirs(shown));
-  const auto key = sim::SoftEcdsa(crypto::sha256(as_bytes("a thief"))).key();
+  const auto key = cluster::sim::SoftEcdsa(crypto::sha256(as_bytes("a thief"))).key();
   tx.inputs[0].witness[1].assign(key.begin(), key.end());
   shown.each_ledger([&](const std::string& file) {
     shown.line(file, {{"type", "withdrawal"}, {"key", "key-0"}})["signed_tx"] = text_of(tx);
@@ -352,4 +352,4 @@ TEST_CASE("a token that hangs ends its signer, and that alone is no unasked exit
   CHECK(has_reason(stayed.judged(), "token-timeout-ignored"));
 }
 
-}  // namespace roulette::check::test
+}  // namespace roulette::chaos::judge::test

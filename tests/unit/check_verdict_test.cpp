@@ -11,7 +11,7 @@
 #include "check_run.h"
 #include "tests/unit/expected_finding.h"
 
-namespace roulette::check::test {
+namespace roulette::chaos::judge::test {
 namespace {
 
 const std::string kFaults = "faults.ndjson";
@@ -261,18 +261,18 @@ TEST_CASE("what the tool says it struck besides the schedule must be recorded as
     if (e.value("fault_id", 0) == 1) e["fault_id"] = 77;
   }
   const std::string victim = run.files["faults.ndjson"][0]["victim"];
-  chaos::FaultInstance cell;
+  experiment::FaultInstance cell;
   cell.id = 77;
   cell.victims = {{"signer", victim}};
   cell.point = run.files["faults.ndjson"][0]["point"];
-  cell.fault = chaos::Fault("SIGKILL");
+  cell.fault = fault::Fault("SIGKILL");
   cell.trigger_process = cell.victims[0];
   run.facts.unscheduled = {cell};
   const Verdict as_said = run.judged();
   for (const char* code :
        {"fault-not-scheduled", "fault-not-fired", "fault-not-proven", "fault-without-record"})
     CHECK_FALSE(has_reason(as_said, {code, {{"fault", 77}}}));
-  run.facts.unscheduled[0].fault = chaos::Fault("SIGTERM");
+  run.facts.unscheduled[0].fault = fault::Fault("SIGTERM");
   CHECK(has_reason(run.judged(), {"drawn-other-signal", {{"signal", "SIGTERM"}}}));
   run.facts.unscheduled[0].id = 78;
   CHECK(has_reason(run.judged(), {"fault-without-record", {{"victim", victim}}}));
@@ -299,16 +299,16 @@ TEST_CASE("only what is required must be exercised, but a violation always fails
   run.experiment.require = {"no-duplicate-payment", "safe-refusal"};
   CHECK(run.judged().verdict == VerdictKind::Inconclusive);
   run.experiment.require = {"no-duplicate-payment"};
-  run.experiment.expect = chaos::Expectation::Refusal;
+  run.experiment.expect = experiment::Expectation::Refusal;
   CHECK(run.judged().verdict == VerdictKind::Inconclusive);
-  run.experiment.expect = chaos::Expectation::Progress;
+  run.experiment.expect = experiment::Expectation::Progress;
   run.answer(4)["id"] = run.paid[0].id;
   CHECK(run.judged().verdict == VerdictKind::Fail);
 }
 
 TEST_CASE("an experiment that expects refusal passes when it was refused as declared") {
   Run run;
-  run.experiment.expect = chaos::Expectation::Refusal;
+  run.experiment.expect = experiment::Expectation::Refusal;
   CHECK(run.judged().verdict == VerdictKind::Pass);
 }
 
@@ -324,7 +324,7 @@ TEST_CASE("reasons for fail stand before reasons for inconclusive") {
   run.facts.unasked_exits = {"somebody"};
   const Verdict verdict = run.judged();
   REQUIRE(verdict.reasons.size() == 2);
-  CHECK(verdict.reasons[0] == check::text_of(Finding("unasked-exit", {{"exit", "somebody"}})));
+  CHECK(verdict.reasons[0] == text_of(Finding("unasked-exit", {{"exit", "somebody"}})));
   CHECK(verdict.reasons[1] == "a problem");
 }
 
@@ -556,4 +556,4 @@ TEST_CASE("exit codes follow the verdict") {
   CHECK(verdict_exit_code(VerdictKind::Inconclusive) == 2);
 }
 
-}  // namespace roulette::check::test
+}  // namespace roulette::chaos::judge::test

@@ -8,8 +8,8 @@
 #include "tests/unit/expected_finding.h"
 
 using namespace roulette;
-using check::ClientRequest;
-using check::test::is_finding;
+using chaos::judge::ClientRequest;
+using chaos::judge::test::is_finding;
 
 namespace {
 
@@ -26,19 +26,20 @@ ClientRequest accepted(const char* intent, std::int64_t at_ms, const char* key =
 }
 
 // Of a fault that lasts from 5 s to 6 s and names the key "a".
-std::optional<check::Finding> defect_of(const char* signal, const std::vector<ClientRequest>& sent,
-                                        const std::optional<check::Finding>& of_others = {}) {
-  check::Stored<ClientRequest> history;
+std::optional<chaos::judge::Finding> defect_of(
+    const char* signal, const std::vector<ClientRequest>& sent,
+    const std::optional<chaos::judge::Finding>& of_others = {}) {
+  chaos::scratch::Stored<ClientRequest> history;
   for (const ClientRequest& request : sent) history.push_back(request);
-  check::FaultRecord fault;
+  chaos::judge::FaultRecord fault;
   fault.signal = signal;
   fault.sent_us = 5'000'000;
   fault.ready_us = 6'000'000;
   fault.parameters["for_ms"] = 2'000;
-  fault.seen.lists[chaos::kSeenKeys] = {"a"};
-  check::CheckerList list;
-  list.prove = [&](const check::FaultRecord&) { return of_others; };
-  check::prove_client_faults(list, history);
+  fault.seen.lists[chaos::fault::kSeenKeys] = {"a"};
+  chaos::judge::CheckerList list;
+  list.prove = [&](const chaos::judge::FaultRecord&) { return of_others; };
+  chaos::judge::prove_client_faults(list, history);
   return list.prove(fault);
 }
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <set>
 
-#include "chaos/sim/soft_ecdsa.h"
+#include "chaos/cluster/sim/soft_ecdsa.h"
 #include "common/crypto/frost_scheme.h"
 #include "common/crypto/musig2_scheme.h"
 #include "common/crypto/schemes.h"
@@ -56,11 +56,11 @@ Subject single_of(std::uint8_t seed) {
 
 // Every other seed gives high S, as a token does.
 Subject hsm_of(std::uint8_t seed) {
-  const auto token = std::make_shared<sim::SoftEcdsa>(sha256(Bytes{seed}));
+  const auto token = std::make_shared<chaos::cluster::sim::SoftEcdsa>(sha256(Bytes{seed}));
   Subject out;
   out.shares.push_back(hsm_share({token->key(), [token, seed](const Hash32& digest) {
     const CompactEcdsa low = token->sign(digest);
-    return Result<CompactEcdsa>(seed % 2 == 0 ? sim::with_other_s(low) : low);
+    return Result<CompactEcdsa>(seed % 2 == 0 ? chaos::cluster::sim::with_other_s(low) : low);
   }}));
   out.group = hsm_group(token->key()).value();
   return out;
@@ -365,7 +365,7 @@ TEST_CASE("a key in a token is dealt to nobody and is no share of bytes", "[sche
 }
 
 TEST_CASE("a token's signature is normalised, and a wrong one is no share", "[schemes]") {
-  const sim::SoftEcdsa token(sha256(as_bytes("token")));
+  const chaos::cluster::sim::SoftEcdsa token(sha256(as_bytes("token")));
   const auto group = hsm_group(token.key()).value();
   const auto session_of = [&](const Hash32& message) {
     const ByteSpan none[] = {ByteSpan()};
@@ -376,7 +376,7 @@ TEST_CASE("a token's signature is normalised, and a wrong one is no share", "[sc
   for (std::uint8_t i = 0; i < 64; ++i) {
     const Hash32 digest = sha256(Bytes{i});
     const CompactEcdsa low = token.sign(digest);
-    const CompactEcdsa given = i % 2 == 0 ? low : sim::with_other_s(low);
+    const CompactEcdsa given = i % 2 == 0 ? low : chaos::cluster::sim::with_other_s(low);
     high += given == low ? 0 : 1;
     const auto share = hsm_share({token.key(), [&](const Hash32&) {
       return Result<CompactEcdsa>(given);
@@ -385,7 +385,8 @@ TEST_CASE("a token's signature is normalised, and a wrong one is no share", "[sc
     CHECK(same(*share, low));
     // The same pair with the other S is ECDSA's, and not the network's.
     CHECK(ecdsa_verify(token.key(), digest, der_of(low).value()));
-    CHECK_FALSE(ecdsa_verify(token.key(), digest, der_of(sim::with_other_s(low)).value()));
+    CHECK_FALSE(
+        ecdsa_verify(token.key(), digest, der_of(chaos::cluster::sim::with_other_s(low)).value()));
   }
   CHECK(high == 32);
   const auto wrong = hsm_share({token.key(), [&](const Hash32&) {
@@ -397,7 +398,7 @@ TEST_CASE("a token's signature is normalised, and a wrong one is no share", "[sc
 }
 
 TEST_CASE("only strict DER is a signature: every other spelling of one is refused", "[schemes]") {
-  const sim::SoftEcdsa token(sha256(as_bytes("token")));
+  const chaos::cluster::sim::SoftEcdsa token(sha256(as_bytes("token")));
   for (std::uint8_t i = 0; i < 32; ++i) {
     const Hash32 digest = sha256(Bytes{i});
     const Bytes der = token.der(digest);

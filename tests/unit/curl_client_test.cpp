@@ -1,5 +1,5 @@
 // The libcurl client: one request for each call, and the response that belongs to it.
-#include "chaos/http/curl_client.h"
+#include "chaos/base/http/curl_client.h"
 
 #include <cstdlib>
 #include <thread>
@@ -14,7 +14,7 @@
 #include "tests/unit/scripted_server.h"
 
 using namespace roulette;
-using namespace roulette::system;
+using namespace roulette::chaos::base;
 using runtime::test::ScriptedServer;
 using Canned = ScriptedServer::Reply;
 
@@ -51,7 +51,8 @@ TEST_CASE("libcurl: a request goes to a Unix socket where one is named") {
   const std::string path = runtime::temporary_folder() / ("curl-" + std::to_string(::getpid()));
   const CurlRequest request{.url = "http://localhost/list", .unix_socket = path};
   CHECK(CurlClient::not_sent(curl_fetch(request).error()));
-  const runtime::Descriptor listener = bound_socket(unix_address(path).value());
+  const runtime::Descriptor listener =
+      chaos::tap::bound_socket(chaos::tap::unix_address(path).value());
   REQUIRE(::listen(listener.get(), 1) == 0);
   std::thread server([&listener] {
     pollfd waiting{listener.get(), POLLIN, 0};

@@ -5,13 +5,13 @@
 #include <filesystem>
 #include <fstream>
 
+#include "chaos/base/attestation/operator_key.h"
 #include "chaos/evidence/event_chain.h"
-#include "chaos/evidence/signing/operator_key.h"
 #include "chaos/evidence/ustar.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/process.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 namespace {
 
 namespace fs = std::filesystem;
@@ -281,4 +281,4 @@ TEST_CASE("of two who make an operator's key at the same moment, one is told tha
   CHECK(std::distance(fs::directory_iterator(folder.path), fs::directory_iterator()) == 1);
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

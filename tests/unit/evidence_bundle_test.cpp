@@ -5,11 +5,11 @@
 #include <filesystem>
 #include <fstream>
 
+#include "chaos/base/attestation/operator_key.h"
+#include "chaos/base/attestation/run_identity.h"
 #include "chaos/evidence/attached.h"
 #include "chaos/evidence/bundle.h"
 #include "chaos/evidence/bundle_files.h"
-#include "chaos/evidence/signing/operator_key.h"
-#include "chaos/evidence/signing/run_identity.h"
 #include "chaos/evidence/statement.h"
 #include "chaos/evidence/ustar.h"
 #include "chaos/evidence/views.h"
@@ -17,16 +17,16 @@
 #include "common/crypto/hash.h"
 #include "tests/unit/finished_run.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 namespace {
 
 namespace fs = std::filesystem;
-using check::test::Run;
+using judge::test::Run;
 
-using check::test::Finished;
-using check::test::key_of;
-using check::test::put;
-using check::test::text_of;
+using judge::test::Finished;
+using judge::test::key_of;
+using judge::test::put;
+using judge::test::text_of;
 
 std::string bundle_of(const std::string& folder, const std::string& key = "operator") {
   const auto bundle = make_bundle(folder, key_of(key));
@@ -89,7 +89,7 @@ TEST_CASE("a bundle of a finished run verifies, and says whose it is only under 
   const Verification found = verified(archive);
   INFO(all_of(found));
   REQUIRE(found.consistent());
-  CHECK(found.verdict->verdict == check::VerdictKind::Pass);
+  CHECK(found.verdict->verdict == judge::VerdictKind::Pass);
   CHECK(found.signer == fingerprint(key_of("operator").public_key()));
   CHECK_FALSE(found.pinned);
   CHECK(verified(archive, found.signer).pinned);
@@ -104,7 +104,7 @@ TEST_CASE("a failed run is bundled and verified like any other") {
   const Finished run(std::move(broken));
   const Verification found = verified(bundle_of(run.folder));
   CHECK(found.consistent());
-  CHECK(found.verdict->verdict == check::VerdictKind::Fail);
+  CHECK(found.verdict->verdict == judge::VerdictKind::Fail);
 }
 
 TEST_CASE("records that were changed after the run are not bundled") {
@@ -151,7 +151,7 @@ TEST_CASE("deep JSON or a long list in a run or a bundle is refused or doubted")
   run.sign_as_cluster();
   const Verification found = verified(bundle_of(run.folder));
   REQUIRE(found.consistent());
-  CHECK(found.verdict->verdict == check::VerdictKind::Inconclusive);
+  CHECK(found.verdict->verdict == judge::VerdictKind::Inconclusive);
 }
 
 TEST_CASE("what desktops, editors and sync tools leave in a run's folder changes nothing") {
@@ -164,7 +164,7 @@ TEST_CASE("what desktops, editors and sync tools leave in a run's folder changes
     put(run.folder, name, "left behind");
     put(run.folder, "state/" + name, "left behind");
   }
-  CHECK(check::judge_folder(run.folder).value().verdict == check::VerdictKind::Pass);
+  CHECK(judge::judge_folder(run.folder).value().verdict == judge::VerdictKind::Pass);
   CHECK(bundle_of(run.folder) == archive);
   // It was there when the run ended, and an older build listed it.
   std::string journal = text_of(run.folder + "/journal.json");
@@ -176,7 +176,7 @@ TEST_CASE("what desktops, editors and sync tools leave in a run's folder changes
   CHECK(verified(bundle_of(run.folder)).consistent());
   // A copy of a record by another name is none: somebody has to look at it.
   put(run.folder, "state/chain.sync-conflict-20260101.ndjson", "{}\n");
-  CHECK(check::judge_folder(run.folder).value().verdict == check::VerdictKind::Inconclusive);
+  CHECK(judge::judge_folder(run.folder).value().verdict == judge::VerdictKind::Inconclusive);
 }
 
 TEST_CASE("a run is bundled and verified whatever its folder is called") {
@@ -192,7 +192,7 @@ TEST_CASE("a run is bundled and verified whatever its folder is called") {
   fs::remove_all(own);
   INFO(all_of(found));
   CHECK(found.consistent());
-  CHECK(found.verdict->verdict == check::VerdictKind::Pass);
+  CHECK(found.verdict->verdict == judge::VerdictKind::Pass);
 }
 
 TEST_CASE("secrets, logs and process folders never get into a bundle") {
@@ -218,7 +218,7 @@ static std::string bundle_with_views(const std::string& archive, std::int64_t vi
     run = file.name.substr(0, file.name.find('/'));
     files.emplace(file.name.substr(run.size() + 1), file.content);
   }
-  const check::Verdict verdict = *verified(archive).verdict;
+  const judge::Verdict verdict = *verified(archive).verdict;
   files.erase(kManifestFile);
   files.erase(kEnvelopeFile);
   change(files);
@@ -332,7 +332,7 @@ TEST_CASE("views of another number are named as unchecked, and everything else i
     CHECK(found.consistent());
     CHECK_FALSE(found.whole());
     CHECK(found.views == kViews + 1);
-    CHECK(found.verdict->verdict == check::VerdictKind::Pass);
+    CHECK(found.verdict->verdict == judge::VerdictKind::Pass);
     const auto& names = found.unchecked;
     for (const char* view : {"junit.xml", "another-view.json", "report.json"})
       CHECK(std::count(names.begin(), names.end(), view) == 1);
@@ -413,7 +413,7 @@ TEST_CASE("what a report cites is in the bundle, and report.json says what it sa
     const std::string forged = bundle_with_views(
         archive, kViews, [](auto& files) { files.at(kMutantsFile) = "[]\n"; });
     expect(forged, {"attached/mutants.json: not a JSON object"});
-    CHECK(verified(forged).verdict->verdict == check::VerdictKind::Pass);
+    CHECK(verified(forged).verdict->verdict == judge::VerdictKind::Pass);
   }
   SECTION("nothing else is taken from that folder") {
     attach(run, "attached/other.json", "{}");
@@ -574,7 +574,7 @@ TEST_CASE("an amount that was edited before everything was hashed again spoils t
   const Finished run(std::move(forged));
   const Verification found = verified(bundle_of(run.folder));
   CHECK(found.consistent());
-  CHECK(found.verdict->verdict == check::VerdictKind::Fail);
+  CHECK(found.verdict->verdict == judge::VerdictKind::Fail);
 }
 
 TEST_CASE("a file that no bundle has is named") {
@@ -590,4 +590,4 @@ TEST_CASE("a file that no bundle has is named") {
   expect(write_ustar({}).value(), {"the archive is empty"});
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

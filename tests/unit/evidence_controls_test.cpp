@@ -4,27 +4,27 @@
 #include "chaos/evidence/controls.h"
 #include "common/base/strings.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 namespace {
 
 using Catch::Contains;
-using check::InvariantStatus;
-using check::VerdictKind;
+using judge::InvariantStatus;
+using judge::VerdictKind;
 
 // It passed, with one proven kill.
-struct MappedRun : check::RunRecords {
+struct MappedRun : judge::RunRecords {
   MappedRun() {
     verdict.verdict = VerdictKind::Pass;
     for (const char* id : {"no-duplicate-payment", "no-lost-withdrawal"})
       verdict.invariants.push_back({id, InvariantStatus::Pass, 9, {}, ""});
     experiment.faults.emplace_back();
-    check::FaultRecord& fault = faults.emplace_back();
+    judge::FaultRecord& fault = faults.emplace_back();
     fault.fired = true;
     fault.signal = "SIGKILL";
     fault.victim = "signer-0";
     fault.ready_us = 1;
   }
-  const check::Events& log() const override { return events; }
+  const judge::Events& log() const override { return events; }
 
   ControlStatement about(const std::string& reference) const {
     for (const ControlStatement& one : control_statements(verdict, *this)) {
@@ -34,8 +34,8 @@ struct MappedRun : check::RunRecords {
   }
   std::string continuity() const { return joined(about("500.16").evidence, "\n"); }
 
-  check::Events events;
-  check::Verdict verdict;
+  judge::Events events;
+  judge::Verdict verdict;
 };
 
 }  // namespace
@@ -85,7 +85,7 @@ TEST_CASE("a run that paid twice counts against continuity, and is still a test"
     check_status();
   }
   SECTION("as expected") {
-    run.experiment.expect = chaos::Expectation::Duplicate;
+    run.experiment.expect = experiment::Expectation::Duplicate;
     CHECK_THAT(run.about("Article 24").evidence.at(0), Catch::Contains("PAID TWICE"));
     check_status();
   }
@@ -117,4 +117,4 @@ TEST_CASE("every CCSS reference is an aspect of version 9") {
   CHECK(references == "1.02 1.03 1.05 2.01 2.02 2.04 ");
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

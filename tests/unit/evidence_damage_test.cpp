@@ -15,9 +15,9 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/base/attestation/run_identity.h"
 #include "chaos/evidence/bundle.h"
 #include "chaos/evidence/bundle_files.h"
-#include "chaos/evidence/signing/run_identity.h"
 #include "chaos/evidence/statement.h"
 #include "chaos/evidence/views.h"
 #include "chaos/experiment/cluster_shape.h"
@@ -28,14 +28,14 @@
 #include "tests/unit/finished_run.h"
 #include "tests/unit/system_run.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos {
 namespace {
 
 namespace fs = std::filesystem;
-using check::test::Finished;
-using check::test::put;
-using check::test::Run;
-using check::test::text_of;
+using judge::test::Finished;
+using judge::test::put;
+using judge::test::Run;
+using judge::test::text_of;
 using nlohmann::json;
 
 // Of each story; a judgement takes some 20 ms. By hand: ROULETTE_DAMAGES=5000 ROULETTE_SEED=2.
@@ -91,42 +91,45 @@ std::string joined(const Lines& lines) {
 
 struct Kind {
   const char* name;
-  void (*damage)(Lines& lines, std::size_t at, chaos::Prng& draw);
+  void (*damage)(Lines& lines, std::size_t at, experiment::Prng& draw);
 };
-std::size_t within(const std::string& line, chaos::Prng& draw) {
+std::size_t within(const std::string& line, experiment::Prng& draw) {
   return 1 + draw.below(line.size() - 1);
 }
 const Kind kKinds[] = {
-    {"lost", [](Lines& lines, std::size_t at,
-                chaos::Prng&) { lines.erase(lines.begin() + static_cast<std::ptrdiff_t>(at)); }},
+    {"lost",
+     [](Lines& lines, std::size_t at, experiment::Prng&) {
+       lines.erase(lines.begin() + static_cast<std::ptrdiff_t>(at));
+     }},
     {"twice",
-     [](Lines& lines, std::size_t at, chaos::Prng&) {
+     [](Lines& lines, std::size_t at, experiment::Prng&) {
        lines.insert(lines.begin() + static_cast<std::ptrdiff_t>(at), std::string(lines[at]));
      }},
     {"swapped",
-     [](Lines& lines, std::size_t at, chaos::Prng&) {
+     [](Lines& lines, std::size_t at, experiment::Prng&) {
        std::swap(lines[at], lines[at + 1 < lines.size() ? at + 1 : at - 1]);
      }},
     {"swapped far",
-     [](Lines& lines, std::size_t at, chaos::Prng& draw) {
+     [](Lines& lines, std::size_t at, experiment::Prng& draw) {
        std::swap(lines[at], lines[draw.below(lines.size())]);
      }},
     {"half",
-     [](Lines& lines, std::size_t at, chaos::Prng& draw) {
+     [](Lines& lines, std::size_t at, experiment::Prng& draw) {
        lines[at] = lines[at].substr(0, within(lines[at], draw)) + "\n";
      }},
     {"torn",
-     [](Lines& lines, std::size_t at, chaos::Prng& draw) {
+     [](Lines& lines, std::size_t at, experiment::Prng& draw) {
        lines[at].resize(within(lines[at], draw));
        lines.resize(at + 1);
      }},
-    {"cut before", [](Lines& lines, std::size_t at, chaos::Prng&) { lines.resize(at); }},
+    {"cut before", [](Lines& lines, std::size_t at, experiment::Prng&) { lines.resize(at); }},
     {"a block of zeros",
-     [](Lines& lines, std::size_t at, chaos::Prng& draw) {
+     [](Lines& lines, std::size_t at, experiment::Prng& draw) {
        const std::size_t from = within(lines[at], draw) - 1;
        std::fill(lines[at].begin() + static_cast<std::ptrdiff_t>(from), lines[at].end() - 1, '\0');
      }},
-    {"glued to the next", [](Lines& lines, std::size_t at, chaos::Prng&) { lines[at].pop_back(); }},
+    {"glued to the next",
+     [](Lines& lines, std::size_t at, experiment::Prng&) { lines[at].pop_back(); }},
 };
 
 struct Damaged {
@@ -144,7 +147,7 @@ std::vector<std::string> files_of(const std::string& folder) {
 }
 
 // A file of the run with a line of it damaged: the first, the last, or any.
-Damaged damage_drawn(const std::map<std::string, std::string>& files, chaos::Prng& draw) {
+Damaged damage_drawn(const std::map<std::string, std::string>& files, experiment::Prng& draw) {
   for (;;) {
     const auto drawn = static_cast<std::ptrdiff_t>(draw.below(files.size()));
     const auto file = std::next(files.begin(), drawn);
@@ -164,7 +167,7 @@ Damaged damage_drawn(const std::map<std::string, std::string>& files, chaos::Prn
 }
 
 std::vector<Damaged> damages_of(const std::map<std::string, std::string>& files,
-                                std::uint64_t count, chaos::Prng& draw) {
+                                std::uint64_t count, experiment::Prng& draw) {
   std::vector<Damaged> out;
   for (const auto& [file, text] : files) {
     out.push_back({file, "missing", {}});
@@ -196,8 +199,8 @@ void make_fit(const std::string& folder, const std::string& damaged,
 // A judge that did not survive its records is told like one that believed them.
 bool passes(const std::string& folder) {
   try {
-    const auto verdict = check::judge_folder(folder);
-    return verdict && verdict->verdict == check::VerdictKind::Pass;
+    const auto verdict = judge::judge_folder(folder);
+    return verdict && verdict->verdict == judge::VerdictKind::Pass;
   } catch (const std::exception& error) {
     std::cerr << "the judge threw: " << error.what() << std::endl;
     return true;
@@ -206,7 +209,7 @@ bool passes(const std::string& folder) {
 
 const char* excuse(const std::string& what) {
   for (const Harmless& known : kHarmless) {
-    if (chaos::glob_match(known.what, what)) return known.why;
+    if (experiment::glob_match(known.what, what)) return known.why;
   }
   return nullptr;
 }
@@ -232,7 +235,7 @@ class Folder {
   [[nodiscard]] std::size_t passed(const std::string& name,
                                    const std::function<void()>& sign) const {
     const std::uint64_t seed = wanted("ROULETTE_SEED", kSeed);
-    chaos::Prng draw(seed);
+    experiment::Prng draw(seed);
     std::size_t passed = 0;
     for (const Damaged& damaged : damages_of(whole_, wanted("ROULETTE_DAMAGES", kDamages), draw)) {
       const std::string what = damaged.file + ": " + damaged.what;
@@ -285,7 +288,7 @@ TEST_CASE("a damaged record of somebody's own system is never judged as a pass")
 TEST_CASE("a damaged record whose digest was not made to fit is noticed, whatever it holds") {
   const Finished run;
   const Folder folder(run.folder);
-  chaos::Prng draw(kSeed);
+  experiment::Prng draw(kSeed);
   for (const auto& [file, text] : folder.whole()) {
     // `judge` makes the one anew, and believes of the other that it is of this journal.
     if (file == "verdict.json" || file == kIdentityFile) continue;
@@ -298,4 +301,4 @@ TEST_CASE("a damaged record whose digest was not made to fit is noticed, whateve
   }
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos

@@ -13,32 +13,32 @@
 #include "common/base/json_text.h"
 #include "tests/unit/finished_run.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 namespace {
 
-struct LongRun : check::RunRecords {
-  explicit LongRun(const check::RunRecords& run) : events(run.log()) {
+struct LongRun : judge::RunRecords {
+  explicit LongRun(const judge::RunRecords& run) : events(run.log()) {
     experiment = run.experiment;
     sources = run.sources;
     faults.assign(1'200, run.faults.at(0));
     for (std::size_t i = 0; i < faults.size(); ++i) faults[i].fault_id = i;
   }
-  [[nodiscard]] const check::Events& log() const override { return events; }
-  const check::Events& events;
+  [[nodiscard]] const judge::Events& log() const override { return events; }
+  const judge::Events& events;
 };
 
 }  // namespace
 
 TEST_CASE("a record that is replaced after it was judged is not bundled") {
-  const check::test::Finished run;
+  const judge::test::Finished run;
   const std::string record = run.folder + "/history.ndjson", out = run.folder + "/out.tar";
   const auto replace = [&](std::string_view) {
-    check::test::put(run.folder, "other", std::string(std::filesystem::file_size(record), 'x'));
+    judge::test::put(run.folder, "other", std::string(std::filesystem::file_size(record), 'x'));
     std::filesystem::rename(run.folder + "/other", record);
     return std::string();
   };
   const auto made =
-      write_bundle(run.folder, out, check::test::key_of("a"), {.time_stamp = replace});
+      write_bundle(run.folder, out, judge::test::key_of("a"), {.time_stamp = replace});
   REQUIRE_FALSE(made.ok());
   CHECK_THAT(made.error().message, Catch::Contains("history.ndjson changed while it was read"));
   CHECK_FALSE(std::filesystem::exists(out));
@@ -50,7 +50,7 @@ TEST_CASE("event chains depend neither on the pieces nor on the JSON parser") {
 {"process":"a","n":123456789012345678901234567890}
 {"process":"\u0061"}
 )";
-  const auto chains = chain_events([&](const records::Sink& out) {
+  const auto chains = chain_events([&](const files::Sink& out) {
     for (const char& c : text) out({&c, 1});
     return Status();
   });
@@ -61,12 +61,12 @@ TEST_CASE("event chains depend neither on the pieces nor on the JSON parser") {
 }
 
 TEST_CASE("the report of a long run keeps the worst moments, and other views keep every fault") {
-  const check::test::Finished run;
-  const check::JudgedRun judged = check::judge_folder_records(run.folder).value();
+  const judge::test::Finished run;
+  const judge::JudgedRun judged = judge::judge_folder_records(run.folder).value();
   LongRun longer(*judged.records);
   longer.faults[601].fired = false;
   longer.faults[602].victim = "hit-once";
-  check::Details details = judged.details();
+  judge::Details details = judged.details();
   details.members_up.clear();
   const std::int64_t from_us = longer.faults[0].sent_us;
   for (int i = 0; i < 2'000; ++i) {
@@ -75,7 +75,7 @@ TEST_CASE("the report of a long run keeps the worst moments, and other views kee
   }
   const Facts facts{"run", longer, judged.verdict, details, "{}", "{}"};
   const auto report =
-      nlohmann::json::parse(report_json(facts, records::producer_of("header\n"), {}).value());
+      nlohmann::json::parse(report_json(facts, files::producer_of("header\n"), {}).value());
   const auto has = [&](const char* list, const auto& key, int value) {
     return std::any_of(report[list].begin(), report[list].end(),
                        [&](const nlohmann::json& row) { return row.at(key) == value; });
@@ -94,4 +94,4 @@ TEST_CASE("the report of a long run keeps the worst moments, and other views kee
   }
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

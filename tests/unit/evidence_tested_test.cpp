@@ -4,7 +4,7 @@
 #include "chaos/evidence/tested.h"
 #include "common/base/strings.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 namespace {
 
 Tested with_payout(const std::string& items) {
@@ -43,4 +43,4 @@ TEST_CASE("software that was not identified is never reported as unchanged") {
     CHECK(!compare_tested(tested_of(damaged), tested_of(damaged)).unknown.empty());
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

@@ -17,7 +17,7 @@
 #include "chaos/judge/verdict.h"
 #include "chaos/judge/wording.h"
 
-namespace roulette::check::test {
+namespace roulette::chaos::judge::test {
 namespace matching {
 
 inline std::string_view template_of(const std::string& code) {
@@ -74,9 +74,9 @@ inline bool refers_to(const Finding& found, const std::string& file) {
 
 // Catch prints these lines if the assertion fails.
 inline void describe(const std::vector<Finding>& findings, const Finding& expected) {
-  UNSCOPED_INFO("expected " << expected.code << ": " << check::text_of(expected));
+  UNSCOPED_INFO("expected " << expected.code << ": " << text_of(expected));
   for (const Finding& found : findings)
-    UNSCOPED_INFO("found " << found.code << ": " << check::text_of(found));
+    UNSCOPED_INFO("found " << found.code << ": " << text_of(found));
 }
 
 }  // namespace matching
@@ -118,4 +118,4 @@ inline Finding invalid_record(const std::string& words) {
   return Finding("record-invalid").with_detail(words);
 }
 
-}  // namespace roulette::check::test
+}  // namespace roulette::chaos::judge::test

@@ -17,7 +17,7 @@
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
-using namespace roulette::explore;
+using namespace roulette::chaos::explore;
 using nlohmann::json;
 
 namespace {
@@ -78,7 +78,8 @@ Step step_of(const std::string& call, StepKind kind) {
 // The service stores an order and accepts it. A worker claims it, pays it and records that.
 struct Service {
   explicit Service(const char* text = kPayouts) {
-    const Result<chaos::Experiment> parsed = chaos::parse_experiment(text, "service.yaml");
+    const Result<chaos::experiment::Experiment> parsed =
+        chaos::experiment::parse_experiment(text, "service.yaml");
     if (!parsed) FAIL(parsed.error().message);
     file = *parsed;
     seen.operations = 4;
@@ -92,13 +93,14 @@ struct Service {
     }
   }
   [[nodiscard]] Plan plan() const {
-    return plan_cells(file, chaos::explore_scope(file).value(), seen);
+    return plan_cells(file, chaos::experiment::explore_scope(file).value(), seen);
   }
   [[nodiscard]] Plan second_faults(const Cell& first, const std::vector<Step>& recovery) const {
-    return plan_second_faults(file, chaos::explore_scope(file).value(), seen, first, recovery);
+    return plan_second_faults(file, chaos::experiment::explore_scope(file).value(), seen, first,
+                              recovery);
   }
 
-  chaos::Experiment file;
+  chaos::experiment::Experiment file;
   Observation seen;
 };
 
@@ -115,7 +117,7 @@ json rules_of(const Plan& plan, const std::string& id) {
 }
 
 bool prevents_a_pass(const Cell& cell) {
-  return cell.result.status == chaos::CellStatus::Unproven && !is_open(cell);
+  return cell.result.status == chaos::record::CellStatus::Unproven && !is_open(cell);
 }
 
 }  // namespace

@@ -12,9 +12,9 @@
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
-using namespace roulette::explore;
-using chaos::CellStatus;
-using check::VerdictKind;
+using namespace roulette::chaos::explore;
+using chaos::judge::VerdictKind;
+using chaos::record::CellStatus;
 using nlohmann::json;
 
 namespace {
@@ -54,7 +54,7 @@ struct RecordedRun {
 
   runtime::test::TemporaryFolder folder;
   Cell cell;
-  check::Verdict verdict;
+  chaos::judge::Verdict verdict;
 };
 
 // The cells "a" and "b", which share their first run in this order.
@@ -75,7 +75,7 @@ struct TwoCells {
     RunEntry& entry = state.runs.emplace_back();
     RunOutcome out;
     entry.folder = out.folder = "runs/" + std::to_string(state.runs.size());
-    entry.verdict = verdict ? check::verdict_name(*verdict) : "error";
+    entry.verdict = verdict ? chaos::judge::verdict_name(*verdict) : "error";
     out.verdict = verdict;
     for (const std::size_t cell : trial.cells) {
       entry.cells.push_back(state.cells[cell].result.id);
@@ -135,7 +135,7 @@ TEST_CASE("an explored run whose records are missing has no outcome") {
 
 TEST_CASE("an explored run counts as interrupted only if its verdict says so") {
   RecordedRun run(std::vector<json>(1, kill_by(0)));
-  run.verdict.findings.inconclusive = {check::Finding("no-fault-tested")};
+  run.verdict.findings.inconclusive = {chaos::judge::Finding("no-fault-tested")};
   CHECK_FALSE(run.outcome(1).value().interrupted);
   run.verdict.findings.inconclusive.push_back({"interrupted", {{"why", "SIGINT"}}});
   const RunOutcome outcome = run.outcome(1).value();
@@ -147,7 +147,7 @@ TEST_CASE("the first suspect is the cell whose fault, part or order a finding na
   std::vector<json> faults{kill_by(0, "api", 1), kill_by(1, "api", 5), kill_by(2, "store", 9),
                            kill_by(3, "api", 2)};
   faults[0]["proof"]["keys"] = json::array({"order-1"});
-  const auto first_suspect = [&](const check::Finding& finding) {
+  const auto first_suspect = [&](const chaos::judge::Finding& finding) {
     RecordedRun run(faults);
     run.verdict.findings.inconclusive = {finding};
     return run.outcome(faults.size()).value().suspects.at(0);
@@ -155,7 +155,7 @@ TEST_CASE("the first suspect is the cell whose fault, part or order a finding na
   CHECK(first_suspect("nothing-paid") == 3);  // it names nothing
   CHECK(first_suspect({"cell-not-separated", {{"fault", 3}}}) == 2);
   CHECK(first_suspect({"never-answered", {{"order", "order-1"}}}) == 0);
-  const check::Finding late("return-not-shown", {{"part", "api"}});
+  const chaos::judge::Finding late("return-not-shown", {{"part", "api"}});
   CHECK(first_suspect(late) == 1);  // its slowest return
   faults[3].erase("ready_us");
   CHECK(first_suspect(late) == 3);  // it never returned
@@ -167,7 +167,7 @@ TEST_CASE("a question about an order during a fault does not mean that the fault
     RecordedRun run(std::vector<json>(1, kill_by(0)));
     run.write("history.ndjson", {{{"key", "a"}, {"intent", "new"}, {"t_us", 1'000'000}},
                                  {{"key", "a"}, {"intent", intent}, {"t_us", 10'000'000}}});
-    run.verdict.findings.inconclusive = {check::Finding("never-answered", {{"order", "a"}})};
+    run.verdict.findings.inconclusive = {chaos::judge::Finding("never-answered", {{"order", "a"}})};
     CHECK(run.outcome(1).value().harm_without_fault == (intent != "retry"));
   }
 }

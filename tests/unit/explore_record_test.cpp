@@ -9,22 +9,22 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
+#include "chaos/base/text/words.h"
 #include "chaos/explore/record/grid.h"
-#include "chaos/explore/record/views.h"
-#include "chaos/text/words.h"
+#include "chaos/view/exploration/views.h"
 
 using Catch::Contains;
 using nlohmann::json;
-using roulette::chaos::CellStatus;
-using roulette::check::VerdictKind;
-using roulette::explore::Exploration;
-using roulette::explore::Purpose;
+using roulette::chaos::explore::Exploration;
+using roulette::chaos::explore::Purpose;
+using roulette::chaos::judge::VerdictKind;
+using roulette::chaos::record::CellStatus;
 
 namespace {
 
 void add_held_cell(Exploration& to, const std::string& point, const std::string& fault,
                    const std::string& target) {
-  roulette::explore::Cell& cell = to.cells.emplace_back();
+  roulette::chaos::explore::Cell& cell = to.cells.emplace_back();
   cell.result.id = point + "/" + fault + "/" + std::to_string(to.cells.size());
   cell.result.point = point;
   cell.result.blow = fault;
@@ -65,7 +65,7 @@ Exploration with_a_finding() {
 }
 
 bool junit_is_green(const Exploration& exploration) {
-  const std::string xml = exploration_junit(exploration);
+  const std::string xml = roulette::chaos::view::exploration_junit(exploration);
   return xml.find("<failure") == std::string::npos && xml.find("<error") == std::string::npos;
 }
 
@@ -106,7 +106,7 @@ TEST_CASE("explore.json is read back as it was written") {
   written.cells[2].attempts = 2;
   written.observation.steps.emplace_back().point = "db.COMMIT.before";
   const std::string text = exploration_json(written);
-  const auto read = roulette::explore::parse_exploration(text, "explore.json");
+  const auto read = roulette::chaos::explore::parse_exploration(text, "explore.json");
   REQUIRE(read.ok());
   CHECK(exploration_json(*read) == text);
   CHECK(read->seed == written.seed);
@@ -121,7 +121,7 @@ TEST_CASE("explore.json is read back as it was written") {
 TEST_CASE("a damaged explore.json is refused with the place of the damage") {
   const json intact = json::parse(exploration_json(with_a_finding()));
   const auto refusal = [](const std::string& text) {
-    const auto read = roulette::explore::parse_exploration(text, "explore.json");
+    const auto read = roulette::chaos::explore::parse_exploration(text, "explore.json");
     return read ? "accepted" : read.error().message;
   };
   struct Damage {
@@ -159,7 +159,7 @@ TEST_CASE("an exploration's text has the grid, each finding with its commands, a
   exploration.cells[2].result.status = CellStatus::Unreachable;
   exploration.cells[2].result.reason = "no operation passed it";
   exploration.not_planned = {"No pause was planned."};
-  CHECK(grid_text(exploration, "my runs") == R"(SIGKILL sender
+  CHECK(roulette::chaos::view::grid_text(exploration, "my runs") == R"(SIGKILL sender
 | SIGKILL db
 | | lose
 . u .  db.COMMIT.before
@@ -194,9 +194,9 @@ TEST_CASE("a square of an exploration shows its worst cell, and no cell is left 
   exploration.cells.back().result.status = CellStatus::Unproven;
   add_held_cell(exploration, "node.send.answer.before", "SIGKILL", "sender");
   add_held_cell(exploration, "not.in.rows", "lose", "");
-  const roulette::explore::Grid grid = grid_of(exploration);
+  const roulette::chaos::explore::Grid grid = grid_of(exploration);
   REQUIRE(grid.rows.size() == 3);
-  const roulette::explore::Square* square = grid.rows[1].at("SIGKILL sender");
+  const roulette::chaos::explore::Square* square = grid.rows[1].at("SIGKILL sender");
   REQUIRE(square != nullptr);
   CHECK(square->status == CellStatus::Unproven);
   CHECK(square->cells == std::vector<std::size_t>{4, 0, 5});
@@ -207,7 +207,7 @@ TEST_CASE("an exploration's grid that is too wide for the terminal is drawn in p
   Exploration exploration = all_cells_held();
   for (int i = 0; i < 40; ++i)
     add_held_cell(exploration, std::string(55, 'p'), "pause", "part" + std::to_string(i));
-  const std::string text = grid_text(exploration, "out");
+  const std::string text = roulette::chaos::view::grid_text(exploration, "out");
   for (const std::string& line : roulette::chaos::split_at(text, '\n')) CHECK(line.size() <= 80);
   CHECK(std::ranges::count(text, '#') == 44 + 1);  // one is in the legend
 }
@@ -215,8 +215,10 @@ TEST_CASE("an exploration's grid that is too wide for the terminal is drawn in p
 TEST_CASE("a failed run of an exploration is shown even if it has no finding") {
   Exploration exploration = all_cells_held();
   exploration.runs.push_back({"runs/c", Purpose::Cells, {}, "fail", "A payment was lost", 80, 9});
-  CHECK_THAT(grid_text(exploration, "out"), Contains("A run failed: A payment was lost."));
-  CHECK_THAT(exploration_html(exploration), Contains("A failure in <a href=\"#run-3\">"));
+  CHECK_THAT(roulette::chaos::view::grid_text(exploration, "out"),
+             Contains("A run failed: A payment was lost."));
+  CHECK_THAT(roulette::chaos::view::exploration_html(exploration),
+             Contains("A failure in <a href=\"#run-3\">"));
 }
 
 TEST_CASE("text from a service stays text in every view of an exploration") {
@@ -226,18 +228,19 @@ TEST_CASE("text from a service stays text in every view of an exploration") {
   exploration.not_planned = exploration.observation.rare = {text};
   exploration.observation.steps.emplace_back().point = text;
   exploration.observation.background = exploration.observation.steps;
-  roulette::explore::Finding& finding = exploration.findings[0];
+  roulette::chaos::explore::Finding& finding = exploration.findings[0];
   finding.invariant = finding.text = finding.remedy = text;
-  for (roulette::explore::Cell& cell : exploration.cells) {
+  for (roulette::chaos::explore::Cell& cell : exploration.cells) {
     cell.result.point += text;
     cell.sentence = cell.result.blow = cell.result.reason = text;
   }
   exploration.cells[1].result.status = CellStatus::Unproven;
-  for (const std::string& markup :
-       {exploration_html(exploration), exploration_junit(exploration)}) {
+  for (const std::string& markup : {roulette::chaos::view::exploration_html(exploration),
+                                    roulette::chaos::view::exploration_junit(exploration)}) {
     CHECK_THAT(markup, Contains("&lt;x a=&quot;") && !Contains("<x") && !Contains("\x1b") &&
                            !Contains("\xff"));
   }
-  CHECK_THAT(exploration_junit(exploration), !Contains("\xef\xbf\xbf"));
-  CHECK_THAT(grid_text(exploration, "out"), Contains("<x a=") && !Contains("\x1b"));
+  CHECK_THAT(roulette::chaos::view::exploration_junit(exploration), !Contains("\xef\xbf\xbf"));
+  CHECK_THAT(roulette::chaos::view::grid_text(exploration, "out"),
+             Contains("<x a=") && !Contains("\x1b"));
 }

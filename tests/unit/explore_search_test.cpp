@@ -21,9 +21,9 @@
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
-using namespace roulette::explore;
-using chaos::CellStatus;
-using check::VerdictKind;
+using namespace roulette::chaos::explore;
+using chaos::judge::VerdictKind;
+using chaos::record::CellStatus;
 using nlohmann::json;
 
 namespace {
@@ -48,9 +48,9 @@ std::string pod_parts(bool agent) {
 )";
 }
 
-Result<chaos::Experiment> payout_file(const std::string& more = "",
-                                      const std::string& parts = kLocalParts) {
-  return chaos::parse_experiment(R"(title: Payouts
+Result<chaos::experiment::Experiment> payout_file(const std::string& more = "",
+                                                  const std::string& parts = kLocalParts) {
+  return chaos::experiment::parse_experiment(R"(title: Payouts
 description: d
 extensions:
   - name: quorum-roulette
@@ -65,7 +65,7 @@ extensions:
         request: {url: "http://127.0.0.1:5/", body: ["{id}", "{address}", "{amount_btc}"]}
     workload: {clients: 1, duration_s: 20}
 )" + more,
-                                 "payouts.yaml");
+                                             "payouts.yaml");
 }
 
 Observation one_payment() {
@@ -91,7 +91,8 @@ struct MadeUpSystem {
   explicit MadeUpSystem(const std::string& more = "") : explored(payout_file(more).value()) {
     state.id = "1";
     state.observation = one_payment();
-    search.add(plan_cells(explored, chaos::explore_scope(explored).value(), state.observation));
+    search.add(plan_cells(explored, chaos::experiment::explore_scope(explored).value(),
+                          state.observation));
   }
 
   void explore(bool keep_going = false) {
@@ -119,7 +120,7 @@ struct MadeUpSystem {
       if (reached) out.suspects.push_back(i);
     }
     out.verdict = verdict(injected);
-    entry.verdict = check::verdict_name(*out.verdict);
+    entry.verdict = chaos::judge::verdict_name(*out.verdict);
     out.finding.code = "paid-twice";
     return out;
   }
@@ -132,7 +133,7 @@ struct MadeUpSystem {
     return out;
   }
 
-  chaos::Experiment explored;
+  chaos::experiment::Experiment explored;
   Exploration state;
   Search search{state};
   Ids unreachable;
@@ -157,9 +158,11 @@ Ids cells_with(const Plan& plan, std::initializer_list<const char*> words) {
   return out;
 }
 
-Plan plan_of(const chaos::Experiment& file, std::uint64_t version = kExplorationVersion) {
+Plan plan_of(const chaos::experiment::Experiment& file,
+             std::uint64_t version = kExplorationVersion) {
   return plan_cells(file,
-                    chaos::scope_of_version(chaos::explore_scope(file).value(), file, version),
+                    chaos::experiment::scope_of_version(
+                        chaos::experiment::explore_scope(file).value(), file, version),
                     one_payment());
 }
 
@@ -184,15 +187,16 @@ TEST_CASE("an exploration plans nothing outside its scope") {
   CHECK(system.state.not_planned.size() == 2);
   for (std::size_t i = 0; i < system.state.cells.size(); ++i) {
     const auto file = trial_experiment(system.explored, system.state, {Purpose::Cells, {i}}, 600);
-    for (const chaos::FaultRule& rule : file.value().faults) {
+    for (const chaos::experiment::FaultRule& rule : file.value().faults) {
       CHECK((rule.fault.text() != "SIGSTOP" && !rule.fault.text().starts_with("evict")));
-      for (const std::string& part : chaos::parts_hit_by(rule, *file->system)) CHECK(part == "api");
+      for (const std::string& part : chaos::experiment::parts_hit_by(rule, *file->system))
+        CHECK(part == "api");
     }
   }
 }
 
 TEST_CASE("the network is cut at the payment and where it is recorded, but not in version 1") {
-  const chaos::Experiment file = payout_file().value();
+  const chaos::experiment::Experiment file = payout_file().value();
   const Ids cuts{"node.pay.request.before/inbound-partition", "node.pay.request.before/black-hole",
                  "node.pay.answer.before/connection-reset",
                  "db.commit.request.before #2/partition"};
@@ -204,11 +208,12 @@ TEST_CASE("the network is cut at the payment and where it is recorded, but not i
 }
 
 TEST_CASE("a tap that gets no partition is named as not covered") {
-  const chaos::Experiment file = payout_file().value();
+  const chaos::experiment::Experiment file = payout_file().value();
   Observation seen = one_payment();
   for (Step& step : seen.steps) step.some_operations = true;
-  CHECK(std::ranges::count(plan_cells(file, chaos::explore_scope(file).value(), seen).not_planned,
-                           "partitions of db: not every operation sends it a request") == 1);
+  CHECK(std::ranges::count(
+            plan_cells(file, chaos::experiment::explore_scope(file).value(), seen).not_planned,
+            "partitions of db: not every operation sends it a request") == 1);
 }
 
 TEST_CASE("the parts of one host are cut off together, and only if all are in scope") {
@@ -226,7 +231,7 @@ TEST_CASE("the parts of one host are cut off together, and only if all are in sc
 }
 
 TEST_CASE("each cut of a member is followed by a probe that needs it") {
-  const auto file = chaos::parse_experiment(R"(title: Signer
+  const auto file = chaos::experiment::parse_experiment(R"(title: Signer
 description: d
 extensions:
   - name: quorum-roulette
@@ -247,7 +252,7 @@ extensions:
         request: {url: "http://127.0.0.1:3/", body: {digest: "{digest_hex}"}, signature: /s}
     workload: {rate_per_s: 1, duration_s: 20}
 )",
-                                            "signer.yaml");
+                                                        "signer.yaml");
   const Plan plan = plan_of(file.value());
   Ids probed;
   for (const Cell& cell : plan.cells) {
@@ -258,7 +263,7 @@ extensions:
 }
 
 TEST_CASE("pods get only the faults that they can have, and cannot pass without a crash") {
-  const chaos::Experiment with_agent = payout_file("", pod_parts(true)).value();
+  const chaos::experiment::Experiment with_agent = payout_file("", pod_parts(true)).value();
   const Plan full = plan_of(with_agent);
   CHECK(cells_with(full, {"(missing)", "power-loss"}).empty());
   CHECK(cells_with(full, {"/partition/"}) == Ids{"node.pay.answer.before/partition/sender",
@@ -271,18 +276,20 @@ TEST_CASE("pods get only the faults that they can have, and cannot pass without 
 }
 
 TEST_CASE("the approval of an exploration names every kind that its cells use") {
-  const chaos::Experiment file =
+  const chaos::experiment::Experiment file =
       payout_file("    explore: {skip: [black-hole], pause_ms: 500}\n", pod_parts(true)).value();
-  const json allowed = chaos::footprint_of(file, chaos::explore_scope(file).value()).at("kinds");
+  const json allowed =
+      chaos::experiment::footprint_of(file, chaos::experiment::explore_scope(file).value())
+          .at("kinds");
   CHECK_FALSE(allowed.contains("black-hole"));
   Exploration state;
   state.id = "1";
   state.cells = plan_of(file).cells;
   CellList all(state.cells.size());
   std::iota(all.begin(), all.end(), 0U);
-  const json used =
-      chaos::footprint_of(trial_experiment(file, state, {Purpose::Cells, all}, 600).value())
-          .at("kinds");
+  const json used = chaos::experiment::footprint_of(
+                        trial_experiment(file, state, {Purpose::Cells, all}, 600).value())
+                        .at("kinds");
   for (const char* kind : {"partition", "connection-reset", "evict-pod", "delete-pod"})
     CHECK(used.contains(kind));
   for (const auto& [kind, ms] : used.items()) CHECK(ms <= allowed.at(kind));
@@ -293,25 +300,26 @@ TEST_CASE("only a doubt that is known to be harmless is forgotten") {
   std::filesystem::create_directory(folder.path() / "state");
   for (const char* name : {"faults.ndjson", "history.ndjson", "state/taps.ndjson"})
     std::ofstream(folder.path() / name) << "";
-  const auto lasts = [&](const check::Finding& doubt) {
-    check::Verdict verdict;
+  const auto lasts = [&](const chaos::judge::Finding& doubt) {
+    chaos::judge::Verdict verdict;
     verdict.verdict = VerdictKind::Inconclusive;
-    verdict.findings.inconclusive = {check::Finding("no-fault-tested"), doubt};
+    verdict.findings.inconclusive = {chaos::judge::Finding("no-fault-tested"), doubt};
     return read_outcome(folder.path(), verdict, {}).value().has_lasting_doubt;
   };
-  const check::Finding stall("cell-not-separated", {{"fault", std::int64_t{1}}});
+  const chaos::judge::Finding stall("cell-not-separated", {{"fault", std::int64_t{1}}});
   CHECK(lasts(stall));
-  CHECK(lasts(check::Finding("nothing-paid")));
-  CHECK(lasts(check::Finding("required-inconclusive").because(stall)));
-  CHECK_FALSE(lasts(check::Finding("sender-unknown")));
-  CHECK_FALSE(
-      lasts(check::Finding("required-inconclusive").because(check::Finding("too-few-signatures"))));
+  CHECK(lasts(chaos::judge::Finding("nothing-paid")));
+  CHECK(lasts(chaos::judge::Finding("required-inconclusive").because(stall)));
+  CHECK_FALSE(lasts(chaos::judge::Finding("sender-unknown")));
+  CHECK_FALSE(lasts(chaos::judge::Finding("required-inconclusive")
+                        .because(chaos::judge::Finding("too-few-signatures"))));
 }
 
 TEST_CASE("a name that an exploration's scope cannot have is refused with its line") {
   for (const std::string keys :
        {"parts: [web]", "skip: [SIGHUP]", "also: [member-rejoins]", "skip: [lag], also: [lag]"}) {
-    const auto scope = chaos::explore_scope(payout_file("    explore: {" + keys + "}\n").value());
+    const auto scope =
+        chaos::experiment::explore_scope(payout_file("    explore: {" + keys + "}\n").value());
     REQUIRE_FALSE(scope);
     CHECK_THAT(scope.error().message, Catch::StartsWith("payouts.yaml:18: explore/"));
   }
@@ -326,7 +334,7 @@ TEST_CASE("a finding is shrunk to the cells that cause it, even if others were s
   CHECK(system.with(CellStatus::Suspected).empty());
   const Finding& finding = system.state.findings.at(0);
   CHECK(Ids(finding.cells.begin(), finding.cells.end()) == causes);
-  const auto file = chaos::parse_experiment(
+  const auto file = chaos::experiment::parse_experiment(
       reproduction_text(system.explored, system.state, finding).value(), "reproduce.yaml");
   REQUIRE(file);
   CHECK(file->faults.size() == causes.size());
@@ -380,8 +388,8 @@ TEST_CASE("an exploration that cannot see the payment, its sender or a tap's tra
   }
   if (missing == 2) std::erase_if(blind.steps, [](const Step& step) { return step.via == "db"; });
   system.state.cells.clear();
-  system.search.add(
-      plan_cells(system.explored, chaos::explore_scope(system.explored).value(), blind));
+  system.search.add(plan_cells(system.explored,
+                               chaos::experiment::explore_scope(system.explored).value(), blind));
   system.explore();
   CHECK(system.with(CellStatus::Unproven).size() == 1);
   CHECK(verdict_of(system.state) == VerdictKind::Inconclusive);
@@ -453,11 +461,12 @@ TEST_CASE("the first suspect of a double payment is the fault that hit its order
                                                      << "\n"
                                                      << R"({"txid":"2","t_us":31000000})"
                                                      << "\n";
-  check::Verdict verdict;
+  chaos::judge::Verdict verdict;
   verdict.verdict = VerdictKind::Fail;
-  verdict.findings.fail = {check::Finding("paid-twice", {{"order", std::string("a")}})
-                               .because(check::Finding("output", {{"txid", std::string("1")}}))
-                               .because(check::Finding("output", {{"txid", std::string("2")}}))};
+  verdict.findings.fail = {
+      chaos::judge::Finding("paid-twice", {{"order", std::string("a")}})
+          .because(chaos::judge::Finding("output", {{"txid", std::string("1")}}))
+          .because(chaos::judge::Finding("output", {{"txid", std::string("2")}}))};
   Cell cell;
   cell.faults = "[{}]";
   const RunOutcome outcome = read_outcome(folder.path(), verdict, {&cell, &cell, &cell}).value();
@@ -472,9 +481,9 @@ TEST_CASE("a document that is written as YAML is read back as the same tree") {
       {"prose", {"# " + wide + " - a: b", wide + "  x", " " + wide, wide + " ${x}"}},
       {"nested", {{{"a", wide}, {"b", {wide, {wide, 1}}}}, json::object(), json::array(), 1.5}},
       {"a key: with #", {{"null", nullptr}, {"yes", false}}}};
-  const std::string text = chaos::yaml_document(tree);
+  const std::string text = chaos::experiment::yaml_document(tree);
   json read;
-  REQUIRE(chaos::parse_yaml(text, "tree.yaml", read));
+  REQUIRE(chaos::experiment::parse_yaml(text, "tree.yaml", read));
   CHECK(read == tree);
   CHECK(text.find("${") == std::string::npos);
 }

@@ -9,7 +9,7 @@
 
 #include "chaos/fault/fault_kind.h"
 
-using namespace roulette::chaos;
+using namespace roulette::chaos::fault;
 using nlohmann::json;
 
 namespace {
@@ -57,7 +57,8 @@ std::string row_of(const FaultKind& kind) {
                   std::to_string(one.most) + ".";
   }
   return "| `" + kind.name + "` | " + targets + " | " + kind.summary + parameters + " | `" +
-         recover_name(kind.recoveries.front()) + "` | " + kind.proof + " |";
+         roulette::chaos::targets::recover_name(kind.recoveries.front()) + "` | " + kind.proof +
+         " |";
 }
 
 }  // namespace
@@ -69,7 +70,8 @@ TEST_CASE("the schemas admit exactly the faults of the table, each for its targe
   CHECK(admitted(system) ==
         names_of({FaultTarget::Part, FaultTarget::Tap, FaultTarget::Chain, FaultTarget::Client}));
   CHECK(values_of(cluster.at("recover").at("properties").at("how")) ==
-        std::set<std::string>(kRecoverNames.begin(), kRecoverNames.end()));
+        std::set<std::string>(roulette::chaos::targets::kRecoverNames.begin(),
+                              roulette::chaos::targets::kRecoverNames.end()));
 }
 
 TEST_CASE("the schemas admit each parameter of a fault within the limits of the table") {

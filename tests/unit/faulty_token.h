@@ -1,4 +1,5 @@
-// A SoftHSM token behind the module that fails as it is told (chaos/fault/token/faulty_token.cpp).
+// A SoftHSM token behind the module that fails as it is told
+// (chaos/cluster/token/faulty_token.cpp).
 #pragma once
 
 #include "tests/unit/soft_token.h"

@@ -7,12 +7,12 @@
 #include <sstream>
 #include <utility>
 
-#include "chaos/evidence/signing/run_identity.h"
+#include "chaos/base/attestation/run_identity.h"
 #include "chaos/judge/run_journal.h"
 #include "common/base/assert.h"
 #include "common/crypto/hash.h"
 
-namespace roulette::check::test {
+namespace roulette::chaos::judge::test {
 namespace {
 
 constexpr char kFile[] = R"(title: a small run
@@ -75,9 +75,9 @@ void replace(std::string& text, const std::string& from, const std::string& to) 
 }
 
 // What Run::make_experiment() and Run::take_journal() plan, as a user writes it.
-std::string experiment_file(const chaos::Experiment& plan) {
+std::string experiment_file(const experiment::Experiment& plan) {
   std::string text = kFile;
-  if (plan.faults[0].recover.how == chaos::RecoverHow::RolledBack)
+  if (plan.faults[0].recover.how == targets::RecoverHow::RolledBack)
     replace(text, "SIGKILL\n", "SIGKILL\n        recover: {how: rolled-back}\n");
   if (!plan.require.empty()) {
     text += "    require: [";
@@ -96,8 +96,8 @@ std::string experiment_file(const chaos::Experiment& plan) {
 
 }  // namespace
 
-evidence::OperatorKey key_of(const std::string& name) {
-  return evidence::OperatorKey::from_seed(Secret<32>(crypto::sha256(as_bytes(name)))).value();
+OperatorKey key_of(const std::string& name) {
+  return OperatorKey::from_seed(Secret<32>(crypto::sha256(as_bytes(name)))).value();
 }
 
 void put(const std::string& folder, const std::string& name, const std::string& text) {
@@ -119,7 +119,7 @@ Finished::Finished(Run made) : run(std::move(made)), folder(run.write()) {
 }
 
 void Finished::close() const {
-  std::filesystem::remove(folder + "/" + evidence::kIdentityFile);  // of the journal before
+  std::filesystem::remove(folder + "/" + kIdentityFile);  // of the journal before
   const auto journal = run_journal_json(folder, run.experiment, run.facts, kSpan);
   ROULETTE_ASSERT(journal.ok());
   put(folder, "journal.json", *journal);
@@ -132,16 +132,16 @@ void Finished::close() const {
 // The wallet of the hand-made run is one key, so that this is a plain BIP 340 signature.
 void Finished::sign_as_cluster() const {
   if (run.experiment.cluster.scheme == "hsm") return;  // a key in a token signs payments only
-  const std::string statement = evidence::identity_statement(text_of(folder + "/journal.json"),
+  const std::string statement = identity_statement(text_of(folder + "/journal.json"),
                                                              text_of(folder + "/verdict.json"));
-  const std::string message = evidence::identity_message(statement);
+  const std::string message = identity_message(statement);
   const auto [key, signature] =
-      run.sign_as_wallet(crypto::tagged_hash(evidence::kRunIdentityTag, as_bytes(message)));
-  put(folder, evidence::kIdentityFile, evidence::identity_envelope(statement, key, signature));
+      run.sign_as_wallet(crypto::tagged_hash(kRunIdentityTag, as_bytes(message)));
+  put(folder, kIdentityFile, identity_envelope(statement, key, signature));
 }
 
 Finished::~Finished() {
   std::filesystem::remove_all(folder);
 }
 
-}  // namespace roulette::check::test
+}  // namespace roulette::chaos::judge::test

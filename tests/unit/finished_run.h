@@ -6,13 +6,13 @@
 
 #include <string>
 
-#include "chaos/evidence/signing/dsse.h"
+#include "chaos/base/attestation/dsse.h"
 #include "tests/unit/check_run.h"
 
-namespace roulette::check::test {
+namespace roulette::chaos::judge::test {
 
 // Always the same one for a name.
-[[nodiscard]] evidence::OperatorKey key_of(const std::string& name);
+[[nodiscard]] OperatorKey key_of(const std::string& name);
 
 void put(const std::string& folder, const std::string& name, const std::string& text);
 [[nodiscard]] std::string text_of(const std::string& path);
@@ -29,4 +29,4 @@ struct Finished {
   std::string folder;
 };
 
-}  // namespace roulette::check::test
+}  // namespace roulette::chaos::judge::test

@@ -11,37 +11,38 @@
 #include <tuple>
 #include <vector>
 
+#include "chaos/engine/strategy/one_run.h"
+#include "chaos/engine/strategy/planned.h"
+#include "chaos/evidence/govern/acts.h"
+#include "chaos/evidence/govern/audited_run.h"
+#include "chaos/evidence/govern/governed_run.h"
+#include "chaos/evidence/govern/lever.h"
+#include "chaos/evidence/govern/plan_facts.h"
+#include "chaos/evidence/govern/requirement.h"
 #include "chaos/experiment/footprint.h"
 #include "chaos/experiment/yaml_tree.h"
-#include "chaos/govern/acts.h"
-#include "chaos/govern/audited_run.h"
-#include "chaos/govern/governed_run.h"
-#include "chaos/govern/lever.h"
-#include "chaos/govern/plan_facts.h"
-#include "chaos/govern/requirement.h"
-#include "chaos/strategy/one_run.h"
-#include "chaos/strategy/planned.h"
 #include "common/crypto/hash.h"
 #include "tests/unit/governed_folder.h"
 #include "tests/unit/system_run.h"
 
-namespace roulette::govern {
+namespace roulette::chaos::evidence::govern {
 namespace {
 
 namespace fs = std::filesystem;
-using chaos::Experiment;
+using experiment::Experiment;
 using nlohmann::json;
 using test::GovernedFolder;
 
 Experiment experiment(const std::string& more = "") {
-  auto read = chaos::parse_experiment(roulette::test::system_experiment() + more, "payout.yaml");
+  auto read =
+      experiment::parse_experiment(roulette::test::system_experiment() + more, "payout.yaml");
   REQUIRE(read.ok());
   return std::move(read).value();
 }
 
 Result<std::unique_ptr<GovernedRun>> begin(const GovernedFolder& folder, const Experiment& what,
                                            const std::string& who = "ada") {
-  return GovernedRun::begin(folder.seat(who), what, chaos::draw_schedule(what));
+  return GovernedRun::begin(folder.seat(who), what, experiment::draw_schedule(what));
 }
 
 void check_refused(const GovernedFolder& folder, const Experiment& what, const std::string& why,
@@ -243,7 +244,7 @@ TEST_CASE("a run on somebody's system needs a plan that enough others approved")
 TEST_CASE("a cluster of the tool's own needs no approval, unless the people say so") {
   const Experiment payout = experiment();
   Experiment cluster = payout;  // what a schedule is drawn from stays
-  const chaos::Schedule schedule = chaos::draw_schedule(payout);
+  const experiment::Schedule schedule = experiment::draw_schedule(payout);
   cluster.system.reset();
   const GovernedFolder usual, strict(true);
   CHECK(GovernedRun::begin(usual.seat("ada"), cluster, schedule).ok());
@@ -395,7 +396,7 @@ json pause(const char* part, int after_ms) {
 // A payout service whose exploration may hit `payout` but not `db`.
 json payout_file() {
   json file;
-  REQUIRE(chaos::parse_yaml(roulette::test::system_experiment(), "payout.yaml", file).ok());
+  REQUIRE(experiment::parse_yaml(roulette::test::system_experiment(), "payout.yaml", file).ok());
   json& extension = file["extensions"][0];
   extension["system"]["parts"]["db"] = {{"command", {"db"}}};
   extension["explore"] = {{"parts", {"payout"}}, {"skip", {"lose-request"}}, {"pause_ms", 4000}};
@@ -424,25 +425,25 @@ Experiment valid(Result<Experiment> read) {
 // One minute of exploration, planned by ada.
 struct Exploration {
   explicit Exploration(const json& file, bool approved = true)
-      : explored(valid(chaos::parse_experiment(file.dump(1), "payout.yaml"))) {
+      : explored(valid(experiment::parse_experiment(file.dump(1), "payout.yaml"))) {
     folder.now = std::max<std::int64_t>(folder.now, std::time(nullptr));
     Experiment budgeted = explored;
     budgeted.workload.duration_s = 60;
-    facts = chaos::planned(folder.path, budgeted, chaos::PlanKind::Exploration).value();
+    facts = engine::planned(folder.path, budgeted, engine::PlanKind::Exploration).value();
     facts.update({{"from", folder.now}, {"until", folder.now + 86'400}});
     REQUIRE(note(folder, "ada", acts::kPlanned, facts).ok());
     if (approved) REQUIRE((folder.approve("bob", 2).ok() && folder.approve("carol", 2).ok()));
   }
   [[nodiscard]] Experiment run(const json& changes) const {
-    return valid(chaos::derived_experiment(explored, changes));
+    return valid(experiment::derived_experiment(explored, changes));
   }
   [[nodiscard]] bool allows(const Experiment& what) const {
-    return GovernedRun::may_begin(folder.seat("ada"), what, chaos::draw_schedule(what)).ok();
+    return GovernedRun::may_begin(folder.seat("ada"), what, experiment::draw_schedule(what)).ok();
   }
   [[nodiscard]] Result<std::optional<std::uint32_t>> seconds_left() const {
-    chaos::RunOptions options;
+    engine::RunOptions options;
     options.govern = folder.path.string();
-    return chaos::approved_seconds(explored, options);
+    return engine::approved_seconds(explored, options);
   }
 
   GovernedFolder folder;
@@ -498,16 +499,17 @@ TEST_CASE("an approved exploration allows no other file and no heavier load") {
   for (const auto& [pointer, value, why] : changes) {
     json file = payout_file();
     file["extensions"][0][json::json_pointer(pointer)] = value;
-    check_refused(plan.folder, valid(chaos::parse_experiment(file.dump(), "payout.yaml")), why);
+    check_refused(plan.folder, valid(experiment::parse_experiment(file.dump(), "payout.yaml")),
+                  why);
   }
   CHECK(plan.allows(plan.run({{"workload", {{"duration_s", 9}, {"clients", 0}}}})));
 
   // A reproduction is an ordinary file, and its own `explore` widens nothing.
   json file = payout_file();
-  CHECK(plan.allows(valid(chaos::parse_experiment(file.dump(), "reproduce-1.yaml"))));
+  CHECK(plan.allows(valid(experiment::parse_experiment(file.dump(), "reproduce-1.yaml"))));
   file["extensions"][0].erase("explore");
   file["extensions"][0].update(pause("db", 100));
-  check_refused(plan.folder, valid(chaos::parse_experiment(file.dump(), "reproduce-1.yaml")),
+  check_refused(plan.folder, valid(experiment::parse_experiment(file.dump(), "reproduce-1.yaml")),
                 "does not allow faults in db");
 }
 
@@ -530,7 +532,7 @@ TEST_CASE("an approved exploration of a signer binds probes, recoveries and the 
   json rule{{"target", {{"part", "a"}}}, {"signal", "SIGKILL"}, {"recover", {{"how", "wiped"}}}};
   check_refused(wider.folder, wider.run(at_turn(rule)), "does not allow the fault wiped");
   extension["blast_radius"] = {{"signers", 3}};
-  check_refused(wider.folder, valid(chaos::parse_experiment(file.dump(), "payout.yaml")),
+  check_refused(wider.folder, valid(experiment::parse_experiment(file.dump(), "payout.yaml")),
                 "explores another file");
 }
 
@@ -573,10 +575,10 @@ TEST_CASE("approvers see the bounds of an exploration, and sign no others") {
                  Catch::Contains("for at most 4 s at a time; hold-blocks, late-retry for at most "
                                  "600 s at a time. The heaviest load: 8 clients") &&
                  Catch::Contains("down at once: 1 of payout."));
-  CHECK(chaos::checked_plan(plan.folder.path, plan.facts).ok());
+  CHECK(engine::checked_plan(plan.folder.path, plan.facts).ok());
   json forged = plan.facts;
   forged["explore"]["parts"].push_back("db");
-  CHECK_FALSE(chaos::checked_plan(plan.folder.path, forged).ok());
+  CHECK_FALSE(engine::checked_plan(plan.folder.path, forged).ok());
   forged["explore"]["kinds"]["SIGKILL"] = "always";
   CHECK_FALSE(note(plan.folder, "ada", acts::kPlanned, forged).ok());
 }
@@ -587,14 +589,14 @@ TEST_CASE("the audit log of an exploration's run states the footprint of that ru
   const std::string log = begin(plan.folder, ran).value()->ended("", "").value();
   RecordedRun recorded{.experiment = to_hex(crypto::sha256(as_bytes(ran.text))),
                        .history = "",
-                       .schedule = to_hex(chaos::draw_schedule(ran).hash),
+                       .schedule = to_hex(experiment::draw_schedule(ran).hash),
                        .seed = ran.seed,
                        .duration_s = ran.workload.duration_s,
                        .approval_scope = "system",
-                       .footprint = chaos::footprint_of(ran).dump()};
+                       .footprint = experiment::footprint_of(ran).dump()};
   CHECK(check_audited_run(log, recorded).findings.empty());
-  recorded.footprint = chaos::footprint_of(plan.run(pause("db", 100))).dump();
+  recorded.footprint = experiment::footprint_of(plan.run(pause("db", 100))).dump();
   CHECK_THAT(check_audited_run(log, recorded).findings.at(0), Catch::Contains("footprint"));
 }
 
-}  // namespace roulette::govern
+}  // namespace roulette::chaos::evidence::govern

@@ -4,13 +4,13 @@
 #include <cstdlib>
 #include <fstream>
 
-#include "chaos/govern/acts.h"
-#include "chaos/govern/governed_run.h"
-#include "chaos/govern/plan_facts.h"
+#include "chaos/evidence/govern/acts.h"
+#include "chaos/evidence/govern/governed_run.h"
+#include "chaos/evidence/govern/plan_facts.h"
 #include "common/base/assert.h"
 #include "common/crypto/hash.h"
 
-namespace roulette::govern::test {
+namespace roulette::chaos::evidence::govern::test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -57,8 +57,8 @@ void GovernedFolder::put_log(const std::string& text) const {
   std::ofstream(path / kLogFile, std::ios::binary) << text;
 }
 
-std::uint64_t GovernedFolder::plan(const chaos::Experiment& experiment) const {
-  json facts = plan_facts(experiment, chaos::draw_schedule(experiment));
+std::uint64_t GovernedFolder::plan(const experiment::Experiment& experiment) const {
+  json facts = plan_facts(experiment, experiment::draw_schedule(experiment));
   facts["from"] = now;
   facts["until"] = now + 3600;
   const auto entry = write_entry(seat("ada"), acts::kPlanned,
@@ -74,12 +74,13 @@ Status GovernedFolder::approve(const std::string& name, std::uint64_t plan) cons
   return entry ? Status{} : entry.error();
 }
 
-std::string GovernedFolder::allowed(const chaos::Experiment& experiment,
+std::string GovernedFolder::allowed(const experiment::Experiment& experiment,
                                     const std::string& run_dir) const {
   const std::uint64_t number = plan(experiment);
   ROULETTE_ASSERT(approve("bob", number).ok() && approve("carol", number).ok());
-  const auto run = GovernedRun::begin(seat("ada"), experiment, chaos::draw_schedule(experiment));
+  const auto run =
+      GovernedRun::begin(seat("ada"), experiment, experiment::draw_schedule(experiment));
   return run.value()->ended(run_dir, "").value();
 }
 
-}  // namespace roulette::govern::test
+}  // namespace roulette::chaos::evidence::govern::test

@@ -6,10 +6,10 @@
 #include <filesystem>
 #include <string>
 
+#include "chaos/evidence/govern/audit_log.h"
 #include "chaos/experiment/experiment.h"
-#include "chaos/govern/audit_log.h"
 
-namespace roulette::govern::test {
+namespace roulette::chaos::evidence::govern::test {
 
 [[nodiscard]] std::shared_ptr<const crypto::Ed25519Key> key_of(const std::string& name);
 
@@ -27,14 +27,14 @@ class GovernedFolder {
   void put_log(const std::string& text) const;
 
   // A plan by ada, from now on for an hour; its number.
-  [[nodiscard]] std::uint64_t plan(const chaos::Experiment& experiment) const;
+  [[nodiscard]] std::uint64_t plan(const experiment::Experiment& experiment) const;
   [[nodiscard]] Status approve(const std::string& name, std::uint64_t plan) const;
   // Planned, approved and run by ada: the log up to the end of the run whose records lie there.
-  [[nodiscard]] std::string allowed(const chaos::Experiment& experiment,
+  [[nodiscard]] std::string allowed(const experiment::Experiment& experiment,
                                     const std::string& run_dir) const;
 
   std::filesystem::path path;
   std::int64_t now = 1'800'000'000;
 };
 
-}  // namespace roulette::govern::test
+}  // namespace roulette::chaos::evidence::govern::test

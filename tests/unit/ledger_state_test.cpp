@@ -456,7 +456,7 @@ TEST_CASE("a wallet whose key is a token's is spent by hash of key, with low S a
   };
   const Bytes der(good.signatures[1].begin(), good.signatures[1].end());
   // BIP 146: the other S would be a second set of bytes that somebody else can make.
-  const auto high = sim::with_other_s(crypto::compact_of(der).value());
+  const auto high = chaos::cluster::sim::with_other_s(crypto::compact_of(der).value());
   CHECK(with(crypto::der_of(high).value()) == OutcomeKind::Invalid);
   CHECK(with(Bytes(64, 1)) == OutcomeKind::Invalid);
   CHECK(with({}) == OutcomeKind::Invalid);

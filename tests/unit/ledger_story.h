@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/sim/soft_ecdsa.h"
+#include "chaos/cluster/sim/soft_ecdsa.h"
 #include "common/base/canonical.h"
 #include "common/bitcoin/script.h"
 #include "common/bitcoin/sighash.h"
@@ -39,8 +39,8 @@ struct WalletKey {
     return crypto::schnorr_sign(secret, message, {}).value();
   }
 };
-inline const sim::SoftEcdsa& token_key() {
-  static const sim::SoftEcdsa key(hash_of("the token's key"));
+inline const chaos::cluster::sim::SoftEcdsa& token_key() {
+  static const chaos::cluster::sim::SoftEcdsa key(hash_of("the token's key"));
   return key;
 }
 

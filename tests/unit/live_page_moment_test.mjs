@@ -5,7 +5,8 @@
 import assert from "node:assert/strict";
 import {test} from "node:test";
 
-import {answersAt, clock, momentAt, scheduleSentence, span} from "../../chaos/serve/web/moment.js";
+import {answersAt, clock, momentAt, scheduleSentence, span}
+  from "../../chaos/view/serve/web/moment.js";
 
 const SIGNERS = [0, 1, 2, 3, 4].map((i) => `signer-${i}`);
 const OTHERS = ["coordinator-0", "coordinator-1", "ledger-0", "ledger-1", "ledger-2", "bitcoind-0"];

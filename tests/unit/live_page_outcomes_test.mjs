@@ -5,10 +5,10 @@
 import assert from "node:assert/strict";
 import {test} from "node:test";
 
-import {unbroken} from "../../chaos/serve/web/chart.js";
-import {alignedPoints, differences} from "../../chaos/serve/web/compare.js";
+import {unbroken} from "../../chaos/view/serve/web/chart.js";
+import {alignedPoints, differences} from "../../chaos/view/serve/web/compare.js";
 import {explorationOutcome, outcomeOf, resultOf, tally, whyOf} from
-    "../../chaos/serve/web/outcomes.js";
+    "../../chaos/view/serve/web/outcomes.js";
 
 const ended = (verdict, rest = {}) =>
     ({state: "finished", verdict, stopped: null, violated: [], reason: null, ...rest});

@@ -7,10 +7,11 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/matrix/matrix_report.h"
+#include "chaos/cluster/matrix/matrix_report.h"
 
 using namespace roulette;
-using namespace roulette::chaos;
+using namespace roulette::chaos::cluster;
+using namespace roulette::chaos::record;
 
 namespace {
 
@@ -52,7 +53,7 @@ MatrixReport report_with(const std::map<CellStatus, std::size_t>& counts) {
 
 TEST_CASE("every kill point has a way to be provoked") {
   for (const runtime::KillPointRow& row : runtime::kKillPointRows) {
-    INFO("add a row to kProvocations (chaos/matrix/matrix.cpp) for "
+    INFO("add a row to kProvocations (chaos/cluster/matrix/matrix.cpp) for "
          << role_name(row.role) << "." << runtime::effect_name(row.effect) << "." << row.subject);
     CHECK(provocation_of(row.role, row.effect, row.subject).has_value());
   }

@@ -10,12 +10,12 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
+#include "chaos/base/text/words.h"
 #include "chaos/explore/observe/diagram.h"
 #include "chaos/explore/observe/point_names.h"
-#include "chaos/text/words.h"
 #include "tests/unit/runtime_fixture.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 namespace {
 
 using Catch::Matchers::Contains;
@@ -55,7 +55,7 @@ class ObservedRun {
   }
   void message(const std::string& tap, const std::string& names, bool answer,
                const json& more = json::object()) {
-    json fields{{"tap", tap},          {"names", chaos::split_at(names, ',')},
+    json fields{{"tap", tap},          {"names", split_at(names, ',')},
                 {"answer", answer},    {"aliases", json::array()},
                 {"link", 1},           {"txid", ""},
                 {"broadcasts", false}, {"sender", "api"}};
@@ -109,7 +109,7 @@ class ObservedRun {
     add("end", json::object());
     lines_.insert(lines_.begin(), R"({"format":"roulette-observed","version":1})");
     write("state/observed.ndjson", lines_);
-    return read_observation(folder_.path(), chaos::parse_experiment(kFile, "file").value());
+    return read_observation(folder_.path(), experiment::parse_experiment(kFile, "file").value());
   }
   void write(const std::string& name, const Lines& lines) const {
     std::ofstream file(folder_ / name);
@@ -400,9 +400,9 @@ TEST_CASE("names stay text in a diagram, which is never wider than 100 columns")
   }
   const std::string text = diagram_text(seen);
   CHECK(text.find('\x1b') == std::string::npos);
-  for (const std::string& line : chaos::split_at(text, '\n')) CHECK(line.size() <= 100);
+  for (const std::string& line : split_at(text, '\n')) CHECK(line.size() <= 100);
   CHECK_THAT(diagram_svg(seen), !Contains("<b>") && Contains("&lt;b"));
 }
 
 }  // namespace
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

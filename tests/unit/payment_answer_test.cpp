@@ -1,48 +1,48 @@
 // What a service's response means, and its error text without secrets.
 #include "chaos/workload/payments/payment_answer.h"
-#include "chaos/workload/response_error.h"
+#include "chaos/workload/client/response_error.h"
 
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
-#include "chaos/client/response_meaning.h"
+#include "chaos/base/text/secret_text.h"
 #include "chaos/experiment/system_plan.h"
-#include "chaos/text/secret_text.h"
+#include "chaos/workload/client/response_meaning.h"
 #include "common/base/utf8.h"
 
 using namespace roulette;
-using namespace roulette::system;
+using namespace roulette::chaos::workload::payments;
 using nlohmann::json;
 
 namespace {
 
 // `more`: keys of `payment` that differ from the simplest one.
-chaos::SystemPlan plan_with(const std::string& more) {
+chaos::experiment::SystemPlan plan_with(const std::string& more) {
   json file = json::parse(R"({"chain": {"rpc": "http://node", "cookie": "c"}, "parts": {},
     "payment": {"request": {"url": "http://pay/{id}/{address}"}, "accepted": [200, 202]}})");
   file["payment"].merge_patch(json::parse("{" + more + "}"));
-  return chaos::read_system(file);
+  return chaos::experiment::read_system(file);
 }
 
-chaos::Told outcome(const std::string& more, int status, const std::string& body) {
-  const chaos::SystemPlan plan = plan_with(more);
-  REQUIRE_FALSE(chaos::defect_of(plan).has_value());
-  return response_meaning(plan.payment, 0, {.status = status, .body = body},
-                          json::parse(body, nullptr, false));
+chaos::workload::Told outcome(const std::string& more, int status, const std::string& body) {
+  const chaos::experiment::SystemPlan plan = plan_with(more);
+  REQUIRE_FALSE(chaos::experiment::defect_of(plan).has_value());
+  return chaos::workload::response_meaning(plan.payment, 0, {.status = status, .body = body},
+                                           json::parse(body, nullptr, false));
 }
 
 std::string text_of(const std::string& body, const std::vector<std::string>& secrets = {}) {
-  return error_text({.status = 500, .body = body}, secrets);
+  return chaos::workload::error_text({.status = 500, .body = body}, secrets);
 }
 
 }  // namespace
 
 TEST_CASE("an answer that is neither accepted nor refused says nothing") {
   const std::string refused = R"("refused": [409])";
-  CHECK(outcome(refused, 202, "") == chaos::Told::Accepted);
-  CHECK(outcome(refused, 409, "") == chaos::Told::Refused);
+  CHECK(outcome(refused, 202, "") == chaos::workload::Told::Accepted);
+  CHECK(outcome(refused, 409, "") == chaos::workload::Told::Refused);
   for (const int status : {201, 301, 400, 401, 500, 503})
-    CHECK(outcome(refused, status, "") == chaos::Told::Unknown);
+    CHECK(outcome(refused, status, "") == chaos::workload::Told::Unknown);
 }
 
 TEST_CASE("an error under an accepted HTTP status is neither a promise nor a refusal") {
@@ -68,7 +68,7 @@ TEST_CASE("an error under an accepted HTTP status is neither a promise nor a ref
         R"({"error":"cut o)",
         "Error: no funds"}) {
     CAPTURE(body);
-    CHECK(outcome("", 200, body) == chaos::Told::Unknown);
+    CHECK(outcome("", 200, body) == chaos::workload::Told::Unknown);
   }
 }
 
@@ -80,41 +80,43 @@ TEST_CASE("a success that has fields for errors is accepted") {
         R"({"error":{"code":0,"message":"OK"}})", R"({"code":200,"status":"pending"})",
         R"({"status":1,"paid":false})", R"({"id":"a","history":[{"error":"timeout"}]})"}) {
     CAPTURE(body);
-    CHECK(outcome("", 200, body) == chaos::Told::Accepted);
+    CHECK(outcome("", 200, body) == chaos::workload::Told::Accepted);
   }
-  CHECK(outcome(R"("accepted": [409])", 409, R"({"error":"exists"})") == chaos::Told::Accepted);
+  CHECK(outcome(R"("accepted": [409])", 409, R"({"error":"exists"})") ==
+        chaos::workload::Told::Accepted);
   CHECK(outcome(R"("status": {"url": "http://pay/{id}", "paid": {"/state": "done"},
                               "failed": {"/state": "failed"}})",
-                200, R"({"state":"failed"})") == chaos::Told::Accepted);
+                200, R"({"state":"failed"})") == chaos::workload::Told::Accepted);
 }
 
 TEST_CASE("a JSON-RPC call is accepted only with a result") {
   const std::string call = R"("request": {"body": {"jsonrpc": "2.0", "id": "{id}"}})";
-  CHECK(outcome(call, 200, R"({"result":null})") == chaos::Told::Accepted);
-  CHECK(outcome(call, 200, "<html>Sign in</html>") == chaos::Told::Unknown);
+  CHECK(outcome(call, 200, R"({"result":null})") == chaos::workload::Told::Accepted);
+  CHECK(outcome(call, 200, "<html>Sign in</html>") == chaos::workload::Told::Unknown);
   CHECK(outcome(R"("accepted": [500])", 500, R"({"result":null,"error":{"code":-6},"id":1})") ==
-        chaos::Told::Unknown);
+        chaos::workload::Told::Unknown);
 }
 
 TEST_CASE("accepted and refused can test the body") {
   const std::string rules = R"(
     "accepted": [{"status": 200, "has": ["/result"]}, {"status": 200, "body": {"/error/code": 9}}],
     "refused": [400, {"status": 200, "body": {"/error/code": -6}}])";
-  CHECK(outcome(rules, 200, R"({"result":"ab"})") == chaos::Told::Accepted);
-  CHECK(outcome(rules, 200, R"({"error":{"code":9}})") == chaos::Told::Accepted);
-  CHECK(outcome(rules, 200, R"({"result":null,"error":{"code":-6}})") == chaos::Told::Refused);
-  CHECK(outcome(rules, 400, "") == chaos::Told::Refused);
+  CHECK(outcome(rules, 200, R"({"result":"ab"})") == chaos::workload::Told::Accepted);
+  CHECK(outcome(rules, 200, R"({"error":{"code":9}})") == chaos::workload::Told::Accepted);
+  CHECK(outcome(rules, 200, R"({"result":null,"error":{"code":-6}})") ==
+        chaos::workload::Told::Refused);
+  CHECK(outcome(rules, 400, "") == chaos::workload::Told::Refused);
   for (const char* body : {R"({"error":{"code":-4}})", R"({"error":{"code":"-6"}})", "{}", "",
                            R"({"result":"ab","error":{"code":-6}})"})
-    CHECK(outcome(rules, 200, body) == chaos::Told::Unknown);
-  CHECK(outcome(rules, 201, R"({"result":"ab"})") == chaos::Told::Unknown);
-  const json terms = json::parse(chaos::terms_json(plan_with(rules)));
+    CHECK(outcome(rules, 200, body) == chaos::workload::Told::Unknown);
+  CHECK(outcome(rules, 201, R"({"result":"ab"})") == chaos::workload::Told::Unknown);
+  const json terms = json::parse(chaos::experiment::terms_json(plan_with(rules)));
   CHECK(terms.at("accepted").dump() + terms.at("refused").dump() == "[200][200,400]");
 }
 
 TEST_CASE("a test of the body that cannot work is refused") {
   const auto defect = [](const std::string& more) {
-    return chaos::defect_of(plan_with(more)).value_or(chaos::PlanDefect{}).what;
+    return chaos::experiment::defect_of(plan_with(more)).value_or(chaos::PlanDefect{}).what;
   };
   CHECK(defect(R"("accepted": [{"body": {"/ok": true}}])").starts_with("each entry needs an HTTP"));
   CHECK(defect(R"("accepted": [4294967496])").starts_with("each entry needs an HTTP"));
@@ -123,15 +125,15 @@ TEST_CASE("a test of the body that cannot work is refused") {
 }
 
 TEST_CASE("a service's own state is read by its JSON pointers, all of which must hold") {
-  const chaos::PaymentPlan plan = plan_with(R"("status": {"url": "http://pay/{id}",
+  const PaymentPlan plan = plan_with(R"("status": {"url": "http://pay/{id}",
     "paid": {"/state": "done", "/depth": 1}, "failed": {"/state": "failed"}})")
-                                      .payment;
+                               .payment;
   const auto told = [&](int code, const std::string& body) {
-    Reply reply;
-    reply.told = code == 200 ? chaos::Told::Accepted : chaos::Told::Unknown;
+    chaos::workload::Reply reply;
+    reply.told = code == 200 ? chaos::workload::Told::Accepted : chaos::workload::Told::Unknown;
     reply.result = json::parse(body, nullptr, false);
     reply.is_json = !reply.result.is_discarded();
-    return read_status(plan.status.value_or(chaos::StatusTemplate{}), reply);
+    return read_status(plan.status.value_or(chaos::experiment::StatusTemplate{}), reply);
   };
   CHECK(told(200, R"({"state":"done","depth":1})") == Told::Paid);
   CHECK(told(200, R"({"state":"done","depth":0})") == Told::Open);
@@ -150,7 +152,7 @@ TEST_CASE("the error text is the service's own message") {
   CHECK(text_of(R"({"ok":false})") == R"({"ok":false})");
   CHECK(text_of("<html><h1>502 Bad\r\nGateway</h1></html>") == "502 Bad Gateway");
   CHECK(text_of("") == "the response has no text");
-  CHECK(error_text({.status = 308, .headers = {{"location", "/b/?sig=1"}}}, {}) ==
+  CHECK(chaos::workload::error_text({.status = 308, .headers = {{"location", "/b/?sig=1"}}}, {}) ==
         "a redirect, which is not followed, to /b/");
 }
 
@@ -165,7 +167,7 @@ TEST_CASE("the error text is one short line of UTF-8, whatever the service sends
     CHECK(text.ends_with("..."));
     CHECK(first_not_utf8(text) == text.size());
   }
-  CHECK(outcome("", 200, nested) == chaos::Told::Accepted);
+  CHECK(outcome("", 200, nested) == chaos::workload::Told::Accepted);
 }
 
 TEST_CASE("the error text has no secret") {

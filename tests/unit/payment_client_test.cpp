@@ -5,9 +5,9 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
+#include "chaos/base/http/filled_request.h"
+#include "chaos/base/request/web_address.h"
 #include "chaos/experiment/request_checks.h"
-#include "chaos/experiment/web_address.h"
-#include "chaos/http/filled_request.h"
 #include "chaos/workload/payments/node_rpc.h"
 #include "chaos/workload/payments/service_payer.h"
 #include "chaos/workload/payments/which_node.h"
@@ -15,7 +15,7 @@
 #include "tests/unit/scripted_server.h"
 
 using namespace roulette;
-using namespace roulette::system;
+using namespace roulette::chaos::workload::payments;
 using runtime::test::ScriptedServer;
 
 namespace {
@@ -23,9 +23,10 @@ namespace {
 constexpr const char* kPlainRequest = "{url: 'http://pay/{id}/{address}'}";
 
 // The request is on line 11. `more`: further lines.
-Result<chaos::Experiment> experiment_with(const std::string& request, const std::string& more = "",
-                                          const std::string& chain = "rpc: 'http://n', cookie: c") {
-  return chaos::parse_experiment(
+Result<chaos::experiment::Experiment> experiment_with(
+    const std::string& request, const std::string& more = "",
+    const std::string& chain = "rpc: 'http://n', cookie: c") {
+  return chaos::experiment::parse_experiment(
       "title: t\ndescription: d\nextensions:\n- name: quorum-roulette\n  version: 1\n"
       "  workload: {duration_s: 9, undisturbed_s: 1, duplicate_share: 0}\n  system:\n    chain: {" +
           chain + "}\n    parts: {a: {command: [a]}}\n    payment:\n      request: " + request +
@@ -33,17 +34,17 @@ Result<chaos::Experiment> experiment_with(const std::string& request, const std:
       "e.yaml");
 }
 
-chaos::SystemPlan plan_of(const Result<chaos::Experiment>& experiment) {
+chaos::experiment::SystemPlan plan_of(const Result<chaos::experiment::Experiment>& experiment) {
   INFO((experiment ? "" : experiment.error().message));
   REQUIRE(experiment.ok());
-  REQUIRE(chaos::check_requests(*experiment).ok());
+  REQUIRE(chaos::experiment::check_requests(*experiment).ok());
   return *experiment->system;
 }
 
-CurlRequest filled_in(const std::string& request) {
-  const RequestValues order{
+chaos::CurlRequest filled_in(const std::string& request) {
+  const chaos::RequestValues order{
       {"id", "1"}, {"address", "bc"}, {"amount_sat", "1500"}, {"amount_btc", "0.00001500"}};
-  const auto filled = render(plan_of(experiment_with(request)).payment.request, order);
+  const auto filled = chaos::render(plan_of(experiment_with(request)).payment.request, order);
   REQUIRE(filled.ok());
   return filled->request;
 }
@@ -55,17 +56,19 @@ ScriptedServer::Script always(int status, const std::string& body) {
 }
 
 struct Client {
-  explicit Client(const Result<chaos::Experiment>& experiment)
+  explicit Client(const Result<chaos::experiment::Experiment>& experiment)
       : payer(ServicePayer::create(loop, plan_of(experiment).payment).value()) {}
 
-  Result<chaos::Answer> wait(const std::function<void(const chaos::Client::Answered&)>& ask) {
-    std::vector<Result<chaos::Answer>> answers;
+  Result<chaos::workload::Answer> wait(
+      const std::function<void(const chaos::workload::Client::Answered&)>& ask) {
+    std::vector<Result<chaos::workload::Answer>> answers;
     ask([&](const auto& answer) { answers.push_back(answer); });
     REQUIRE(loop.run_until([&] { return !answers.empty(); }, seconds(60)));
     return answers.front();
   }
-  Result<chaos::Answer> pay() {
-    const chaos::Operation order{"1", {{"account", ""}, {"address", "bc"}, {"amount_sat", 1500}}};
+  Result<chaos::workload::Answer> pay() {
+    const chaos::workload::Operation order{
+        "1", {{"account", ""}, {"address", "bc"}, {"amount_sat", 1500}}};
     return wait([&](const auto& done) { payer->submit(0, order, done); });
   }
 
@@ -87,7 +90,7 @@ TEST_CASE("URLs are read as RFC 3986 writes them") {
   CHECK(server("http://a:65536/").starts_with("the URL's port"));
   for (const char* url : {"http://", "http://[::1", "http://[::1]x/", "http://{id}/"})
     CHECK(server(url).starts_with("the URL's host"));
-  chaos::ChainPlan chain;
+  chaos::experiment::ChainPlan chain;
   chain.rpc = "https://LOCALHOST:18443/wallet/hot";
   CHECK(is_place_of(chain, "127.0.0.1:18443"));
   CHECK_FALSE(is_place_of(chain, "127.0.0.1:18444"));
@@ -111,7 +114,7 @@ TEST_CASE("a URL with a password is refused by its line, without the password") 
 
 TEST_CASE("each value is filled in and encoded for its place") {
   ::setenv("PAYMENT_TEST_SECRET", R"(a&b="{id}\)", 1);
-  const CurlRequest json_request = filled_in(
+  const chaos::CurlRequest json_request = filled_in(
       "{url: 'http://a/\xc3\xa4?n={amount_btc|number}&k={env:PAYMENT_TEST_SECRET}', headers: "
       "{A: 'Bearer {env:PAYMENT_TEST_SECRET}', N: '{amount_sat|number}'}, "
       "body: {'{address}': '{amount_btc|number}', k: '{env:PAYMENT_TEST_SECRET}'}}");
@@ -140,21 +143,22 @@ TEST_CASE("a request that would not be sent as meant cannot start, but its old r
     CAPTURE(request);
     const auto experiment = experiment_with(request);
     REQUIRE(experiment.ok());
-    const Status checked = chaos::check_requests(*experiment);
+    const Status checked = chaos::experiment::check_requests(*experiment);
     REQUIRE_FALSE(checked.ok());
     CHECK(checked.error().message.starts_with("e.yaml:11: "));
   }
   for (const char* more : {"      status: {url: 'http://a/{id}', paid: {/id: '{id}'}}",
                            R"(    leader: {url: 'http://a/', headers: {A: "b\nC: d"}})",
                            "  stop: [{http: 'http://a/{id}', for_ms: 0}]"})
-    CHECK_FALSE(chaos::check_requests(experiment_with(kPlainRequest, more).value()).ok());
+    CHECK_FALSE(
+        chaos::experiment::check_requests(experiment_with(kPlainRequest, more).value()).ok());
   const auto node = experiment_with(kPlainRequest, "", "rpc: 'http://n/wallet/{name}', cookie: c");
-  CHECK_FALSE(chaos::check_requests(node.value()).ok());
+  CHECK_FALSE(chaos::experiment::check_requests(node.value()).ok());
 }
 
 TEST_CASE("a secret that is written in the file is found, and a reference to one is not") {
   const auto found = [](const std::string& request, const std::string& more = "") {
-    std::string text = chaos::secret_in_file(experiment_with(request, more).value());
+    std::string text = chaos::experiment::secret_in_file(experiment_with(request, more).value());
     CHECK(text.find("Sesame") == std::string::npos);
     return text;
   };
@@ -193,7 +197,7 @@ TEST_CASE("the payer reports an error under HTTP 200 as unknown, without the fil
   const auto state = client.wait([&](const auto& done) { client.payer->query(0, "1", "", done); });
   for (const auto& answer : {paid, state}) {
     REQUIRE(answer.ok());
-    CHECK(answer->told == chaos::Told::Unknown);
+    CHECK(answer->told == chaos::workload::Told::Unknown);
     CHECK(answer->state.empty());
     CHECK(answer->problem == "tried ***, *** and ***");
   }
@@ -204,15 +208,15 @@ TEST_CASE("the payer reports an error under HTTP 200 as unknown, without the fil
 TEST_CASE("a payment without {id} that may have left is not sent again") {
   const ScriptedServer server([](std::size_t) { return ScriptedServer::Reply{"", true}; });
   Client client(experiment_with("{url: '" + server.url() + "/{address}'}"));
-  CHECK_FALSE(CurlClient::not_sent(client.pay().error()));
-  CHECK(CurlClient::not_sent(client.pay().error()));
+  CHECK_FALSE(chaos::CurlClient::not_sent(client.pay().error()));
+  CHECK(chaos::CurlClient::not_sent(client.pay().error()));
   CHECK(server.requests().size() == 1);
 }
 
 TEST_CASE("the node's cookie is read as editors and bitcoind write it") {
   const runtime::test::TemporaryFolder folder;
   const ScriptedServer server(always(200, R"({"result":7,"error":null,"id":1})"));
-  chaos::ChainPlan chain;
+  chaos::experiment::ChainPlan chain;
   chain.rpc = server.url() + "/wallet/hot";
   chain.cookie = (folder / "cookie").string();
   runtime::EventLoop loop;
@@ -237,7 +241,7 @@ TEST_CASE("no error of the node or of a proxy before it is taken for a result") 
   const auto error = [&](int status, const std::string& body) {
     const ScriptedServer server(always(status, body));
     runtime::EventLoop loop;
-    chaos::ChainPlan chain;
+    chaos::experiment::ChainPlan chain;
     chain.rpc = server.url();
     chain.cookie = (folder / "cookie").string();
     const auto result = NodeRpc(loop, chain).ask("m", nlohmann::json::array());

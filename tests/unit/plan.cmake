@@ -1,6 +1,6 @@
 roulette_test(NAME test_plan TIER unit SOURCES plan_test.cpp plan_compare_test.cpp matrix_test.cpp
-  LINK roulette_chaos_comparison roulette_chaos_experiment roulette_chaos_matrix)
+  LINK roulette_chaos)
 target_link_libraries(test_plan PRIVATE nlohmann_json::nlohmann_json)
 roulette_test(NAME test_fault_table TIER unit SOURCES fault_table_test.cpp
-  LINK roulette_chaos_fault nlohmann_json::nlohmann_json)
+  LINK roulette_chaos nlohmann_json::nlohmann_json)
 target_compile_definitions(test_fault_table PRIVATE ROULETTE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")

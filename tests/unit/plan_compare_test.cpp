@@ -2,13 +2,14 @@
 // a `compare:` section that is refused with its line.
 #include <catch2/catch.hpp>
 
+#include "chaos/engine/comparison/compare.h"
 #include "chaos/experiment/cluster_shape.h"
 #include "chaos/experiment/schedule.h"
-#include "chaos/comparison/compare.h"
 #include "common/crypto/schemes.h"
 
 using namespace roulette;
-using namespace roulette::chaos;
+using namespace roulette::chaos::engine;
+using namespace roulette::chaos::experiment;
 
 namespace {
 
@@ -104,9 +105,9 @@ TEST_CASE("all variants are struck at the moments that the file's own schedule d
   const auto single = draw_schedule(named(plan, "single").experiment).instances;
   for (std::size_t i = 0; i < drawn.size(); ++i) {
     CHECK(frost[i].victims == drawn[i].victims);
-    const Role role = process_of(drawn[i].victims.front()).role;
+    const Role role = chaos::targets::process_of(drawn[i].victims.front()).role;
     const std::uint16_t index = role == Role::Signer ? 0 : 1;
-    CHECK(process_of(single[i].victims.front()) == ProcessName{role, index});
+    CHECK(chaos::targets::process_of(single[i].victims.front()) == ProcessName{role, index});
   }
 }
 

@@ -13,7 +13,7 @@
 #include "chaos/fault/fault_kind.h"
 
 using namespace roulette;
-using namespace roulette::chaos;
+using namespace roulette::chaos::experiment;
 
 namespace {
 
@@ -304,7 +304,7 @@ TEST_CASE("only a signer that is ended may come back without its journal", "[pla
     const auto read =
         parse_experiment(replaced("recover: {how: restart, after_ms: 200}", recover), "f.yaml");
     REQUIRE(read.ok());
-    CHECK(takes_records(read->faults[0].recover.how));
+    CHECK(chaos::targets::takes_records(read->faults[0].recover.how));
     const std::string trigger = "        trigger: {every_ms: 4000, jitter_ms: 1000}\n";
     check_refusal(replaced(trigger, trigger + "        " + recover + "\n"), "16",
                   "only to a signer");
@@ -321,7 +321,7 @@ TEST_CASE("one signer per run comes back renewed, by others that all come back",
   };
   const auto read = parse_experiment(with(renewed, renewed), "f.yaml");
   REQUIRE(read.ok());
-  CHECK(read->faults[0].recover.how == RecoverHow::Renewed);
+  CHECK(read->faults[0].recover.how == chaos::targets::RecoverHow::Renewed);
   const std::string last = "jitter_ms: 1000}\n        signal: SIGKILL\n";
   const auto refused = [&](const std::string& from, const std::string& to, const char* why) {
     const std::string message = refusal(with(from, to));
@@ -346,7 +346,7 @@ TEST_CASE("shares come back from backups where signers made their key, of any nu
   };
   const auto read = parse_experiment(with("keys: dkg, ", "restored"), "f.yaml");
   REQUIRE(read.ok());
-  CHECK(read->faults[0].recover.how == RecoverHow::Restored);
+  CHECK(read->faults[0].recover.how == chaos::targets::RecoverHow::Restored);
   check_refusal(with("", "restart"), "15", "set `cluster: {keys: dkg}`");
   for (const std::string other : {"wiped", "rolled-back", "renewed"}) {
     const std::string message = refusal(with("keys: dkg, ", other));
@@ -382,8 +382,8 @@ TEST_CASE("a pause is continued and a kill is restarted, never the reverse", "[p
 
 TEST_CASE("a token fails only where a signer has one, and its signer goes on", "[plan]") {
   const std::string restart = "recover: {how: restart, after_ms: 200}";
-  for (const auto& kind : fault_table()) {
-    if (!kind->applies_to(FaultTarget::Token)) continue;
+  for (const auto& kind : chaos::fault::fault_table()) {
+    if (!kind->applies_to(chaos::fault::FaultTarget::Token)) continue;
     const std::string name = kind->name;
     INFO(name);
     const auto with = [&](const std::string& cluster, const std::string& recover) {
@@ -398,7 +398,7 @@ TEST_CASE("a token fails only where a signer has one, and its signer goes on", "
     const auto fits = parse_experiment(with(sealed, "recover: {how: continue}"), "f.yaml");
     REQUIRE(fits.ok());
     CHECK(fits->faults[0].fault->name == name);
-    CHECK(fits->faults[0].recover.how == RecoverHow::Continue);
+    CHECK(fits->faults[0].recover.how == chaos::targets::RecoverHow::Continue);
     CHECK(fits->cluster.faulty_tokens);
     CHECK(fits->cluster.token_patience_ms == 5000);
     const auto patient = parse_experiment(

@@ -13,18 +13,18 @@
 #include <catch2/catch.hpp>
 
 #include "chaos/experiment/experiment.h"
-#include "chaos/target/system/data_directory.h"
-#include "chaos/target/system/system_subject.h"
+#include "chaos/targets/system/data_directory.h"
+#include "chaos/targets/system/system_subject.h"
 #include "common/runtime/ports.h"
 #include "tests/unit/runtime_fixture.h"
 
-namespace roulette::system {
+namespace roulette::chaos::targets {
 namespace {
 
 namespace fs = std::filesystem;
 using Catch::Contains;
-using chaos::PartNeeds;
-using chaos::RecoverHow;
+using experiment::PartNeeds;
+using targets::RecoverHow;
 
 constexpr Duration kTimeout = seconds(60);
 
@@ -43,7 +43,7 @@ std::string message_of(const Status& status) {
   return status ? "" : status.error().message;
 }
 
-class Rig final : FaultObserver, chaos::VictimWatcher, chaos::PointWatcher {
+class Rig final : FaultObserver, VictimWatcher, PointWatcher {
  public:
   Rig() { fs::create_directories(folder / "run/work"); }
   ~Rig() {
@@ -57,7 +57,7 @@ class Rig final : FaultObserver, chaos::VictimWatcher, chaos::PointWatcher {
                              "', '')\nwhile not os.path.exists('../go'): time.sleep(0.01)\n" +
                              work + "\nput('../done-" + name + "', '')\ntime.sleep(600)\n";
     fs::create_directory(folder / name);
-    chaos::PartPlan& part = plan.parts.emplace_back();
+    experiment::PartPlan& part = plan.parts.emplace_back();
     part.name = name;
     part.command = {"python3", "-S", "-c", code, (folder / name).string()};
     part.probe.command = {"test", "-e", (folder / ("ready-" + name)).string()};
@@ -87,17 +87,17 @@ class Rig final : FaultObserver, chaos::VictimWatcher, chaos::PointWatcher {
     go();
     wait_until_done();
   }
-  chaos::End await_end() {
+  End await_end() {
     wait_for([this] { return end.has_value(); });
-    return std::exchange(end, std::nullopt).value_or(chaos::End{});
+    return std::exchange(end, std::nullopt).value_or(End{});
   }
   void kill() {
     REQUIRE(victims().signal(a, SIGKILL) == 0);
     await_end();
   }
-  chaos::PowerLoss cut_power() {
+  power::PowerLoss cut_power() {
     REQUIRE(victims().cut_power(a) == 0);
-    return await_end().lost.value_or(chaos::PowerLoss{.doubt = "nothing was reported"});
+    return await_end().lost.value_or(power::PowerLoss{.doubt = "nothing was reported"});
   }
   // Starts the parts, and calls `fault` at the point.
   void at(const std::string& point, std::uint64_t passes, std::function<void()> fault) {
@@ -109,35 +109,35 @@ class Rig final : FaultObserver, chaos::VictimWatcher, chaos::PointWatcher {
     wait_for([this] { return hits > 0; });
   }
 
-  chaos::Victims& victims() { return subject->victims(); }
+  Victims& victims() { return subject->victims(); }
   [[nodiscard]] bool has(const std::string& name) const { return fs::exists(folder / name); }
   [[nodiscard]] std::string read(const std::string& name) const {
     std::ifstream in(folder / name);
     return in ? std::string(std::istreambuf_iterator<char>(in), {}) : "(missing)";
   }
 
-  const chaos::Victim a = victim_named("a");
+  const Victim a = victim_named("a");
   runtime::test::TemporaryFolder folder;
   runtime::EventLoop loop;
-  chaos::SystemPlan plan;
+  experiment::SystemPlan plan;
   std::optional<SystemSubject> subject;
   std::function<void()> on_hit;
-  std::optional<chaos::End> end;
+  std::optional<End> end;
   int hits = 0;
   bool is_paused = false;
 
  private:
-  void hit(const chaos::Victim&, const chaos::Hit&) override {
+  void hit(const Victim&, const Hit&) override {
     ++hits;
     on_hit();
   }
-  void ended(const chaos::Victim&, const chaos::End& how) override { end = how; }
-  void paused(const chaos::Victim&) override { is_paused = true; }
-  bool explains(const chaos::Victim&, const chaos::End&) const override { return false; }
-  void winds_down(const chaos::Victim&) override {}
-  void went_on(const chaos::Victim&) override {}
-  void serves(const chaos::Victim&) override {}
-  void stays_away(const chaos::Victim&, const std::string&) override {}
+  void ended(const Victim&, const End& how) override { end = how; }
+  void paused(const Victim&) override { is_paused = true; }
+  bool explains(const Victim&, const End&) const override { return false; }
+  void winds_down(const Victim&) override {}
+  void went_on(const Victim&) override {}
+  void serves(const Victim&) override {}
+  void stays_away(const Victim&, const std::string&) override {}
   bool is_witness_address(const std::string&) const override { return false; }
   bool is_witness(const Part&) const override { return false; }
   std::string why_no_faults() const override { return ""; }
@@ -145,10 +145,10 @@ class Rig final : FaultObserver, chaos::VictimWatcher, chaos::PointWatcher {
   void before_witness_ends(const std::string&) override {}
   void after_signal() override {}
   void recovered() override {}
-  void record(const TapMessage&) override {}
-  void delivered(const TapMessage&) override {}
-  void while_held(const TapMessage&, const std::function<void()>&) override {}
-  bool is_worth_a_fault(const TapMessage&) override { return true; }
+  void record(const record::TapMessage&) override {}
+  void delivered(const record::TapMessage&) override {}
+  void while_held(const record::TapMessage&, const std::function<void()>&) override {}
+  bool is_worth_a_fault(const record::TapMessage&) override { return true; }
 };
 
 TEST_CASE("a part's power loss keeps what ordinary programs have synced, and nothing else") {
@@ -171,7 +171,7 @@ subprocess.run('echo synced > child; sync child; echo lost >> child', shell=True
   for (const char* name : {"safe/state", "unsafe/state", "queue/job"})
     std::ofstream(rig.folder / "a" / name) << "old";
   rig.work();
-  const chaos::PowerLoss lost = rig.cut_power();
+  const power::PowerLoss lost = rig.cut_power();
   CHECK(lost.doubt.empty());
   CHECK(lost.writes == 2);
   for (const char* name : {"a/log", "a/direct", "a/new/deep/file"})
@@ -271,7 +271,7 @@ TEST_CASE("a data directory is refused if a change could reach beyond its part")
   rig.add("a", {}, "");
   rig.add("b", {}, "");
   const auto path = [&](const char* name) { return (rig.folder / name).string(); };
-  chaos::PartPlan part = rig.plan.parts.front();
+  experiment::PartPlan part = rig.plan.parts.front();
   part.data.experiment_file = path("files/experiment.yaml");
   const auto refusal = [&](const std::string& dir) {
     part.data.dir = dir;
@@ -340,9 +340,9 @@ TEST_CASE("a kill at a send delivers that message only if it comes after the cal
   const std::string port = add_peers(
       rig, "s.send(b'1'); os.write(s.fileno(), b'2'); s.sendmsg([b'3', b'3']); s.send(b'4')");
   rig.at(after ? "a.send(" + port + ").after" : "a.send.before", 3, [&] {
-    const auto& senders = dynamic_cast<const chaos::Senders&>(rig.subject->points());
-    CHECK(senders.sender(chaos::kSender).part == "a");
-    CHECK(senders.sender(chaos::kReceiver).receiver == "b");
+    const auto& senders = dynamic_cast<const Senders&>(rig.subject->points());
+    CHECK(senders.sender(experiment::kSender).part == "a");
+    CHECK(senders.sender(experiment::kReceiver).receiver == "b");
     CHECK(rig.victims().signal(rig.a, SIGKILL) == 0);
   });
   rig.wait_for([&] { return rig.has("done-b"); });
@@ -411,16 +411,16 @@ TEST_CASE("a part that is left down is not restarted, and is not a problem at th
 }
 
 TEST_CASE("a point at a system call is read with its file or port") {
-  const auto point = chaos::parse_call_point("signer-1.fsync(db/a.b(1).wal).after");
-  const chaos::CallPoint read = point.value_or(chaos::CallPoint{});
+  const auto point = experiment::parse_call_point("signer-1.fsync(db/a.b(1).wal).after");
+  const experiment::CallPoint read = point.value_or(experiment::CallPoint{});
   CHECK(read.part == "signer-1");
   CHECK(read.call == "fsync");
   CHECK(read.filter == "db/a.b(1).wal");
   CHECK(read.after);
   for (const char* other : {"a.send.request.before", "a.fsync().before", "a.fsync(x.before",
                             "a.open.before", "fsync.before", ".fsync.after", "a.fsync"})
-    CHECK_FALSE(chaos::parse_call_point(other).has_value());
+    CHECK_FALSE(experiment::parse_call_point(other).has_value());
 }
 
 }  // namespace
-}  // namespace roulette::system
+}  // namespace roulette::chaos::targets

@@ -27,13 +27,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "chaos/fault/power/power_watch.h"
-#include "chaos/fault/power/write_filter.h"
+#include "chaos/base/power/power_watch.h"
+#include "chaos/base/power/write_filter.h"
 #include "common/runtime/journal.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
-using namespace roulette::chaos;
+using namespace roulette::chaos::base::power;
 
 namespace {
 

@@ -12,10 +12,10 @@
 #include <unistd.h>
 #include <catch2/catch.hpp>
 
-#include "chaos/process/program_answer.h"
-#include "chaos/process/spawner.h"
-#include "chaos/stats/median_interval.h"
-#include "chaos/stats/quantile.h"
+#include "chaos/base/process/program_answer.h"
+#include "chaos/base/process/spawner.h"
+#include "chaos/base/stats/median_interval.h"
+#include "chaos/base/stats/quantile.h"
 #include "common/runtime/environment.h"
 
 namespace roulette::chaos {
@@ -63,7 +63,7 @@ TEST_CASE("a supervised child blocks no signal, and another one inherits its cal
     request.isolation = isolation;
     request.output_path = folder.path / "mask";
     CHECK(wait_status_of(spawn(request).value().pid) == 0);
-    CHECK(system::last_error_line(request.output_path)
+    CHECK(last_error_line(request.output_path)
               .ends_with(isolation == Isolation::None ? "0000001" : "0000000"));
   }
   ::pthread_sigmask(SIG_SETMASK, &before, &blocked);
@@ -75,7 +75,7 @@ TEST_CASE("a child gets its death signal when the thread that started it ends") 
   request.death_signal = SIGTERM;
   pid_t pid = -1;
   std::thread([&] { pid = spawn(request).value().pid; }).join();
-  CHECK(system::exit_in_words(wait_status_of(pid)) == "was killed by signal 15");
+  CHECK(exit_in_words(wait_status_of(pid)) == "was killed by signal 15");
 }
 
 TEST_CASE("a start that fails names the step, and no shell runs a probe without #!") {
@@ -83,27 +83,26 @@ TEST_CASE("a start that fails names the step, and no shell runs a probe without 
   Spawner spawner;
   CHECK(spawner.spawn({.argv = {"/bin/true"}, .work_dir = folder.path / "none"}).error().message ==
         "/bin/true: chdir: No such file or directory");
-  CHECK(system::program_answer({"no-such-program"}, kProgramLimit).error().message ==
+  CHECK(program_answer({"no-such-program"}, kProgramLimit).error().message ==
         "no-such-program: No such file or directory");
   const std::filesystem::path script = folder.path / "script";
   std::ofstream(script) << "exit 0\n";
   std::filesystem::permissions(script, std::filesystem::perms::owner_all);
-  CHECK(system::program_output({script}, kProgramLimit, system::Stderr::Keep).failure ==
-        "Exec format error");
-  CHECK(system::run_into({script}, folder.path / "out").ok());
+  CHECK(program_output({script}, kProgramLimit, Stderr::Keep).failure == "Exec format error");
+  CHECK(run_into({script}, folder.path / "out").ok());
 }
 
 TEST_CASE("a program's output goes to a file or a string, with or without its errors") {
   const SpawnFolder folder;
   const std::filesystem::path out = folder.path / "out";
   const std::vector<std::string> fails{"sh", "-c", "echo why >&2; echo what; exit 3"};
-  CHECK(system::run_into(fails, out).error().message == "why");
-  CHECK(system::last_error_line(out) == "what");
-  CHECK(system::run_into({"echo", "$HOME; 'a'"}, out).ok());
-  CHECK(system::last_error_line(out) == "$HOME; 'a'");
+  CHECK(run_into(fails, out).error().message == "why");
+  CHECK(last_error_line(out) == "what");
+  CHECK(run_into({"echo", "$HOME; 'a'"}, out).ok());
+  CHECK(last_error_line(out) == "$HOME; 'a'");
   CHECK_FALSE(std::filesystem::exists(out.string() + ".stderr"));
-  CHECK(system::program_output(fails, kProgramLimit, system::Stderr::Keep).first_line() == "why");
-  const auto quiet = system::program_output(fails, kProgramLimit, system::Stderr::Discard);
+  CHECK(program_output(fails, kProgramLimit, Stderr::Keep).first_line() == "why");
+  const auto quiet = program_output(fails, kProgramLimit, Stderr::Discard);
   CHECK(quiet.text == "what\n");
   CHECK_FALSE(quiet.succeeded());
 }

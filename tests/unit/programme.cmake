@@ -2,9 +2,8 @@
 roulette_test(NAME test_programme TIER unit
   SOURCES check_run.cpp finished_run.cpp programme_escalation_test.cpp
           programme_postmortem_test.cpp programme_regression_test.cpp programme_year_test.cpp
-  LINK roulette_chaos_escalation roulette_chaos_programme roulette_chaos_evidence
-       roulette_test_system_run roulette_signer_core roulette_soft_ecdsa roulette_bitcoin
-       roulette_crypto roulette_wire roulette_runtime)
+  LINK roulette_chaos roulette_test_system_run roulette_signer_core roulette_soft_ecdsa
+    roulette_bitcoin roulette_crypto roulette_wire roulette_runtime)
 target_link_libraries(test_programme PRIVATE nlohmann_json::nlohmann_json)
 
 # python_test() and small_bundle: see evidence.cmake.

@@ -1,10 +1,10 @@
 // The search for a breaking point, on services made of a number: the step from which they break.
 #include <catch2/catch.hpp>
 
-#include "chaos/escalation/objectives.h"
+#include "chaos/engine/escalation/objectives.h"
 #include "chaos/experiment/prng.h"
 
-namespace roulette::escalation {
+namespace roulette::chaos::engine::escalation {
 namespace {
 
 constexpr char kFile[] = R"(title: signers die
@@ -55,16 +55,16 @@ Found search(std::size_t count, Breaks breaks) {
   return out;
 }
 
-Result<chaos::Experiment> edited(const std::string& from, const std::string& to) {
+Result<experiment::Experiment> edited(const std::string& from, const std::string& to) {
   std::string text = kFile;
   REQUIRE(text.find(from) != std::string::npos);
   text.replace(text.find(from), from.size(), to);
-  return chaos::parse_experiment(text, "file.yaml");
+  return experiment::parse_experiment(text, "file.yaml");
 }
 
-check::Verdict passed() {
-  check::Verdict verdict;
-  verdict.verdict = check::VerdictKind::Pass;
+judge::Verdict passed() {
+  judge::Verdict verdict;
+  verdict.verdict = judge::VerdictKind::Pass;
   verdict.availability = 0.999;
   verdict.withdrawal_disturbed = {100, 20, 40, 80, 100};
   return verdict;
@@ -130,7 +130,7 @@ TEST_CASE("another seed confirms a breaking point within one step, and the milde
 }
 
 TEST_CASE("no step goes beyond what the file does, and each is one thing harder") {
-  const auto file = chaos::parse_experiment(kFile, "file.yaml");
+  const auto file = experiment::parse_experiment(kFile, "file.yaml");
   if (!file) FAIL(file.error().message);
   const auto stairs = staircase_of(*file);
   if (!stairs) FAIL(stairs.error().message);
@@ -187,10 +187,10 @@ TEST_CASE("the level of a run is the gravest thing that it did") {
 
 TEST_CASE("objectives hold with margin, hold, or do not") {
   Objectives objectives;
-  const auto outcome = [&](const check::Verdict& verdict) {
+  const auto outcome = [&](const judge::Verdict& verdict) {
     return std::get<Judged>(judge_step(verdict, objectives)).outcome;
   };
-  check::Verdict verdict = passed();
+  judge::Verdict verdict = passed();
   CHECK(outcome(verdict) == Outcome::WithMargin);
   verdict.availability = 0.991;
   CHECK(outcome(verdict) == Outcome::Held);
@@ -208,19 +208,19 @@ TEST_CASE("objectives hold with margin, hold, or do not") {
 }
 
 TEST_CASE("money that moved wrongly ends a search, and what is inconclusive is no outcome") {
-  check::Verdict verdict = passed();
-  verdict.verdict = check::VerdictKind::Inconclusive;
+  judge::Verdict verdict = passed();
+  verdict.verdict = judge::VerdictKind::Inconclusive;
   CHECK(std::holds_alternative<Unknown>(judge_step(verdict, {})));
   verdict = passed();
   verdict.withdrawal_disturbed = {};
   CHECK(std::holds_alternative<Unknown>(judge_step(verdict, {})));
   verdict = passed();
-  verdict.verdict = check::VerdictKind::Fail;
-  verdict.invariants = {{"parts-return", check::InvariantStatus::Fail, 1, {"late"}, ""}};
+  verdict.verdict = judge::VerdictKind::Fail;
+  verdict.invariants = {{"parts-return", judge::InvariantStatus::Fail, 1, {"late"}, ""}};
   CHECK(std::get<Judged>(judge_step(verdict, {})).outcome == Outcome::Broken);
   verdict.invariants.push_back(
-      {"no-duplicate-payment", check::InvariantStatus::Fail, 1, {"twice"}, ""});
+      {"no-duplicate-payment", judge::InvariantStatus::Fail, 1, {"twice"}, ""});
   CHECK(std::holds_alternative<Violated>(judge_step(verdict, {})));
 }
 
-}  // namespace roulette::escalation
+}  // namespace roulette::chaos::engine::escalation

@@ -3,14 +3,14 @@
 
 #include <catch2/catch.hpp>
 
+#include "chaos/evidence/programme/markdown.h"
+#include "chaos/evidence/programme/postmortem.h"
 #include "chaos/judge/run_records.h"
 #include "chaos/judge/verdict_summary.h"
-#include "chaos/programme/markdown.h"
-#include "chaos/programme/postmortem.h"
 #include "tests/unit/finished_run.h"
 #include "tests/unit/system_run.h"
 
-namespace roulette::programme {
+namespace roulette::chaos::evidence::programme {
 namespace {
 
 using roulette::test::SystemRun;
@@ -44,52 +44,52 @@ TEST_CASE("a service that paid twice is told as a post-mortem and a runbook") {
 }
 
 TEST_CASE("a cluster's violation is told with the payment that it names") {
-  check::test::Run twice;
+  judge::test::Run twice;
   twice.blocks[8] = {twice.spend_spare(twice.paid[0].script, twice.paid[0].amount_sat)};
-  const check::test::Finished finished(std::move(twice));
+  const judge::test::Finished finished(std::move(twice));
   const auto incident = read_incident(finished.folder);
   if (!incident) FAIL(incident.error().message);
   CHECK(holds(postmortem_markdown(*incident), "## What failed\n- no-duplicate-payment"));
   CHECK(holds(runbook_markdown(*incident), "Stop the coordinators"));
   REQUIRE(incident->verdict.stories.size() == 1);
-  const std::vector<check::StoryStep>& steps = incident->verdict.stories.front().steps;
+  const std::vector<judge::StoryStep>& steps = incident->verdict.stories.front().steps;
   CHECK(steps.front().what.starts_with("requests "));
-  CHECK(std::ranges::count(steps, "chain", &check::StoryStep::who) == 2);
+  CHECK(std::ranges::count(steps, "chain", &judge::StoryStep::who) == 2);
   CHECK(holds(postmortem_markdown(*incident), "| releases a signature share for transaction "));
 }
 
 TEST_CASE("a delayed message is shown with its length, and without a recovery") {
-  check::FaultRecord fault;
+  judge::FaultRecord fault;
   fault.victim = "node-rpc";
   fault.signal = "delay";
   fault.point = "node-rpc.getblock.answer.before";
   fault.parameters = {{"delay_ms", 1500}};
   fault.ready_us = 1'500'000;
-  std::vector<check::StoryStep> steps;
-  check::add_fault_steps(fault, "faults.ndjson:2", steps);
+  std::vector<judge::StoryStep> steps;
+  judge::add_fault_steps(fault, "faults.ndjson:2", steps);
   REQUIRE(steps.size() == 1);
   CHECK(steps[0].what == "delays a message by 1500 ms (delay) at " + fault.point);
-  check::Verdict verdict;
+  judge::Verdict verdict;
   verdict.labels.components = {{"payout", "", ""}};
   verdict.outages = {{1, "node-rpc", 1500, true, 1510}, {2, "payout", 900, true, 950}};
   verdict.recovery_ms = {{"tap", {}}, {"payout", {}}};
-  CHECK(check::outage_lines(verdict) ==
+  CHECK(judge::outage_lines(verdict) ==
         std::vector<std::string>{
             "fault 1: affected traffic at the tap node-rpc; service outage 1510 ms",
             "fault 2: payout recovered after 900 ms; service outage 950 ms"});
-  CHECK_FALSE(check::process_recoveries(verdict).contains("tap"));
-  CHECK(check::process_recoveries(verdict).contains("payout"));
+  CHECK_FALSE(judge::process_recoveries(verdict).contains("tap"));
+  CHECK(judge::process_recoveries(verdict).contains("payout"));
 }
 
 TEST_CASE("nothing is learnt from a run that did not fail") {
-  const check::test::Finished passed;
+  const judge::test::Finished passed;
   const auto of_pass = read_incident(passed.folder);
   REQUIRE_FALSE(of_pass.ok());
   CHECK(of_pass.error().kind == ErrorKind::Preflight);
   CHECK(holds(of_pass.error().message, "its verdict is pass"));
-  check::test::Run stopped;
+  judge::test::Run stopped;
   stopped.facts.interrupted = true;
-  const check::test::Finished open(std::move(stopped));
+  const judge::test::Finished open(std::move(stopped));
   CHECK(holds(read_incident(open.folder).error().message, "its verdict is inconclusive"));
   CHECK_FALSE(read_incident("/nonexistent").ok());
 }
@@ -103,4 +103,4 @@ TEST_CASE("what people wrote stays text in Markdown") {
   CHECK(yaml_text("```\nowner: me") == R"("\u0060\u0060\u0060\nowner: me")");
 }
 
-}  // namespace roulette::programme
+}  // namespace roulette::chaos::evidence::programme

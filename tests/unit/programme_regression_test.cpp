@@ -5,14 +5,14 @@
 #include <cmath>
 
 #include "chaos/evidence/bundle.h"
+#include "chaos/evidence/programme/regression.h"
 #include "chaos/experiment/prng.h"
-#include "chaos/programme/regression.h"
 #include "tests/unit/finished_run.h"
 
-namespace roulette::programme {
+namespace roulette::chaos::evidence::programme {
 namespace {
 
-using check::InvariantStatus;
+using judge::InvariantStatus;
 
 struct Build {
   double calm_ms = 12, struck_ms = 30;
@@ -22,16 +22,16 @@ struct Build {
   std::size_t payments_per_s = 40, seconds = 20, kills = 6;
 };
 
-double noisy(double value, chaos::Prng& prng) {
+double noisy(double value, experiment::Prng& prng) {
   return value * std::exp((prng.unit() - 0.5) * 0.8);  // two thirds to one and a half times
 }
 
 EvidenceRun a_run(std::uint64_t seed, const Build& build = {}) {
-  chaos::Prng prng(seed);
+  experiment::Prng prng(seed);
   EvidenceRun run;
   run.source = "run " + std::to_string(seed);
   run.machine = {"x86_64, 2 cores", 200};
-  run.verdict.verdict = check::VerdictKind::Pass;
+  run.verdict.verdict = judge::VerdictKind::Pass;
   for (const char* id : {"no-duplicate-payment", "no-lost-withdrawal"})
     run.verdict.invariants.push_back({id, InvariantStatus::Pass, 10, {}, ""});
   const double busy = 0.8 + 0.5 * prng.unit();  // the machine's own mood during this run
@@ -197,7 +197,7 @@ TEST_CASE("a machine that was starved is no worse build, and a process that stay
 
 TEST_CASE("what one bad second explains is inconclusive, not worse") {
   EvidenceRun now = a_run(2);
-  for (check::Sample& sample : now.payment_ms.disturbed)
+  for (judge::Sample& sample : now.payment_ms.disturbed)
     if (sample.at_us / 1'000'000 == 15) sample.value = 5000;
   const Regression found = against_baseline({a_run(1)}, {now});
   INFO(regression_table(found));
@@ -206,17 +206,17 @@ TEST_CASE("what one bad second explains is inconclusive, not worse") {
 }
 
 TEST_CASE("a bundle is a baseline only when it is authentic") {
-  const check::test::Finished finished;
-  const auto bundle = evidence::make_bundle(finished.folder, check::test::key_of("operator"));
+  const judge::test::Finished finished;
+  const auto bundle = make_bundle(finished.folder, judge::test::key_of("operator"));
   REQUIRE(bundle.ok());
   const std::string path = finished.folder + "/small.tar";
-  check::test::put(finished.folder, "small.tar", bundle->archive);
+  judge::test::put(finished.folder, "small.tar", bundle->archive);
   const auto run = read_bundle(path, "");
   REQUIRE(run.ok());
   CHECK(run->title == "a small run");
   CHECK(run->start_s == 1'700'001'009);
   CHECK(run->machine.kind == "x86_64, 2 cores");
-  CHECK(run->verdict.verdict == check::VerdictKind::Pass);
+  CHECK(run->verdict.verdict == judge::VerdictKind::Pass);
   CHECK(difference(run->plan, run->plan).empty());
 
   const auto others = read_bundle(path, "SHA256:" + std::string(64, 'a'));
@@ -225,9 +225,9 @@ TEST_CASE("a bundle is a baseline only when it is authentic") {
 
   std::string changed = bundle->archive;
   changed[changed.size() / 2] ^= 1;
-  check::test::put(finished.folder, "small.tar", changed);
+  judge::test::put(finished.folder, "small.tar", changed);
   CHECK_FALSE(read_bundle(path, "").ok());
   CHECK(read_bundle(finished.folder + "/none.tar", "").error().kind == ErrorKind::Usage);
 }
 
-}  // namespace roulette::programme
+}  // namespace roulette::chaos::evidence::programme

@@ -3,10 +3,10 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/programme/audit_logs.h"
-#include "chaos/programme/programme.h"
+#include "chaos/evidence/programme/audit_logs.h"
+#include "chaos/evidence/programme/programme.h"
 
-namespace roulette::programme {
+namespace roulette::chaos::evidence::programme {
 namespace {
 
 constexpr char kFile[] = R"(format: roulette-programme
@@ -36,7 +36,7 @@ std::int64_t noon(const char* day) {
   return read_day(day).value() * 86'400 + 43'200;
 }
 
-EvidenceRun a_test(const std::string& name, const char* day, check::VerdictKind verdict,
+EvidenceRun a_test(const std::string& name, const char* day, judge::VerdictKind verdict,
                    double recovery_ms = 2000) {
   EvidenceRun run;
   run.run = name;
@@ -53,8 +53,8 @@ EvidenceRun a_test(const std::string& name, const char* day, check::VerdictKind 
 // Found in spring, mended and tested again in autumn.
 struct Year {
   std::string file = kFile;
-  EvidenceRun spring = a_test("s", "2026-03-20", check::VerdictKind::Fail);
-  EvidenceRun autumn = a_test("a", "2026-09-20", check::VerdictKind::Pass);
+  EvidenceRun spring = a_test("s", "2026-03-20", judge::VerdictKind::Fail);
+  EvidenceRun autumn = a_test("a", "2026-09-20", judge::VerdictKind::Pass);
   std::vector<FoundBundle> others;
   Day as_of = read_day("2026-12-31").value();
 
@@ -173,7 +173,7 @@ TEST_CASE(
   year.replace("findings:\n", "findings: []\nx: |\n");
   year.replace("x: |\n", "");
   year.file.resize(year.file.find("  - id:"));
-  year.spring.verdict.verdict = check::VerdictKind::Pass;
+  year.spring.verdict.verdict = judge::VerdictKind::Pass;
   CHECK(year.made().concerns.empty());
   year.replace("    test_every_days: 200\n", "");
   Year old = year;
@@ -197,7 +197,7 @@ TEST_CASE(
 TEST_CASE("a service without a test that came to a verdict is not shown, nor is its recovery") {
   Year year;
   year.file.resize(year.file.find("findings:"));
-  year.spring.verdict.verdict = year.autumn.verdict.verdict = check::VerdictKind::Inconclusive;
+  year.spring.verdict.verdict = year.autumn.verdict.verdict = judge::VerdictKind::Inconclusive;
   expect(year, Gravity::Missing, "no test in this period passed or failed");
   Year calm;
   calm.spring.outages.clear();
@@ -222,13 +222,13 @@ TEST_CASE("a late test does not make up for a gap earlier in the year") {
 
 TEST_CASE("a retest must check the invariant that was violated") {
   Year year;
-  year.spring.verdict.invariants.push_back({"told-true", check::InvariantStatus::Fail, 1, {}, ""});
+  year.spring.verdict.invariants.push_back({"told-true", judge::InvariantStatus::Fail, 1, {}, ""});
   expect(year, Gravity::Finding, "autumn.tar did not check told-true");
 }
 
 TEST_CASE("a new release of the tool is not a fix, but a new configuration of the system is") {
   Year year;
-  year.spring.tested = {{evidence::kToolPart, "version", "", "1"}, {"payout", "version", "", "1"}};
+  year.spring.tested = {{kToolPart, "version", "", "1"}, {"payout", "version", "", "1"}};
   year.autumn.tested = year.spring.tested;
   year.autumn.tested.front().value = "2";
   expect(year, Gravity::Finding, "repeated until it passed");
@@ -249,7 +249,7 @@ TEST_CASE(
   year.replace("test_every_days: 200", "test_every_days: 300");
   CHECK(year.made().concerns.empty());
   Year failed = year;
-  failed.autumn.verdict.verdict = check::VerdictKind::Inconclusive;
+  failed.autumn.verdict.verdict = judge::VerdictKind::Inconclusive;
   expect(failed, Gravity::Finding, "the verdict of autumn.tar is inconclusive");
   Year milder = year;
   milder.autumn.plan.faults = "none";
@@ -380,4 +380,4 @@ TEST_CASE(
     CHECK_THAT(limits, Catch::VectorContains(limit));
 }
 
-}  // namespace roulette::programme
+}  // namespace roulette::chaos::evidence::programme

@@ -9,13 +9,14 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/experiment/signing_plan.h"
+#include "chaos/engine/faults.h"
 #include "chaos/experiment/system_plan.h"
-#include "chaos/run/faults.h"
-#include "chaos/target/senders.h"
+#include "chaos/targets/senders.h"
+#include "chaos/workload/signing/signing_plan.h"
 
 using namespace roulette;
-using namespace roulette::chaos;
+using namespace roulette::chaos::experiment;
+using namespace roulette::chaos::targets;
 using nlohmann::json;
 
 namespace {
@@ -29,7 +30,7 @@ const Victim kTap{"node-rpc", "node-rpc"};
 class System final : public Victims, public Points, public Senders {
  public:
   explicit System(runtime::EventLoop& loop) : loop_(loop) {}
-  FaultEngine* engine = nullptr;
+  chaos::engine::FaultEngine* engine = nullptr;
   bool shows_ends = true;
   bool ready_when_resumed = true;
   std::set<Victim> down;
@@ -118,7 +119,7 @@ struct Faults {
   Experiment experiment;
   System system{loop};
   Schedule schedule;
-  FaultEngine engine;
+  chaos::engine::FaultEngine engine;
 };
 
 FaultInstance kill_at_message(std::uint32_t occurrence) {
@@ -215,7 +216,7 @@ TEST_CASE("shares are gone from all who are struck at once before the first is b
 
 TEST_CASE("a message is lost in place of anybody's death, by the word of who held it") {
   FaultInstance fault = kill_at_message(1);
-  fault.fault = Fault("lose-answer");
+  fault.fault = chaos::fault::Fault("lose-answer");
   fault.victims = {kTap};
   fault.recover.how = RecoverHow::None;
   Faults run({fault});
@@ -262,7 +263,7 @@ TEST_CASE("a pause is lifted, and records that are not ours to take leave their 
   FaultInstance pause, wipe;
   pause.id = 1;
   pause.victims = {kBooks};
-  pause.fault = Fault("SIGSTOP");
+  pause.fault = chaos::fault::Fault("SIGSTOP");
   pause.recover = {RecoverHow::Continue, 1};
   wipe.id = 2;
   wipe.victims = {kPayout};
@@ -285,7 +286,7 @@ TEST_CASE("a daemon that is resumed before it is ready has recovered only when i
   FaultInstance pause;
   pause.id = 1;
   pause.victims = {kBooks};
-  pause.fault = Fault("SIGSTOP");
+  pause.fault = chaos::fault::Fault("SIGSTOP");
   pause.recover = {RecoverHow::Continue, 1};
   Faults run({pause});
   run.system.shows_ends = false;
@@ -350,10 +351,10 @@ struct Quorum : Faults {
     return out;
   }
   static Experiment file(std::size_t rules, std::size_t probe) {
-    SigningPlan signing;
+    chaos::workload::signing::SigningPlan signing;
     signing.quorum = {{"a", "b", "c"}, 2};
     SystemPlan plan;
-    plan.signing = std::make_shared<SigningPlan>(signing);
+    plan.signing = std::make_shared<chaos::workload::signing::SigningPlan>(signing);
     Experiment out;
     out.system = std::make_shared<SystemPlan>(plan);
     out.faults.resize(rules);

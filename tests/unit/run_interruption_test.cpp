@@ -14,15 +14,18 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/engine/run.h"
 #include "chaos/fault/chain_control.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/fault/injection.h"
 #include "chaos/fault/network_control.h"
-#include "chaos/run/run.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
-using namespace roulette::chaos;
+using namespace roulette::chaos::engine;
+using namespace roulette::chaos::fault;
+using namespace roulette::chaos::targets;
+using namespace roulette::chaos::workload;
 using nlohmann::json;
 
 namespace {
@@ -60,7 +63,9 @@ class SilentWorkload final : public Workload, Generator, Client, ChainControl {
     seen_.steps.emplace_back("export");
     return {};
   }
-  RecordFields next(std::uint64_t /*number*/, Prng& /*prng*/) override { return {}; }
+  RecordFields next(std::uint64_t /*number*/, chaos::experiment::Prng& /*prng*/) override {
+    return {};
+  }
   RecordFields repeated(std::uint64_t /*number*/, const RecordFields& old) override { return old; }
   RecordFields conflicting(const RecordFields& old) override { return old; }
   const std::vector<std::string>& endpoints() const override { return endpoints_; }
@@ -173,7 +178,7 @@ class InterruptedRun final : RunScript, RunWatcher {
     plan_.fault = Fault(kind.name);
     plan_.recover = {kind.recoveries.front(), kAnHourMs};
     for (const FaultParameter& one : kind.parameters) plan_.fault.parameters[one.name] = one.most;
-    Experiment experiment;
+    chaos::experiment::Experiment experiment;
     experiment.path = "interrupted";
     RunSettings settings;
     settings.runs_dir = folder_.path().string();
@@ -186,7 +191,7 @@ class InterruptedRun final : RunScript, RunWatcher {
   }
   Calls seen;
   int requests_before = 0;  // the signal
-  check::Verdict verdict;
+  chaos::judge::Verdict verdict;
   json record;  // of the fault
 
  private:
@@ -214,13 +219,14 @@ class InterruptedRun final : RunScript, RunWatcher {
     requests_before = seen.requests;
     return {};
   }
-  void began(const Experiment& /*experiment*/, const std::string& /*run_dir*/) override {}
+  void began(const chaos::experiment::Experiment& /*experiment*/,
+             const std::string& /*run_dir*/) override {}
   void phase(const std::string& /*name*/, const Victims& /*victims*/) override {}
   void say(const std::string& /*line*/) override {}
   void progress(const LoadProgress& /*facts*/) override {}
 
   bool late_report_;
-  FaultInstance plan_;
+  chaos::experiment::FaultInstance plan_;
   WorkloadTargets targets_;
   std::optional<FaultyClient> client_;
   runtime::test::TemporaryFolder folder_;
@@ -244,9 +250,9 @@ TEST_CASE("an interruption undoes each kind of fault, finishes the subject and i
     expected.insert(expected.end(), {"finish", "export"});
     CHECK(run.seen.steps == expected);
     CHECK(run.seen.requests == run.requests_before);
-    CHECK(run.verdict.verdict == check::VerdictKind::Inconclusive);
+    CHECK(run.verdict.verdict == chaos::judge::VerdictKind::Inconclusive);
     CHECK(std::ranges::count(run.verdict.findings.inconclusive, "interrupted",
-                             &check::Finding::code) == 1);
+                             &chaos::judge::Finding::code) == 1);
     // A late retry waits for an accepted request, and there is none.
     CHECK(run.record.at("fired") == (kind->name != "late-retry"));
     const bool has_length = !kind->parameters.empty();

@@ -7,14 +7,14 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/engine/load/load.h"
+#include "chaos/engine/stop_rules.h"
 #include "chaos/judge/client_proof.h"
-#include "chaos/run/stop_rules.h"
-#include "chaos/workload/load.h"
-#include "chaos/workload/payments/payer.h"
+#include "chaos/workload/payer.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
-using namespace roulette::chaos;
+using namespace roulette::chaos::workload;
 using nlohmann::json;
 
 namespace {
@@ -42,7 +42,7 @@ class Service final : public Client, public Workload {
   }
 
   Duration retry = kLongestRetry;
-  Status start(const Say&) override { return {}; }
+  Status start(const chaos::targets::Say&) override { return {}; }
   Generator& generator() override { return generator_; }
   Client& client() override { return *this; }
   std::uint64_t seed() const override { return 1; }
@@ -68,12 +68,13 @@ struct Clients {
   explicit Clients(std::vector<std::optional<Answer>> answers,
                    Duration longest_retry = kLongestRetry) {
     service.answers = std::move(answers);
-    WorkloadPlan plan;
+    chaos::experiment::WorkloadPlan plan;
     plan.clients = 0;
     plan.rate_per_s = 0;
     plan.duplicate_share = plan.conflict_share = 0;
     service.retry = longest_retry;
-    auto made = Load::create(loop, plan, service, (folder / "history.ndjson").string());
+    auto made =
+        chaos::engine::Load::create(loop, plan, service, (folder / "history.ndjson").string());
     REQUIRE(made.ok());
     load = std::move(made).value();
     load->request(0);
@@ -95,7 +96,7 @@ struct Clients {
   runtime::test::TemporaryFolder folder;
   runtime::EventLoop loop;
   Service service{loop};
-  std::unique_ptr<Load> load;
+  std::unique_ptr<chaos::engine::Load> load;
 };
 
 }  // namespace
@@ -147,7 +148,7 @@ TEST_CASE("a payment that is refused is not asked for again") {
 TEST_CASE(
     "a stop rule applies once its metric stood above its bound for its time, without a break") {
   Clients clients({Answer{Told::Accepted, 202, "p-1", "queued", "", {}}});
-  StopRules rules({{"unsettled", 0, 50}, {"p99_ms", 1e9, 0}});
+  chaos::engine::StopRules rules({{"unsettled", 0, 50}, {"p99_ms", 1e9, 0}});
   const auto at = [](std::int64_t ms) { return Instant{} + milliseconds(ms); };
   CHECK_FALSE(rules.broken(*clients.load, at(0)));
   CHECK_FALSE(rules.broken(*clients.load, at(49)));
@@ -176,9 +177,9 @@ TEST_CASE("an operation counts as accepted if any of its copies is, and is retri
 
 namespace {
 
-check::ClientRequest answered(const char* intent, std::int64_t from_ms, std::int64_t until_ms,
-                              const char* told, int status) {
-  check::ClientRequest out;
+chaos::judge::ClientRequest answered(const char* intent, std::int64_t from_ms,
+                                     std::int64_t until_ms, const char* told, int status) {
+  chaos::judge::ClientRequest out;
   out.key = "k";
   out.intent = intent;
   out.invoked_us = from_ms * 1000;
@@ -190,15 +191,15 @@ check::ClientRequest answered(const char* intent, std::int64_t from_ms, std::int
 }
 
 // Of a client's fault that lasted from 5 s to 6 s, and names the key "k".
-bool proves(const char* name, const check::ClientRequest& first,
-            const check::ClientRequest& second) {
-  check::FaultRecord fault;
+bool proves(const char* name, const chaos::judge::ClientRequest& first,
+            const chaos::judge::ClientRequest& second) {
+  chaos::judge::FaultRecord fault;
   fault.signal = name;
   fault.sent_us = 5'000'000;
   fault.ready_us = 6'000'000;
   fault.parameters["for_ms"] = 4000;
   fault.seen.lists["keys"] = {"k"};
-  return !check::client_fault_defect(fault, [&] { return std::vector{&first, &second}; });
+  return !chaos::judge::client_fault_defect(fault, [&] { return std::vector{&first, &second}; });
 }
 
 }  // namespace

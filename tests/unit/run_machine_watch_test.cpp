@@ -5,9 +5,9 @@
 
 #include <catch2/catch.hpp>
 
-#include "chaos/run/folder/machine_watch.h"
+#include "chaos/engine/folder/machine_watch.h"
 
-using namespace roulette::chaos;
+using namespace roulette::chaos::engine;
 
 TEST_CASE("a process that was not run for a second knows from when to when") {
   int told[2];

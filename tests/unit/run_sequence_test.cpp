@@ -14,14 +14,15 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/engine/fault_sequence.h"
 #include "chaos/experiment/sequence_text.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/judge/sequence_rules.h"
-#include "chaos/run/fault_sequence.h"
 #include "chaos/workload/payments/order_outcomes.h"
 
 using namespace roulette;
-using namespace roulette::chaos;
+using namespace roulette::chaos::experiment;
+using namespace roulette::chaos::targets;
 using nlohmann::json;
 
 namespace {
@@ -61,7 +62,7 @@ extensions:
 }
 
 // The parts, the tap and the workload. Nothing happens unless the test says so.
-struct Scene final : Victims, Points, Workload {
+struct Scene final : Victims, Points, chaos::workload::Workload {
   explicit Scene(const std::vector<std::string>& faults) : experiment(file_with(faults)) {}
 
   std::vector<Victim> all() const override { return {{"payout", "payout"}, {"db", "db"}}; }
@@ -83,12 +84,16 @@ struct Scene final : Victims, Points, Workload {
   void release(const Victim& /*by*/, const Hit& /*hit*/) override {}
 
   Status start(const Say& /*say*/) override { return {}; }
-  Generator& generator() override { throw std::logic_error("the sequence makes no payload"); }
-  Client& client() override { throw std::logic_error("the sequence uses the load"); }
+  chaos::workload::Generator& generator() override {
+    throw std::logic_error("the sequence makes no payload");
+  }
+  chaos::workload::Client& client() override {
+    throw std::logic_error("the sequence uses the load");
+  }
   std::uint64_t seed() const override { return 1; }
-  WorkloadLabels labels() const override { return {"", "", ""}; }
+  chaos::workload::WorkloadLabels labels() const override { return {"", "", ""}; }
   void ask_complete(std::function<void(Result<bool>)> /*done*/) override {}
-  Outcomes outcomes() override { return seen; }
+  chaos::workload::Outcomes outcomes() override { return seen; }
   Duration success_limit() const override { return seconds(30); }
   Duration suspended_since(Instant since) const override { return held ? now - since : Duration{}; }
 
@@ -129,7 +134,7 @@ struct Scene final : Victims, Points, Workload {
   std::vector<std::string> killed;
   int starts = 0;
   std::optional<Arm> armed;
-  Outcomes seen;
+  chaos::workload::Outcomes seen;
   std::vector<Instant> sent;
   std::uint64_t open = 0;
   bool held = false;
@@ -139,14 +144,14 @@ struct Scene final : Victims, Points, Workload {
   std::unique_ptr<runtime::EventLog> log = runtime::EventLog::disabled();
   Experiment experiment;
   Schedule schedule = draw_schedule(experiment);
-  FaultEngine engine{loop, *log, *this, *this, experiment, schedule};
-  FaultSequence sequence{experiment,
-                         schedule,
-                         engine,
-                         *this,
-                         {[this] { sent.push_back(now); }, [this] { return open; }},
-                         seconds(60),
-                         now};
+  chaos::engine::FaultEngine engine{loop, *log, *this, *this, experiment, schedule};
+  chaos::engine::FaultSequence sequence{experiment,
+                                        schedule,
+                                        engine,
+                                        *this,
+                                        {[this] { sent.push_back(now); }, [this] { return open; }},
+                                        seconds(60),
+                                        now};
 };
 
 using Names = std::vector<std::string>;
@@ -330,15 +335,16 @@ TEST_CASE("sequence: its faults are described by their turn") {
 }
 
 TEST_CASE("sequence: an order succeeds by its payment, and 20 may be unconfirmed") {
-  std::vector<system::Order> orders{{"a", "", 1000}};
-  system::OrderOutcomes::State state{Instant{5}, true};
+  std::vector<chaos::workload::payments::Order> orders{{"a", "", 1000}};
+  chaos::workload::payments::OrderOutcomes::State state{Instant{5}, true};
   Instant now{};
   const Experiment file = file_with({kKillDb});
-  system::OrderOutcomes outcomes(
+  chaos::workload::payments::OrderOutcomes outcomes(
       *file.system, {[&] {
     return now; }, [&]() -> const auto& { return orders;
 }
-, [&](const system::Order&) { return state; }, [&](Instant since) { return now - since; }
+, [&](const chaos::workload::payments::Order&) { return state; },
+    [&](Instant since) { return now - since; }
 });
 CHECK(outcomes.look().unfinished.size() == 1);
 CHECK_FALSE(outcomes.look().newest_success);
@@ -364,13 +370,13 @@ SECTION("never paid") {
 }
 
 TEST_CASE("sequence: the judge wants a success after each cell, and allows for a second kill") {
-  struct Records final : check::RunRecords {
-    check::Events events;
-    const check::Events& log() const override { return events; }
+  struct Records final : chaos::judge::RunRecords {
+    chaos::judge::Events events;
+    const chaos::judge::Events& log() const override { return events; }
   } records;
   records.experiment = file_with({kKillPayout, kill_at(kSend, ", during_recovery: true"), kKillDb});
   for (const auto& [sent_us, ready_us] : {std::pair{100, 300}, {150, 300}, {500, 600}}) {
-    check::FaultRecord& fault = records.faults.emplace_back();
+    chaos::judge::FaultRecord& fault = records.faults.emplace_back();
     fault.fault_id = records.faults.size();
     fault.rule = fault.fault_id - 1;
     fault.fired = true;
@@ -378,7 +384,7 @@ TEST_CASE("sequence: the judge wants a success after each cell, and allows for a
     fault.ready_us = ready_us;
   }
   const auto doubted = [&](const std::set<std::int64_t>& successes_us) -> std::int64_t {
-    const auto doubt = check::separation_doubt(records, [&](std::int64_t from_us) {
+    const auto doubt = chaos::judge::separation_doubt(records, [&](std::int64_t from_us) {
       const auto first = successes_us.lower_bound(from_us);
       return first == successes_us.end() ? std::nullopt : std::optional(*first);
     });
@@ -388,16 +394,17 @@ TEST_CASE("sequence: the judge wants a success after each cell, and allows for a
   CHECK(doubted({200, 700}) == 1);
   CHECK(doubted({400, 550}) == 3);
 
-  CHECK(check::return_allowance_us(records, records.faults[0], 60) == 260);
-  CHECK(check::return_allowance_us(records, records.faults[0], 40) == 40);  // late before that
-  CHECK(check::return_allowance_us(records, records.faults[1], 60) == 60);
+  CHECK(chaos::judge::return_allowance_us(records, records.faults[0], 60) == 260);
+  CHECK(chaos::judge::return_allowance_us(records, records.faults[0], 40) ==
+        40);  // late before that
+  CHECK(chaos::judge::return_allowance_us(records, records.faults[1], 60) == 60);
   records.faults[2].reaped_us = 510;
   records.faults[2].restarted_us = 580;
-  CHECK(check::return_allowance_us(records, records.faults[2], 60) == 130);
+  CHECK(chaos::judge::return_allowance_us(records, records.faults[2], 60) == 130);
 
-  CHECK_FALSE(check::is_waived(records, records.faults[2]));
+  CHECK_FALSE(chaos::judge::is_waived(records, records.faults[2]));
   records.faults[2].fired = false;
-  CHECK(check::is_waived(records, records.faults[2]));
+  CHECK(chaos::judge::is_waived(records, records.faults[2]));
   records.experiment.sequence->optional = false;
-  CHECK_FALSE(check::is_waived(records, records.faults[2]));
+  CHECK_FALSE(chaos::judge::is_waived(records, records.faults[2]));
 }

@@ -3,9 +3,9 @@
 
 #include <fstream>
 
+#include "chaos/engine/kpi_watch.h"
+#include "chaos/engine/preflight.h"
 #include "chaos/experiment/experiment.h"
-#include "chaos/run/kpi_watch.h"
-#include "chaos/run/preflight.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_server.h"
 #include "tests/unit/runtime_fixture.h"
@@ -13,7 +13,8 @@
 #include "tests/unit/system_run.h"
 
 using namespace roulette;
-using namespace roulette::chaos;
+using namespace roulette::chaos::engine;
+using namespace roulette::chaos::experiment;
 
 namespace {
 

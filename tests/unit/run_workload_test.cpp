@@ -7,11 +7,13 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/run/run.h"
+#include "chaos/engine/run.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
-using namespace roulette::chaos;
+using namespace roulette::chaos::engine;
+using namespace roulette::chaos::targets;
+using namespace roulette::chaos::workload;
 using nlohmann::json;
 
 namespace {
@@ -35,7 +37,7 @@ class Squares final : public Workload, public Generator, public Client {
     return Error{ErrorKind::Io, "the squares cannot be exported"};
   }
 
-  RecordFields next(std::uint64_t /*number*/, Prng& prng) override {
+  RecordFields next(std::uint64_t /*number*/, chaos::experiment::Prng& prng) override {
     return {{"root", prng.between(2, 1000)}};
   }
   RecordFields repeated(std::uint64_t /*number*/, const RecordFields& payload) override {
@@ -111,7 +113,7 @@ constexpr std::uint64_t kSquares = 20;
 class SquaresRun final : public RunScript, public RunWatcher {
  public:
   Result<RunEnd> execute() {
-    Experiment experiment;
+    chaos::experiment::Experiment experiment;
     experiment.path = "squares";
     experiment.workload.clients = 2;
     experiment.workload.think_ms = 2;
@@ -138,7 +140,9 @@ class SquaresRun final : public RunScript, public RunWatcher {
     run.problem("the script has a doubt");
     return outcome;
   }
-  void began(const Experiment& /*experiment*/, const std::string& dir) override { run_dir = dir; }
+  void began(const chaos::experiment::Experiment& /*experiment*/, const std::string& dir) override {
+    run_dir = dir;
+  }
   void phase(const std::string& /*name*/, const Victims& /*victims*/) override {}
   void say(const std::string& line) override {
     if (line.starts_with("waiting")) steps.push_back(line);
@@ -183,7 +187,7 @@ TEST_CASE("a scripted run is ended and judged by the engine, with the problems o
   REQUIRE(end.ok());
   CHECK(run.steps == Steps{"subject starts", "workload starts", "waiting for squares",
                            "last questions", "export"});
-  CHECK(end->verdict.verdict == check::VerdictKind::Inconclusive);
+  CHECK(end->verdict.verdict == chaos::judge::VerdictKind::Inconclusive);
   const std::string reasons = json(end->verdict.reasons).dump();
   CHECK_THAT(reasons, Catch::Contains("the script has a doubt"));
   CHECK_THAT(reasons, Catch::Contains("the squares cannot be exported"));

@@ -10,13 +10,16 @@
 
 #include <catch2/catch.hpp>
 
+#include "chaos/base/scratch/index.h"
+#include "chaos/base/scratch/json_line.h"
+#include "chaos/base/scratch/parallel.h"
 #include "chaos/judge/checker.h"
 #include "chaos/judge/time_search.h"
-#include "chaos/scratch/index.h"
-#include "chaos/scratch/json_line.h"
-#include "chaos/scratch/parallel.h"
 
-namespace roulette::scratch {
+using namespace roulette;
+using namespace roulette::chaos;
+using namespace roulette::chaos::scratch;
+
 namespace {
 
 using Next = JsonLines::Next;
@@ -60,9 +63,9 @@ TEST_CASE("scratch: values leave memory, come back intact, and go with the last 
 
 TEST_CASE("scratch: without a temporary folder the judge gives an error and no verdict") {
   ::setenv("TMPDIR", "/dev/null/absent", 1);
-  check::CheckerList list = check::checkers_for({});
+  judge::CheckerList list = judge::checkers_for({});
   list.checkers.front().read = [](const std::string&) { (void)allocate(kInMemoryBytes + 1); };
-  const auto judged = check::judge(".", std::move(list), {});
+  const auto judged = judge::judge(".", std::move(list), {});
   ::unsetenv("TMPDIR");
   REQUIRE_FALSE(judged.ok());
   CHECK(judged.error().kind == ErrorKind::Io);
@@ -130,19 +133,19 @@ TEST_CASE("scratch: long lines are read, and torn or endless ones are reported")
 }
 
 TEST_CASE("searches by time agree with a scan, at every boundary") {
-  using check::Interval;
+  using judge::Interval;
   const std::vector<Interval> apart{{1, 3}, {3, 4}, {7, 9}};
   const std::vector<std::pair<Interval, int>> overlapping{
-      {{5, 6}, 1}, {{1, 8}, 2}, {{2, 2}, 4}, {{9, check::kForever}, 8}};
-  const check::TimeSpans<int> spans(overlapping);
-  const std::vector<check::EventHead> events{
+      {{5, 6}, 1}, {{1, 8}, 2}, {{2, 2}, 4}, {{9, judge::kForever}, 8}};
+  const judge::TimeSpans<int> spans(overlapping);
+  const std::vector<judge::EventHead> events{
       {{}, 2, 0, {}, {}}, {{}, 2, 0, {}, {}}, {{}, 5, 0, {}, {}}};
   for (std::int64_t from = 0; from <= 10; ++from) {
     for (std::int64_t to = 0; to <= 10; ++to) {
       CAPTURE(from, to);
-      CHECK(check::one_contains(apart, from, to) ==
+      CHECK(judge::one_contains(apart, from, to) ==
             std::ranges::any_of(apart, [&](const Interval& i) { return i.contains(from, to); }));
-      CHECK(std::ssize(check::events_between(events, from, to)) ==
+      CHECK(std::ssize(judge::events_between(events, from, to)) ==
             std::ranges::count_if(events, [&](auto& e) { return from <= e.t_us && e.t_us <= to; }));
       int found = 0, expected = 0;
       for (const int* bit : spans.touching(from, to)) found += *bit;
@@ -154,4 +157,3 @@ TEST_CASE("searches by time agree with a scan, at every boundary") {
 }
 
 }  // namespace
-}  // namespace roulette::scratch

@@ -5,14 +5,14 @@
 #include <sys/stat.h>
 #include <nlohmann/json.hpp>
 
-#include "chaos/serve/door.h"
-#include "chaos/serve/limits.h"
-#include "chaos/serve/routes.h"
+#include "chaos/view/serve/door.h"
+#include "chaos/view/serve/limits.h"
+#include "chaos/view/serve/routes.h"
 #include "common/runtime/process.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
-using namespace roulette::serve;
+using namespace roulette::chaos::view::serve;
 using runtime::HttpFields;
 using runtime::HttpRequest;
 

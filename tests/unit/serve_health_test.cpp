@@ -1,10 +1,10 @@
 // What the coordinators' answers mean for a cluster, and how the live page's picture takes that.
 #include <catch2/catch.hpp>
 
-#include "chaos/serve/run_picture.h"
-#include "chaos/target/cluster/cluster_health.h"
+#include "chaos/cluster/target/cluster_health.h"
+#include "chaos/view/serve/run_picture.h"
 
-namespace roulette::chaos {
+namespace roulette::chaos::cluster {
 namespace {
 
 // Of a 2-of-3 group.
@@ -54,13 +54,13 @@ TEST_CASE("a problem counts from the second round of probes, and a recovery at o
 }
 
 TEST_CASE("a process is up only while the supervisor and the probes agree") {
-  serve::RunPicture picture;
+  view::serve::RunPicture picture;
   int t_us = 0;
   const auto up_after = [&](const std::string& event, const std::string& rest = "") {
     picture.take_event(R"({"t_us":)" + std::to_string(++t_us) +
                        R"(,"process":"tool-0","name":"coordinator-0","event":")" + event + "\"" +
                        rest + "}");
-    return picture.processes().at("coordinator-0").standing == serve::Standing::Up;
+    return picture.processes().at("coordinator-0").standing == view::serve::Standing::Up;
   };
   const std::string silent = R"(,"unusable":{"coordinator-0":"silent"})";
   CHECK_FALSE(up_after("spawned"));
@@ -78,4 +78,4 @@ TEST_CASE("a process is up only while the supervisor and the probes agree") {
 }
 
 }  // namespace
-}  // namespace roulette::chaos
+}  // namespace roulette::chaos::cluster

@@ -1,11 +1,11 @@
 // What the live page's server makes of records: who is up, where payments are, and within bounds.
 #include <catch2/catch.hpp>
 
-#include "chaos/serve/limits.h"
-#include "chaos/serve/run_picture.h"
+#include "chaos/view/serve/limits.h"
+#include "chaos/view/serve/run_picture.h"
 
 using namespace roulette;
-using namespace roulette::serve;
+using namespace roulette::chaos::view::serve;
 
 namespace {
 

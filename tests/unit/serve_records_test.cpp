@@ -3,24 +3,24 @@
 
 #include <sys/stat.h>
 
-#include "chaos/records/file_writer.h"
-#include "chaos/serve/limits.h"
-#include "chaos/serve/run_list.h"
-#include "chaos/serve/watched_run.h"
-#include "chaos/watch/growing_file.h"
+#include "chaos/base/files/file_writer.h"
+#include "chaos/record/growing_file.h"
+#include "chaos/view/serve/limits.h"
+#include "chaos/view/serve/run_list.h"
+#include "chaos/view/serve/watched_run.h"
 #include "common/runtime/folder_lock.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
-using namespace roulette::serve;
+using namespace roulette::chaos::view::serve;
 using runtime::test::TemporaryFolder;
 
 namespace {
 
-using roulette::watch::GrowingFile;
-using roulette::watch::kMaxRecordLineBytes;
-using roulette::watch::number_field;
-using roulette::watch::text_field;
+using chaos::record::GrowingFile;
+using chaos::record::kMaxRecordLineBytes;
+using chaos::record::number_field;
+using chaos::record::text_field;
 
 namespace fs = std::filesystem;
 
@@ -59,8 +59,8 @@ TEST_CASE("a growing record is read once, line by line, also when it is removed 
 TEST_CASE("the console reads a compressed record, and reports where one is cut short") {
   const TemporaryFolder folder;
   const fs::path packed = folder / "log.ndjson.gz";
-  const auto content = roulette::records::producer_of("one\ntwo\n");
-  REQUIRE(roulette::records::write_atomically(packed, content, {.compress = true}).ok());
+  const auto content = chaos::files::producer_of("one\ntwo\n");
+  REQUIRE(chaos::files::write_atomically(packed, content, {.compress = true}).ok());
   std::vector<std::string> lines;
   const auto take = [&](std::string_view line) { lines.emplace_back(line); };
   GrowingFile file(folder / "log.ndjson");

@@ -1,5 +1,5 @@
 // Requests of several steps, and drivers: what is sent again, and what a faulty driver can cause.
-#include "chaos/client/service_client.h"
+#include "chaos/workload/client/service_client.h"
 
 #include <csignal>
 #include <cstdlib>
@@ -8,9 +8,9 @@
 #include <sys/wait.h>
 #include <catch2/catch.hpp>
 
-#include "chaos/client/limits.h"
-#include "chaos/experiment/payment_plan.h"
-#include "chaos/process/proc_files.h"
+#include "chaos/base/process/proc_files.h"
+#include "chaos/workload/client/limits.h"
+#include "chaos/workload/payments/payment_plan.h"
 #include "tests/unit/runtime_fixture.h"
 #include "tests/unit/scripted_server.h"
 
@@ -23,10 +23,11 @@ using runtime::test::ScriptedServer;
 namespace {
 
 // `keys`: those of `payment`, with SERVER for the server's URL.
-chaos::PaymentPlan payment_with(std::string keys, const std::string& server = "http://a") {
+chaos::workload::payments::PaymentPlan payment_with(std::string keys,
+                                                    const std::string& server = "http://a") {
   for (std::size_t at = 0; (at = keys.find("SERVER")) != std::string::npos;)
     keys.replace(at, 6, server);
-  return chaos::read_payment(json::parse("{" + keys + "}"));
+  return chaos::workload::payments::read_payment(json::parse("{" + keys + "}"));
 }
 
 // Create without {id}, then these steps.
@@ -54,26 +55,27 @@ std::vector<std::string> request_lines(const ScriptedServer& server) {
   return out;
 }
 
-chaos::PaymentPlan driver_plan(const std::string& script, int timeout_ms = 60'000) {
+chaos::workload::payments::PaymentPlan driver_plan(const std::string& script,
+                                                   int timeout_ms = 60'000) {
   const json driver{
       {"command", {"sh", "-c", script}}, {"timeout_ms", timeout_ms}, {"status", true}};
-  return chaos::read_payment({{"driver", driver}});
+  return chaos::workload::payments::read_payment({{"driver", driver}});
 }
 
 // Outcomes are texts: "accepted HANDLE", "refused PROBLEM", "unknown PROBLEM", or the error.
 struct Caller {
-  explicit Caller(const chaos::ClientPlan& plan) {
-    const auto defect = chaos::client_defect(plan, "");
+  explicit Caller(const chaos::experiment::ClientPlan& plan) {
+    const auto defect = chaos::experiment::client_defect(plan, "");
     REQUIRE((defect ? defect->what : "").empty());
-    client = system::open_client(loop, plan).value();
+    client = chaos::workload::open_client(loop, plan).value();
   }
 
-  system::ServiceClient::Replied note() {
-    return [this](const Result<system::Reply>& reply) {
+  chaos::workload::ServiceClient::Replied note() {
+    return [this](const Result<chaos::workload::Reply>& reply) {
       if (!reply) return outcomes.push_back(reply.error().message);
-      if (reply->told == chaos::Told::Accepted)
+      if (reply->told == chaos::workload::Told::Accepted)
         return outcomes.push_back("accepted " + reply->handle);
-      const bool refused = reply->told == chaos::Told::Refused;
+      const bool refused = reply->told == chaos::workload::Told::Refused;
       outcomes.push_back((refused ? "refused " : "unknown ") + reply->problem);
     };
   }
@@ -98,7 +100,7 @@ struct Caller {
   }
 
   runtime::EventLoop loop;
-  std::unique_ptr<system::ServiceClient> client;
+  std::unique_ptr<chaos::workload::ServiceClient> client;
   std::vector<std::string> outcomes;
 };
 
@@ -107,7 +109,7 @@ using Lines = std::vector<std::string>;
 bool ends_soon(pid_t pid) {
   runtime::EventLoop loop;
   const auto ended = [pid] {
-    const auto stat = system::proc_stat(pid);
+    const auto stat = chaos::proc_stat(pid);
     return !stat || stat->state == 'Z';
   };
   for (int i = 0; i < 3000 && !ended(); ++i)
@@ -198,7 +200,7 @@ TEST_CASE("a saved value cannot change the request that it goes into") {
   for (const std::string& body :
        Lines{R"({"id":"a\r\nB: c"})", R"({"id":".."})", R"({"id":""})", R"({"id":{}})", "{}", "<p>",
              R"({"id":1e30})", R"({"id":"1,\"to\":2"})", std::string(100'000, '['),
-             json{{"id", std::string(system::kMaxSavedBytes + 1, '1')}}.dump()}) {
+             json{{"id", std::string(chaos::workload::kMaxSavedBytes + 1, '1')}}.dump()}) {
     CAPTURE(body.substr(0, 40));
     const ScriptedServer server(responses({{200, body}}));
     const std::string outcome = Caller(payment_with(create_then(step), server.url())).pay();
@@ -271,8 +273,9 @@ TEST_CASE("a request or driver that cannot work is refused at its place") {
            {create_then(kApprove, R"(, "status": {"url": "/all", "paid": {"/a": 1}})"), "/status"},
            {create_then(kApprove, R"(, "accepted": [200], "unknown": [200])"), "/unknown"}}) {
     CAPTURE(keys);
-    CHECK(chaos::payment_defect(payment_with(keys)).value_or(chaos::PlanDefect{}).pointer ==
-          "/payment" + place);
+    CHECK(chaos::workload::payments::payment_defect(payment_with(keys))
+              .value_or(chaos::PlanDefect{})
+              .pointer == "/payment" + place);
   }
 }
 
@@ -282,8 +285,9 @@ TEST_CASE("keys that only a payment honours are refused for signing") {
            {R"({"driver": {"command": ["d"], "idempotent": false}})", "/driver/idempotent"},
            {R"({"request": {"url": "http://a", "then": [{"url": "/", "idempotent": false}]}})",
             "/request/then/0/idempotent"}}) {
-    const auto plan = chaos::read_client_plan(json::parse(keys), {"sign", {}, true});
-    CHECK(chaos::client_defect(plan, "").value_or(chaos::PlanDefect{}).pointer == place);
+    const auto plan = chaos::experiment::read_client_plan(json::parse(keys), {"sign", {}, true});
+    CHECK(chaos::experiment::client_defect(plan, "").value_or(chaos::PlanDefect{}).pointer ==
+          place);
   }
 }
 
@@ -353,9 +357,9 @@ TEST_CASE("a signature that a driver returns too late to be checked is a problem
 
 TEST_CASE("a driver that stops reading takes bounded memory and time") {
   Caller caller(driver_plan(std::string(kGreeting) + "sleep 600", 1));
-  for (std::size_t i = 0; i <= system::kMaxOpenCalls; ++i)
+  for (std::size_t i = 0; i <= chaos::workload::kMaxOpenCalls; ++i)
     caller.begin(std::string(600, 'k') + std::to_string(i));
-  caller.wait_until([&] { return caller.outcomes.size() > system::kMaxOpenCalls; });
+  caller.wait_until([&] { return caller.outcomes.size() > chaos::workload::kMaxOpenCalls; });
   CHECK(caller.client->problem() == "the driver stopped reading its standard input");
   CHECK(std::ranges::count(caller.outcomes, "not sent: 2048 requests are waiting for the driver") ==
         1);
@@ -364,13 +368,14 @@ TEST_CASE("a driver that stops reading takes bounded memory and time") {
 TEST_CASE("a driver that does not greet keeps the run from starting") {
   runtime::EventLoop loop;
   const auto error = [&](const std::string& script) {
-    return system::open_client(loop, driver_plan(script)).error().message;
+    return chaos::workload::open_client(loop, driver_plan(script)).error().message;
   };
   CHECK_THAT(error("echo no module, password=$0 >&2; exit 1"),
              Catch::EndsWith("no module, password=***"));
   CHECK_THAT(error(R"(echo '{"protocol":"roulette-driver","version":2}'; sleep 600)"),
              Contains("is not the greeting"));
-  CHECK_FALSE(system::check_client(payment_with(R"("driver": {"command": ["./absent"]})")).ok());
+  CHECK_FALSE(
+      chaos::workload::check_client(payment_with(R"("driver": {"command": ["./absent"]})")).ok());
 }
 
 TEST_CASE("a driver's children end with the client, also when the tool is killed") {
@@ -389,7 +394,7 @@ TEST_CASE("a driver's children end with the client, also when the tool is killed
   REQUIRE(tool >= 0);
   if (tool == 0) {
     runtime::EventLoop loop;
-    const auto client = system::open_client(loop, plan);
+    const auto client = chaos::workload::open_client(loop, plan);
     ::kill(::getpid(), SIGKILL);
   }
   ::waitpid(tool, nullptr, 0);

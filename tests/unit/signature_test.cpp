@@ -1,4 +1,4 @@
-// Keys, signatures and their encodings (chaos/signature), and the HDR histogram.
+// Keys, signatures and their encodings (chaos/base/signature), and the HDR histogram.
 //
 // The ECDSA and Ed25519 values were made with the `openssl` command, and the BIP 340 values are
 // test vector 0 of that BIP.
@@ -9,16 +9,16 @@
 #include <string>
 #include <vector>
 
+#include "chaos/base/signature/read_signature.h"
+#include "chaos/base/signature/test_digest.h"
+#include "chaos/base/stats/histogram.h"
+#include "chaos/base/stats/quantile.h"
 #include "chaos/experiment/prng.h"
-#include "chaos/signature/read_signature.h"
-#include "chaos/signature/test_digest.h"
-#include "chaos/stats/histogram.h"
-#include "chaos/stats/quantile.h"
 #include "common/base/base64.h"
 #include "common/crypto/hash.h"
 
 using namespace roulette;
-using namespace roulette::signature;
+using namespace roulette::chaos::base::signature;
 
 namespace {
 
@@ -174,15 +174,15 @@ TEST_CASE("a key that is invalid, ambiguous or of another curve is refused witho
 }
 
 TEST_CASE("a histogram's quantile is never below the true one, and less than 1/1024 above it") {
-  chaos::Prng prng(1);
-  stats::Histogram histogram;
+  chaos::experiment::Prng prng(1);
+  chaos::stats::Histogram histogram;
   CHECK(histogram.quantile(0.99) == 0);
   std::vector<std::int64_t> values{0, std::numeric_limits<std::int64_t>::max()};
   for (int i = 0; i < 3000; ++i)
     values.push_back(static_cast<std::int64_t>(prng.below(std::uint64_t{2} << prng.below(40))));
   for (const std::int64_t value : values) histogram.record(value);
   for (int percent = 0; percent <= 100; ++percent) {
-    const std::int64_t truth = stats::quantile(values, percent / 100.0);
+    const std::int64_t truth = chaos::stats::quantile(values, percent / 100.0);
     const std::int64_t excess = histogram.quantile(percent / 100.0) - truth;
     CHECK(excess >= 0);
     CHECK(excess <= (truth < 2048 ? 0 : truth / 1024));

@@ -2,7 +2,7 @@
 // message covers one amount only, and what it answers while the token does not sign.
 #include <catch2/catch.hpp>
 
-#include "chaos/sim/soft_ecdsa.h"
+#include "chaos/cluster/sim/soft_ecdsa.h"
 #include "common/bitcoin/spend.h"
 #include "common/crypto/hash.h"
 #include "tests/unit/signer_host.h"
@@ -31,7 +31,7 @@ class HsmSigner {
          [this](const Hash32& digest) -> Result<crypto::CompactEcdsa> {
            ++asked;
            if (!failure.empty()) return Error{ErrorKind::Refused, failure};
-           return sim::with_other_s(token.sign(digest));
+           return chaos::cluster::sim::with_other_s(token.sign(digest));
          },
          [this] { return unavailable; }});
     config.policy = {script, 20'000, 100, 10'000'000};
@@ -83,7 +83,7 @@ class HsmSigner {
   }
 
   static constexpr ConnectionId kPeer{1};
-  sim::SoftEcdsa token{crypto::sha256(as_bytes("token"))};
+  chaos::cluster::sim::SoftEcdsa token{crypto::sha256(as_bytes("token"))};
   crypto::SigningGroupPtr group = crypto::hsm_group(token.key()).value();
   Bytes script = bitcoin::wallet_script(SignatureForm::Ecdsa, token.key());
   std::string failure, unavailable;

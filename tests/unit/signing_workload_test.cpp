@@ -7,8 +7,8 @@
 #include <map>
 #include <set>
 
-#include "chaos/workload/load.h"
-#include "chaos/workload/open_loop.h"
+#include "chaos/engine/load/load.h"
+#include "chaos/engine/load/open_loop.h"
 #include "chaos/workload/signing/signer_client.h"
 #include "chaos/workload/signing/signing_workload.h"
 #include "common/crypto/hash.h"
@@ -16,10 +16,11 @@
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
-using namespace roulette::chaos;
+using namespace roulette::chaos::engine;
+using namespace roulette::chaos::workload;
 using Catch::Contains;
+using chaos::workload::Reply;
 using nlohmann::json;
-using system::Reply;
 
 namespace {
 
@@ -42,7 +43,7 @@ Reply signed_reply(const Hash32& digest) {
 }
 
 // Signs only rising slots, if requests have one.
-class Signer final : public system::ServiceClient {
+class Signer final : public ServiceClient {
  public:
   enum class State : std::uint8_t { Up, Down, Holding };
   explicit Signer(runtime::EventLoop& loop) : loop_(loop) {}
@@ -53,14 +54,13 @@ class Signer final : public system::ServiceClient {
   std::map<std::int64_t, std::set<Hash32>> signed_slots;
   std::vector<std::function<void()>> held;
 
-  void submit(std::size_t /*endpoint*/, const system::Call& call, Replied done) override {
+  void submit(std::size_t /*endpoint*/, const Call& call, Replied done) override {
     const std::function<void()> respond = [this, call, done] { done(reply_to(call)); };
     if (state == State::Holding) return held.push_back(respond);
     if (state == State::Up) return loop_.post(respond);
     loop_.post([done] { done(Error{ErrorKind::Network, "not sent: connection refused"}); });
   }
-  void ask_status(std::size_t /*endpoint*/, const system::Call& /*call*/,
-                  Replied /*done*/) override {
+  void ask_status(std::size_t /*endpoint*/, const Call& /*call*/, Replied /*done*/) override {
     FAIL("a signature has no status");
   }
   std::string quote(const std::string& text) override { return text; }
@@ -71,7 +71,7 @@ class Signer final : public system::ServiceClient {
   }
 
  private:
-  Reply reply_to(const system::Call& call) {
+  Reply reply_to(const Call& call) {
     const Hash32 digest =
         array_from_hex<32>(std::get<std::string>(call.values.at("digest_hex"))).value_or(Hash32{});
     if (call.values.contains("slot")) {
@@ -94,12 +94,13 @@ struct Options {
 };
 
 signing::SigningSetup setup_with(const Options& options) {
-  SigningPlan plan;
+  signing::SigningPlan plan;
   plan.client.request.urls.assign(options.urls, "http://127.0.0.1/sign");
   plan.objectives.outage_ms = 100;
   plan.conflicting_slots = options.conflicting_slots;
-  return {plan, signature::PublicKey::parse(signature::Scheme::Bip340, kTestKey).value(), "run",
-          options.slots ? std::optional<std::int64_t>(1) : std::nullopt};
+  return {plan,
+          chaos::signature::PublicKey::parse(chaos::signature::Scheme::Bip340, kTestKey).value(),
+          "run", options.slots ? std::optional<std::int64_t>(1) : std::nullopt};
 }
 
 class SigningRun final : public signing::SigningWorkload {
@@ -109,7 +110,7 @@ class SigningRun final : public signing::SigningWorkload {
     auto made = std::make_unique<Signer>(loop);
     service = made.get();
     client_ = std::make_unique<signing::SignerClient>(std::move(made), setup().plan, setup().key);
-    WorkloadPlan plan;
+    chaos::experiment::WorkloadPlan plan;
     plan.clients = options.clients;
     plan.rate_per_s = options.rate_per_s;
     plan.duplicate_share = 0;
@@ -167,8 +168,8 @@ class SigningRun final : public signing::SigningWorkload {
   }
 
  private:
-  Status start(const Say& /*say*/) override { return {}; }
-  chaos::Client& signer() const override { return *client_; }
+  Status start(const chaos::targets::Say& /*say*/) override { return {}; }
+  chaos::workload::Client& signer() const override { return *client_; }
   bool is_disturbed() const override { return service->state != Signer::State::Up; }
 
   runtime::EventLoop& loop_;

@@ -19,18 +19,18 @@
 
 namespace {
 
-using roulette::check::test::Finished;
-using roulette::check::test::Run;
+using roulette::chaos::judge::test::Finished;
+using roulette::chaos::judge::test::Run;
 using roulette::test::SystemRun;
 
 int bundle_of(const std::string& run, const std::string& folder, const std::string& name) {
   const auto bundle =
-      roulette::evidence::make_bundle(run, roulette::check::test::key_of("operator"));
+      roulette::chaos::evidence::make_bundle(run, roulette::chaos::judge::test::key_of("operator"));
   if (!bundle) {
     std::fprintf(stderr, "%s: %s\n", name.c_str(), bundle.error().message.c_str());
     return 1;
   }
-  roulette::check::test::put(folder, name, bundle->archive);
+  roulette::chaos::judge::test::put(folder, name, bundle->archive);
   return 0;
 }
 
@@ -59,11 +59,11 @@ int main(int count, char** words) {
   const SystemRun careful, careless(SystemRun::Service::Careless);
   failed += bundle_of(careful.path(), words[1], "system.tar");
   failed += bundle_of(careless.path(), words[1], "twice.tar");
-  const roulette::govern::test::GovernedFolder rules;
+  const roulette::chaos::evidence::govern::test::GovernedFolder rules;
   careful.write("audit.ndjson", rules.allowed(careful.experiment, careful.path()));
   careful.close();
   failed += bundle_of(careful.path(), words[1], "governed.tar");
-  const auto key = roulette::check::test::key_of("operator").public_key();
-  std::puts(roulette::evidence::fingerprint(key).c_str());
+  const auto key = roulette::chaos::judge::test::key_of("operator").public_key();
+  std::puts(roulette::chaos::fingerprint(key).c_str());
   return failed == 0 ? 0 : 1;
 }

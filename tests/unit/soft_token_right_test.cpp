@@ -1,7 +1,7 @@
 // A SoftHSM token whose file a kill cut short, at the next start of whoever uses it.
 #include <catch2/catch.hpp>
 
-#include "chaos/target/cluster/soft_token.h"
+#include "chaos/cluster/target/soft_token.h"
 #include "tests/unit/soft_token.h"
 
 using namespace roulette;
@@ -24,19 +24,19 @@ TEST_CASE("a token that a killed login left empty is there at the next start", "
   const TokenPlace place = tokens.make("signer-0");
   const auto secrets = tokens.folder();
   std::filesystem::create_directory_symlink(secrets / "tokens", secrets / "signer-0.token");
-  REQUIRE(chaos::set_token_right(secrets, "signer-0").ok());
+  REQUIRE(chaos::cluster::set_token_right(secrets, "signer-0").ok());
   REQUIRE(Token::open(place).ok());
 
   std::filesystem::resize_file(token_file(secrets / "tokens"), 0);
   REQUIRE(tokens.torn());
   REQUIRE_FALSE(Token::open(place).ok());
 
-  REQUIRE(chaos::set_token_right(secrets, "signer-0").ok());
+  REQUIRE(chaos::cluster::set_token_right(secrets, "signer-0").ok());
   CHECK(Token::open(place).ok());
 }
 
 TEST_CASE("a signer without a token needs none set right", "[token]") {
   const runtime::test::TemporaryFolder secrets;
-  CHECK(chaos::set_token_right(secrets.path(), "signer-0").ok());
+  CHECK(chaos::cluster::set_token_right(secrets.path(), "signer-0").ok());
   CHECK(std::filesystem::is_empty(secrets.path()));
 }

@@ -1,6 +1,6 @@
 // The loop that carries out a series, with a strategy and runs that are made up, and how the
 // verdict of a run reaches its cells.
-#include "chaos/strategy/strategy.h"
+#include "chaos/engine/strategy/strategy.h"
 
 #include <iostream>
 #include <sstream>
@@ -8,12 +8,13 @@
 
 #include <catch2/catch.hpp>
 
-#include "chaos/strategy/cell_grid.h"
+#include "chaos/engine/strategy/cell_grid.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
-using namespace roulette::chaos;
-using check::VerdictKind;
+using namespace roulette::chaos::base;
+using namespace roulette::chaos::engine;
+using chaos::judge::VerdictKind;
 
 namespace {
 
@@ -53,8 +54,10 @@ struct FakeStrategy final : Strategy {
 
   int carry_out() {
     std::streambuf* const terminal = std::cerr.rdbuf(printed.rdbuf());
-    const int code = run_series(
-        *this, {}, [this](const Experiment&, const RunOptions&) { return results.at(started++); });
+    const int code =
+        run_series(*this, {}, [this](const chaos::experiment::Experiment&, const RunOptions&) {
+          return results.at(started++);
+        });
     std::cerr.rdbuf(terminal);
     return code;
   }
@@ -135,14 +138,14 @@ TEST_CASE("an error of the strategy itself gives that error's exit code") {
 }
 
 TEST_CASE("a cell stays exercised only if its run passed, and a violation always shows") {
-  using S = CellStatus;
+  using S = chaos::record::CellStatus;
   const auto after = [](const RunResult& run, const std::vector<S>& tried) {
     const runtime::test::TemporaryFolder folder;
-    MatrixReport planned;
+    chaos::cluster::MatrixReport planned;
     planned.cells.resize(tried.size() + 1);
     CellGrid grid(planned, folder.path(), false);
     for (std::size_t i = 0; i < tried.size(); ++i) {
-      CellResult cell;
+      chaos::record::CellResult cell;
       cell.status = tried[i];
       cell.life = grid.folder();
       grid.end_cell(i, cell);
@@ -150,7 +153,7 @@ TEST_CASE("a cell stays exercised only if its run passed, and a violation always
     REQUIRE(grid.end_run(run.end).ok());
     CHECK(std::filesystem::exists(grid.folder() / "cells.json"));
     std::vector<S> out;
-    for (const CellResult& cell : grid.report().cells) out.push_back(cell.status);
+    for (const chaos::record::CellResult& cell : grid.report().cells) out.push_back(cell.status);
     return out;
   };
   const std::vector both{S::Exercised, S::Unreachable};

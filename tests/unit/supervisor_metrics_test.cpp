@@ -3,11 +3,11 @@
 // Invariant: times are given, never taken from a clock.
 #include <catch2/catch.hpp>
 
-#include "chaos/target/cluster/reconciliation.h"
-#include "chaos/target/cluster/supervisor_metrics.h"
+#include "chaos/cluster/target/reconciliation.h"
+#include "chaos/cluster/target/supervisor_metrics.h"
 
 using namespace roulette;
-using namespace roulette::chaos;
+using namespace roulette::chaos::cluster;
 using Catch::Contains;
 
 namespace {

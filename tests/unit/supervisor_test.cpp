@@ -7,12 +7,12 @@
 #include <fstream>
 #include <iterator>
 
-#include "chaos/target/cluster/supervisor.h"
+#include "chaos/cluster/target/supervisor.h"
 #include "common/runtime/process.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
-using namespace roulette::chaos;
+using namespace roulette::chaos::cluster;
 
 namespace {
 
@@ -47,7 +47,8 @@ struct Watched {
     spec.work_dir = folder.path().string();
     spec.stderr_path = (folder / "stderr.log").string();
     spec.control = true;
-    if (can_lose_power) spec.disk = DiskScope{spec.work_dir, {"stderr.log", "events.ndjson"}};
+    if (can_lose_power)
+      spec.disk = chaos::power::DiskScope{spec.work_dir, {"stderr.log", "events.ndjson"}};
     supervisor->define(spec);
     REQUIRE(supervisor->start(kName, {}).ok());
   }

@@ -38,10 +38,10 @@ std::string test_address(std::uint64_t number) {
   return bitcoin::address_from_script(bitcoin::p2tr_script(numbered('a', number))).value();
 }
 
-bitcoin::Transaction TestChain::pay(const std::vector<system::Order>& outputs) {
+bitcoin::Transaction TestChain::pay(const std::vector<chaos::workload::payments::Order>& outputs) {
   bitcoin::Transaction tx;
   tx.inputs.push_back({{numbered('i', ++drawn_), 0}, {}, bitcoin::kSequenceFinal, {}});
-  for (const system::Order& output : outputs) {
+  for (const chaos::workload::payments::Order& output : outputs) {
     tx.outputs.push_back({output.amount_sat, bitcoin::script_from_address(output.address).value()});
   }
   tx.outputs.push_back({1'000 + static_cast<std::int64_t>(drawn_), Bytes{0x51}});  // change
@@ -88,8 +88,8 @@ std::vector<bitcoin::Transaction> TestChain::unmine(std::size_t blocks) {
   return out;
 }
 
-system::Chain TestChain::chain() const {
-  system::Chain out;
+chaos::workload::payments::Chain TestChain::chain() const {
+  chaos::workload::payments::Chain out;
   out.start = out.tip = {kStartHeight, numbered('s', 0)};
   for (const Mined& block : blocks_) {
     out.blocks.push_back(block.raw);

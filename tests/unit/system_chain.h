@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/judge/system/who_was_paid.h"
+#include "chaos/workload/payments/judge/who_was_paid.h"
 #include "common/bitcoin/transaction.h"
 
 namespace roulette::test {
@@ -18,12 +18,13 @@ namespace roulette::test {
 class TestChain {
  public:
   // A transaction that no other one equals.
-  [[nodiscard]] bitcoin::Transaction pay(const std::vector<system::Order>& outputs);
+  [[nodiscard]] bitcoin::Transaction pay(
+      const std::vector<chaos::workload::payments::Order>& outputs);
   void mine(const std::vector<bitcoin::Transaction>& transactions);
   // Takes the newest blocks back; what they held is returned, oldest first.
   [[nodiscard]] std::vector<bitcoin::Transaction> unmine(std::size_t blocks);
   [[nodiscard]] std::size_t size() const { return blocks_.size(); }
-  [[nodiscard]] system::Chain chain() const;
+  [[nodiscard]] chaos::workload::payments::Chain chain() const;
 
  private:
   struct Mined {

@@ -10,9 +10,9 @@
 #include "tests/unit/system_run.h"
 
 using namespace roulette;
-using check::VerdictKind;
-using check::test::has_reason;
-using check::test::invalid_record;
+using chaos::judge::VerdictKind;
+using chaos::judge::test::has_reason;
+using chaos::judge::test::invalid_record;
 using nlohmann::json;
 
 TEST_CASE("a kill of another instance than the sender counts only if its rule asks for that") {
@@ -21,10 +21,10 @@ TEST_CASE("a kill of another instance than the sender counts only if its rule as
   CAPTURE(asked, relation);
   test::SystemRun run;
   run.experiment.faults.at(0).other_instance = asked;
-  run.facts.schedule_hash = to_hex(chaos::draw_schedule(run.experiment).hash);
+  run.facts.schedule_hash = to_hex(chaos::experiment::draw_schedule(run.experiment).hash);
   run.edit("faults.ndjson", {{"fault_id", 1}},
            {{"sender", "payout-2"}, {"sender_relation", relation}});
-  const check::Verdict verdict = run.judged();
+  const chaos::judge::Verdict verdict = run.judged();
   const bool counts = asked && relation == "other-instance-intended";
   CHECK(has_reason(verdict, {"hit-other-instance", {{"sender", "payout-2"}}}) == !counts);
   CHECK(verdict.verdict == (counts ? VerdictKind::Pass : VerdictKind::Inconclusive));
@@ -36,7 +36,7 @@ TEST_CASE("a late or malformed client, or an order without its payload, prevents
     const test::SystemRun run;
     REQUIRE(run.judged().verdict == VerdictKind::Pass);
     run.edit("history.ndjson", {{"type", type}}, changed);
-    const check::Verdict verdict = run.judged();
+    const chaos::judge::Verdict verdict = run.judged();
     CHECK(has_reason(verdict, invalid_record(words)));
     CHECK(verdict.verdict == VerdictKind::Inconclusive);
   };

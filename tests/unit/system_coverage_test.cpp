@@ -15,9 +15,9 @@ namespace {
 
 using Codes = std::vector<std::string>;
 
-Codes codes_of(const std::vector<check::Finding>& findings) {
+Codes codes_of(const std::vector<chaos::judge::Finding>& findings) {
   Codes out;
-  for (const check::Finding& finding : findings) out.push_back(finding.code);
+  for (const chaos::judge::Finding& finding : findings) out.push_back(finding.code);
   return out;
 }
 
@@ -28,14 +28,14 @@ Codes doubts_of(const SystemRun& run) {
 // After a change of the experiment.
 void record_terms(const SystemRun& run) {
   json environment = json::parse(run.read("environment.json"));
-  environment["terms"] = json::parse(chaos::terms_json(*run.experiment.system));
+  environment["terms"] = json::parse(chaos::experiment::terms_json(*run.experiment.system));
   run.write("environment.json", environment.dump(2) + "\n");
 }
 
 }  // namespace
 
 TEST_CASE("a verdict on a system states points, watch time, holds, outage and its limits") {
-  const check::Verdict verdict = SystemRun().judged();
+  const chaos::judge::Verdict verdict = SystemRun().judged();
   const std::map<std::string, std::uint64_t> observed{
       {"node-rpc.sendrawtransaction.answer.before", 4}};
   CHECK(verdict.coverage.points_observed == observed);
@@ -76,19 +76,19 @@ TEST_CASE("an open port meets an objective only together with an accepted order"
   SystemRun run;
   run.changed_plan().parts[0].returns_within_ms = 2'000;  // the port was open after 1,855 ms
   record_terms(run);
-  const check::Verdict verdict = run.judged();
+  const chaos::judge::Verdict verdict = run.judged();
   REQUIRE(codes_of(verdict.findings.inconclusive) == Codes{"return-not-shown"});
-  CHECK(check::test::has_finding(verdict.findings.inconclusive,
-                                 {"return-not-shown", {{"accepted_ms", 2'055}}}));
-  CHECK(verdict.invariants.back().status == check::InvariantStatus::Inconclusive);
+  CHECK(chaos::judge::test::has_finding(verdict.findings.inconclusive,
+                                        {"return-not-shown", {{"accepted_ms", 2'055}}}));
+  CHECK(verdict.invariants.back().status == chaos::judge::InvariantStatus::Inconclusive);
 }
 
 TEST_CASE("a kill at a message is proven only when it did not miss the sender's instance") {
   const auto proven = [](const json& changed) {
     const SystemRun run;
     run.edit("faults.ndjson", {{"fault_id", 1}}, changed);
-    const check::Verdict verdict = run.judged();
-    CHECK((verdict.verdict == check::VerdictKind::Pass) == (verdict.faults_proven == 1));
+    const chaos::judge::Verdict verdict = run.judged();
+    CHECK((verdict.verdict == chaos::judge::VerdictKind::Pass) == (verdict.faults_proven == 1));
     return verdict.faults_proven == 1;
   };
   CHECK(proven({{"sender", "worker"}, {"sender_relation", "other-program"}}));
@@ -107,11 +107,11 @@ TEST_CASE("the judge goes by what the client made of an answer's body") {
     run.edit("history.ndjson", {{"type", "answer"}, {"op", op}},
              {{"told", "unknown"}, {"problem", "Insufficient funds"}});
   }
-  const check::Verdict verdict = run.judged();
+  const chaos::judge::Verdict verdict = run.judged();
   CHECK(verdict.load_acknowledged == 0);
-  CHECK(check::test::is_finding(
+  CHECK(chaos::judge::test::is_finding(
       verdict.findings.inconclusive.at(0),
-      check::Finding("nothing-accepted")
+      chaos::judge::Finding("nothing-accepted")
           .because({"answers-with-status",
                     {{"status", 200}, {"count", 3}, {"error", "Insufficient funds"}}})));
   CHECK(verdict.findings.fail.empty());

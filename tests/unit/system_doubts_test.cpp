@@ -12,9 +12,9 @@
 #include "tests/unit/system_run.h"
 
 using namespace roulette;
-using check::VerdictKind;
-using check::test::has_reason;
-using check::test::invalid_record;
+using chaos::judge::VerdictKind;
+using chaos::judge::test::has_reason;
+using chaos::judge::test::invalid_record;
 using nlohmann::json;
 using test::SystemRun;
 
@@ -28,13 +28,13 @@ constexpr char kNotFired[] = R"({"fired": false, "proven": false, "hit": null, "
                                  "restarted_us": null, "ready_us": null})";
 
 void passes(const SystemRun& run) {
-  const check::Verdict verdict = run.judged();
+  const chaos::judge::Verdict verdict = run.judged();
   CAPTURE(verdict.reasons);
   CHECK(verdict.verdict == VerdictKind::Pass);
 }
 
-void doubted(const SystemRun& run, const check::Finding& why) {
-  const check::Verdict verdict = run.judged();
+void doubted(const SystemRun& run, const chaos::judge::Finding& why) {
+  const chaos::judge::Verdict verdict = run.judged();
   CHECK(has_reason(verdict, why));
   CHECK(verdict.verdict == VerdictKind::Inconclusive);
 }
@@ -47,7 +47,7 @@ void edit(const SystemRun& run, const char* file, const char* wanted, const std:
 struct Change {
   const char *file, *wanted;
   std::string changed;
-  check::Finding why;
+  chaos::judge::Finding why;
 };
 
 void each_is_doubted(const std::vector<Change>& changes) {
@@ -65,7 +65,7 @@ void each_is_doubted(const std::vector<Change>& changes) {
 void make_sequence(SystemRun& run, bool optional) {
   run.experiment.sequence.emplace().optional = optional;
   run.experiment.floor.kills = 0;
-  run.facts.schedule_hash = to_hex(chaos::draw_schedule(run.experiment).hash);
+  run.facts.schedule_hash = to_hex(chaos::experiment::draw_schedule(run.experiment).hash);
 }
 
 }  // namespace
@@ -175,16 +175,16 @@ TEST_CASE("a sequence passes only if an order from after its last recovery was p
 TEST_CASE("a run that must have a signed identity does not pass without it") {
   const SystemRun run;
   const auto with = [&](const char* file, bool optional) {
-    check::Verdict verdict = run.judged();
+    chaos::judge::Verdict verdict = run.judged();
     verdict.labels.signature_file = file;
     verdict.labels.signature_optional = optional;
-    check::require_signature(run.path(), verdict);
+    chaos::judge::require_signature(run.path(), verdict);
     return verdict;
   };
   run.write("present.json", "{}\n");
   CHECK(with("present.json", false).verdict == VerdictKind::Pass);
   CHECK(with("absent.json", true).verdict == VerdictKind::Pass);
-  const check::Verdict verdict = with("absent.json", false);
+  const chaos::judge::Verdict verdict = with("absent.json", false);
   CHECK(verdict.verdict == VerdictKind::Inconclusive);
   CHECK(has_reason(verdict, "identity-missing"));
 }

@@ -4,18 +4,18 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
-#include "chaos/comparison/comparison.h"
-#include "chaos/comparison/system_variants.h"
-#include "chaos/escalation/disturbance.h"
+#include "chaos/engine/comparison/comparison.h"
+#include "chaos/engine/comparison/system_variants.h"
+#include "chaos/engine/escalation/disturbance.h"
+#include "chaos/evidence/govern/plan_facts.h"
 #include "chaos/experiment/schedule.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/fault/fault_kind.h"
-#include "chaos/govern/plan_facts.h"
-#include "chaos/target/system/leader.h"
+#include "chaos/targets/system/leader.h"
 #include "common/base/strings.h"
 
 using namespace roulette;
-using namespace roulette::chaos;
+using namespace roulette::chaos::experiment;
 using nlohmann::json;
 using Names = std::vector<std::string>;
 
@@ -57,7 +57,7 @@ Experiment valid(const json& extension, const std::string& name = "e.yaml") {
 Names victims_of(const Experiment& experiment) {
   Names out;
   for (const FaultInstance& fault : draw_schedule(experiment).instances)
-    out.push_back(joined(fault.victims, "+", &Victim::name));
+    out.push_back(joined(fault.victims, "+", &chaos::targets::Victim::name));
   return out;
 }
 
@@ -100,7 +100,7 @@ TEST_CASE("the blast radius and an approval bind a probe") {
   json file = group(3, 2, probe(kThresholdProbe));
   const Experiment probed = valid(file);
   CHECK(member_limit(probed).faults == 1);
-  const json facts = govern::plan_facts(probed, draw_schedule(probed));
+  const json facts = chaos::evidence::govern::plan_facts(probed, draw_schedule(probed));
   CHECK(facts["blast_radius"]["the quorum's members"] == 2);
   CHECK(facts["targets"].size() == 2);
   file["blast_radius"] = {{"signers", 1}};
@@ -143,7 +143,7 @@ TEST_CASE("the leader is the part that the system names, and is never guessed") 
     json file = group(3, 2, kill(R"("leader")"));
     keys["command"] = {"echo", printed};
     file["system"]["leader"] = keys;
-    const Result<std::string> found = system::find_leader(*valid(file).system);
+    const Result<std::string> found = chaos::targets::find_leader(*valid(file).system);
     return found ? *found : found.error().message;
   };
   const json by_id{{"field", "/id"}, {"names", {{"7", "m3"}}}};
@@ -161,8 +161,8 @@ TEST_CASE("compared systems get the first file's load and faults, at the same ti
                              kill(R"({"part": "m3"})") + "," + probe(kThresholdProbe);
   json single = group(1, 1, kill(R"({"part": "relay"})"));
   single["workload"]["rate_per_s"] = 3;
-  const auto plan =
-      plan_system_compare({valid(group(3, 2, faults), "group.yaml"), valid(single, "hsm.yaml")});
+  const auto plan = chaos::engine::plan_system_compare(
+      {valid(group(3, 2, faults), "group.yaml"), valid(single, "hsm.yaml")});
   REQUIRE(plan.ok());
   const Experiment &first = plan->variants.at(0).experiment, &hsm = plan->variants.at(1).experiment;
   const auto times = [](const Experiment& one) {
@@ -182,24 +182,25 @@ TEST_CASE("a system that lacks a target of the shared faults is not compared") {
   json other = group(1, 1, "");
   other["system"]["parts"].erase("relay");
   const Experiment first = valid(group(3, 2, kill(R"({"part": "relay"})")), "a.yaml");
-  CHECK_THAT(plan_system_compare({first, valid(other, "b.yaml")}).error().message,
+  CHECK_THAT(chaos::engine::plan_system_compare({first, valid(other, "b.yaml")}).error().message,
              Catch::Contains("there is no part 'relay'"));
-  CHECK_THAT(plan_system_compare({valid(other, "b.yaml"), first}).error().message,
+  CHECK_THAT(chaos::engine::plan_system_compare({valid(other, "b.yaml"), first}).error().message,
              Catch::Contains("has no fault"));
-  CHECK_THAT(plan_system_compare({first, first}).error().message, Catch::Contains("rename one"));
+  CHECK_THAT(chaos::engine::plan_system_compare({first, first}).error().message,
+             Catch::Contains("rename one"));
 }
 
 TEST_CASE("a compared system that never answers again has an outage until the end") {
-  struct Records final : check::RunRecords {
-    check::Events events;
-    [[nodiscard]] const check::Events& log() const override { return events; }
+  struct Records final : chaos::judge::RunRecords {
+    chaos::judge::Events events;
+    [[nodiscard]] const chaos::judge::Events& log() const override { return events; }
   } records;
   records.events.phases.resize(2);
   records.events.phases[0].name = "undisturbed";
   records.events.phases[1].name = "drain";
   records.events.phases[1].t_us = 10'000'000;
-  check::RunFigures out;
-  check::measure_waits(records, {{0, 2'000'000}, {3'000'000, 40'000'000, true}}, 1000, out);
+  chaos::engine::RunFigures out;
+  chaos::engine::measure_waits(records, {{0, 2'000'000}, {3'000'000, 40'000'000, true}}, 1000, out);
   CHECK(out.longest_stall_ms == 7000);
   CHECK(out.stalled_to_the_end);
   CHECK(out.late == 1);
@@ -208,9 +209,9 @@ TEST_CASE("a compared system that never answers again has an outage until the en
 TEST_CASE("an escalation on a quorum draws members, and leaves its probes out") {
   const Experiment file = valid(
       group(3, 2, kill(R"("member")", R"({"every_ms": 5000})") + "," + probe(kThresholdProbe)));
-  const auto stairs = escalation::staircase_of(file);
+  const auto stairs = chaos::engine::escalation::staircase_of(file);
   REQUIRE(stairs.ok());
-  const auto step = escalation::disturbed(file, stairs->steps.back());
+  const auto step = chaos::engine::escalation::disturbed(file, stairs->steps.back());
   REQUIRE(step.ok());
   CHECK(step->faults.size() == 4);
   for (const FaultRule& rule : step->faults) CHECK(rule.target.parts == Names{"m1", "m2", "m3"});

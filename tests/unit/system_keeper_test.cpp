@@ -19,12 +19,12 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/experiment/system_plan.h"
-#include "chaos/target/system/kill_hazard.h"
-#include "chaos/target/system/part.h"
+#include "chaos/targets/system/kill_hazard.h"
+#include "chaos/targets/system/part.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
-using namespace roulette::system;
+using namespace roulette::chaos::targets;
 using nlohmann::json;
 
 namespace {
@@ -143,8 +143,8 @@ struct Books {
   Engine engine{(folder / "engine").string()};
   Part part{loop, plan("books"), (folder / "log").string()};
 
-  chaos::PartPlan plan(const std::string& container) const {
-    chaos::PartPlan out;
+  chaos::experiment::PartPlan plan(const std::string& container) const {
+    chaos::experiment::PartPlan out;
     out.name = "books";
     out.container = container;
     out.engine = (folder / "engine").string();
@@ -189,10 +189,10 @@ TEST_CASE("a container is identified by its image and by its executable") {
   REQUIRE(found.size() == 2);
   CHECK(found[0].get().at(0).value.starts_with("sha256:"));
   const std::string digits(64, 'a');
-  CHECK(found[1].get() == Software{{"image", "books:1", "sha256:" + digits}});
+  CHECK(found[1].get() == chaos::Software{{"image", "books:1", "sha256:" + digits}});
   for (const char* prefix : {"", "docker-pullable://registry:5000/books@sha256:"})
-    CHECK(image_item("books", prefix + digits).value == "sha256:" + digits);
-  CHECK(image_item("books", "books:latest").value.empty());
+    CHECK(chaos::image_item("books", prefix + digits).value == "sha256:" + digits);
+  CHECK(chaos::image_item("books", "books:latest").value.empty());
 }
 
 TEST_CASE("an engine that does not follow its restart policy is named, and started in its place") {
@@ -215,7 +215,7 @@ TEST_CASE("an engine that does not follow its restart policy is named, and start
 TEST_CASE("a container with --rm is refused at the start, and again at the kill") {
   Books books;
   REQUIRE(books.part.check_signals().ok());
-  const ProcessFacts before = books.part.local_process().value();
+  const chaos::ProcessFacts before = books.part.local_process().value();
   books.engine.removes = true;
   const Status killed = books.part.strike(GENERATE(SIGKILL, SIGTERM), [](const Status&) {});
   REQUIRE_FALSE(killed.ok());
@@ -223,7 +223,7 @@ TEST_CASE("a container with --rm is refused at the start, and again at the kill"
   CHECK_THAT(killed.error().message, Catch::Contains("Create it again without --rm"));
   CHECK_FALSE(start_all(books.loop, {&books.part}, kPatience, [] { return false; }).ok());
   CHECK(books.part.local_process().value().same_as(before));
-  CHECK_FALSE(HeldProcess::hold(before.pid).value().stopped());
+  CHECK_FALSE(chaos::HeldProcess::hold(before.pid).value().stopped());
 }
 
 TEST_CASE("commands that remove a container, or are only its client, are recognised") {
@@ -271,21 +271,24 @@ TEST_CASE("a process's container is found in its control group or its mounts") {
 
 TEST_CASE("only parts with an HTTP or command probe are listed as proven ready") {
   const auto plan = [](const char* parts) {
-    return chaos::read_system(
+    return chaos::experiment::read_system(
         json{{"chain", json::object()},
              {"parts", json::parse(parts)},
              {"payment", {{"request", {{"url", "http://127.0.0.1:1/"}}}, {"accepted", {200}}}}});
   };
-  CHECK(chaos::terms_json(plan(R"({"a": {"ready": {"tcp": "localhost:1"}}, "b": {}})")) ==
-        R"({"accepted":[200],"confirmations":1,"fee_from_amount_sat":0,"paid_within_us":null,)"
-        R"("refused":[],"returns_within_us":{},"status":false})");
-  const chaos::SystemPlan probed = plan(R"({"a": {"ready": {"http": "https://[::1]/up?x=a:b"}},
+  CHECK(
+      chaos::experiment::terms_json(plan(R"({"a": {"ready": {"tcp": "localhost:1"}}, "b": {}})")) ==
+      R"({"accepted":[200],"confirmations":1,"fee_from_amount_sat":0,"paid_within_us":null,)"
+      R"("refused":[],"returns_within_us":{},"status":false})");
+  const chaos::experiment::SystemPlan probed =
+      plan(R"({"a": {"ready": {"http": "https://[::1]/up?x=a:b"}},
       "b": {"ready": {"tcp": "db:1"}}, "c": {"ready": {"command": ["true"]}}})");
   CHECK(probed.parts.at(0).ready == "[::1]:443");
-  CHECK(json::parse(chaos::terms_json(probed)).at("proven_ready") == json::array({"a", "c"}));
-  CHECK(chaos::same_address("LocalHost:443", probed.parts.at(0).ready));
-  CHECK_FALSE(chaos::same_address("db:443", probed.parts.at(0).ready));
-  CHECK_FALSE(chaos::same_address("", ""));
+  CHECK(json::parse(chaos::experiment::terms_json(probed)).at("proven_ready") ==
+        json::array({"a", "c"}));
+  CHECK(chaos::experiment::same_address("LocalHost:443", probed.parts.at(0).ready));
+  CHECK_FALSE(chaos::experiment::same_address("db:443", probed.parts.at(0).ready));
+  CHECK_FALSE(chaos::experiment::same_address("", ""));
 }
 
 TEST_CASE("an engine's word is not enough for a blow") {
@@ -311,7 +314,7 @@ TEST_CASE("an engine's word is not enough for a blow") {
     CHECK(other.find().error().message == "part books: there is no container wallet");
   }
   SECTION("no engine") {
-    chaos::PartPlan plan = books.plan("books");
+    chaos::experiment::PartPlan plan = books.plan("books");
     plan.engine = (books.folder / "nowhere").string();
     Part other(books.loop, plan, "/dev/null");
     CHECK(other.find().error().message.find("no container engine answers at") != std::string::npos);
@@ -325,7 +328,7 @@ TEST_CASE("a container of a real engine is killed and comes back", "[.][engine]"
   const char* container = std::getenv("ROULETTE_CONTAINER");
   REQUIRE((engine != nullptr && container != nullptr));
   runtime::EventLoop loop;
-  chaos::PartPlan plan;
+  chaos::experiment::PartPlan plan;
   plan.name = "part";
   plan.container = container;
   plan.engine = engine;

@@ -11,8 +11,8 @@
 #include "tests/unit/system_run.h"
 
 using namespace roulette;
-using check::VerdictKind;
-using check::test::has_finding;
+using chaos::judge::VerdictKind;
+using chaos::judge::test::has_finding;
 
 namespace {
 
@@ -37,8 +37,8 @@ std::string der(const std::string& content) {
 }
 
 // The result of `nonce-unique` when a tap has seen two transactions with these witnesses.
-check::InvariantResult nonces_of(const test::SystemRun& run, const Witness& first,
-                                 const Witness& second) {
+chaos::judge::InvariantResult nonces_of(const test::SystemRun& run, const Witness& first,
+                                        const Witness& second) {
   test::TestChain chain;
   nlohmann::json transactions;
   for (const Witness& witness : {first, second}) {
@@ -48,9 +48,9 @@ check::InvariantResult nonces_of(const test::SystemRun& run, const Witness& firs
     transactions.push_back(to_hex(bitcoin::serialize(tx)));
   }
   run.edit("state/taps.ndjson", {{"fate", "passed"}}, {{"transactions", transactions}});
-  const check::Verdict verdict = run.judged();
+  const chaos::judge::Verdict verdict = run.judged();
   const auto found =
-      std::ranges::find(verdict.invariants, "nonce-unique", &check::InvariantResult::id);
+      std::ranges::find(verdict.invariants, "nonce-unique", &chaos::judge::InvariantResult::id);
   REQUIRE(found != verdict.invariants.end());
   CHECK(verdict.verdict == (found->findings.empty() ? VerdictKind::Pass : VerdictKind::Fail));
   return *found;

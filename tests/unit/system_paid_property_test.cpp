@@ -13,7 +13,7 @@
 #include "tests/unit/system_chain.h"
 
 using namespace roulette;
-using namespace roulette::system;
+using namespace roulette::chaos::workload::payments;
 
 namespace {
 
@@ -66,7 +66,7 @@ const std::vector<Behaviour>& behaviours() {
 }
 
 struct World {
-  chaos::Prng draw;
+  chaos::experiment::Prng draw;
   test::TestChain blocks;
   Payments payments;
   std::map<std::string, std::set<Wrong>> truth;

@@ -9,9 +9,9 @@
 #include "tests/unit/system_chain.h"
 
 using namespace roulette;
-using namespace roulette::system;
-using check::test::has_finding;
-using check::test::is_finding;
+using namespace roulette::chaos::workload::payments;
+using chaos::judge::test::has_finding;
+using chaos::judge::test::is_finding;
 using test::TestChain;
 
 namespace {
@@ -48,7 +48,7 @@ struct Case {
     CHECK(judged.ruling == Ruling::Fail);
     return wrong_name(judged.findings[0].rule);
   }
-  check::Finding doubted() {
+  chaos::judge::Finding doubted() {
     const Judgement judged = judge();
     REQUIRE(judged.findings.empty());
     REQUIRE(judged.doubts.size() == 1);
@@ -145,7 +145,7 @@ TEST_CASE("an order that its status leaves open is a doubt, and was none under t
   }
   open.payments.statuses.push_back({"pay-2", Told::Open, 6 * kSecond});
   CHECK(is_finding(open.doubted(), {"orders-still-open", {{"count", 1}, {"order", "pay-2"}}}));
-  open.terms.rules = check::kFirstRules;
+  open.terms.rules = chaos::judge::kFirstRules;
   CHECK(open.judge().ruling == Ruling::Pass);
 }
 
@@ -238,7 +238,7 @@ TEST_CASE("a service that pays nothing after the last fault does not pass") {
   dead.payments.attempts.push_back({"pay-2", Outcome::Accepted, 51 * kSecond, 52 * kSecond});
   dead.blocks.mine({dead.blocks.pay({dead.payments.orders[1]})});
   CHECK(dead.judge().ruling == Ruling::Pass);
-  dead.payments.faults[0].unproven = check::Finding("point-not-hit");
+  dead.payments.faults[0].unproven = chaos::judge::Finding("point-not-hit");
   CHECK(has_finding({dead.doubted()}, "point-not-hit"));
 }
 
@@ -314,7 +314,8 @@ TEST_CASE("records that contradict themselves show nothing") {
   };
   REQUIRE(shown([](Payments&) {}).ruling == Ruling::Fail);
   const std::vector<std::pair<const char*, std::function<void(Payments&)>>> changes = {
-      {"a defect of the reader", [](Payments& p) { p.defects = {check::Finding("record-torn")}; }},
+      {"a defect of the reader",
+       [](Payments& p) { p.defects = {chaos::judge::Finding("record-torn")}; }},
       {"an id twice",
        [](Payments& p) {
          p.orders.push_back({"pay-1", test::test_address(2), kAmount});

@@ -14,14 +14,15 @@
 
 #include <catch2/catch.hpp>
 
-#include "chaos/process/held_process.h"
-#include "chaos/process/program_answer.h"
-#include "chaos/target/system/part.h"
-#include "chaos/text/quoted_output.h"
+#include "chaos/base/process/held_process.h"
+#include "chaos/base/process/program_answer.h"
+#include "chaos/base/text/quoted_output.h"
+#include "chaos/targets/system/part.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
-using namespace roulette::system;
+using namespace roulette::chaos::base;
+using namespace roulette::chaos::targets;
 namespace fs = std::filesystem;
 
 namespace {
@@ -159,7 +160,7 @@ TEST_CASE("a part that was killed is told to be gone, and back when another proc
   runtime::test::TemporaryFolder folder;
   runtime::EventLoop loop;
   const std::string file = (folder / "pid").string();
-  chaos::PartPlan plan;
+  chaos::experiment::PartPlan plan;
   plan.name = "payout";
   const bool own_start = GENERATE(true, false);
   if (own_start) {
@@ -205,7 +206,7 @@ TEST_CASE("a paused part stands still with all that it started, and goes on as t
   runtime::test::TemporaryFolder folder;
   runtime::EventLoop loop;
   const std::string beats = (folder / "beats").string();
-  chaos::PartPlan plan;
+  chaos::experiment::PartPlan plan;
   plan.name = "payout";
   plan.command = {"sh", "-c", "sh -c 'while :; do echo >> " + beats + "; sleep 0.01; done' & wait"};
   Part part(loop, plan, (folder / "log").string());
@@ -263,7 +264,7 @@ TEST_CASE("SIGTERM reaches who does the work behind a start script, and SIGKILL 
   const std::string file = (folder / "pid").string();
   const bool heeds = GENERATE(true, false);
   const std::string work = heeds ? "sleep 1000" : "trap \"\" TERM; while :; do sleep 0.01; done";
-  chaos::PartPlan plan;
+  chaos::experiment::PartPlan plan;
   plan.name = "payout";
   plan.command = {"sh", "-c", "sh -c '" + work + "' & echo $! > " + file + "; wait"};
   Part part(loop, plan, (folder / "log").string());
@@ -288,7 +289,7 @@ TEST_CASE("what a paused part had started goes on, also when its root was killed
   runtime::test::TemporaryFolder folder;
   runtime::EventLoop loop;
   const std::string file = (folder / "pid").string();
-  chaos::PartPlan plan;
+  chaos::experiment::PartPlan plan;
   plan.name = "payout";
   plan.command = {"sh", "-c", "sleep 1000 & echo $! > " + file + "; wait"};
   Part part(loop, plan, (folder / "log").string());
@@ -311,7 +312,7 @@ TEST_CASE("what a paused part had started goes on, also when its root was killed
 TEST_CASE("a part that nobody brings back is said with what to do") {
   runtime::test::TemporaryFolder folder;
   runtime::EventLoop loop;
-  chaos::PartPlan plan;
+  chaos::experiment::PartPlan plan;
   plan.name = "payout";
   plan.pid_file = (folder / "pid").string();
   plan.executable = program("sleep");
@@ -330,7 +331,7 @@ TEST_CASE("a signal to a command reaches what has detached from it") {
   runtime::test::TemporaryFolder folder;
   runtime::EventLoop loop;
   const std::string file = (folder / "pid").string();
-  chaos::PartPlan plan;
+  chaos::experiment::PartPlan plan;
   plan.name = "payout";
   // Its own session, no parent and no environment: as a daemon that sets its title.
   plan.command = {"sh", "-c",
@@ -365,7 +366,7 @@ TEST_CASE("a command that exits when it is started again is reported at once, wi
   runtime::test::TemporaryFolder folder;
   runtime::EventLoop loop;
   const std::string lock = (folder / "lock").string();
-  chaos::PartPlan plan;
+  chaos::experiment::PartPlan plan;
   plan.name = "payout";
   plan.command = {"sh", "-c", "mkdir " + lock + " || exit 3; exec sleep 1000"};
   plan.probe.command = {"false"};
@@ -388,7 +389,7 @@ TEST_CASE("the loop runs on while a readiness probe hangs, and no earlier result
   runtime::EventLoop loop;
   const std::string gate = (folder / "gate").string(), began = (folder / "began").string();
   const std::string healthy = (folder / "healthy").string();
-  chaos::PartPlan plan;
+  chaos::experiment::PartPlan plan;
   plan.name = "payout";
   plan.command = {"sleep", "1000"};
   // It finds the part healthy, and then waits before it says so.

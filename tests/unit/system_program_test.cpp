@@ -3,9 +3,9 @@
 
 #include <catch2/catch.hpp>
 
-#include "chaos/process/program_identity.h"
+#include "chaos/base/process/program_identity.h"
 
-using namespace roulette::system;
+using namespace roulette::chaos::base;
 
 namespace {
 

@@ -3,10 +3,10 @@
 
 #include <catch2/catch.hpp>
 
-#include "chaos/target/system/part.h"
+#include "chaos/targets/system/part.h"
 
 using namespace roulette;
-using namespace roulette::system;
+using namespace roulette::chaos::targets;
 
 namespace {
 
@@ -45,8 +45,8 @@ class PodKeeper final : public Keeper {
 };
 
 struct RemotePart {
-  static chaos::PartPlan plan() {
-    chaos::PartPlan out;
+  static chaos::experiment::PartPlan plan() {
+    chaos::experiment::PartPlan out;
     out.name = "payout";
     return out;
   }

@@ -7,13 +7,13 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
+#include "chaos/base/http/filled_request.h"
 #include "chaos/experiment/system_plan.h"
-#include "chaos/http/filled_request.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
-using namespace roulette::system;
-using chaos::HeaderValue;
+using namespace roulette::chaos::base;
+using chaos::base::HeaderValue;
 using nlohmann::json;
 
 namespace {
@@ -44,15 +44,15 @@ json file() {
 std::string defect(const std::function<void(json&)>& change) {
   json changed = file();
   change(changed);
-  const auto found = chaos::defect_of(chaos::read_system(changed));
+  const auto found = chaos::experiment::defect_of(chaos::experiment::read_system(changed));
   return found ? found->pointer + ": " + found->what : "";
 }
 
 }  // namespace
 
 TEST_CASE("a payment request is the file's template with this payment in it") {
-  const chaos::SystemPlan plan = chaos::read_system(file());
-  CHECK_FALSE(chaos::defect_of(plan).has_value());
+  const chaos::experiment::SystemPlan plan = chaos::experiment::read_system(file());
+  CHECK_FALSE(chaos::experiment::defect_of(plan).has_value());
   const auto filled = render(plan.payment.request, kOrder);
   REQUIRE(filled.ok());
   const CurlRequest* const call = &filled->request;
@@ -70,7 +70,7 @@ TEST_CASE("a payment request is the file's template with this payment in it") {
 TEST_CASE("secrets are read from the environment and from files when a request is made") {
   runtime::test::TemporaryFolder folder;
   const std::string path = (folder / "token").string();
-  chaos::RequestTemplate request = chaos::read_system(file()).payment.request;
+  RequestTemplate request = chaos::experiment::read_system(file()).payment.request;
   request.headers = {{"Authorization", {HeaderValue::From::Environment, "SYSTEM_TEST_TOKEN"}},
                      {"X-Token", {HeaderValue::From::File, path}}};
   ::unsetenv("SYSTEM_TEST_TOKEN");
@@ -129,13 +129,14 @@ TEST_CASE("a system that cannot work as it is written is refused with what to wr
 }
 
 TEST_CASE("a point of a tap names tap, method and moment") {
-  const auto point = chaos::parse_tap_point("node-rpc.sendrawtransaction.answer.before");
+  const auto point =
+      chaos::experiment::parse_tap_point("node-rpc.sendrawtransaction.answer.before");
   REQUIRE(point.has_value());
   CHECK(point->tap == "node-rpc");
   CHECK(point->method == "sendrawtransaction");
   CHECK(point->answer);
-  CHECK_FALSE(chaos::parse_tap_point("a.b.request.before")->answer);
+  CHECK_FALSE(chaos::experiment::parse_tap_point("a.b.request.before")->answer);
   for (const char* wrong : {"", "a.b.answer", "a.b.answer.after", ".b.answer.before",
                             "a..answer.before", "a.answer.before", "b.before"})
-    CHECK_FALSE(chaos::parse_tap_point(wrong).has_value());
+    CHECK_FALSE(chaos::experiment::parse_tap_point(wrong).has_value());
 }

@@ -15,7 +15,7 @@
 #include "chaos/tap/tap_address.h"
 #include "chaos/tap/tap_link.h"
 
-using namespace roulette::system;
+using namespace roulette::chaos::tap;
 using namespace std::string_literals;
 
 namespace {
@@ -66,11 +66,12 @@ struct Wire final : TapGate {
   }
   bool waits_for(bool answer) override { return answer == holds_answers; }
   bool has_room() override { return true; }
-  bool holds(TapLink&, TapMessage& message, const std::vector<std::string>& done) override {
+  bool holds(TapLink&, roulette::chaos::record::TapMessage& message,
+             const std::vector<std::string>& done) override {
     if (std::ranges::count(done, "send") > 0) held.push_back(message);
     return std::ranges::count(done, "send") > 0;
   }
-  void passed(const TapMessage&) override {}
+  void passed(const roulette::chaos::record::TapMessage&) override {}
   void unread(const std::string& what) override { reported.insert(what); }
 
   // Until nothing moves any more.
@@ -99,7 +100,7 @@ struct Wire final : TapGate {
   std::array<int, 2> near{}, far{};
   std::array<char, 65536> buffer{};
   std::unique_ptr<TapLink> link;
-  std::vector<TapMessage> held;
+  std::vector<roulette::chaos::record::TapMessage> held;
   std::set<std::string> reported;
   std::string at_client, at_server;
 };

@@ -15,9 +15,9 @@
 namespace roulette::test {
 namespace {
 
+using chaos::workload::payments::Order;
+using chaos::workload::payments::Told;
 using nlohmann::json;
-using system::Order;
-using system::Told;
 
 constexpr const char* kExperiment = R"(title: A payout service dies
 description: Nobody is paid twice when it is killed between its broadcast and its books.
@@ -41,7 +41,7 @@ extensions:
     floor: {settled: 3, kills: 1}
 )";
 constexpr const char* kPoint = "node-rpc.sendrawtransaction.answer.before";
-constexpr check::RunSpan kSpan{1'700'000'000, 1'700'000'030};  // Unix seconds
+constexpr chaos::judge::RunSpan kSpan{1'700'000'000, 1'700'000'030};  // Unix seconds
 
 constexpr std::int64_t ms(std::int64_t at) {
   return at * 1000;
@@ -110,10 +110,10 @@ std::string system_experiment() {
 }
 
 SystemRun::SystemRun(Service service)
-    : experiment(chaos::parse_experiment(kExperiment, "payout.yaml").value()) {
+    : experiment(chaos::experiment::parse_experiment(kExperiment, "payout.yaml").value()) {
   path_ = (std::filesystem::temp_directory_path() / "roulette-XXXXXX").string();
   ROULETTE_ASSERT(::mkdtemp(path_.data()) != nullptr);
-  facts.schedule_hash = to_hex(chaos::draw_schedule(experiment).hash);
+  facts.schedule_hash = to_hex(chaos::experiment::draw_schedule(experiment).hash);
   for (std::uint64_t i = 0; i < 3; ++i)
     orders.push_back({std::string(32, static_cast<char>('a' + i)), test_address(i + 1),
                       static_cast<std::int64_t>(20'000 + 1'000 * i)});
@@ -133,11 +133,11 @@ void SystemRun::record(Service service) {
                    {"chain", "http://127.0.0.1:18443"},
                    {"parts", {{"payout", {{"pid", 4711}, {"executable", "b"}}}}},
                    {"taps", {{"node-rpc", {{"listen", "127.0.0.1:18500"}}}}}};
-  environment["terms"] = json::parse(chaos::terms_json(*experiment.system));
+  environment["terms"] = json::parse(chaos::experiment::terms_json(*experiment.system));
   write("environment.json", environment.dump(2) + "\n");
   record_requests();
   record_events();
-  auto recorder = system::Recorder::create(path());
+  auto recorder = chaos::workload::payments::Recorder::create(path());
   ROULETTE_ASSERT(recorder.ok());
   TestChain chain;
   std::vector<Order> paid = orders;
@@ -154,7 +154,7 @@ void SystemRun::record(Service service) {
     (*recorder)->message(
         {"node-rpc", "sendrawtransaction", true, "passed", 200, 110, ms(9'040), txids[1]});
   for (const Order& order : orders) (*recorder)->status({order.id, Told::Paid, ms(22'500)});
-  system::Chain blocks = chain.chain();
+  chaos::workload::payments::Chain blocks = chain.chain();
   blocks.holds = {{ms(7'042), ms(18'950), 101, 101}};
   ROULETTE_ASSERT((*recorder)->close(blocks, ms(60'000)).ok());
 }
@@ -207,12 +207,12 @@ void SystemRun::record_events() const {
 }
 
 void SystemRun::close() const {
-  const auto journal = check::run_journal_json(path(), experiment, facts, kSpan);
+  const auto journal = chaos::judge::run_journal_json(path(), experiment, facts, kSpan);
   ROULETTE_ASSERT(journal.ok());
   write("journal.json", *journal);
-  const auto verdict = check::judge_folder(path());
+  const auto verdict = chaos::judge::judge_folder(path());
   ROULETTE_ASSERT(verdict.ok());
-  write("verdict.json", check::verdict_json(*verdict));
+  write("verdict.json", chaos::judge::verdict_json(*verdict));
 }
 
 std::string SystemRun::read(const std::string& file) const {
@@ -250,8 +250,8 @@ void SystemRun::edit(const std::string& file, const json& wanted, const json& ch
   lines(file, all);
 }
 
-check::Verdict SystemRun::judged() const {
-  const auto judged = check::judge(path(), experiment, facts);
+chaos::judge::Verdict SystemRun::judged() const {
+  const auto judged = chaos::judge::judge(path(), experiment, facts);
   ROULETTE_ASSERT(judged.ok());
   return *judged;
 }

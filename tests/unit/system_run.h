@@ -14,8 +14,8 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/experiment/system_plan.h"
-#include "chaos/judge/system/who_was_paid.h"
 #include "chaos/judge/verdict.h"
+#include "chaos/workload/payments/judge/who_was_paid.h"
 #include "tests/unit/system_chain.h"
 
 namespace roulette::test {
@@ -39,19 +39,19 @@ class SystemRun {
   void edit(const std::string& file, const nlohmann::json& wanted,
             const nlohmann::json& changed) const;
   // Without the journal, whose digests tell of each change.
-  [[nodiscard]] check::Verdict judged() const;
+  [[nodiscard]] chaos::judge::Verdict judged() const;
 
   // The plan of `experiment`, for a test to change.
-  chaos::SystemPlan& changed_plan() {
-    const auto plan = std::make_shared<chaos::SystemPlan>(*experiment.system);
+  chaos::experiment::SystemPlan& changed_plan() {
+    const auto plan = std::make_shared<chaos::experiment::SystemPlan>(*experiment.system);
     experiment.system = plan;
     return *plan;
   }
 
-  chaos::Experiment experiment;
-  check::RunFacts facts;
-  std::vector<system::Order> orders;  // paid before, at and after the kill
-  std::vector<std::string> txids;     // by block; a careless service pays orders[1] again
+  chaos::experiment::Experiment experiment;
+  chaos::judge::RunFacts facts;
+  std::vector<chaos::workload::payments::Order> orders;  // paid before, at and after the kill
+  std::vector<std::string> txids;  // by block; a careless service pays orders[1] again
 
  private:
   void record(Service service);

@@ -17,7 +17,7 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
-#include "chaos/target/system/left_parts.h"
+#include "chaos/targets/system/left_parts.h"
 #include "chaos/workload/payments/system_payments.h"
 #include "chaos/workload/payments/which_node.h"
 #include "common/runtime/event_loop.h"
@@ -25,7 +25,7 @@
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
-using namespace roulette::system;
+using namespace roulette::chaos::targets;
 using nlohmann::json;
 namespace fs = std::filesystem;
 
@@ -77,13 +77,13 @@ struct Stage {
   runtime::test::TemporaryFolder folder;
   runtime::EventLoop loop;
   pid_t pid = sleeper();
-  chaos::SystemPlan plan;
+  chaos::experiment::SystemPlan plan;
 
   explicit Stage(const Node& node) {
     const std::string port = std::to_string(node.port);
     std::ofstream(folder / "cookie") << "a:b";
     std::ofstream(folder / "pid") << pid;
-    plan = chaos::read_system(json{
+    plan = chaos::experiment::read_system(json{
         {"chain", {{"rpc", "http://127.0.0.1:" + port}, {"cookie", (folder / "cookie").string()}}},
         {"parts",
          {{"payout",
@@ -101,10 +101,12 @@ struct Stage {
   Stage(const Stage&) = delete;
   Stage& operator=(const Stage&) = delete;
 
-  chaos::UnderTest make() {
-    chaos::Experiment experiment;
-    experiment.system = std::make_shared<chaos::SystemPlan>(plan);
-    return make_payment_system(loop, experiment, (folder / "run").string()).value();
+  chaos::workload::UnderTest make() {
+    chaos::experiment::Experiment experiment;
+    experiment.system = std::make_shared<chaos::experiment::SystemPlan>(plan);
+    return chaos::workload::payments::make_payment_system(loop, experiment,
+                                                          (folder / "run").string())
+        .value();
   }
   bool alive() const { return ::waitpid(pid, nullptr, WNOHANG) == 0; }
 };
@@ -116,7 +118,7 @@ void ignore(const std::string&) {}
 TEST_CASE("a node on the main network is told from its first answer and never used") {
   Node node("main");
   Stage stage(node);
-  const chaos::UnderTest made = stage.make();
+  const chaos::workload::UnderTest made = stage.make();
   const auto& subject = made.subject;
   REQUIRE(subject->start(ignore).ok());
   const Status started = made.workload->start(ignore);
@@ -133,13 +135,13 @@ TEST_CASE("a node on the main network is told from its first answer and never us
 TEST_CASE("nobody is struck before a payment stood on the chain that is judged") {
   Node node("regtest");
   Stage stage(node);
-  const chaos::UnderTest made = stage.make();
+  const chaos::workload::UnderTest made = stage.make();
   const auto& subject = made.subject;
   REQUIRE(subject->start(ignore).ok());
   const Status started = made.workload->start(ignore);
   INFO((started ? "" : started.error().message));
   REQUIRE(started.ok());
-  const chaos::Victim payout{"payout", "payout"};
+  const Victim payout{"payout", "payout"};
   CHECK(subject->victims().pid(payout) == stage.pid);
   CHECK(subject->victims().signal(payout, SIGKILL) == -EAGAIN);
   subject->abandon();
@@ -147,19 +149,20 @@ TEST_CASE("nobody is struck before a payment stood on the chain that is judged")
 }
 
 TEST_CASE("a node is known by its address in any spelling, and by its program behind a loader") {
-  chaos::ChainPlan chain;
+  chaos::experiment::ChainPlan chain;
   chain.rpc = GENERATE("http://127.0.0.1:8443", "http://127.0.0.1:8443/", "http://localhost:8443");
-  CHECK(is_place_of(chain, "127.0.0.1:8443"));
+  CHECK(chaos::workload::payments::is_place_of(chain, "127.0.0.1:8443"));
   for (const char* other : {"127.0.0.1:18443", "127.0.0.2:8443", ""})
-    CHECK_FALSE(is_place_of(chain, other));
-  ProcessFacts process;
+    CHECK_FALSE(chaos::workload::payments::is_place_of(chain, other));
+  chaos::ProcessFacts process;
   process.pid = sleeper("/opt/bin/bitcoind");
   process.executable = "/lib/ld-linux-x86-64.so.2";
   // Its words can be read a moment behind its start.
-  for (int i = 0; i < 6000 && !runs_bitcoin(process); ++i) ::usleep(10'000);
-  CHECK(runs_bitcoin(process));
+  for (int i = 0; i < 6000 && !chaos::workload::payments::runs_bitcoin(process); ++i)
+    ::usleep(10'000);
+  CHECK(chaos::workload::payments::runs_bitcoin(process));
   process.executable = "/usr/bin/python3";  // which is only told where a bitcoind is
-  CHECK_FALSE(runs_bitcoin(process));
+  CHECK_FALSE(chaos::workload::payments::runs_bitcoin(process));
   ::kill(process.pid, SIGKILL);
   ::waitpid(process.pid, nullptr, 0);
 }
@@ -168,7 +171,7 @@ TEST_CASE("threads of the kernel are never held") {
   // proc(5): field 9 of stat are its flags, and 0x00200000 is PF_KTHREAD.
   std::size_t seen = 0;
   for (const auto& entry : fs::directory_iterator("/proc")) {
-    const Result<pid_t> pid = parse_pid(entry.path().filename().string());
+    const Result<pid_t> pid = chaos::parse_pid(entry.path().filename().string());
     std::ifstream in(entry.path() / "stat");
     std::string line, word;
     std::getline(in, line);
@@ -176,7 +179,7 @@ TEST_CASE("threads of the kernel are never held") {
     std::istringstream rest(line.substr(line.rfind(')') + 2));
     for (int field = 3; field <= 9; ++field) rest >> word;
     if ((std::stoull(word) & 0x00200000) == 0) continue;
-    const auto held = HeldProcess::hold(*pid);
+    const auto held = chaos::HeldProcess::hold(*pid);
     REQUIRE_FALSE(held.ok());
     // They come and go.
     if (held.error().kind == ErrorKind::Refused) ++seen;
@@ -189,17 +192,17 @@ TEST_CASE("what a run that was killed left is told with what to do, until it is 
   runtime::test::TemporaryFolder folder;
   const std::string before = std::getenv("XDG_RUNTIME_DIR") ? std::getenv("XDG_RUNTIME_DIR") : "";
   ::setenv("XDG_RUNTIME_DIR", folder.path().c_str(), 1);
-  chaos::PartPlan part;
+  chaos::experiment::PartPlan part;
   part.name = "payout";
   pid_t pid = sleeper();
   const auto facts = [&] {
-    Result<HeldProcess> held = HeldProcess::hold(pid);
+    Result<chaos::HeldProcess> held = chaos::HeldProcess::hold(pid);
     REQUIRE(held.ok());
     return held->facts();
   };
   // The note of a run that ends without a word.
   const auto noted = [&] {
-    const ProcessFacts process = facts();
+    const chaos::ProcessFacts process = facts();
     const pid_t run = ::fork();
     if (run == 0) ::_exit(note_part(part, process).ok() ? 0 : 1);
     int status = -1;

@@ -11,17 +11,17 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
+#include "chaos/base/process/held_process.h"
+#include "chaos/base/process/start_apart.h"
+#include "chaos/evidence/govern/plan_facts.h"
 #include "chaos/experiment/schedule.h"
-#include "chaos/govern/plan_facts.h"
-#include "chaos/process/held_process.h"
-#include "chaos/process/start_apart.h"
 #include "chaos/tap/tap_address.h"
-#include "chaos/target/system/sender.h"
+#include "chaos/targets/system/sender.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
-using namespace roulette::system;
-using chaos::SenderRelation;
+using namespace roulette::chaos::targets;
+using chaos::targets::SenderRelation;
 
 namespace {
 
@@ -49,11 +49,11 @@ time.sleep(600)
 
 struct Listener {
   explicit Listener(const char* place = "127.0.0.1:1") {
-    SocketAddress at = loopback_addresses(place).value().front();
+    chaos::tap::SocketAddress at = chaos::tap::loopback_addresses(place).value().front();
     reinterpret_cast<sockaddr_in*>(&at.storage)->sin_port = 0;  // where IPv6 has it, too
     socket = ::socket(at.storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     REQUIRE((::bind(socket, at.get(), at.size()) == 0 && ::listen(socket, 8) == 0));
-    address = local_address(socket);
+    address = chaos::tap::local_address(socket);
   }
   ~Listener() { ::close(socket); }
   int socket = -1;
@@ -69,8 +69,8 @@ struct Services {
 
   ~Services() {
     for (const pid_t pid : started) {
-      if (auto held = HeldProcess::hold(pid))
-        static_cast<void>(strike_tree(std::move(held).value(), SIGKILL));
+      if (auto held = chaos::HeldProcess::hold(pid))
+        static_cast<void>(chaos::strike_tree(std::move(held).value(), SIGKILL));
       ::waitpid(pid, nullptr, 0);
     }
     for (const int socket : accepted) ::close(socket);
@@ -78,7 +78,7 @@ struct Services {
 
   // Without a name it is not a part.
   void run(const std::string& name, std::vector<std::string> words, const std::string& ready) {
-    started.push_back(start_apart(std::move(words), (folder / "log").string()).value());
+    started.push_back(chaos::start_apart(std::move(words), (folder / "log").string()).value());
     if (!name.empty()) parts.push_back({name, started.back()});
     for (int ms = 0; ms < kWaitMs && !std::filesystem::exists(ready); ms += 10) ::usleep(10'000);
     REQUIRE(std::filesystem::exists(ready));
@@ -108,13 +108,16 @@ struct Services {
     pollfd waiting{at.socket, POLLIN, 0};
     REQUIRE(::poll(&waiting, 1, kWaitMs) == 1);
     accepted.push_back(::accept4(at.socket, nullptr, nullptr, SOCK_CLOEXEC));
-    return {{remote_address(accepted.back()), local_address(accepted.back()), "", ""}, parts};
+    return {{chaos::tap::remote_address(accepted.back()),
+             chaos::tap::local_address(accepted.back()), "", ""},
+            parts};
   }
   SenderTrace trace() { return trace(tap); }
 };
 
-Result<chaos::Experiment> with_fault(const std::string& fault, const std::string& part = "b") {
-  return chaos::parse_experiment(
+Result<chaos::experiment::Experiment> with_fault(const std::string& fault,
+                                                 const std::string& part = "b") {
+  return chaos::experiment::parse_experiment(
       "title: t\ndescription: d\nextensions:\n- name: quorum-roulette\n  version: 1\n"
       "  workload: {duration_s: 20}\n  system:\n"
       "    chain: {rpc: 'http://127.0.0.1:1', cookie: c}\n"
@@ -166,7 +169,7 @@ TEST_CASE("a sender that the file does not name is a replica, a client of the vi
   SECTION("nothing connects them") {
     all.start("", "b.py", {"call=" + all.tap.address});
   }
-  const chaos::Sender sender = all.trace().relative_to("only");
+  const Sender sender = all.trace().relative_to("only");
   CHECK(sender.part.empty());
   CHECK(sender.relation == wanted);
   CHECK_THAT(sender.described, Catch::Contains(".py), which is not a part"));
@@ -217,9 +220,10 @@ TEST_CASE("a sender that cannot be found is a doubt only where the victim has a 
 }
 
 TEST_CASE("an approval of a fault that hits the sender lists every part") {
-  const chaos::Experiment experiment =
+  const chaos::experiment::Experiment experiment =
       with_fault("target: sender, trigger: {point: t.m.answer.before}, signal: SIGKILL").value();
-  const nlohmann::json facts = govern::plan_facts(experiment, chaos::draw_schedule(experiment));
+  const nlohmann::json facts =
+      chaos::evidence::govern::plan_facts(experiment, chaos::experiment::draw_schedule(experiment));
   CHECK(facts["targets"].dump() ==
         R"*(["a (started by the run: a)","b (started by the run: b)"])*");
   CHECK(facts["blast_radius"].dump() == R"({"a":1,"b":1})");
@@ -228,14 +232,14 @@ TEST_CASE("an approval of a fault that hits the sender lists every part") {
 TEST_CASE("the sender is a target of faults at a message, unless a part has that name") {
   const std::string point = ", trigger: {point: t.m.answer.before}, signal: SIGKILL";
   const std::string timed = ", trigger: {at_ms: 1}, signal: SIGKILL";
-  const auto victim = [](const Result<chaos::Experiment>& experiment) {
+  const auto victim = [](const Result<chaos::experiment::Experiment>& experiment) {
     if (!experiment) return experiment.error().message;
-    return chaos::draw_schedule(*experiment).instances.at(0).victims.at(0).name;
+    return chaos::experiment::draw_schedule(*experiment).instances.at(0).victims.at(0).name;
   };
-  CHECK(victim(with_fault("target: sender" + point)) == chaos::kSender);
-  CHECK(victim(with_fault("target: {part: sender}" + point)) == chaos::kSender);
+  CHECK(victim(with_fault("target: sender" + point)) == chaos::experiment::kSender);
+  CHECK(victim(with_fault("target: {part: sender}" + point)) == chaos::experiment::kSender);
   CHECK(victim(with_fault("target: {part: sender}" + timed, "sender")) == "sender");
-  CHECK(victim(with_fault("target: sender" + point, "sender")) == chaos::kSender);
+  CHECK(victim(with_fault("target: sender" + point, "sender")) == chaos::experiment::kSender);
   CHECK(with_fault("target: {part: a}, other_instance: true" + point)->faults.at(0).other_instance);
   const std::pair<std::string, std::string> refused[] = {
       {"target: sender" + timed, "only a message has a sender"},

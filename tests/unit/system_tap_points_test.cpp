@@ -22,7 +22,7 @@
 #include "common/base/strings.h"
 #include "tests/fuzz/tap_conversations.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 namespace {
 
 using fuzz::Conversation;
@@ -30,7 +30,7 @@ using fuzz::Turn;
 
 // One connection through a tap that holds the messages at `awaited`, in either direction.
 struct Tapped final : TapGate {
-  explicit Tapped(std::string point = "", std::vector<chaos::OwnPoint> defined = {})
+  explicit Tapped(std::string point = "", std::vector<experiment::OwnPoint> defined = {})
       : awaited(std::move(point)), own(std::move(defined)) {
     for (auto& pair : ends)
       REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair.data()) == 0);
@@ -44,15 +44,15 @@ struct Tapped final : TapGate {
     return awaited == "everything" || !own.empty() || any_name_matches(awaited, names);
   }
   bool waits_for_whole_burst(bool /*answer*/, bool /*unread*/) override { return whole_bursts; }
-  std::span<const chaos::OwnPoint> own_points() override { return own; }
+  std::span<const experiment::OwnPoint> own_points() override { return own; }
   bool has_room() override { return true; }
-  bool holds(TapLink& /*link*/, TapMessage& message,
+  bool holds(TapLink& /*link*/, record::TapMessage& message,
              const std::vector<std::string>& names) override {
     if (awaited != "everything" && !any_name_matches(awaited, names)) return false;
     hits += message.answer ? 'a' : 'r';
     return held.at(message.answer) = true;
   }
-  void passed(const TapMessage& message) override {
+  void passed(const record::TapMessage& message) override {
     if (message.method != "tcp") log.push_back(message.method);
   }
   void unread(const std::string& what) override { reported.insert(what); }
@@ -92,7 +92,7 @@ struct Tapped final : TapGate {
   }
 
   std::string awaited, hits;
-  std::vector<chaos::OwnPoint> own;
+  std::vector<experiment::OwnPoint> own;
   bool whole_bursts = false;
   std::array<std::array<int, 2>, 2> ends{};  // the client's pair, and the server's
   std::array<std::string, 2> sent, arrived;  // by `answer`
@@ -108,7 +108,7 @@ const Conversation& conversation(const std::string& name) {
 
 // "r" for each request and "a" for each answer that is held.
 std::string hits_of(const std::string& name, const std::string& point,
-                    std::vector<chaos::OwnPoint> own = {}) {
+                    std::vector<experiment::OwnPoint> own = {}) {
   Tapped tap(point, std::move(own));
   for (const Turn& turn : conversation(name).turns) {
     tap.send(turn.answer, turn.bytes);
@@ -120,7 +120,7 @@ std::string hits_of(const std::string& name, const std::string& point,
 TEST_CASE("the points of each protocol do not depend on how its bytes are split") {
   for (const Conversation& talk : fuzz::tap_conversations()) {
     for (const std::uint64_t most : {1U, 2U, 7U, 50U, 100'000U}) {
-      chaos::Prng draw(most);
+      experiment::Prng draw(most);
       Tapped tap;
       for (const Turn& turn : talk.turns) {
         INFO(talk.name << ", turn " << &turn - talk.turns.data() << ", pieces of " << most);
@@ -141,7 +141,7 @@ TEST_CASE("the points of each protocol do not depend on how its bytes are split"
 TEST_CASE("damaged traffic of each protocol passes unchanged, whatever is held") {
   for (const Conversation& talk : fuzz::tap_conversations()) {
     for (std::uint64_t seed = 1; seed <= 30; ++seed) {
-      chaos::Prng draw(seed);
+      experiment::Prng draw(seed);
       Tapped tap(seed % 2 == 0 ? "everything" : "tcp.2");
       tap.whole_bursts = seed % 3 == 0;
       for (Turn turn : talk.turns) {
@@ -183,7 +183,7 @@ TEST_CASE("a fault can name a message in each of the documented ways") {
 }
 
 TEST_CASE("a file's own point tests the name, the size and the decoded payload") {
-  const auto own = [](const char* name, const chaos::OwnPoint& point) {
+  const auto own = [](const char* name, const experiment::OwnPoint& point) {
     return hits_of(name, point.name, {point});
   };
   CHECK(own("websocket", {.name = "p", .of = "", .contains = {"psig"}}) == "r");
@@ -319,7 +319,7 @@ TEST_CASE("the transactions of a broadcast are recorded, up to a limit") {
     request.body = body;
     Framed out;
     static_cast<void>(frame_request(std::move(request), out));
-    return out.message.value_or(TapMessage{});
+    return out.message.value_or(record::TapMessage{});
   };
   const std::string a(200, 'a'), b(200, 'B'), huge(kMaxTransactionHex + 2, 'c');
   const nlohmann::json batch = {{{"params", {a, 0}}, {"method", "sendrawtransaction"}},
@@ -333,7 +333,7 @@ TEST_CASE("the transactions of a broadcast are recorded, up to a limit") {
 
 TEST_CASE("a tap records a bounded number of messages, and every new name and transaction") {
   RecordBudget budget;
-  TapMessage message;
+  record::TapMessage message;
   std::int64_t admitted = 0;
   for (std::int64_t us = 0; us < 1'000'000; us += 20) admitted += budget.admits(message, us);
   CHECK(admitted > kFreeRecords);
@@ -348,8 +348,9 @@ TEST_CASE("a tap records a bounded number of messages, and every new name and tr
 TEST_CASE("a point that can never match is refused, except in a file of an earlier release") {
   const auto refused = [](const std::string& name, bool answer = false) {
     // A file of an earlier release has no `points`, and could name any method.
-    CHECK(chaos::tap_point_defect({"t", "a", "b"}, {"t", name, answer}).empty());
-    return !chaos::tap_point_defect({"t", "a", "b", {{"own", "ws"}}}, {"t", name, answer}).empty();
+    CHECK(experiment::tap_point_defect({"t", "a", "b"}, {"t", name, answer}).empty());
+    return !experiment::tap_point_defect({"t", "a", "b", {{"own", "ws"}}}, {"t", name, answer})
+                .empty();
   };
   for (const char* name :
        {"tcp.0", "tcp.x", "tls", "tls.record", "a,b", "autocommit", "http://a/b"})
@@ -362,9 +363,9 @@ TEST_CASE("a point that can never match is refused, except in a file of an earli
         R"({"p":{"of":"q"},"q":{"of":"ws"}})", R"({"p":{"of":"tls.data","contains_hex":"Ab"}})"}) {
     const nlohmann::json tap{
         {"listen", "a"}, {"to", "b"}, {"points", nlohmann::json::parse(points)}};
-    CHECK(chaos::tap_defect(chaos::read_tap("t", tap)).has_value());
+    CHECK(experiment::tap_defect(experiment::read_tap("t", tap)).has_value());
   }
 }
 
 }  // namespace
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

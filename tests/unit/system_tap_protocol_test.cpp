@@ -15,7 +15,7 @@
 
 #include "chaos/tap/tap_link.h"
 
-namespace roulette::system {
+namespace roulette::chaos::tap {
 namespace {
 
 // Every read is a message "burst".
@@ -73,13 +73,13 @@ struct ToyWire final : TapGate {
   }
   bool waits_for(bool /*answer*/) override { return true; }
   bool has_room() override { return true; }
-  bool holds(TapLink& /*link*/, TapMessage& message,
+  bool holds(TapLink& /*link*/, record::TapMessage& message,
              const std::vector<std::string>& points) override {
     const bool hit = std::find(points.begin(), points.end(), point) != points.end();
     if (hit) log += message.answer ? "held answer; " : "held request; ";
     return hit;
   }
-  void passed(const TapMessage& message) override { log += message.method + "; "; }
+  void passed(const record::TapMessage& message) override { log += message.method + "; "; }
   void unread(const std::string& what) override { reported.insert(what); }
 
   // Writes `text` at one end, and returns what has arrived at the other one.
@@ -160,4 +160,4 @@ TEST_CASE("the time of a hold does not count towards the timeout of a half-close
 }
 
 }  // namespace
-}  // namespace roulette::system
+}  // namespace roulette::chaos::tap

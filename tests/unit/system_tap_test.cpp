@@ -27,7 +27,8 @@
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
-using namespace roulette::system;
+using namespace roulette::chaos::record;
+using namespace roulette::chaos::tap;
 using nlohmann::json;
 
 namespace {
@@ -341,13 +342,13 @@ TEST_CASE("whoever is paused goes on when nobody holds the tap any more") {
     ::pause();
     ::_exit(0);
   }
-  const ProcessFacts facts = HeldProcess::hold(pid).value().facts();
+  const chaos::ProcessFacts facts = chaos::HeldProcess::hold(pid).value().facts();
   stage.holder->guard(facts);
   stage.until([&] { return stage.guarded == pid; });
   const auto becomes = [&](bool stopped) {
-    for (int i = 0; i < 6000 && HeldProcess::hold(pid).value().stopped() != stopped; ++i)
+    for (int i = 0; i < 6000 && chaos::HeldProcess::hold(pid).value().stopped() != stopped; ++i)
       ::usleep(10'000);
-    return HeldProcess::hold(pid).value().stopped() == stopped;
+    return chaos::HeldProcess::hold(pid).value().stopped() == stopped;
   };
   ::kill(pid, SIGSTOP);
   CHECK(becomes(true));
@@ -368,8 +369,8 @@ namespace {
 
 // Holds one message of each direction at a time, as it is drawn, until let_go().
 struct DrawnGate final : TapGate {
-  explicit DrawnGate(chaos::Prng& d) : draw(d) {}
-  chaos::Prng& draw;
+  explicit DrawnGate(chaos::experiment::Prng& d) : draw(d) {}
+  chaos::experiment::Prng& draw;
   bool waits = false;
   std::array<bool, 2> held{};  // by `answer`
   std::size_t told = 0, holds_made = 0;
@@ -398,7 +399,7 @@ struct DrawnGate final : TapGate {
 constexpr std::size_t kMostMemory =
     2 * (kMaxWithheld + kMaxKeptBody + kMaxUnsent + 3 * 64 * 1024) + kMaxPipelined * kCallBytes;
 
-std::string chunked(chaos::Prng& draw, const std::string& body) {
+std::string chunked(chaos::experiment::Prng& draw, const std::string& body) {
   std::string out;
   for (std::size_t at = 0; at < body.size();) {
     const std::size_t size = 1 + draw.below(std::min<std::size_t>(body.size() - at, 5000));
@@ -410,14 +411,14 @@ std::string chunked(chaos::Prng& draw, const std::string& body) {
   return out + "0\r\n\r\n";
 }
 
-std::string random_body(chaos::Prng& draw) {
+std::string random_body(chaos::experiment::Prng& draw) {
   const std::size_t sizes[] = {0, 1, 200, 70'000, 3'000'000};
   std::string body(sizes[draw.below(draw.below(8) == 0 ? 5 : 4)], 'x');
   for (char& c : body) c = static_cast<char>(draw.below(256));
   return body;
 }
 
-std::string message(chaos::Prng& draw, bool answer) {
+std::string message(chaos::experiment::Prng& draw, bool answer) {
   const std::string body = random_body(draw);
   std::string head = answer ? "HTTP/1.1 200 OK\r\n" : "POST /x HTTP/1.1\r\nHost: a\r\n";
   if (draw.below(2) == 0) return head + "Transfer-Encoding: chunked\r\n\r\n" + chunked(draw, body);
@@ -430,7 +431,7 @@ struct Talker {
   const std::string& text;
   std::size_t sent = 0;
   bool done = false;
-  void push(chaos::Prng& draw) {
+  void push(chaos::experiment::Prng& draw) {
     if (done) return;
     const std::size_t piece = 1 + draw.below(draw.below(3) == 0 ? 20 : 100'000);
     const ssize_t n = ::send(socket, text.data() + sent, std::min(piece, text.size() - sent),
@@ -454,7 +455,7 @@ void pull(int socket, std::string& got, bool& ended) {
 TEST_CASE("any bytes pass a tap unchanged, in both directions, whatever is armed and held") {
   std::size_t messages = 0, garbage = 0, holds = 0;
   for (std::uint64_t seed = 1; seed <= 150; ++seed) {
-    chaos::Prng draw(seed);
+    chaos::experiment::Prng draw(seed);
     DrawnGate gate(draw);
     gate.waits = draw.below(2) == 0;
     std::array<int, 2> left{}, right{};
@@ -503,7 +504,7 @@ TEST_CASE("any bytes pass a tap unchanged, in both directions, whatever is armed
 }
 
 TEST_CASE("requests whose answers never come cost a bounded memory, and pass all the same") {
-  chaos::Prng draw(1);
+  chaos::experiment::Prng draw(1);
   DrawnGate gate(draw);
   std::array<int, 2> left{}, right{};
   REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, left.data()) == 0);
@@ -544,7 +545,7 @@ TEST_CASE("requests whose answers never come cost a bounded memory, and pass all
 
 TEST_CASE("the framing of HTTP does not depend on how its bytes are cut") {
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-    chaos::Prng draw(seed);
+    chaos::experiment::Prng draw(seed);
     const std::string one = message(draw, false);
     HttpFramer whole(HttpFramer::Kind::Request), pieces(HttpFramer::Kind::Request);
     const std::string stream = one + "POST /next";

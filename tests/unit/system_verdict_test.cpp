@@ -8,13 +8,13 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/experiment/schedule.h"
-#include "chaos/judge/system/system_records.h"
+#include "chaos/workload/payments/judge/system_records.h"
 #include "tests/unit/expected_finding.h"
 #include "tests/unit/system_run.h"
 
 using namespace roulette;
-using check::VerdictKind;
-using check::test::has_reason;
+using chaos::judge::VerdictKind;
+using chaos::judge::test::has_reason;
 using nlohmann::json;
 using test::SystemRun;
 namespace fs = std::filesystem;
@@ -22,7 +22,7 @@ namespace fs = std::filesystem;
 namespace {
 
 // No pass, and it says why.
-void doubted(const check::Verdict& verdict, const check::Finding& why) {
+void doubted(const chaos::judge::Verdict& verdict, const chaos::judge::Finding& why) {
   CAPTURE(verdict.reasons);
   CHECK(verdict.verdict == VerdictKind::Inconclusive);
   CHECK(has_reason(verdict, why));
@@ -32,7 +32,7 @@ void doubted(const check::Verdict& verdict, const check::Finding& why) {
 
 TEST_CASE("a system whose payments were each made once over a kill passes") {
   const SystemRun run;
-  const check::Verdict verdict = run.judged();
+  const chaos::judge::Verdict verdict = run.judged();
   // NOLINTNEXTLINE(readability-container-size-empty): a failure shows the value
   CHECK(verdict.reasons == std::vector<std::string>{});
   CHECK(verdict.verdict == VerdictKind::Pass);
@@ -49,43 +49,46 @@ TEST_CASE("a system whose payments were each made once over a kill passes") {
   CHECK(verdict.recovery_ms.at("payout").max == Approx(1'855));
   CHECK(verdict.stories.empty());
   for (const auto& result : verdict.invariants) {  // its transactions have no signatures
-    CHECK(result.status == (result.id == "nonce-unique" ? check::InvariantStatus::NotExercised
-                                                        : check::InvariantStatus::Pass));
+    CHECK(result.status == (result.id == "nonce-unique"
+                                ? chaos::judge::InvariantStatus::NotExercised
+                                : chaos::judge::InvariantStatus::Pass));
   }
 }
 
 TEST_CASE("the command that restarts a part can be pasted into a shell") {
-  chaos::SystemPlan plan = *SystemRun().experiment.system;
+  chaos::experiment::SystemPlan plan = *SystemRun().experiment.system;
   plan.parts.at(0).start = {"sh", "-c", "exec payout $HOME"};
-  CHECK(check::system_labels(plan).components.at(0).restart == "sh -c 'exec payout $HOME'");
+  CHECK(chaos::workload::payments::system_labels(plan).components.at(0).restart ==
+        "sh -c 'exec payout $HOME'");
 }
 
 TEST_CASE("a payment that was made again after the kill fails the invariant that it breaks") {
   const SystemRun run(SystemRun::Service::Careless);
-  const check::Verdict verdict = run.judged();
+  const chaos::judge::Verdict verdict = run.judged();
   CHECK(verdict.verdict == VerdictKind::Fail);
   REQUIRE(verdict.reasons.size() == 1);
-  CHECK(check::test::is_finding(
+  CHECK(chaos::judge::test::is_finding(
       verdict.findings.fail.at(0),
       {"paid-twice", {{"order", run.orders[1].id}, {"asked_sat", 21'000}}}));
   CHECK(verdict.findings.fail.at(0).invariant == "no-duplicate-payment");
   CHECK(verdict.headline == "1 kill, 3 payments: none was lost, 1 PAID TWICE");
   for (const auto& result : verdict.invariants)
-    CHECK((result.status == check::InvariantStatus::Fail) == (result.id == "no-duplicate-payment"));
+    CHECK((result.status == chaos::judge::InvariantStatus::Fail) ==
+          (result.id == "no-duplicate-payment"));
 }
 
 TEST_CASE("a system that nobody struck passes, and its return was not exercised") {
   SystemRun run;
   run.experiment.faults.clear();
   run.experiment.floor.kills = 0;
-  run.facts.schedule_hash = to_hex(chaos::draw_schedule(run.experiment).hash);
+  run.facts.schedule_hash = to_hex(chaos::experiment::draw_schedule(run.experiment).hash);
   run.write("faults.ndjson", "{\"format\":\"roulette-faults\",\"version\":1}\n");
-  const check::Verdict verdict = run.judged();
+  const chaos::judge::Verdict verdict = run.judged();
   // NOLINTNEXTLINE(readability-container-size-empty): a failure shows the value
   CHECK(verdict.reasons == std::vector<std::string>{});
   CHECK(verdict.verdict == VerdictKind::Pass);
   CHECK(verdict.invariants.back().id == "parts-return");
-  CHECK(verdict.invariants.back().status == check::InvariantStatus::NotExercised);
+  CHECK(verdict.invariants.back().status == chaos::judge::InvariantStatus::NotExercised);
 }
 
 TEST_CASE("a payment that nobody could ask for and that was made all the same is a doubt") {
@@ -99,30 +102,30 @@ TEST_CASE("two payments to one address are a doubt: the chain cannot tell them a
   const SystemRun run;
   run.edit("history.ndjson", {{"type", "key"}, {"key", run.orders[1].id}},
            {{"address", run.orders[0].address}});
-  doubted(run.judged(), check::test::invalid_record("was used before"));
+  doubted(run.judged(), chaos::judge::test::invalid_record("was used before"));
 }
 
 TEST_CASE("a promise counts from its first yes, however often it is repeated") {
-  const system::Order paid{"a", test::test_address(1), 10'000},
+  const chaos::workload::payments::Order paid{"a", test::test_address(1), 10'000},
       unpaid{"b", test::test_address(2), 10'000};
-  constexpr auto kYes = system::Outcome::Accepted;
+  constexpr auto kYes = chaos::workload::payments::Outcome::Accepted;
   test::TestChain chain;
   chain.mine({chain.pay({paid})});
-  system::Payments payments;
+  chaos::workload::payments::Payments payments;
   payments.orders = {paid, unpaid};
   payments.attempts = {{"a", kYes, 1, 2}, {"b", kYes, 1, 2}, {"b", kYes, 50'000'000, 51'000'000}};
   payments.chain = chain.chain();
   payments.end_us = 52'000'000;
   const auto judged = judge_payments(payments, {1, 5'000'000, 0, 1});
   REQUIRE(judged.findings.size() == 1);
-  CHECK(judged.findings[0].rule == system::Wrong::Lost);
+  CHECK(judged.findings[0].rule == chaos::workload::payments::Wrong::Lost);
 }
 
 TEST_CASE("the story of a payment that was made twice has every step, its record and a remedy") {
   const SystemRun run(SystemRun::Service::Careless);
-  const check::Verdict verdict = run.judged();
+  const chaos::judge::Verdict verdict = run.judged();
   REQUIRE(verdict.stories.size() == 1);
-  const check::PaymentStory& story = verdict.stories[0];
+  const chaos::judge::PaymentStory& story = verdict.stories[0];
   CHECK(story.subject == run.orders[1].id);
   CHECK(story.title == "paid more than once: 21000 sat requested, 42000 sat paid");
   CHECK(story.remedy.find("before you broadcast it") != std::string::npos);
@@ -176,7 +179,7 @@ TEST_CASE("no record of a system's run can be damaged and pass") {
 }
 
 TEST_CASE("a fault of a system counts with its victim's death and the message it was struck at") {
-  const auto changed = [](const json& changes, const check::Finding& why) {
+  const auto changed = [](const json& changes, const chaos::judge::Finding& why) {
     const SystemRun run;
     run.edit("faults.ndjson", {{"fault_id", 1}}, changes);
     doubted(run.judged(), why);
@@ -200,10 +203,11 @@ TEST_CASE("a fault of a system counts with its victim's death and the message it
   const auto message = [](const json& changes) {
     const SystemRun run;
     run.edit("state/taps.ndjson", {{"fate", "held"}}, changes);
-    const check::Verdict verdict = run.judged();
+    const chaos::judge::Verdict verdict = run.judged();
     doubted(verdict, "message-not-recorded");
     for (const auto& result : verdict.invariants)
-      CHECK((result.status == check::InvariantStatus::Inconclusive || result.id == "nonce-unique"));
+      CHECK((result.status == chaos::judge::InvariantStatus::Inconclusive ||
+             result.id == "nonce-unique"));
   };
   message({{"fate", "passed"}});
   message({{"answer", false}});
@@ -236,7 +240,8 @@ TEST_CASE("a lost message is a fault by its tap's record, and nobody was away") 
 }
 
 TEST_CASE("a system's run that was not as its file asks is no pass") {
-  const auto told = [](const std::function<void(SystemRun&)>& change, const check::Finding& why) {
+  const auto told = [](const std::function<void(SystemRun&)>& change,
+                       const chaos::judge::Finding& why) {
     SystemRun run;
     change(run);
     doubted(run.judged(), why);
@@ -265,7 +270,8 @@ TEST_CASE("an experiment on a system that does not hang together is refused with
     std::string text = test::system_experiment();
     const std::size_t at = text.find(old);
     REQUIRE(at != std::string::npos);
-    const auto parsed = chaos::parse_experiment(text.replace(at, old.size(), now), "f.yaml");
+    const auto parsed =
+        chaos::experiment::parse_experiment(text.replace(at, old.size(), now), "f.yaml");
     return parsed ? std::string() : parsed.error().message;
   };
   const std::string send = "node-rpc.sendrawtransaction.answer";

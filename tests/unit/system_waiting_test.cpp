@@ -7,13 +7,13 @@
 #include "chaos/workload/payments/open_orders.h"
 
 using namespace roulette;
-using namespace roulette::system;
+using namespace roulette::chaos::workload::payments;
 
 namespace {
 
 // One order, accepted and in a block.
 struct Waiting {
-  chaos::SystemPlan plan;
+  chaos::experiment::SystemPlan plan;
   Instant now;
   Instant held_until;
   std::vector<Order> asked{{"a", "", 1}}, accepted = asked;

@@ -7,12 +7,14 @@
 #include <string>
 #include <vector>
 
-#include "chaos/run/run.h"
+#include "chaos/engine/run.h"
 #include "tests/unit/governed_folder.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
-using namespace roulette::chaos;
+using namespace roulette::chaos::engine;
+using namespace roulette::chaos::targets;
+using namespace roulette::chaos::workload;
 
 namespace {
 
@@ -26,7 +28,9 @@ class EmptyWorkload final : public Workload, Generator, Client {
   void ask_complete(std::function<void(Result<bool>)> done) override { done(true); }
   Status last_questions(const Say& /*say*/) override { return {}; }
   Status export_records(const Say& /*say*/) override { return {}; }
-  RecordFields next(std::uint64_t /*number*/, Prng& /*prng*/) override { return {}; }
+  RecordFields next(std::uint64_t /*number*/, chaos::experiment::Prng& /*prng*/) override {
+    return {};
+  }
   RecordFields repeated(std::uint64_t /*number*/, const RecordFields& old) override { return old; }
   RecordFields conflicting(const RecordFields& old) override { return old; }
   const std::vector<std::string>& endpoints() const override { return endpoints_; }
@@ -45,7 +49,7 @@ class EmptySubject final : public Subject, Victims, Points {
   void cancel_start() override {}
   Victims& victims() override { return *this; }
   Points& points() override { return *this; }
-  NetworkControl* network() override { return nullptr; }
+  chaos::fault::NetworkControl* network() override { return nullptr; }
   Standing standing() const override { return {"parts", 1, 1, 1}; }
   Duration return_limit() const override { return seconds(60); }
   Status finish(const LastSteps& /*last*/, const Say& /*say*/) override { return {}; }
@@ -68,7 +72,7 @@ class EmptySubject final : public Subject, Victims, Points {
 class AuditedRun final : RunScript, RunWatcher {
  public:
   explicit AuditedRun(bool damages_log) : damages_log_(damages_log) {
-    Experiment experiment;
+    chaos::experiment::Experiment experiment;
     experiment.path = "audited";
     RunSettings settings;
     settings.runs_dir = runs_.path().string();
@@ -76,10 +80,10 @@ class AuditedRun final : RunScript, RunWatcher {
     settings.script = this;
     const Result<RunEnd> ended = Run(experiment, settings, *this).execute();
     if (!ended) FAIL(ended.error().message);
-    for (const check::Finding& found : ended->verdict.findings.inconclusive) {
+    for (const chaos::judge::Finding& found : ended->verdict.findings.inconclusive) {
       if (found.code == "run-problem") problems.push_back(found.text_argument("problem"));
     }
-    has_log = std::filesystem::exists(ended->run_dir + "/" + govern::kLogFile);
+    has_log = std::filesystem::exists(ended->run_dir + "/" + chaos::evidence::govern::kLogFile);
   }
   std::vector<std::string> problems;
   bool has_log = false;
@@ -93,12 +97,13 @@ class AuditedRun final : RunScript, RunWatcher {
     return {};
   }
   void phase(const std::string& /*name*/, const Victims& /*victims*/) override {}
-  void began(const Experiment& /*experiment*/, const std::string& /*run_dir*/) override {}
+  void began(const chaos::experiment::Experiment& /*experiment*/,
+             const std::string& /*run_dir*/) override {}
   void say(const std::string& /*line*/) override {}
   void progress(const LoadProgress& /*facts*/) override {}
 
   bool damages_log_;
-  govern::test::GovernedFolder governance_;
+  chaos::evidence::govern::test::GovernedFolder governance_;
   runtime::test::TemporaryFolder runs_;
 };
 

@@ -20,17 +20,17 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "chaos/fault/power/call_traps.h"
+#include "chaos/base/power/call_traps.h"
 #include "chaos/tap/tap_link.h"
-#include "chaos/target/system/left_parts.h"
-#include "chaos/target/system/local_keeper.h"
-#include "chaos/target/system/restarter.h"
-#include "chaos/target/system/tap_points.h"
+#include "chaos/targets/local/local_keeper.h"
+#include "chaos/targets/system/left_parts.h"
+#include "chaos/targets/system/restarter.h"
+#include "chaos/targets/system/tap_points.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
-using namespace roulette::system;
-using chaos::Victim;
+using namespace roulette::chaos::targets;
+using chaos::targets::Victim;
 
 namespace {
 
@@ -45,8 +45,8 @@ bool eventually(const std::function<bool()>& done) {
   return eventually(loop, done);
 }
 
-chaos::PartPlan sleeper_plan(const std::string& program = "sleep") {
-  chaos::PartPlan plan;
+chaos::experiment::PartPlan sleeper_plan(const std::string& program = "sleep") {
+  chaos::experiment::PartPlan plan;
   plan.name = "sleeper";
   plan.command = {program, "600"};
   return plan;
@@ -72,7 +72,9 @@ class Sleeper {
   }
   Sleeper(const Sleeper&) = delete;
   Sleeper& operator=(const Sleeper&) = delete;
-  [[nodiscard]] bool stopped() const { return HeldProcess::hold_unread(pid).value().stopped(); }
+  [[nodiscard]] bool stopped() const {
+    return chaos::HeldProcess::hold_unread(pid).value().stopped();
+  }
 
   pid_t pid = 0;
 };
@@ -86,7 +88,7 @@ class InterruptedKeeper final : public LocalKeeper {
   bool belongs_to_run() const override { return true; }
 
  private:
-  Result<HeldProcess> hold() override { return HeldProcess::hold_unread(root_); }
+  Result<chaos::HeldProcess> hold() override { return chaos::HeldProcess::hold_unread(root_); }
   Hazards hazards(pid_t /*root*/) const override { return {}; }
   Processes detached() const override {
     halfway_();
@@ -98,7 +100,7 @@ class InterruptedKeeper final : public LocalKeeper {
 };
 
 // One part that the run starts, and no tap.
-class SleepingSystem final : FaultObserver, chaos::VictimWatcher {
+class SleepingSystem final : FaultObserver, VictimWatcher {
  public:
   SleepingSystem() : state{loop, plan(), folder.path().string()} {
     std::filesystem::create_directory(folder / "work");
@@ -120,8 +122,8 @@ class SleepingSystem final : FaultObserver, chaos::VictimWatcher {
   TapPoints taps{state, parts};
 
  private:
-  static chaos::SystemPlan plan() {
-    chaos::SystemPlan out;
+  static chaos::experiment::SystemPlan plan() {
+    chaos::experiment::SystemPlan out;
     out.parts = {sleeper_plan()};
     return out;
   }
@@ -129,10 +131,10 @@ class SleepingSystem final : FaultObserver, chaos::VictimWatcher {
   void before_fault() override {}
   void after_signal() override {}
   void recovered() override {}
-  void record(const TapMessage& /*message*/) override {}
+  void record(const chaos::record::TapMessage& /*message*/) override {}
 
-  bool explains(const Victim& /*victim*/, const chaos::End& /*end*/) const override { return true; }
-  void ended(const Victim& /*victim*/, const chaos::End& /*end*/) override { note("ended"); }
+  bool explains(const Victim& /*victim*/, const End& /*end*/) const override { return true; }
+  void ended(const Victim& /*victim*/, const End& /*end*/) override { note("ended"); }
   void winds_down(const Victim& /*victim*/) override {}
   void paused(const Victim& /*victim*/) override { note("paused"); }
   void went_on(const Victim& /*victim*/) override {}
@@ -192,7 +194,7 @@ class FixedEngine {
 };
 
 // A connection through a tap that holds requests for the method `send`.
-class HoldingLink : TapGate {
+class HoldingLink : chaos::tap::TapGate {
  public:
   HoldingLink() : link(connect(client_), connect(server_), *this) {}
   // Returns what has reached the server so far.
@@ -219,18 +221,18 @@ class HoldingLink : TapGate {
   }
   bool waits_for(bool answer) override { return !answer; }
   bool has_room() override { return true; }
-  bool holds(TapLink& /*link*/, TapMessage& /*message*/,
+  bool holds(chaos::tap::TapLink& /*link*/, chaos::record::TapMessage& /*message*/,
              const std::vector<std::string>& points) override {
     return std::ranges::count(points, "send") > 0;
   }
-  void passed(const TapMessage& /*message*/) override {}
+  void passed(const chaos::record::TapMessage& /*message*/) override {}
   void unread(const std::string& /*what*/) override {}
 
   runtime::Descriptor client_, server_;
   std::string arrived_;
 
  public:
-  TapLink link;
+  chaos::tap::TapLink link;
 };
 
 }  // namespace
@@ -348,12 +350,12 @@ TEST_CASE_METHOD(HoldingLink,
 
 TEST_CASE("the release of a message does nothing if its tap is gone") {
   SleepingSystem run;
-  CHECK_NOTHROW(run.taps.release(victim_named("gone"), chaos::Hit{}));
+  CHECK_NOTHROW(run.taps.release(victim_named("gone"), Hit{}));
   CHECK(run.state.troubles.empty());
 }
 
 TEST_CASE("a pause that finds no system call held releases nothing") {
-  chaos::CallTraps traps;
+  chaos::power::CallTraps traps;
   traps.release_into_pause();
   CHECK_FALSE(traps.take_held().has_value());
 }

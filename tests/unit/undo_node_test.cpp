@@ -21,8 +21,8 @@
 #include "tests/unit/system_chain.h"
 
 using namespace roulette;
-using namespace roulette::system;
-using chaos::ChainAction;
+using namespace roulette::chaos::workload::payments;
+using chaos::fault::ChainAction;
 using nlohmann::json;
 using runtime::test::ScriptedServer;
 
@@ -157,7 +157,7 @@ class ModelNode {
 // of the chain's thread.
 struct FaultyChain {
   FaultyChain() {
-    chaos::ChainPlan plan;
+    chaos::experiment::ChainPlan plan;
     plan.rpc = node.url();
     plan.cookie = (folder / "cookie").string();
     std::ofstream(plan.cookie) << "user:password";
@@ -222,7 +222,7 @@ TEST_CASE_METHOD(FaultyChain, "a chain fault that fails halfway has a problem, a
   REQUIRE(fault->stage() == Stage::Ending);
   CHECK(fault->step().ok());
   CHECK(is_restored());
-  CHECK(fault->seen().texts.contains(chaos::kSeenProblem));
+  CHECK(fault->seen().texts.contains(chaos::fault::kSeenProblem));
 }
 
 TEST_CASE_METHOD(FaultyChain, "blocks that a failed reorganisation replaced do not count as lost") {

@@ -11,13 +11,16 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/engine/run.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/fault/network_control.h"
-#include "chaos/run/run.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
-using namespace roulette::chaos;
+using namespace roulette::chaos::engine;
+using namespace roulette::chaos::experiment;
+using namespace roulette::chaos::targets;
+using namespace roulette::chaos::workload;
 
 namespace {
 
@@ -78,7 +81,7 @@ class IdleWorkload final : public Workload, Generator, Client {
   std::vector<std::string> endpoints_{"service"};
 };
 
-class ModelSubject final : public Subject, Victims, Points, NetworkControl {
+class ModelSubject final : public Subject, Victims, Points, chaos::fault::NetworkControl {
  public:
   ModelSubject(runtime::EventLoop& loop, Scene& scene) : loop_(loop), scene_(scene) {}
 
@@ -89,7 +92,7 @@ class ModelSubject final : public Subject, Victims, Points, NetworkControl {
   void cancel_start() override {}
   Victims& victims() override { return *this; }
   Points& points() override { return *this; }
-  NetworkControl* network() override { return this; }
+  chaos::fault::NetworkControl* network() override { return this; }
   Standing standing() const override { return {"parts", scene_.scenario.members_up, 1, 1}; }
   Duration return_limit() const override { return scene_.scenario.limit; }
   Status finish(const LastSteps& last, const Say& /*say*/) override {
@@ -132,8 +135,9 @@ class ModelSubject final : public Subject, Victims, Points, NetworkControl {
   Status lose(const Victim& /*by*/, const Hit& /*hit*/) override { return {}; }
 
   using Subject::begin;
-  Status begin(const NetworkFault& /*fault*/) override { return {}; }
-  void end(std::uint32_t /*id*/, std::function<void(NetworkEvidence)> healed) override {
+  Status begin(const chaos::fault::NetworkFault& /*fault*/) override { return {}; }
+  void end(std::uint32_t /*id*/,
+           std::function<void(chaos::fault::NetworkEvidence)> healed) override {
     const Status ended = scene_.step("heal");
     loop_.post([ended, healed] { healed({1, 0, "tap", ended ? "" : ended.error().message}); });
   }
@@ -157,7 +161,7 @@ class EndedRun final : RunScript, RunWatcher {
     steps = scene_.steps;
     has_verdict = ended.ok();
     if (!ended) return;
-    for (const check::Finding& found : ended->verdict.findings.inconclusive) {
+    for (const chaos::judge::Finding& found : ended->verdict.findings.inconclusive) {
       if (found.code == "run-problem") problems.push_back(found.text_argument("problem"));
       interrupted = interrupted || found.code == "interrupted";
     }
@@ -182,8 +186,8 @@ class EndedRun final : RunScript, RunWatcher {
     plan.id = 1;
     plan.at_ms = 0;
     plan.victims = {kTarget};
-    plan.fault = Fault(scenario.fault);
-    if (plan.fault->network) plan.fault.parameters[kForMs] = 1;
+    plan.fault = chaos::fault::Fault(scenario.fault);
+    if (plan.fault->network) plan.fault.parameters[chaos::fault::kForMs] = 1;
     plan.recover = {RecoverHow::Continue, scenario.recover_after_ms};
     run.faults.strike(plan, std::nullopt);
     bool reported = false;  // what the subject has posted

@@ -12,14 +12,14 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/target/cluster/relay.h"
-#include "chaos/target/system/tap_points.h"
+#include "chaos/cluster/target/relay.h"
+#include "chaos/targets/system/tap_points.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
-using namespace roulette::system;
-using chaos::NetworkEvidence;
-using chaos::Victim;
+using namespace roulette::chaos::targets;
+using chaos::fault::NetworkEvidence;
+using chaos::targets::Victim;
 using nlohmann::json;
 
 namespace {
@@ -30,7 +30,7 @@ constexpr Duration kUndoPatience = seconds(60);
 const Victim kSleeper = victim_named("sleeper");
 
 // One part that the run starts: `sleep`, after the shell has run `prelude`.
-class OneCommand final : FaultObserver, chaos::VictimWatcher {
+class OneCommand final : FaultObserver, VictimWatcher {
  public:
   explicit OneCommand(const std::string& prelude = ":")
       : state{loop, plan_with(prelude), folder.path().string()} {
@@ -41,10 +41,10 @@ class OneCommand final : FaultObserver, chaos::VictimWatcher {
     REQUIRE(parts.start([](const std::string& /*line*/) {}, [] { return false; }).ok());
     const std::string program = std::filesystem::canonical("/bin/sleep").string();
     await([&] {
-      const std::optional<ProcessFacts> now = part().local_process();
+      const std::optional<chaos::ProcessFacts> now = part().local_process();
       return now && now->executable == program;
     });
-    first.emplace(HeldProcess::hold(parts.pid(kSleeper).value()).value());
+    first.emplace(chaos::HeldProcess::hold(parts.pid(kSleeper).value()).value());
   }
   ~OneCommand() { parts.end_all(); }
 
@@ -72,12 +72,12 @@ class OneCommand final : FaultObserver, chaos::VictimWatcher {
   SystemState state;
   PartVictims parts{state, taps};
   TapPoints taps{state, parts};
-  std::optional<HeldProcess> first;  // the part's first process
+  std::optional<chaos::HeldProcess> first;  // the part's first process
 
  private:
-  [[nodiscard]] chaos::SystemPlan plan_with(const std::string& prelude) const {
-    chaos::SystemPlan plan;
-    chaos::PartPlan& part = plan.parts.emplace_back();
+  [[nodiscard]] chaos::experiment::SystemPlan plan_with(const std::string& prelude) const {
+    chaos::experiment::SystemPlan plan;
+    chaos::experiment::PartPlan& part = plan.parts.emplace_back();
     part.name = kSleeper.name;
     part.command = {"sh", "-c", "cd \"$0\"; " + prelude + "; exec sleep 600",
                     folder.path().string()};
@@ -87,10 +87,10 @@ class OneCommand final : FaultObserver, chaos::VictimWatcher {
   void before_fault() override {}
   void after_signal() override {}
   void recovered() override {}
-  void record(const TapMessage& /*message*/) override {}
+  void record(const chaos::record::TapMessage& /*message*/) override {}
 
-  bool explains(const Victim& /*victim*/, const chaos::End& /*end*/) const override { return true; }
-  void ended(const Victim& /*victim*/, const chaos::End& /*end*/) override { note("ended"); }
+  bool explains(const Victim& /*victim*/, const End& /*end*/) const override { return true; }
+  void ended(const Victim& /*victim*/, const End& /*end*/) override { note("ended"); }
   void winds_down(const Victim& /*victim*/) override {}
   void paused(const Victim& /*victim*/) override { note("paused"); }
   void went_on(const Victim& /*victim*/) override { note("resumed"); }
@@ -101,13 +101,13 @@ class OneCommand final : FaultObserver, chaos::VictimWatcher {
 
 // What a tap has been sent, and how it answers.
 struct TapScript {
-  TapChannel::Listener run;
+  chaos::tap::TapChannel::Listener run;
   Status begins;
   bool accepts = true;
   int ends = 0;  // orders to end a fault
 };
 
-class ScriptedTap final : public TapChannel {
+class ScriptedTap final : public chaos::tap::TapChannel {
  public:
   explicit ScriptedTap(TapScript& script) : script_(script) {}
   void listen(Listener listener) override { script_.run = std::move(listener); }
@@ -126,7 +126,7 @@ struct NetworkFaultUnderTest {
     fault.id = 1;
     fault.victims = {"victim"};
   }
-  void end(chaos::NetworkControl& network) {
+  void end(chaos::fault::NetworkControl& network) {
     network.end(fault.id, [this](const NetworkEvidence& seen) { reports.push_back(seen); });
   }
   // The only report.
@@ -136,13 +136,14 @@ struct NetworkFaultUnderTest {
     return reports.front();
   }
   runtime::EventLoop loop;
-  chaos::NetworkFault fault;
+  chaos::fault::NetworkFault fault;
   std::vector<NetworkEvidence> reports;
 };
 
 struct FaultAtTap : NetworkFaultUnderTest {
   FaultAtTap() {
-    taps["victim"] = TapHolder::hold(loop, "victim", std::make_unique<ScriptedTap>(tap), {});
+    taps["victim"] =
+        chaos::tap::TapHolder::hold(loop, "victim", std::make_unique<ScriptedTap>(tap), {});
   }
   TapScript tap;
   TapHolders taps;
@@ -243,7 +244,8 @@ TEST_CASE_METHOD(FaultAtTap, "a network fault that may have begun at a silent ta
 TEST_CASE_METHOD(NetworkFaultUnderTest,
                  "a partition of the cluster that the end of the run heals has a problem") {
   const bool cut_short = GENERATE(false, true);
-  const std::unique_ptr<chaos::Relay> relay = chaos::Relay::start(loop, {}).value();
+  const std::unique_ptr<chaos::cluster::Relay> relay =
+      chaos::cluster::Relay::start(loop, {}).value();
   REQUIRE(relay->begin(fault).ok());
   if (cut_short) relay->heal_all();
   CHECK(relay->is_cut_off("victim") == !cut_short);

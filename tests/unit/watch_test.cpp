@@ -1,14 +1,14 @@
 // Alarms during a run: each violation raises its alarm, and its harmless neighbour raises none.
 #include <catch2/catch.hpp>
 
-#include "chaos/watch/line_check.h"
-#include "chaos/watch/recent_values.h"
+#include "chaos/record/line_check.h"
+#include "chaos/record/recent_values.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/transaction.h"
 #include "common/crypto/ed25519.h"
 #include "common/runtime/event_log.h"
 
-namespace roulette::watch {
+namespace roulette::chaos::record {
 namespace {
 
 using Fields = runtime::EventFields;
@@ -121,5 +121,5 @@ TEST_CASE("the memory for alarms keeps its window and forgets what is older") {
 }
 
 }  // namespace
-}  // namespace roulette::watch
+}  // namespace roulette::chaos::record
 // NOLINTEND(readability-container-size-empty)

@@ -1,8 +1,8 @@
 # What `cmake --install` and the Debian package (`cpack`) hold, and where it lies below the prefix.
 #
 # Invariant: the tree may be moved as a whole: programs find one another, libsecp256k1 and what is
-# shipped from where they lie (chaos/process/own_files.h). One program is on PATH; the daemons are
-# started by it, or by the units.
+# shipped from where they lie (chaos/base/process/own_files.h). One program is on PATH; the daemons
+# are started by it, or by the units.
 
 set(programs lib/roulette)  # as docs/deploy/*.service have it
 set(libraries ${programs}/lib)
@@ -31,7 +31,8 @@ install(FILES chaos/evidence/web/charts.js chaos/evidence/web/live.js
   chaos/evidence/web/package.json chaos/evidence/web/page.js chaos/evidence/web/render.mjs
   chaos/evidence/web/report.css
   DESTINATION ${shipped}/report)
-install(DIRECTORY chaos/serve/web/ DESTINATION ${shipped}/live-page PATTERN package.json EXCLUDE)
+install(DIRECTORY chaos/view/serve/web/ DESTINATION ${shipped}/live-page
+  PATTERN package.json EXCLUDE)
 # Of ECharts what the page is made with, from where tools/package had npm put it.
 set(echarts chaos/evidence/web/node_modules/echarts)
 install(FILES ${echarts}/package.json ${echarts}/NOTICE ${echarts}/LICENSE

@@ -12,13 +12,13 @@
 #include "chaos/explore/plan.h"
 #include "chaos/explore/trial_file.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 namespace {
 
-using chaos::CellStatus;
 using explore::Cell;
 using explore::Exploration;
 using nlohmann::json;
+using record::CellStatus;
 using Sentences = std::vector<std::string>;
 
 // The run from which the cells were planned.
@@ -31,10 +31,10 @@ std::optional<std::size_t> observing_run(const Exploration& exploration) {
 }
 
 // derived_experiment() takes from `changes` only the keys that a run may change.
-bool is_derived(const chaos::Experiment& explored, const json& file) {
+bool is_derived(const experiment::Experiment& explored, const json& file) {
   json changes = file.at("extensions").at(0);
   changes.update(file);
-  const Result<chaos::Experiment> derived = chaos::derived_experiment(explored, changes);
+  const Result<experiment::Experiment> derived = experiment::derived_experiment(explored, changes);
   return derived && json::parse(derived->text) == file;
 }
 
@@ -50,8 +50,8 @@ std::string hold_defect(const Cell& cell, const json& rules, const Verification&
   return "";
 }
 
-bool is_violation(const explore::Finding& finding, const check::Verdict& verdict) {
-  return std::ranges::any_of(verdict.findings.fail, [&](const check::Finding& one) {
+bool is_violation(const explore::Finding& finding, const judge::Verdict& verdict) {
+  return std::ranges::any_of(verdict.findings.fail, [&](const judge::Finding& one) {
     return one.code == finding.code && one.invariant == finding.invariant;
   });
 }
@@ -120,7 +120,7 @@ Sentences Claims::check_references() const {
       out.push_back(what + " does not name a run with the verdict " + verdict);
   };
   for (const Cell& cell : exploration.cells) {
-    const chaos::CellResult& result = cell.result;
+    const record::CellResult& result = cell.result;
     if (result.status == CellStatus::Exercised)
       require_run("cell " + result.id, result.life, "pass");
     if (result.status == CellStatus::Failed || result.status == CellStatus::Suspected)
@@ -139,7 +139,7 @@ Sentences Claims::check_references() const {
 Sentences Claims::check_run(std::size_t index, const Verification& run,
                             const std::filesystem::path& records) const {
   const explore::RunEntry& entry = exploration.runs.at(index);
-  const auto experiment = chaos::load_experiment((records / kExploredFile).string());
+  const auto experiment = experiment::load_experiment((records / kExploredFile).string());
   const json file = experiment ? json::parse(experiment->text, nullptr, false) : json();
   if (!file.is_object() || !is_derived(explored, file))
     return {"the run is not derived from the explored file"};
@@ -147,7 +147,7 @@ Sentences Claims::check_run(std::size_t index, const Verification& run,
   const Sentences tags{"explore:" + exploration.id, "explore-run:" + std::to_string(index + 1)};
   if (experiment->tags != tags)
     out.push_back("the run does not have the tags " + tags[0] + " and " + tags[1]);
-  if (const std::string verdict = check::verdict_name(run.verdict->verdict);
+  if (const std::string verdict = judge::verdict_name(run.verdict->verdict);
       verdict != entry.verdict)
     out.push_back("the run is listed as " + entry.verdict + ", but its records give " + verdict);
   const json rules = file.at("extensions").at(0).value("faults", json::array());
@@ -171,4 +171,4 @@ Sentences Claims::check_run(std::size_t index, const Verification& run,
   return out;
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

@@ -13,12 +13,12 @@
 #include "chaos/experiment/explore_scope.h"
 #include "chaos/explore/record/exploration.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 
 struct Claims {
   const explore::Exploration& exploration;
-  const chaos::Experiment& explored;
-  const chaos::ExploreScope& scope;
+  const experiment::Experiment& explored;
+  const experiment::ExploreScope& scope;
 
   // Each returns the claims that are false, as sentences.
   // Those that need no run: a cell or a finding must name a run with the right verdict.
@@ -28,4 +28,4 @@ struct Claims {
                                                    const std::filesystem::path& records) const;
 };
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

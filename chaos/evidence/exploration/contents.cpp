@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "chaos/evidence/bundle_files.h"
-#include "chaos/explore/record/views.h"
 #include "chaos/explore/trial_file.h"
+#include "chaos/view/exploration/views.h"
 #include "common/base/strings.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 
 static_assert(explore::kMostRuns <= 99'999, "the names of the runs' bundles must stay sorted");
 
@@ -21,9 +21,9 @@ bool has_verdict(const explore::RunEntry& run) {
 }
 
 Result<std::map<std::string, std::string>> exploration_views(
-    const explore::Exploration& exploration, const chaos::Experiment& explored) {
-  std::map<std::string, std::string> out{{"junit.xml", explore::exploration_junit(exploration)},
-                                         {kReportFile, explore::exploration_html(exploration)}};
+    const explore::Exploration& exploration, const experiment::Experiment& explored) {
+  std::map<std::string, std::string> out{{"junit.xml", view::exploration_junit(exploration)},
+                                         {kReportFile, view::exploration_html(exploration)}};
   for (const explore::Finding& finding : exploration.findings) {
     const std::string& name = finding.reproduction;
     if (name.empty()) continue;
@@ -37,7 +37,7 @@ Result<std::map<std::string, std::string>> exploration_views(
 }
 
 TestResults cell_results(const explore::Exploration& exploration) {
-  using chaos::CellStatus;
+  using record::CellStatus;
   TestResults out;
   out.verdict = explore::verdict_of(exploration);
   for (const explore::Cell& cell : exploration.cells) {
@@ -52,4 +52,4 @@ TestResults cell_results(const explore::Exploration& exploration) {
   return out;
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

@@ -11,7 +11,7 @@
 #include "chaos/evidence/statement.h"
 #include "chaos/explore/record/exploration.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 
 inline constexpr char kExploredFile[] = "experiment.yaml";
 // Of all files together that are not the bundle of a run.
@@ -23,9 +23,9 @@ inline constexpr std::uint64_t kMostOuterBytes = std::uint64_t{256} << 20;
 
 // By name: junit.xml, report.html and the reproduction files.
 [[nodiscard]] Result<std::map<std::string, std::string>> exploration_views(
-    const explore::Exploration& exploration, const chaos::Experiment& explored);
+    const explore::Exploration& exploration, const experiment::Experiment& explored);
 
 // The tests are the cells: held ones passed, and those that were violated or not repeated failed.
 [[nodiscard]] TestResults cell_results(const explore::Exploration& exploration);
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

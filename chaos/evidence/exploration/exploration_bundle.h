@@ -13,7 +13,7 @@
 #include "chaos/evidence/bundle.h"
 #include "chaos/explore/record/exploration.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 
 struct ExplorationVerification {
   Verification bundle;                              // without the members that describe one run
@@ -33,4 +33,4 @@ struct ExplorationVerification {
     const std::filesystem::path& folder, const std::filesystem::path& file, const OperatorKey& key,
     const Packing& packing);
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

@@ -9,7 +9,7 @@
 #include "chaos/experiment/request_checks.h"
 #include "chaos/judge/run_journal.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 namespace {
 
 namespace fs = std::filesystem;
@@ -30,8 +30,8 @@ Status check_no_failure_left_out(const fs::path& folder, const explore::Explorat
   for (fs::directory_iterator i(folder / "runs", error), end; !error && i != end;
        i.increment(error)) {
     if (listed.contains(i->path())) continue;
-    const Result<check::Verdict> verdict = check::judge_folder(i->path().string());
-    if (verdict && verdict->verdict == check::VerdictKind::Fail)
+    const Result<judge::Verdict> verdict = judge::judge_folder(i->path().string());
+    if (verdict && verdict->verdict == judge::VerdictKind::Fail)
       return refusal(folder, "the run " + i->path().string() +
                                  " failed, but explore.json does not say so. Bundle that run by "
                                  "itself, or explore again with --fresh");
@@ -41,9 +41,9 @@ Status check_no_failure_left_out(const fs::path& folder, const explore::Explorat
 
 // Every file but the runs and the seal.
 Result<RunFiles> outer_files(const fs::path& folder, const explore::Exploration& exploration) {
-  const auto explored = chaos::load_experiment((folder / kExploredFile).string());
+  const auto explored = experiment::load_experiment((folder / kExploredFile).string());
   if (!explored) return refusal(folder, explored.error().message);
-  if (const std::string secret = chaos::secret_in_file(*explored); !secret.empty())
+  if (const std::string secret = experiment::secret_in_file(*explored); !secret.empty())
     return refusal(folder, std::string(kExploredFile) + ", " + secret +
                                ". Every reader of the bundle would see it: remove it and explore "
                                "again");
@@ -62,7 +62,7 @@ Status add_runs(RunFiles& files, const fs::path& folder, const explore::Explorat
     if (!has_verdict(exploration.runs[i])) continue;
     const Result<SealedRun> run = seal_run((folder / exploration.runs[i].folder).string(), key, {});
     if (!run) return run.error();
-    auto stored = stored_file(scratch / std::to_string(i), [&](const records::Sink& out) {
+    auto stored = stored_file(scratch / std::to_string(i), [&](const files::Sink& out) {
       return stream_archive(run->files, false, out);
     });
     if (!stored) return stored.error();
@@ -83,7 +83,7 @@ Result<ExplorationVerification> make_exploration_bundle(const fs::path& folder,
     return complete.error();
   Result<RunFiles> files = outer_files(folder, *exploration);
   if (!files) return files.error();
-  auto scratch = records::make_temporary_folder("roulette-bundle");
+  auto scratch = files::make_temporary_folder("roulette-bundle");
   if (!scratch) return scratch.error();
   ExplorationVerification out;
   const auto verify_draft = [&](const fs::path& draft) -> Status {
@@ -101,4 +101,4 @@ Result<ExplorationVerification> make_exploration_bundle(const fs::path& folder,
   return out;
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

@@ -5,23 +5,23 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/base/text/shallow_json.h"
 #include "chaos/evidence/exploration/claims.h"
 #include "chaos/evidence/exploration/contents.h"
 #include "chaos/evidence/exploration/exploration_bundle.h"
 #include "chaos/evidence/seal.h"
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/views.h"
-#include "chaos/text/shallow_json.h"
 
-namespace roulette::evidence {
+namespace roulette::chaos::evidence {
 namespace {
 
 // Of the first release that explores.
-constexpr check::RulesVersion kFirstExplorationRules = 3;
+constexpr judge::RulesVersion kFirstExplorationRules = 3;
 constexpr std::int64_t kFirstExplorationViews = 4;
 
 std::uint64_t version_of(std::string_view exploration) {
-  const auto read = chaos::parse_shallow<nlohmann::json>(exploration);
+  const auto read = parse_shallow<nlohmann::json>(exploration);
   const bool stated = read.contains("version") && read["version"].is_number_unsigned();
   return stated ? read["version"].get<std::uint64_t>() : 0;
 }
@@ -76,15 +76,15 @@ class ExplorationVerifier {
     const std::string text(files_->text(kExploredFile));
     if (sha256_hex(text) != exploration.experiment_sha256)
       out_.find("explore.json: it names another explored file than experiment.yaml");
-    const auto explored = chaos::parse_experiment(text, kExploredFile);
-    const auto scope = explored ? chaos::explore_scope(*explored) : explored.error();
+    const auto explored = experiment::parse_experiment(text, kExploredFile);
+    const auto scope = explored ? experiment::explore_scope(*explored) : explored.error();
     if (!scope) {
       out_.find(scope.error().message);
       return {};
     }
     check_views(exploration, *explored);
-    const chaos::ExploreScope planned =
-        chaos::scope_of_version(*scope, *explored, exploration.version);
+    const experiment::ExploreScope planned =
+        experiment::scope_of_version(*scope, *explored, exploration.version);
     const Claims claims{exploration, *explored, planned};
     for (const std::string& what : claims.check_references()) out_.find("explore.json: " + what);
     for (std::size_t i = 0; i < exploration.runs.size(); ++i) {
@@ -99,7 +99,8 @@ class ExplorationVerifier {
     return {};
   }
 
-  void check_views(const explore::Exploration& exploration, const chaos::Experiment& explored) {
+  void check_views(const explore::Exploration& exploration,
+                   const experiment::Experiment& explored) {
     const auto views = exploration_views(exploration, explored);
     if (!views) return out_.find("explore.json: " + views.error().message);
     if (out_.views > 0 && out_.views < kFirstExplorationViews)
@@ -169,4 +170,4 @@ Result<ExplorationVerification> verify_exploration_bundle(const UnpackedRecords&
   return ExplorationVerifier(bundle, required, on_run).verify();
 }
 
-}  // namespace roulette::evidence
+}  // namespace roulette::chaos::evidence

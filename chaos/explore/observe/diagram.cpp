@@ -8,12 +8,12 @@
 #include <utility>
 #include <vector>
 
-#include "chaos/text/terminal_text.h"
-#include "chaos/text/words.h"
-#include "chaos/text/xml_text.h"
+#include "chaos/base/text/terminal_text.h"
+#include "chaos/base/text/words.h"
+#include "chaos/base/text/xml_text.h"
 #include "common/base/strings.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 namespace {
 
 constexpr std::size_t kColumns = 100;
@@ -45,11 +45,11 @@ struct Diagram {
 
 // At most `most` bytes, and so columns, without anything that acts on a terminal.
 std::string shortened(const std::string& text, std::size_t most) {
-  std::string visible = chaos::visible_line(text);
+  std::string visible = visible_line(text);
   if (visible.size() <= most) return visible;
   std::string out;
   for (std::string_view rest = visible;;) {
-    const std::string_view next = chaos::take_character(rest).bytes;
+    const std::string_view next = take_character(rest).bytes;
     if (out.size() + next.size() + 1 > most) return out + "~";
     out += next;
   }
@@ -96,14 +96,13 @@ std::string note_of(const Row& row) {
 
 // Names that do not fit side by side get a line each.
 std::string lane_headings(const Diagram& diagram, std::size_t width) {
-  const bool fit = std::ranges::all_of(diagram.lanes, [&](const std::string& name) {
-    return chaos::visible_line(name).size() < width;
-  });
+  const bool fit = std::ranges::all_of(
+      diagram.lanes, [&](const std::string& name) { return visible_line(name).size() < width; });
   std::string out;
   std::string line(kTimeColumns, ' ');
   for (const std::string& name : diagram.lanes) {
     if (!fit) out += line + shortened(name, kColumns - line.size()) + "\n";
-    const std::string cell = fit ? chaos::visible_line(name) : "|";
+    const std::string cell = fit ? visible_line(name) : "|";
     line += cell + std::string(width - cell.size(), ' ');
   }
   return fit ? line.substr(0, line.find_last_not_of(' ') + 1) + "\n" : out;
@@ -129,7 +128,7 @@ std::string paragraph(const std::string& text) {
   constexpr std::string_view kIndent = "  ";
   std::string out;
   std::string line;
-  for (const std::string& word : chaos::split_at(text, ' ')) {
+  for (const std::string& word : split_at(text, ' ')) {
     const std::string shown = shortened(word, kColumns - kIndent.size());
     if (!line.empty() && line.size() + 1 + shown.size() > kColumns) {
       out += line + "\n";
@@ -167,7 +166,7 @@ constexpr const char* kWarningColour = "#d9480f";  // readable on white and on b
 
 std::string svg_text(std::size_t x, std::size_t y, const char* anchor, const std::string& text) {
   return formatted(R"(<text x="%zu" y="%zu" text-anchor="%s" stroke="none">)", x, y, anchor) +
-         chaos::xml_text(text) + "</text>";
+         xml_text(text) + "</text>";
 }
 
 std::string svg_row(const Row& row, std::size_t y, std::size_t label_x) {
@@ -228,4 +227,4 @@ std::string diagram_svg(const Observation& observation) {
   return out + "</svg>\n";
 }
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

@@ -7,7 +7,7 @@
 
 #include "chaos/explore/observe/observation.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 
 // Lines of at most 100 columns: the diagram, then the background, rare points and blind spots.
 [[nodiscard]] std::string diagram_text(const Observation& observation);
@@ -16,4 +16,4 @@ namespace roulette::explore {
 // page's text colour. Empty if there is nothing to draw.
 [[nodiscard]] std::string diagram_svg(const Observation& observation);
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

@@ -12,7 +12,7 @@
 
 #include "chaos/experiment/system_plan.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 namespace {
 
 // Marks a message and the other half of its call.
@@ -40,16 +40,16 @@ bool mark_seen_broadcasts(std::span<Pass> passes, std::set<std::string>& txids) 
   return found;
 }
 
-bool goes_to_node(const Pass& pass, const chaos::SystemPlan& plan) {
-  const std::string node = chaos::address_of_url(plan.chain.rpc);
+bool goes_to_node(const Pass& pass, const experiment::SystemPlan& plan) {
+  const std::string node = experiment::address_of_url(plan.chain.rpc);
   if (pass.is_call()) return node.ends_with(":" + std::to_string(pass.port));
-  const auto tap = std::ranges::find(plan.taps, pass.via, &chaos::TapPlan::name);
-  return tap != plan.taps.end() && chaos::same_address(tap->to, node);
+  const auto tap = std::ranges::find(plan.taps, pass.via, &experiment::TapPlan::name);
+  return tap != plan.taps.end() && experiment::same_address(tap->to, node);
 }
 
 // The calls that began while the transaction appeared, and the last one before that.
 void mark_calls_before_mempool(std::span<Pass> passes, const Period& period,
-                               const chaos::SystemPlan& plan) {
+                               const experiment::SystemPlan& plan) {
   std::vector<std::size_t> calls;
   for (std::size_t i = 0; i < passes.size() && passes[i].at_us < period.seen_us; ++i) {
     const Pass& pass = passes[i];
@@ -80,7 +80,7 @@ void mark_last_messages(std::span<Pass> passes, const Period& period) {
 
 }  // namespace
 
-void mark_irreversible(Recording& recording, const chaos::SystemPlan& plan) {
+void mark_irreversible(Recording& recording, const experiment::SystemPlan& plan) {
   std::set<std::string> txids;
   for (const Period& period : recording.periods) {
     if (period.idle) continue;
@@ -93,4 +93,4 @@ void mark_irreversible(Recording& recording, const chaos::SystemPlan& plan) {
   }
 }
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

@@ -6,9 +6,9 @@
 
 #include "chaos/explore/observe/passes.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 
 // Sets Pass::irreversible. The passes have their names.
-void mark_irreversible(Recording& recording, const chaos::SystemPlan& plan);
+void mark_irreversible(Recording& recording, const experiment::SystemPlan& plan);
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

@@ -13,7 +13,7 @@
 #include "chaos/explore/observe/selection.h"
 #include "common/base/strings.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 namespace {
 
 using Indexes = std::vector<std::size_t>;
@@ -272,9 +272,9 @@ class Reader {
 }  // namespace
 
 Result<Observation> read_observation(const std::string& run_dir,
-                                     const chaos::Experiment& experiment) {
+                                     const experiment::Experiment& experiment) {
   if (!experiment.system) return Error{ErrorKind::Usage, "only a file with `system` is observed"};
-  const chaos::SystemPlan& plan = *experiment.system;
+  const experiment::SystemPlan& plan = *experiment.system;
   Result<Recording> recording = read_recording(run_dir, plan);
   if (!recording) return recording.error();
   const auto operations =
@@ -287,7 +287,7 @@ Result<Observation> read_observation(const std::string& run_dir,
   mark_irreversible(*recording, plan);
   Observation observation = Reader(*recording, plan.signing != nullptr).read();
   note_unknown_senders(observation);
-  for (const chaos::PartPlan& part : plan.parts) {
+  for (const experiment::PartPlan& part : plan.parts) {
     if (part.command.empty())
       observation.blind_spots.push_back("the system calls of " + part.name +
                                         " were not observed: it has no `command`");
@@ -295,4 +295,4 @@ Result<Observation> read_observation(const std::string& run_dir,
   return observation;
 }
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

@@ -14,7 +14,7 @@
 #include "chaos/experiment/experiment.h"
 #include "common/base/result.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 
 inline constexpr std::size_t kMostSteps = 150;
 inline constexpr std::size_t kMostBackground = 80;
@@ -67,10 +67,10 @@ struct Observation {
 
 // Of a run of an experiment with `observe: true` that ObservingScript drove.
 [[nodiscard]] Result<Observation> read_observation(const std::string& run_dir,
-                                                   const chaos::Experiment& experiment);
+                                                   const experiment::Experiment& experiment);
 
 // Of any run: the messages at taps from the restart of a fault's victim until a new operation has
 // succeeded after its return, each point once. `rule` is the fault's index in the file.
 [[nodiscard]] Result<std::vector<Step>> read_recovery(const std::string& run_dir, std::size_t rule);
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

@@ -9,7 +9,7 @@
 
 #include "chaos/explore/observe/observation.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 namespace {
 
 using nlohmann::json;
@@ -95,4 +95,4 @@ Result<Observation> parse_observation(const json& object) {
   }
 }
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

@@ -7,11 +7,11 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/base/files/record_file.h"
 #include "chaos/experiment/system_plan.h"
-#include "chaos/judge/system/records.h"
-#include "chaos/records/record_file.h"
+#include "chaos/record/system_files.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 namespace {
 
 using nlohmann::json;
@@ -59,11 +59,11 @@ Period period_of(const json& line) {
 }
 
 // The tool mines and reads blocks through a tap if `chain.rpc` names one.
-bool is_question_to_node(const Pass& pass, const chaos::SystemPlan& plan) {
-  const auto tap = std::ranges::find(plan.taps, pass.via, &chaos::TapPlan::name);
+bool is_question_to_node(const Pass& pass, const experiment::SystemPlan& plan) {
+  const auto tap = std::ranges::find(plan.taps, pass.via, &experiment::TapPlan::name);
   if (pass.is_call() || !pass.client || plan.signing || tap == plan.taps.end()) return false;
   const auto leads_to = [&](const std::string& url) {
-    return chaos::same_address(tap->listen, chaos::address_of_url(url));
+    return experiment::same_address(tap->listen, experiment::address_of_url(url));
   };
   return leads_to(plan.chain.rpc) && std::ranges::none_of(plan.payment.request.urls, leads_to);
 }
@@ -76,8 +76,8 @@ struct Lines {
 
   void take(const json& line) {
     if (line.contains("format")) {
-      known_format = line.at("format") == system::kObservedRecord.format &&
-                     line.at("version") == system::kRecordVersion;
+      known_format = line.at("format") == record::kObservedRecord.format &&
+                     line.at("version") == record::kRecordVersion;
     }
     const std::string record = line.value("record", "");
     if (record == "message" || record == "call") {
@@ -100,7 +100,7 @@ struct Lines {
   }
 };
 
-void assign_periods(Lines& lines, const chaos::SystemPlan& plan) {
+void assign_periods(Lines& lines, const experiment::SystemPlan& plan) {
   Recording& recording = lines.recording;
   std::vector<Pass> all = std::exchange(recording.passes, {});
   std::ranges::stable_sort(all, {}, &Pass::at_us);
@@ -123,7 +123,7 @@ void assign_periods(Lines& lines, const chaos::SystemPlan& plan) {
 }  // namespace
 
 Status for_each_line(const std::string& path, const std::function<void(const json&)>& take) {
-  records::RecordStream file(path);
+  files::RecordStream file(path);
   if (!file) return Error{ErrorKind::Preflight, path + " cannot be read"};
   std::size_t number = 1;
   try {
@@ -135,8 +135,8 @@ Status for_each_line(const std::string& path, const std::function<void(const jso
   return {};
 }
 
-Result<Recording> read_recording(const std::string& run_dir, const chaos::SystemPlan& plan) {
-  const std::string path = run_dir + "/" + system::kObservedRecord.path;
+Result<Recording> read_recording(const std::string& run_dir, const experiment::SystemPlan& plan) {
+  const std::string path = run_dir + "/" + record::kObservedRecord.path;
   Lines lines;
   if (const Status read = for_each_line(path, [&](const json& line) { lines.take(line); }); !read)
     return read.error();
@@ -151,4 +151,4 @@ Result<Recording> read_recording(const std::string& run_dir, const chaos::System
   return std::move(lines.recording);
 }
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

@@ -16,7 +16,7 @@
 
 #include "chaos/explore/observe/observation.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 
 // One message at a tap, or one system call.
 struct Pass {
@@ -70,10 +70,10 @@ struct Recording {
 
 // Of state/observed.ndjson. Messages of the tool to its node are left out.
 [[nodiscard]] Result<Recording> read_recording(const std::string& run_dir,
-                                               const chaos::SystemPlan& plan);
+                                               const experiment::SystemPlan& plan);
 
 // Calls `take` for each line of an NDJSON file. A line that `take` cannot read is an error.
 [[nodiscard]] Status for_each_line(const std::string& path,
                                    const std::function<void(const nlohmann::json&)>& take);
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

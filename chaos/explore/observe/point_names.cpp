@@ -8,11 +8,11 @@
 #include <tuple>
 #include <utility>
 
-#include "chaos/fault/power/named_call.h"
+#include "chaos/base/power/named_call.h"
+#include "chaos/base/text/words.h"
 #include "chaos/tap/message_names.h"
-#include "chaos/text/words.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 namespace {
 
 namespace fs = std::filesystem;
@@ -38,7 +38,7 @@ std::string call_point(const Pass& pass, const std::string& filter) {
 // "sqlite3" and "pg_wal" are words; "000012" and "tmp8f3k2" are not.
 bool is_lasting_word(const std::string& word) {
   const auto digits = std::ranges::count_if(word, [](char c) { return c >= '0' && c <= '9'; });
-  return digits <= 1 && system::is_plain_word(word);
+  return digits <= 1 && tap::is_plain_word(word);
 }
 
 std::string name_pattern(const std::string& name) {
@@ -48,7 +48,7 @@ std::string name_pattern(const std::string& name) {
   };
   std::string word;
   for (const char c : name + "/") {
-    if (chaos::is_alphanumeric(c) || c == '_') {
+    if (is_alphanumeric(c) || c == '_') {
       word += c;
       continue;
     }
@@ -96,12 +96,12 @@ Usages count_usages(const std::vector<Pass>& passes) {
   return usages;
 }
 
-std::string best_name(const Pass& pass, const std::vector<chaos::TapPlan>& taps,
+std::string best_name(const Pass& pass, const std::vector<experiment::TapPlan>& taps,
                       const Usages& usages) {
-  const auto tap = std::ranges::find(taps, pass.via, &chaos::TapPlan::name);
+  const auto tap = std::ranges::find(taps, pass.via, &experiment::TapPlan::name);
   const auto rank = [&](const std::string& name) {
     const bool is_users =
-        tap != taps.end() && std::ranges::count(tap->points, name, &chaos::OwnPoint::name) > 0;
+        tap != taps.end() && std::ranges::count(tap->points, name, &experiment::OwnPoint::name) > 0;
     const Usage& usage = usages.at(tap_point(pass, name));
     return std::tuple(is_users, name.find_first_of("./") != std::string::npos,
                       -static_cast<std::int64_t>(usage.passes));
@@ -147,7 +147,7 @@ std::string filter_of(const Pass& pass, const Usages& usages) {
 }
 
 bool matches_filter(const Pass& pass, const std::string& filter) {
-  if (pass.call != "send") return chaos::NamedCall{pass.call, pass.paths}.matches(filter);
+  if (pass.call != "send") return power::NamedCall{pass.call, pass.paths}.matches(filter);
   return filter.empty() || std::ranges::any_of(pass.ports, [&](std::uint16_t port) {
            return std::to_string(port) == filter;
          });
@@ -176,10 +176,10 @@ void join_sends(std::vector<Pass>& passes) {
 
 std::string file_pattern(const std::string& path) {
   const std::string name = name_pattern(fs::path(path).filename().string());
-  return std::ranges::any_of(name, chaos::is_alphanumeric) ? name : in_folder(path, name);
+  return std::ranges::any_of(name, is_alphanumeric) ? name : in_folder(path, name);
 }
 
-void name_passes(std::vector<Pass>& passes, const std::vector<chaos::TapPlan>& taps) {
+void name_passes(std::vector<Pass>& passes, const std::vector<experiment::TapPlan>& taps) {
   const Usages usages = count_usages(passes);
   std::map<std::string, std::set<std::string>> filters;  // by the point without a filter
   for (Pass& pass : passes) {
@@ -203,4 +203,4 @@ void name_passes(std::vector<Pass>& passes, const std::vector<chaos::TapPlan>& t
   join_sends(passes);
 }
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

@@ -10,12 +10,12 @@
 #include "chaos/experiment/tap_plan.h"
 #include "chaos/explore/observe/passes.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 
 // Sets `point`, `counts`, `continues` and `last`. The point of a system call is its `before`.
-void name_passes(std::vector<Pass>& passes, const std::vector<chaos::TapPlan>& taps);
+void name_passes(std::vector<Pass>& passes, const std::vector<experiment::TapPlan>& taps);
 
 // "wal/*" for "/data/wal/000001A7": the file's name without what may be a number or random.
 [[nodiscard]] std::string file_pattern(const std::string& path);
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

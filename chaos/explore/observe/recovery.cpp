@@ -6,12 +6,12 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/base/text/words.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/observe/point_names.h"
-#include "chaos/judge/system/records.h"
-#include "chaos/text/words.h"
+#include "chaos/record/system_files.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 namespace {
 
 using nlohmann::json;
@@ -52,7 +52,7 @@ std::optional<Pass> pass_of(const json& line) {
   line.at("t_us").get_to(pass.at_us);
   line.at("tap").get_to(pass.via);
   pass.sender = line.value("sender", "");
-  pass.names = chaos::split_at(line.at("method").get<std::string>(), ',');
+  pass.names = split_at(line.at("method").get<std::string>(), ',');
   pass.irreversible = line.contains("txid") || line.contains("transactions");
   return pass.names.empty() ? std::nullopt : std::optional(pass);
 }
@@ -60,14 +60,15 @@ std::optional<Pass> pass_of(const json& line) {
 }  // namespace
 
 Result<std::vector<Step>> read_recovery(const std::string& run_dir, std::size_t rule) {
-  const Result<chaos::Experiment> experiment = chaos::load_experiment(run_dir + "/experiment.yaml");
+  const Result<experiment::Experiment> experiment =
+      experiment::load_experiment(run_dir + "/experiment.yaml");
   if (!experiment) return experiment.error();
   if (!experiment->system) return std::vector<Step>{};
   const Result<Window> window = recovery_window(run_dir, rule);
   if (!window) return window.error();
   std::vector<Pass> passes;
   const Status read =
-      for_each_line(run_dir + "/" + system::kTapsRecord.path, [&](const json& line) {
+      for_each_line(run_dir + "/" + record::kTapsRecord.path, [&](const json& line) {
         const std::optional<Pass> pass = pass_of(line);
         if (pass && pass->at_us >= window->from_us && pass->at_us < window->until_us)
           passes.push_back(*pass);
@@ -90,4 +91,4 @@ Result<std::vector<Step>> read_recovery(const std::string& run_dir, std::size_t 
   return steps;
 }
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

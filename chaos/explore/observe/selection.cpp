@@ -7,7 +7,7 @@
 #include <set>
 #include <utility>
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 namespace {
 
 using Traffic = std::map<std::string, PointTraffic>;
@@ -213,4 +213,4 @@ std::vector<Selection> select_passes(const Recording& recording, const Traffic& 
   return Selector(recording, traffic, point, operations).select();
 }
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

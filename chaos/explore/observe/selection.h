@@ -10,7 +10,7 @@
 
 #include "chaos/explore/observe/traffic.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 
 // The same pass in several operations.
 struct Selection {
@@ -32,4 +32,4 @@ struct Selection {
 [[nodiscard]] std::int64_t typical_us(const Recording& recording,
                                       const std::vector<std::size_t>& passes);
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 namespace {
 
 using Traffic = std::map<std::string, PointTraffic>;
@@ -222,4 +222,4 @@ Traffic sort_traffic(const Recording& recording) {
   return traffic;
 }
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

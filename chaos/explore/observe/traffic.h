@@ -12,7 +12,7 @@
 
 #include "chaos/explore/observe/passes.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 
 // Indexes of passes, in their order, for each period.
 using PassLists = std::vector<std::vector<std::size_t>>;
@@ -29,4 +29,4 @@ struct PointTraffic {
 // By point. The passes have their names and marks.
 [[nodiscard]] std::map<std::string, PointTraffic> sort_traffic(const Recording& recording);
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

@@ -8,10 +8,10 @@
 
 #include "common/runtime/durable_file.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 
-check::VerdictKind verdict_of(const Exploration& exploration) {
-  using chaos::CellStatus;
+judge::VerdictKind verdict_of(const Exploration& exploration) {
+  using record::CellStatus;
   bool failed = !exploration.findings.empty(), held = !exploration.cells.empty();
   std::set<std::pair<std::string, std::string>> passed;  // a run's folder, and one of its cells
   for (const RunEntry& run : exploration.runs) {
@@ -20,18 +20,18 @@ check::VerdictKind verdict_of(const Exploration& exploration) {
     for (const std::string& id : run.cells) passed.emplace(run.folder, id);
   }
   for (const Cell& cell : exploration.cells) {
-    const chaos::CellResult& result = cell.result;
+    const record::CellResult& result = cell.result;
     failed =
         failed || result.status == CellStatus::Failed || result.status == CellStatus::Suspected;
     held =
         held && result.status == CellStatus::Exercised && passed.contains({result.life, result.id});
   }
-  if (failed) return check::VerdictKind::Fail;
-  return held ? check::VerdictKind::Pass : check::VerdictKind::Inconclusive;
+  if (failed) return judge::VerdictKind::Fail;
+  return held ? judge::VerdictKind::Pass : judge::VerdictKind::Inconclusive;
 }
 
-std::vector<chaos::CellResult> results_of(const Exploration& exploration) {
-  std::vector<chaos::CellResult> out;
+std::vector<record::CellResult> results_of(const Exploration& exploration) {
+  std::vector<record::CellResult> out;
   for (const Cell& cell : exploration.cells) out.push_back(cell.result);
   return out;
 }
@@ -57,4 +57,4 @@ Result<Exploration> read_exploration(const std::filesystem::path& folder) {
       read.error().message + "; restore the file, or start again with `roulette explore --fresh`"};
 }
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

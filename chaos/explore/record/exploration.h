@@ -11,9 +11,9 @@
 
 #include "chaos/explore/observe/observation.h"
 #include "chaos/judge/verdict.h"
-#include "chaos/matrix/cell_result.h"
+#include "chaos/record/cell_result.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 
 inline constexpr char kExplorationFile[] = "explore.json";
 inline constexpr std::uint64_t kExplorationVersion = 2;  // 1 had no network faults
@@ -27,7 +27,7 @@ inline constexpr std::size_t kMostExplorationBytes = std::size_t{32} << 20;
 // Exercised is shown as "held", Failed as "violated", Suspected as "not repeated", Unreachable as
 // "not reached", Unproven as "not proven" and NotRun as "not tried".
 struct Cell {
-  chaos::CellResult result;
+  record::CellResult result;
   std::string faults;         // a JSON array: its rules, as they stand under `faults` in a run
   std::uint32_t rule = 0;     // the index of its first rule in that run
   std::string sentence;       // what it does, for people
@@ -77,8 +77,8 @@ struct Exploration {
   std::uint64_t version = kExplorationVersion;  // of the planner that it began with
 };
 
-[[nodiscard]] check::VerdictKind verdict_of(const Exploration& exploration);
-[[nodiscard]] std::vector<chaos::CellResult> results_of(const Exploration& exploration);
+[[nodiscard]] judge::VerdictKind verdict_of(const Exploration& exploration);
+[[nodiscard]] std::vector<record::CellResult> results_of(const Exploration& exploration);
 [[nodiscard]] const char* purpose_name(Purpose purpose);
 
 [[nodiscard]] std::string exploration_json(const Exploration& exploration);
@@ -91,4 +91,4 @@ struct Exploration {
 // Preflight, with the remedy, if the folder's explore.json cannot be read.
 [[nodiscard]] Result<Exploration> read_exploration(const std::filesystem::path& folder);
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

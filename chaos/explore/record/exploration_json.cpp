@@ -9,13 +9,13 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/base/text/secret_text.h"
+#include "chaos/base/text/shallow_json.h"
+#include "chaos/base/text/words.h"
 #include "chaos/explore/record/exploration.h"
-#include "chaos/text/secret_text.h"
-#include "chaos/text/shallow_json.h"
-#include "chaos/text/words.h"
 #include "common/base/json_text.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 namespace {
 
 constexpr char kExplorationFormat[] = "roulette-exploration";
@@ -99,9 +99,9 @@ std::vector<std::string> stored_names(Purpose /*tag*/) {
           purpose_name(Purpose::Repeat), purpose_name(Purpose::Shrink)};
 }
 
-std::vector<std::string> stored_names(chaos::CellStatus /*tag*/) {
+std::vector<std::string> stored_names(record::CellStatus /*tag*/) {
   std::vector<std::string> out;
-  for (const chaos::CellStatusRow& row : chaos::cell_statuses()) {
+  for (const record::CellStatusRow& row : record::cell_statuses()) {
     out.emplace_back(row.word);
     std::ranges::replace(out.back(), ' ', '-');
   }
@@ -187,7 +187,7 @@ void load_object(const nlohmann::json& from, const std::string& where, T& value)
   members(value, member);
   for (auto it = from.begin(); it != from.end(); ++it)
     if (!known.contains(it.key()))
-      throw Defect{prefix + chaos::quoted_line(it.key()), "is not a known key"};
+      throw Defect{prefix + quoted_line(it.key()), "is not a known key"};
 }
 
 template <class T>
@@ -225,9 +225,9 @@ using Names = std::set<std::string>;
 
 void check_path(const std::string& path, const std::string& where) {
   const auto plain = [](const std::string& name) {
-    return chaos::is_word_of(name, "._-+") && name.front() != '.' && name.front() != '-';
+    return is_word_of(name, "._-+") && name.front() != '.' && name.front() != '-';
   };
-  require(!path.ends_with('/') && std::ranges::all_of(chaos::split_at(path, '/'), plain), where,
+  require(!path.ends_with('/') && std::ranges::all_of(split_at(path, '/'), plain), where,
           "must be a relative path of letters, digits and ._-+ inside the exploration's folder");
 }
 
@@ -281,7 +281,7 @@ void check_references(const Exploration& exploration) {
 Exploration load_exploration(const std::string& text) {
   require(text.size() <= kMostExplorationBytes, "the file",
           "is larger than " + counted(kMostExplorationBytes, "byte"));
-  auto read = chaos::parse_shallow<nlohmann::json>(text);
+  auto read = parse_shallow<nlohmann::json>(text);
   require(read.is_object(), "the file", "is not a JSON object");
   require(string_member(read, "format") == kExplorationFormat, "format",
           std::string("must be ") + kExplorationFormat);
@@ -294,7 +294,7 @@ Exploration load_exploration(const std::string& text) {
   load(read, "", out);
   out.version = version;
   check_references(out);
-  const std::string derived = check::verdict_name(verdict_of(out));
+  const std::string derived = judge::verdict_name(verdict_of(out));
   require(stated == derived, "verdict", "must be " + derived + ", as the cells and runs show");
   return out;
 }
@@ -304,7 +304,7 @@ Exploration load_exploration(const std::string& text) {
 std::string exploration_json(const Exploration& exploration) {
   nlohmann::ordered_json out{{"format", kExplorationFormat},
                              {"version", exploration.version},
-                             {"verdict", check::verdict_name(verdict_of(exploration))}};
+                             {"verdict", judge::verdict_name(verdict_of(exploration))}};
   out.update(stored(exploration));
   return json_document(out);
 }
@@ -317,4 +317,4 @@ Result<Exploration> parse_exploration(const std::string& text, const std::string
   }
 }
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

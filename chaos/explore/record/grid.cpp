@@ -6,16 +6,16 @@
 #include <map>
 #include <utility>
 
-#include "chaos/text/duration_text.h"
-#include "chaos/text/words.h"
+#include "chaos/base/text/duration_text.h"
+#include "chaos/base/text/words.h"
 #include "common/base/strings.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 namespace {
 
-using chaos::CellStatus;
+using record::CellStatus;
 
-std::string column_of(const chaos::CellResult& cell) {
+std::string column_of(const record::CellResult& cell) {
   return cell.victims.empty() ? cell.blow : cell.blow + " " + cell.victims;
 }
 
@@ -34,9 +34,9 @@ std::vector<std::size_t> by_column(const std::vector<Cell>& cells) {
 
 // "40 of 104 cells held, 1 violated, 63 not tried".
 std::string tally_of(const Exploration& exploration) {
-  const std::vector<chaos::CellResult> cells = results_of(exploration);
+  const std::vector<record::CellResult> cells = results_of(exploration);
   std::string others;
-  for (const chaos::CellStatusRow& row : chaos::cell_statuses()) {
+  for (const record::CellStatusRow& row : record::cell_statuses()) {
     const std::size_t count = count_cells(cells, row.status);
     if (count > 0 && row.status != CellStatus::Exercised)
       others.insert(0, ", " + std::to_string(count) + " " + std::string(row.word));
@@ -56,9 +56,9 @@ Grid grid_of(const Exploration& exploration) {
   Grid grid;
   std::map<std::string, std::vector<Square>> squares;  // by point
   for (const std::size_t i : by_column(exploration.cells)) {
-    const chaos::CellResult& cell = exploration.cells[i].result;
+    const record::CellResult& cell = exploration.cells[i].result;
     const std::string column = column_of(cell);
-    if (!cell.point.starts_with('(')) chaos::note_once(grid.columns, column);
+    if (!cell.point.starts_with('(')) record::note_once(grid.columns, column);
     std::vector<Square>& row = squares[cell.point];
     auto square = std::ranges::find(row, column, &Square::column);
     if (square == row.end()) square = row.insert(row.end(), {column, cell.status, {}});
@@ -79,11 +79,11 @@ Grid grid_of(const Exploration& exploration) {
 }
 
 std::string summary_of(const Exploration& exploration) {
-  const check::VerdictKind verdict = verdict_of(exploration);
+  const judge::VerdictKind verdict = verdict_of(exploration);
   const std::string tally =
       exploration.cells.empty() ? "no cell was planned" : tally_of(exploration);
-  if (verdict == check::VerdictKind::Pass) return "No violation was found: " + tally;
-  if (verdict == check::VerdictKind::Inconclusive)
+  if (verdict == judge::VerdictKind::Pass) return "No violation was found: " + tally;
+  if (verdict == judge::VerdictKind::Inconclusive)
     return "No violation was found, but the exploration is incomplete: " + tally;
   const std::vector<Finding>& findings = exploration.findings;
   if (findings.empty()) return "A run failed, and its cause has not been isolated: " + tally;
@@ -94,7 +94,7 @@ std::string summary_of(const Exploration& exploration) {
 
 std::string effort_of(const Exploration& exploration) {
   const std::string used =
-      counted(exploration.runs.size(), "run") + " in " + chaos::duration_text(exploration.used_s);
+      counted(exploration.runs.size(), "run") + " in " + duration_text(exploration.used_s);
   if (exploration.ending.empty()) return used + " so far.";
   return used + ". Ended: " + as_sentence(exploration.ending);
 }
@@ -107,9 +107,8 @@ std::string with_short_hashes(const std::string& text) {
   constexpr std::size_t kShortestHash = 32, kCharactersKept = 12;
   std::string out;
   for (auto at = text.begin(); at != text.end();) {
-    const auto end = std::find_if_not(at + 1, text.end(), [&](char c) {
-      return chaos::is_alphanumeric(*at) && chaos::is_alphanumeric(c);
-    });
+    const auto end = std::find_if_not(
+        at + 1, text.end(), [&](char c) { return is_alphanumeric(*at) && is_alphanumeric(c); });
     const std::string word(std::exchange(at, end), end);
     const bool is_hash = consists_of(word, "0123456789abcdef") || word.starts_with("bcrt1");
     out += is_hash && word.size() >= kShortestHash ? word.substr(0, kCharactersKept) + "..." : word;
@@ -184,8 +183,8 @@ std::vector<RunEntry> unexplained_failures(const Exploration& exploration) {
 
 std::vector<std::string> not_covered(const Exploration& exploration) {
   std::vector<std::string> out = exploration.not_planned;
-  for (const std::string& spot : exploration.observation.blind_spots) chaos::note_once(out, spot);
+  for (const std::string& spot : exploration.observation.blind_spots) record::note_once(out, spot);
   return out;
 }
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

@@ -10,11 +10,11 @@
 
 #include "chaos/explore/record/exploration.h"
 
-namespace roulette::explore {
+namespace roulette::chaos::explore {
 
 struct Square {
   std::string column;  // "SIGKILL sender"
-  chaos::CellStatus status = chaos::CellStatus::Exercised;
+  record::CellStatus status = record::CellStatus::Exercised;
   std::vector<std::size_t> cells;  // indices into Exploration::cells, the gravest first
 };
 
@@ -43,7 +43,7 @@ struct Grid {
 // With hashes and addresses cut to their first characters. The records have them in full.
 [[nodiscard]] std::string with_short_hashes(const std::string& text);
 // What one status says about a cell, for a legend.
-[[nodiscard]] const char* meaning_of(chaos::CellStatus status);
+[[nodiscard]] const char* meaning_of(record::CellStatus status);
 // Its invariant, or its code where it has none.
 [[nodiscard]] const std::string& name_of(const Finding& finding);
 // What happened: the summary of its run, then its text with hashes and addresses shortened.
@@ -60,4 +60,4 @@ struct Grid {
 // Sentences: what has no cell, and what could not be observed.
 [[nodiscard]] std::vector<std::string> not_covered(const Exploration& exploration);
 
-}  // namespace roulette::explore
+}  // namespace roulette::chaos::explore

@@ -7,14 +7,14 @@
 #include "chaos/judge/payments/payment_history.h"
 #include "common/base/strings.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 namespace {
 
 constexpr std::int64_t kPromptAnswerUs = 1'000'000;  // availability: a promise within this time
 
 // From the moment the client first meant to send the key, whichever of its requests was answered.
 std::vector<Sample> prompt_promises(const PaymentHistory& history, const Progress& progress) {
-  Index<Text, std::int64_t> promised_us;
+  scratch::Index<scratch::Text, std::int64_t> promised_us;
   for (const Operation& op : history.operations) {
     if (op.get() || op.conflict() || !progress.reply(op).promised) continue;
     const auto known = promised_us.emplace(op.key, op.answered_us).first;
@@ -33,7 +33,7 @@ std::vector<Sample> prompt_promises(const PaymentHistory& history, const Progres
 std::vector<UnknownOutcome> unknown_outcomes(const PaymentHistory& history,
                                              const Progress& progress) {
   std::vector<UnknownOutcome> out;
-  Set<Text> asked;
+  scratch::Set<scratch::Text> asked;
   std::map<std::string, std::size_t> open;  // by key: where in `out`
   for (const Operation& op : history.operations) {
     if (op.conflict()) continue;
@@ -72,7 +72,7 @@ Rows<std::vector<std::string>> request_table(const PaymentHistory& history) {
 }  // namespace
 
 std::vector<FirstInvoke> first_invokes(const PaymentHistory& history) {
-  Index<Text, FirstInvoke> by_key;
+  scratch::Index<scratch::Text, FirstInvoke> by_key;
   for (const Operation& op : history.operations) {
     if (op.intent == "new")
       by_key.emplace(op.key, FirstInvoke{op.key, op.intended_us, op.invoked_us});
@@ -91,7 +91,7 @@ std::optional<std::int64_t> unanswered_until(const PaymentHistory& history) {
 }
 
 std::vector<Wait> payment_waits(const PaymentHistory& history, const Progress& progress) {
-  Set<Text> refused;  // they were answered, and have no time until a payment
+  scratch::Set<scratch::Text> refused;  // they were answered, and have no time until a payment
   for (const Operation& op : history.operations) {
     if (!op.get() && !op.conflict() && op.answered && progress.reply(op).refused)
       refused.insert(op.key);
@@ -141,4 +141,4 @@ void describe_payments(const PaymentHistory& history, const Progress& progress, 
   details.requests = request_table(history);
 }
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

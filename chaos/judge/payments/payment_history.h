@@ -20,15 +20,15 @@
 #include "common/base/bytes.h"
 #include "common/crypto/ed25519.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 
 struct ClientKey {
   At at;
   std::int64_t t_us = 0;
-  Text key, account, address;
-  Text script;  // of the address, in hex
+  scratch::Text key, account, address;
+  scratch::Text script;  // of the address, in hex
   std::int64_t amount_sat = 0;
-  Text replaces;  // the key that its client gave up for this one: one order; else empty
+  scratch::Text replaces;  // the key that its client gave up for this one: one order; else empty
 };
 // Who asked, where clients sign: what every request is checked against.
 struct RequestingClient {
@@ -38,22 +38,22 @@ struct RequestingClient {
 };
 struct Operation : ClientRequest {
   std::optional<std::int64_t> amount_sat;  // as sent
-  Text address, account;                   // as sent
-  Text txid;                               // as answered
+  scratch::Text address, account;          // as sent
+  scratch::Text txid;                      // as answered
 };
 
 struct PaymentHistory : RunRecords {
   std::uint16_t client = 0;  // the source
   std::optional<RequestingClient> client_key;
-  Stored<ClientKey> keys;
-  Stored<Operation> operations;  // in the order of their invokes
+  scratch::Stored<ClientKey> keys;
+  scratch::Stored<Operation> operations;  // in the order of their invokes
 };
 // `endpoints`: the names that a request may have been sent to.
 void read_client(const std::string& run_dir, const std::set<std::string>& endpoints,
                  PaymentHistory& history);
 // The first request of each payment, sorted by key.
 struct FirstInvoke {
-  Text key;
+  scratch::Text key;
   std::int64_t intended_us = 0, invoked_us = 0;
 };
 [[nodiscard]] std::vector<FirstInvoke> first_invokes(const PaymentHistory& history);
@@ -66,8 +66,8 @@ struct Reply {
 };
 struct Progress {
   std::function<Reply(const Operation&)> reply;
-  Index<Text, std::int64_t> done_us;  // by key: where its latency ends
-  Set<Text> paid;                     // keys known to be done, with or without a time
+  scratch::Index<scratch::Text, std::int64_t> done_us;  // by key: where its latency ends
+  scratch::Set<scratch::Text> paid;  // keys known to be done, with or without a time
 };
 // When the clients stopped watching; nothing under rules that leave unanswered requests out.
 [[nodiscard]] std::optional<std::int64_t> unanswered_until(const PaymentHistory& history);
@@ -82,4 +82,4 @@ void note_harm(std::uint64_t count, std::uint64_t payments, const std::string& w
 void measure_payments(const PaymentHistory& history, const Progress& progress, Verdict& verdict);
 void describe_payments(const PaymentHistory& history, const Progress& progress, Details& details);
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

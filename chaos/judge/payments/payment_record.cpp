@@ -5,7 +5,7 @@
 #include "chaos/judge/record_reader.h"
 #include "common/bitcoin/address.h"
 
-namespace roulette::check {
+namespace roulette::chaos::judge {
 namespace {
 
 class PaymentReader final : public ClientReader {
@@ -91,8 +91,8 @@ class PaymentReader final : public ClientReader {
 
   const std::set<std::string>& endpoints_;
   PaymentHistory& history_;
-  Index<Text, std::size_t> keys_;  // where in the history
-  Set<Text> addresses_;
+  scratch::Index<scratch::Text, std::size_t> keys_;  // where in the history
+  scratch::Set<scratch::Text> addresses_;
 };
 
 }  // namespace
@@ -102,4 +102,4 @@ void read_client(const std::string& run_dir, const std::set<std::string>& endpoi
   history.client = PaymentReader(endpoints, history).read(run_dir, history);
 }
 
-}  // namespace roulette::check
+}  // namespace roulette::chaos::judge

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 namespace {
 
 constexpr Duration kHoldLook = milliseconds(50);
@@ -87,4 +87,4 @@ std::vector<Hold> BlockHold::finish() {
   return past_;
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

@@ -11,10 +11,10 @@
 #include <optional>
 #include <vector>
 
-#include "chaos/judge/system/who_was_paid.h"
+#include "chaos/workload/payments/judge/who_was_paid.h"
 #include "common/runtime/event_loop.h"
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 
 class BlockHold {
  public:
@@ -57,4 +57,4 @@ class BlockHold {
   std::uint32_t orders_left_ = 0;
 };
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

@@ -9,7 +9,7 @@
 #include "chaos/workload/payments/node_fault.h"
 #include "common/bitcoin/address.h"
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 namespace {
 
 using Stage = NodeFault::Stage;
@@ -25,14 +25,14 @@ constexpr Duration kTimeToBroadcast = milliseconds(200);  // for the orders that
 }  // namespace
 
 ChainFaultQueue::ChainFaultQueue(runtime::EventLoop& loop, RegtestChain& chain,
-                                 const chaos::SystemPlan& plan, View view)
+                                 const experiment::SystemPlan& plan, View view)
     : loop_(loop),
       chain_(chain),
       view_(std::move(view)),
       search_limit_(
           std::clamp(seconds(plan.payment.paid_within_s.value_or(0)), kLeastSearch, kMostSearch)) {}
 
-void ChainFaultQueue::inject(const chaos::ChainFault& fault, chaos::Injection& run) {
+void ChainFaultQueue::inject(const fault::ChainFault& fault, fault::Injection& run) {
   run.doubt("it was still waiting for a payment when the run ended");
   turns_.push_back({fault, &run});
   timer_.arm(loop_.now());
@@ -120,4 +120,4 @@ void ChainFaultQueue::end_turn() {
   turn.run->finish();
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

@@ -16,9 +16,9 @@
 #include "chaos/workload/payments/regtest_chain.h"
 #include "common/runtime/event_loop.h"
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 
-class ChainFaultQueue final : public chaos::ChainControl {
+class ChainFaultQueue final : public fault::ChainControl {
  public:
   struct View {
     std::function<const std::vector<Order>&()> asked;
@@ -27,18 +27,18 @@ class ChainFaultQueue final : public chaos::ChainControl {
     std::function<bool()> faults_allowed;  // a first payment is in a block
     std::function<void()> allow_order;     // one more, if blocks are held
   };
-  ChainFaultQueue(runtime::EventLoop& loop, RegtestChain& chain, const chaos::SystemPlan& plan,
+  ChainFaultQueue(runtime::EventLoop& loop, RegtestChain& chain, const experiment::SystemPlan& plan,
                   View view);
 
-  void inject(const chaos::ChainFault& fault, chaos::Injection& run) override;
+  void inject(const fault::ChainFault& fault, fault::Injection& run) override;
   // True for a moment before the node is changed. A wallet that builds a transaction on coins that
   // vanish meanwhile does not broadcast it for many hours, and reports no error.
   [[nodiscard]] bool pauses_orders() const;
 
  private:
   struct Turn {
-    chaos::ChainFault fault;
-    chaos::Injection* run = nullptr;
+    fault::ChainFault fault;
+    fault::Injection* run = nullptr;
     std::shared_ptr<NodeFault> at_node = {};
     std::size_t orders = 0;  // that `at_node` knows
     Instant began = {}, next_order = {};
@@ -59,4 +59,4 @@ class ChainFaultQueue final : public chaos::ChainControl {
   runtime::Timer timer_{loop_, [this] { look(); }};
 };
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

@@ -6,7 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 namespace {
 
 using nlohmann::json;
@@ -251,4 +251,4 @@ std::vector<Bytes> KeptChain::scripts_of(const std::string& txid) const {
   return scripts_.contains(txid) ? scripts_.at(txid) : std::vector<Bytes>{};
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

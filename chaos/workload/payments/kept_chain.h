@@ -15,11 +15,11 @@
 #include <string>
 #include <vector>
 
-#include "chaos/judge/system/who_was_paid.h"
+#include "chaos/workload/payments/judge/who_was_paid.h"
 #include "chaos/workload/payments/node_rpc.h"
 #include "common/bitcoin/chain_facts.h"
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 
 using Txids = std::set<std::string>;
 
@@ -91,4 +91,4 @@ class KeptChain {
   std::int64_t kept_blocks_ = 0;
 };
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

@@ -16,7 +16,7 @@
 #include "common/bitcoin/script.h"
 #include "common/crypto/hash.h"
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 namespace {
 
 using nlohmann::json;
@@ -214,4 +214,4 @@ Status NodeControls::clear_marks(std::int64_t height) {
   return {};
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

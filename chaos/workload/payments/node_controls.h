@@ -13,7 +13,7 @@
 
 #include "chaos/workload/payments/kept_chain.h"
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 
 class NodeControls {
  public:
@@ -49,4 +49,4 @@ class NodeControls {
   std::int64_t expiries_ = 0;
 };
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

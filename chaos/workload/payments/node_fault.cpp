@@ -8,10 +8,10 @@
 
 #include <nlohmann/json.hpp>
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 namespace {
 
-using chaos::ChainAction;
+using fault::ChainAction;
 using nlohmann::json;
 
 constexpr std::size_t kMostPaymentsInProof = 100;
@@ -196,23 +196,23 @@ Status NodeFault::restore() {
   return ask_node(after_);
 }
 
-chaos::Seen NodeFault::seen() const {
-  chaos::Seen out;
+fault::Seen NodeFault::seen() const {
+  fault::Seen out;
   const std::vector<std::string> payments = first_of(hit_, kMostPaymentsInProof);
-  out.lists[chaos::kSeenTransactions] = payments;
-  out.lists[chaos::kSeenOrders] = first_of(orders_paid_by(affected_), kMostOrdersInProof);
-  if (!problem_.empty()) out.texts[chaos::kSeenProblem] = problem_;
+  out.lists[fault::kSeenTransactions] = payments;
+  out.lists[fault::kSeenOrders] = first_of(orders_paid_by(affected_), kMostOrdersInProof);
+  if (!problem_.empty()) out.texts[fault::kSeenProblem] = problem_;
   const auto add = [&](const std::string& moment, const std::optional<Answers>& answers) {
     if (!answers) return;
-    out.texts[moment + chaos::kSeenTip] = answers->tip;
-    out.numbers[moment + chaos::kSeenHeight] = answers->height;
-    out.lists[moment + chaos::kSeenMempool] = those_in(payments, answers->mempool);
-    out.lists[moment + chaos::kSeenMined] = those_in(payments, answers->mined);
+    out.texts[moment + fault::kSeenTip] = answers->tip;
+    out.numbers[moment + fault::kSeenHeight] = answers->height;
+    out.lists[moment + fault::kSeenMempool] = those_in(payments, answers->mempool);
+    out.lists[moment + fault::kSeenMined] = those_in(payments, answers->mined);
   };
-  add(chaos::kSeenBefore, before_);
-  add(chaos::kSeenDuring, during_);
-  add(chaos::kSeenAfter, after_);
+  add(fault::kSeenBefore, before_);
+  add(fault::kSeenDuring, during_);
+  add(fault::kSeenAfter, after_);
   return out;
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

@@ -17,7 +17,7 @@
 #include "chaos/workload/payments/kept_chain.h"
 #include "chaos/workload/payments/node_controls.h"
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 
 class NodeFault {
  public:
@@ -29,7 +29,7 @@ class NodeFault {
     Ending,     // the thread, once the node is restored
     Over
   };
-  NodeFault(const chaos::ChainFault& fault, NodeRpc& node, KeptChain& kept, NodeControls& controls)
+  NodeFault(const fault::ChainFault& fault, NodeRpc& node, KeptChain& kept, NodeControls& controls)
       : fault_(fault),
         node_(node),
         kept_(kept),
@@ -45,7 +45,7 @@ class NodeFault {
   void accept_old_blocks() { old_blocks_ = true; }
   [[nodiscard]] bool changes_blocks() const { return fault_.depth > 0; }
   // Only when it is Over.
-  [[nodiscard]] chaos::Seen seen() const;
+  [[nodiscard]] fault::Seen seen() const;
 
   // ---- the chain's thread ----
   // While Searching, before a block is mined. True: it is Aimed.
@@ -72,7 +72,7 @@ class NodeFault {
   [[nodiscard]] Status watch();
   [[nodiscard]] Status restore();
 
-  const chaos::ChainFault fault_;
+  const fault::ChainFault fault_;
   NodeRpc& node_;
   KeptChain& kept_;
   NodeControls& controls_;
@@ -90,4 +90,4 @@ class NodeFault {
   std::string problem_;
 };
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

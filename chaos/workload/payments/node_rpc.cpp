@@ -6,10 +6,10 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/http/filled_request.h"
-#include "chaos/workload/response_error.h"
+#include "chaos/base/http/filled_request.h"
+#include "chaos/workload/client/response_error.h"
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 namespace {
 
 using nlohmann::json;
@@ -45,9 +45,9 @@ Result<json> result_of(const runtime::HttpResponse& response,
 
 }  // namespace
 
-NodeRpc::NodeRpc(runtime::EventLoop& loop, const chaos::ChainPlan& chain) : http_(loop) {
+NodeRpc::NodeRpc(runtime::EventLoop& loop, const experiment::ChainPlan& chain) : http_(loop) {
   request_.url = chain.rpc;
-  request_.headers = {{"Authorization", {chaos::HeaderValue::From::Cookie, chain.cookie}}};
+  request_.headers = {{"Authorization", {HeaderValue::From::Cookie, chain.cookie}}};
   request_.tls = chain.tls;
 }
 
@@ -101,4 +101,4 @@ std::set<std::string> texts_in(const json& array) {
   return out;
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

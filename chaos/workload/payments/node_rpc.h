@@ -10,16 +10,16 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+#include "chaos/base/http/curl_client.h"
 #include "chaos/experiment/system_plan.h"
-#include "chaos/http/curl_client.h"
 #include "common/base/result.h"
 #include "common/runtime/event_loop.h"
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 
 class NodeRpc {
  public:
-  NodeRpc(runtime::EventLoop& loop, const chaos::ChainPlan& chain);
+  NodeRpc(runtime::EventLoop& loop, const experiment::ChainPlan& chain);
   // Runs the loop until the answer is there. Refused: the node's own error, with its code.
   [[nodiscard]] Result<nlohmann::json> ask(const std::string& method, const nlohmann::json& params);
   // One request with an array of {"method", "params"}. The node makes these calls in order, also
@@ -31,10 +31,10 @@ class NodeRpc {
                                                    std::vector<std::string>& secrets);
 
   CurlClient http_;
-  chaos::RequestTemplate request_;
+  RequestTemplate request_;
 };
 
 // The strings of an array, such as the result of getrawmempool.
 [[nodiscard]] std::set<std::string> texts_in(const nlohmann::json& array);
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

@@ -5,7 +5,7 @@
 #include <set>
 #include <utility>
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 namespace {
 
 // A service that has just recovered, or has just closed an order, may still send a transaction.
@@ -22,7 +22,7 @@ std::string whole_seconds(Duration time) {
 
 }  // namespace
 
-OpenOrders::OpenOrders(const chaos::SystemPlan& plan, View view)
+OpenOrders::OpenOrders(const experiment::SystemPlan& plan, View view)
     : view_(std::move(view)),
       has_status_(plan.payment.status.has_value()),
       wait_for_open_(seconds(plan.payment.wait_for_open_s)),
@@ -144,4 +144,4 @@ std::optional<std::string> OpenOrders::hopeless(bool rejecting) {
          "that its wallet has coins";
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

@@ -14,10 +14,10 @@
 #include <vector>
 
 #include "chaos/experiment/system_plan.h"
-#include "chaos/judge/system/who_was_paid.h"
+#include "chaos/workload/payments/judge/who_was_paid.h"
 #include "common/base/time.h"
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 
 class OpenOrders {
  public:
@@ -27,7 +27,7 @@ class OpenOrders {
     std::function<const std::vector<Order>&()> asked, accepted;
     std::function<bool(const Order&)> in_block;
   };
-  OpenOrders(const chaos::SystemPlan& plan, View view);
+  OpenOrders(const experiment::SystemPlan& plan, View view);
 
   // A part is back, or a message was lost.
   void recovered() { last_recovery_ = view_.now(); }
@@ -76,4 +76,4 @@ class OpenOrders {
   bool paid_ = false, none_open_ = false, watches_late_ = true;
 };
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

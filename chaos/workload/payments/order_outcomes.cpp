@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 namespace {
 
 // Bitcoin Core accepts 25 unconfirmed ancestors (-limitancestorcount). The rest is left for orders
@@ -18,13 +18,13 @@ constexpr Duration kBeyondDeadline = seconds(10);
 
 }  // namespace
 
-OrderOutcomes::OrderOutcomes(const chaos::SystemPlan& plan, View view)
+OrderOutcomes::OrderOutcomes(const experiment::SystemPlan& plan, View view)
     : view_(std::move(view)), has_status_(plan.payment.status.has_value()) {
   if (const auto& within_s = plan.payment.paid_within_s)
     lost_after_ = seconds(*within_s) + kBeyondDeadline;
 }
 
-chaos::Outcomes OrderOutcomes::look() {
+Outcomes OrderOutcomes::look() {
   const Instant now = view_.now();
   const bool full = now >= next_full_look_;
   if (full) next_full_look_ = now + kBetweenFullLooks;
@@ -32,7 +32,7 @@ chaos::Outcomes OrderOutcomes::look() {
   followed_.resize(orders.size());
   asked_ = orders.size();
   unconfirmed_ = 0;
-  chaos::Outcomes out;
+  Outcomes out;
   for (std::size_t i = 0; i < orders.size(); ++i) {
     Followed& followed = followed_[i];
     if (followed.settled && !full) continue;
@@ -79,4 +79,4 @@ bool OrderOutcomes::has_room() const {
   return unconfirmed_ + (view_.asked().size() - asked_) < kMostUnconfirmed;
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

@@ -12,10 +12,10 @@
 #include <vector>
 
 #include "chaos/experiment/system_plan.h"
-#include "chaos/judge/system/who_was_paid.h"
+#include "chaos/workload/payments/judge/who_was_paid.h"
 #include "chaos/workload/workload.h"
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 
 class OrderOutcomes {
  public:
@@ -32,9 +32,9 @@ class OrderOutcomes {
     // How long the system has worked since then: not before its last recovery, and without holds.
     std::function<Duration(Instant)> undisturbed_since;
   };
-  OrderOutcomes(const chaos::SystemPlan& plan, View view);
+  OrderOutcomes(const experiment::SystemPlan& plan, View view);
 
-  [[nodiscard]] chaos::Outcomes look();
+  [[nodiscard]] Outcomes look();
   // As of the last look(): whether a wallet with a single coin could pay one more order.
   [[nodiscard]] bool has_room() const;
   // Likewise: whether the service is behind. A sequence would have to wait for all of its backlog.
@@ -58,4 +58,4 @@ class OrderOutcomes {
   std::string violation_;
 };
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

@@ -3,12 +3,12 @@
 
 #include <algorithm>
 
-#include "chaos/client/response_meaning.h"
+#include "chaos/workload/client/response_meaning.h"
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 
-std::optional<Told> read_status(const chaos::StatusTemplate& status, const Reply& reply) {
-  if (reply.told != chaos::Told::Accepted || !reply.is_json) return std::nullopt;
+std::optional<Told> read_status(const experiment::StatusTemplate& status, const Reply& reply) {
+  if (reply.told != workload::Told::Accepted || !reply.is_json) return std::nullopt;
   const nlohmann::json& body = reply.result;
   if (all_hold(status.paid, body)) return Told::Paid;
   if (all_hold(status.failed, body)) return Told::Failed;
@@ -18,4 +18,4 @@ std::optional<Told> read_status(const chaos::StatusTemplate& status, const Reply
   return has_state || !reports_error(body) ? std::optional(Told::Open) : std::nullopt;
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

@@ -3,13 +3,13 @@
 
 #include <optional>
 
-#include "chaos/client/service_client.h"
-#include "chaos/judge/system/who_was_paid.h"
+#include "chaos/workload/client/service_client.h"
+#include "chaos/workload/payments/judge/who_was_paid.h"
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 
 // Nothing where the reply has no state: an HTTP error, no JSON, an error in place of the state.
-[[nodiscard]] std::optional<Told> read_status(const chaos::StatusTemplate& status,
+[[nodiscard]] std::optional<Told> read_status(const experiment::StatusTemplate& status,
                                               const Reply& reply);
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

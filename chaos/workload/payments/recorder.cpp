@@ -5,10 +5,10 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/workload/record_writer.h"
+#include "chaos/record/record_writer.h"
 #include "common/bitcoin/transaction.h"
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 namespace {
 
 using nlohmann::json;
@@ -20,7 +20,7 @@ json point(const ChainPoint& at) {
 }  // namespace
 
 struct Recorder::State {
-  RecordWriter blocks, statuses, taps;
+  record::RecordWriter blocks, statuses, taps;
 };
 
 Recorder::Recorder(std::unique_ptr<State> state) : state_(std::move(state)) {}
@@ -28,9 +28,10 @@ Recorder::~Recorder() = default;
 
 Result<std::unique_ptr<Recorder>> Recorder::create(const std::string& run_dir) {
   auto state = std::make_unique<State>();
-  const std::pair<RecordWriter*, const RecordFile*> files[] = {{&state->blocks, &kBlocksRecord},
-                                                               {&state->statuses, &kStatusesRecord},
-                                                               {&state->taps, &kTapsRecord}};
+  const std::pair<record::RecordWriter*, const record::RecordFile*> files[] = {
+      {&state->blocks, &record::kBlocksRecord},
+      {&state->statuses, &record::kStatusesRecord},
+      {&state->taps, &record::kTapsRecord}};
   for (const auto& [file, kind] : files) {
     if (const Status made = file->create(run_dir, *kind); !made) return made.error();
   }
@@ -42,12 +43,12 @@ void Recorder::status(const StatusAnswer& answer) {
                          {{"key", answer.order}, {"told", told_name(answer.told)}});
 }
 
-void Recorder::message(const TapMessage& message) {
-  write_tap_message(state_->taps, message);
+void Recorder::message(const record::TapMessage& message) {
+  record::write_tap_message(state_->taps, message);
 }
 
 Status Recorder::close(const Chain& chain, std::int64_t at_us) {
-  RecordWriter& blocks = state_->blocks;
+  record::RecordWriter& blocks = state_->blocks;
   blocks.write("start", at_us, point(chain.start));
   for (const Bytes& raw : chain.blocks) blocks.write("block", at_us, {{"hex", to_hex(raw)}});
   for (const std::string& txid : chain.unmined) blocks.write("unmined", at_us, {{"txid", txid}});
@@ -60,11 +61,11 @@ Status Recorder::close(const Chain& chain, std::int64_t at_us) {
   }
   blocks.write("tip", at_us, point(chain.tip));
   Status first;
-  for (RecordWriter* file : {&blocks, &state_->statuses, &state_->taps}) {
+  for (record::RecordWriter* file : {&blocks, &state_->statuses, &state_->taps}) {
     const Status ended = file->end(at_us);
     if (first && !ended) first = ended;
   }
   return first;
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

@@ -8,11 +8,11 @@
 #include <memory>
 #include <string>
 
-#include "chaos/judge/system/records.h"
-#include "chaos/judge/system/who_was_paid.h"
+#include "chaos/record/system_files.h"
+#include "chaos/workload/payments/judge/who_was_paid.h"
 #include "common/base/result.h"
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 
 class Recorder {
  public:
@@ -23,7 +23,7 @@ class Recorder {
   Recorder& operator=(const Recorder&) = delete;
 
   void status(const StatusAnswer& answer);
-  void message(const TapMessage& message);
+  void message(const record::TapMessage& message);
   // The chain as it was exported, and the last line of every file.
   [[nodiscard]] Status close(const Chain& chain, std::int64_t at_us);
 
@@ -33,4 +33,4 @@ class Recorder {
   std::unique_ptr<State> state_;
 };
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

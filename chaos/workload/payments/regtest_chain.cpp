@@ -10,7 +10,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/text/secret_text.h"
+#include "chaos/base/text/secret_text.h"
 #include "chaos/workload/payments/kept_chain.h"
 #include "chaos/workload/payments/node_controls.h"
 #include "chaos/workload/payments/node_fault.h"
@@ -18,7 +18,7 @@
 #include "common/bitcoin/address.h"
 #include "common/runtime/event_loop.h"
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 namespace {
 
 using nlohmann::json;
@@ -34,10 +34,10 @@ std::string miner_address() {
 }  // namespace
 
 struct RegtestChain::State {
-  explicit State(chaos::ChainPlan chain_plan) : plan(std::move(chain_plan)) {}
+  explicit State(experiment::ChainPlan chain_plan) : plan(std::move(chain_plan)) {}
 
   runtime::EventLoop loop;  // run by whoever asks: first the caller, then the thread, then again
-  chaos::ChainPlan plan;
+  experiment::ChainPlan plan;
   NodeRpc node{loop, plan};
   NodeControls controls{node};
   std::unique_ptr<KeptChain> kept;  // once the node has answered
@@ -200,7 +200,7 @@ struct RegtestChain::State {
 RegtestChain::RegtestChain(std::unique_ptr<State> state) : state_(std::move(state)) {}
 RegtestChain::~RegtestChain() = default;
 
-Result<std::unique_ptr<RegtestChain>> RegtestChain::open(const chaos::ChainPlan& plan,
+Result<std::unique_ptr<RegtestChain>> RegtestChain::open(const experiment::ChainPlan& plan,
                                                          Duration limit) {
   auto state = std::make_unique<State>(plan);
   const Instant deadline = state->loop.now() + limit;
@@ -209,7 +209,7 @@ Result<std::unique_ptr<RegtestChain>> RegtestChain::open(const chaos::ChainPlan&
     state->pause(kLook);
     info = state->ask("getblockchaininfo");
   }
-  const std::string node = "the node at " + chaos::without_secrets(plan.rpc);
+  const std::string node = "the node at " + without_secrets(plan.rpc);
   if (!info) return Error{ErrorKind::Preflight, node + " does not answer: " + info.error().message};
   const std::string network = info->value("chain", "none");
   if (network != "regtest") {
@@ -255,7 +255,7 @@ std::vector<Bytes> RegtestChain::scripts_paid_by(const std::string& txid, Durati
   return state_->kept->scripts_of(txid);
 }
 
-std::shared_ptr<NodeFault> RegtestChain::begin_fault(const chaos::ChainFault& fault) {
+std::shared_ptr<NodeFault> RegtestChain::begin_fault(const fault::ChainFault& fault) {
   auto out = std::make_shared<NodeFault>(fault, state_->node, *state_->kept, state_->controls);
   const std::lock_guard lock(state_->shared);
   state_->fault = out;
@@ -300,4 +300,4 @@ Result<Chain> RegtestChain::finish(std::uint32_t depth, Duration limit) {
   return state_->finish(depth, limit);
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

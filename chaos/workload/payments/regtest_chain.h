@@ -15,18 +15,18 @@
 
 #include "chaos/experiment/system_plan.h"
 #include "chaos/fault/chain_control.h"
-#include "chaos/judge/system/who_was_paid.h"
+#include "chaos/workload/payments/judge/who_was_paid.h"
 #include "common/base/result.h"
 #include "common/base/time.h"
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 
 class NodeFault;
 
 class RegtestChain {
  public:
   // Waits up to `limit` for the node. Refused where it is on another network.
-  [[nodiscard]] static Result<std::unique_ptr<RegtestChain>> open(const chaos::ChainPlan& plan,
+  [[nodiscard]] static Result<std::unique_ptr<RegtestChain>> open(const experiment::ChainPlan& plan,
                                                                   Duration limit);
   ~RegtestChain();
   RegtestChain(const RegtestChain&) = delete;
@@ -50,7 +50,7 @@ class RegtestChain {
                                                    const std::function<void()>& meanwhile);
   // Hands a chain fault to the chain's thread. The one before it must be over. finish() and the
   // destructor restore the node from one that is not.
-  [[nodiscard]] std::shared_ptr<NodeFault> begin_fault(const chaos::ChainFault& fault);
+  [[nodiscard]] std::shared_ptr<NodeFault> begin_fault(const fault::ChainFault& fault);
   // No block is mined until resume(). Waits up to `limit` for one that is being mined, calling
   // `meanwhile` ten times a second.
   void hold(Duration limit, const std::function<void()>& meanwhile);
@@ -78,4 +78,4 @@ class RegtestChain {
   std::unique_ptr<State> state_;
 };
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

@@ -7,10 +7,8 @@
 #include "chaos/workload/payments/payment_answer.h"
 #include "common/base/strings.h"
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 namespace {
-
-using chaos::Answer;
 
 constexpr std::size_t kStatesAtOnce = 8;
 constexpr std::int64_t kSatPerBitcoin = 100'000'000;
@@ -25,7 +23,7 @@ Call call_for(const Order& order) {
 }
 
 Answer answer_of(const Reply& reply) {
-  Answer out = chaos::payment_answer(reply.status);
+  Answer out = payment_answer(reply.status);
   out.id = reply.handle;
   out.problem = reply.problem;
   return out;
@@ -33,25 +31,25 @@ Answer answer_of(const Reply& reply) {
 
 }  // namespace
 
-ServicePayer::ServicePayer(runtime::EventLoop& loop, chaos::PaymentPlan plan,
+ServicePayer::ServicePayer(runtime::EventLoop& loop, PaymentPlan plan,
                            std::unique_ptr<ServiceClient> service)
     : loop_(loop),
       plan_(std::move(plan)),
       service_(std::move(service)),
-      endpoints_(chaos::endpoint_names(plan_)) {}
+      endpoints_(experiment::endpoint_names(plan_)) {}
 
 Result<std::unique_ptr<ServicePayer>> ServicePayer::create(runtime::EventLoop& loop,
-                                                           const chaos::PaymentPlan& plan,
+                                                           const PaymentPlan& plan,
                                                            const std::string& driver_log) {
-  chaos::RequestTemplate node;
-  node.headers = {{"Authorization", {chaos::HeaderValue::From::Cookie, plan.node_cookie}}};
+  RequestTemplate node;
+  node.headers = {{"Authorization", {HeaderValue::From::Cookie, plan.node_cookie}}};
   Result<std::unique_ptr<ServiceClient>> service = open_client(loop, plan, {driver_log, {node}});
   if (!service) return service.error();
   return std::unique_ptr<ServicePayer>(new ServicePayer(loop, plan, std::move(service).value()));
 }
 
-void ServicePayer::submit(std::size_t endpoint, const chaos::Operation& operation, Answered done) {
-  const chaos::Order wanted = chaos::order_of(operation);
+void ServicePayer::submit(std::size_t endpoint, const Operation& operation, Answered done) {
+  const workload::Order wanted = order_of(operation);
   const Order order{wanted.key, wanted.address, wanted.amount_sat};
   if (listed_.emplace(order.id, asked_.size()).second) {
     asked_.push_back(order);
@@ -62,7 +60,7 @@ void ServicePayer::submit(std::size_t endpoint, const chaos::Operation& operatio
   service_->submit(endpoint, call,
                    [this, order, done = std::move(done)](const Result<Reply>& reply) {
                      if (!reply) return done(reply.error());
-                     if (reply->told == chaos::Told::Accepted && taken_.insert(order.id).second)
+                     if (reply->told == workload::Told::Accepted && taken_.insert(order.id).second)
                        accepted_.push_back(order);
                      Answer answer = answer_of(*reply);
                      answer.told = reply->told;
@@ -81,8 +79,8 @@ void ServicePayer::ask_state(std::size_t endpoint, const Order& order, Answered 
                            answer.state = told_name(*told);
                            answer.problem.clear();
                          }
-                         if (told == Told::Paid) answer.told = chaos::Told::Accepted;
-                         if (told == Told::Failed) answer.told = chaos::Told::Refused;
+                         if (told == Told::Paid) answer.told = workload::Told::Accepted;
+                         if (told == Told::Failed) answer.told = workload::Told::Refused;
                          done(answer);
                        });
 }
@@ -142,4 +140,4 @@ void ServicePayer::ask_states(std::vector<Order> orders,
   go_on(std::make_shared<Round>(Round{std::move(orders), std::move(told), std::move(done), urls}));
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

@@ -1,8 +1,8 @@
 // A user's payout service as the load sees it: orders go in, and answers and states come out.
 //
-// Invariant: one submit() is one attempt of the service's client (chaos/client), which decides
-// whether an order may be sent again. Every answer but an acceptance or a state has the service's
-// error text, without secrets, as `problem`.
+// Invariant: one submit() is one attempt of the service's client (chaos/workload/client), which
+// decides whether an order may be sent again. Every answer but an acceptance or a state has the
+// service's error text, without secrets, as `problem`.
 #pragma once
 
 #include <functional>
@@ -12,22 +12,22 @@
 #include <string>
 #include <vector>
 
-#include "chaos/client/service_client.h"
-#include "chaos/experiment/payment_plan.h"
-#include "chaos/judge/system/who_was_paid.h"
-#include "chaos/workload/payments/payer.h"
+#include "chaos/workload/client/service_client.h"
+#include "chaos/workload/payer.h"
+#include "chaos/workload/payments/judge/who_was_paid.h"
+#include "chaos/workload/payments/payment_plan.h"
 #include "common/runtime/event_loop.h"
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 
-class ServicePayer final : public chaos::Client {
+class ServicePayer final : public Client {
  public:
   // Fails as open_client() does.
   [[nodiscard]] static Result<std::unique_ptr<ServicePayer>> create(
-      runtime::EventLoop& loop, const chaos::PaymentPlan& plan, const std::string& driver_log = {});
+      runtime::EventLoop& loop, const PaymentPlan& plan, const std::string& driver_log = {});
 
   [[nodiscard]] const std::vector<std::string>& endpoints() const override { return endpoints_; }
-  void submit(std::size_t endpoint, const chaos::Operation& operation, Answered done) override;
+  void submit(std::size_t endpoint, const Operation& operation, Answered done) override;
   void query(std::size_t endpoint, const std::string& key, const std::string& id,
              Answered done) override;
 
@@ -50,15 +50,14 @@ class ServicePayer final : public chaos::Client {
 
  private:
   struct Round;
-  ServicePayer(runtime::EventLoop& loop, chaos::PaymentPlan plan,
-               std::unique_ptr<ServiceClient> service);
+  ServicePayer(runtime::EventLoop& loop, PaymentPlan plan, std::unique_ptr<ServiceClient> service);
   void ask_state(std::size_t endpoint, const Order& order, Answered done);
   void ask_in_round(const std::shared_ptr<Round>& round, const Order& order, std::size_t endpoint,
                     std::size_t tries_left);
   void go_on(const std::shared_ptr<Round>& round);
 
   runtime::EventLoop& loop_;
-  chaos::PaymentPlan plan_;
+  PaymentPlan plan_;
   std::unique_ptr<ServiceClient> service_;  // its callbacks end with it
   std::vector<std::string> endpoints_;
   std::vector<Order> asked_, accepted_;
@@ -70,4 +69,4 @@ class ServicePayer final : public chaos::Client {
   NotSent not_sent_{loop_};
 };
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

@@ -8,11 +8,11 @@
 #include <set>
 #include <utility>
 
-#include "chaos/judge/system/records.h"
-#include "chaos/target/system/system_check.h"
-#include "chaos/target/system/system_subject.h"
-#include "chaos/text/quoted_output.h"
-#include "chaos/text/secret_text.h"
+#include "chaos/base/text/quoted_output.h"
+#include "chaos/base/text/secret_text.h"
+#include "chaos/record/system_files.h"
+#include "chaos/targets/system/system_check.h"
+#include "chaos/targets/system/system_subject.h"
 #include "chaos/workload/payments/block_hold.h"
 #include "chaos/workload/payments/chain_fault_queue.h"
 #include "chaos/workload/payments/open_orders.h"
@@ -23,7 +23,7 @@
 #include "chaos/workload/payments/which_node.h"
 #include "common/bitcoin/address.h"
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 namespace {
 
 constexpr Duration kStatesLimit = seconds(60);
@@ -35,11 +35,11 @@ constexpr Duration kLongestPause = milliseconds(250);  // the resolution of a me
 constexpr Duration kSeenLimit = seconds(8);            // for the node to report what it holds
 constexpr Duration kTransactionLimit = seconds(2);
 
-class SystemPayments final : public chaos::Workload, public FaultObserver {
+class SystemPayments final : public Workload, public targets::FaultObserver {
  public:
   // The user's service remembers whom it has paid, so each run of a file has a seed of its own.
-  SystemPayments(runtime::EventLoop& loop, SystemSubject& system,
-                 const chaos::Experiment& experiment, const std::string& run_dir,
+  SystemPayments(runtime::EventLoop& loop, targets::SystemSubject& system,
+                 const experiment::Experiment& experiment, const std::string& run_dir,
                  std::unique_ptr<Recorder> recorder)
       : loop_(loop),
         system_(system),
@@ -49,14 +49,14 @@ class SystemPayments final : public chaos::Workload, public FaultObserver {
         recorder_(std::move(recorder)) {}
 
   // ---- Workload
-  Status start(const chaos::Say& say) override;
+  Status start(const targets::Say& say) override;
   void begin() override {
     chain_->mine_steadily(experiment_.sequence ? kSequenceLook : kOrderLook);
     gate_.arm(loop_.now() + kOrderLook);
   }
-  chaos::Generator& generator() override { return *generator_; }
-  chaos::Client& client() override { return *payer_; }
-  chaos::ChainControl* chain() override { return &*chain_faults_; }
+  Generator& generator() override { return *generator_; }
+  Client& client() override { return *payer_; }
+  fault::ChainControl* chain() override { return &*chain_faults_; }
   std::uint64_t seed() const override { return seed_; }
   Duration longest_retry() const override { return kLongestPause; }
   bool admit() override;
@@ -65,7 +65,7 @@ class SystemPayments final : public chaos::Workload, public FaultObserver {
     if (payer_->service().broken()) return payer_->service().problem();
     return orders_->hopeless(rejecting);
   }
-  chaos::Outcomes outcomes() override;
+  Outcomes outcomes() override;
   Duration success_limit() const override { return orders_->success_limit(); }
   bool admit_extra() override;
   bool has_taken_effect(const std::string& key) const override {
@@ -73,29 +73,31 @@ class SystemPayments final : public chaos::Workload, public FaultObserver {
     return order != payer_->asked().end() && is_in_block(*order);
   }
   void skip_late_watch() override { orders_->skip_late_watch(); }
-  chaos::WorkloadLabels labels() const override { return chaos::kPaymentLabels; }
+  WorkloadLabels labels() const override { return kPaymentLabels; }
   void ask_complete(std::function<void(Result<bool>)> done) override;
-  Duration completion_limit() const override { return orders_->longest_wait() + kPartEndLimit; }
-  Status last_questions(const chaos::Say& say) override;
-  Status export_records(const chaos::Say& say) override;
+  Duration completion_limit() const override {
+    return orders_->longest_wait() + targets::kPartEndLimit;
+  }
+  Status last_questions(const targets::Say& say) override;
+  Status export_records(const targets::Say& say) override;
 
   // ---- FaultObserver
   bool is_witness_address(const std::string& address) const override {
     return is_place_of(plan_.chain, address);
   }
-  bool is_witness(const Part& part) const override;
+  bool is_witness(const targets::Part& part) const override;
   std::string why_no_faults() const override { return "no payment reached this chain"; }
   std::map<std::string, std::string> environment() const override {
-    return {{"chain", chaos::without_secrets(plan_.chain.rpc)}};
+    return {{"chain", without_secrets(plan_.chain.rpc)}};
   }
   void before_fault() override;
   void before_witness_ends(const std::string& part) override;
   void after_signal() override { chain_->mine_on(); }
   void recovered() override;
-  void record(const TapMessage& message) override { recorder_->message(message); }
-  void delivered(const TapMessage& message) override { delivered_.insert(message.txid); }
-  void while_held(const TapMessage& message, const std::function<void()>& handle) override;
-  bool is_worth_a_fault(const TapMessage& message) override;
+  void record(const record::TapMessage& message) override { recorder_->message(message); }
+  void delivered(const record::TapMessage& message) override { delivered_.insert(message.txid); }
+  void while_held(const record::TapMessage& message, const std::function<void()>& handle) override;
+  bool is_worth_a_fault(const record::TapMessage& message) override;
 
  private:
   bool is_in_block(const Order& order) const { return chain_->arrived(order.address) > 0; }
@@ -105,16 +107,16 @@ class SystemPayments final : public chaos::Workload, public FaultObserver {
   bool ask_open(const std::vector<Order>& open);
 
   runtime::EventLoop& loop_;
-  SystemSubject& system_;
-  const chaos::Experiment experiment_;
-  const chaos::SystemPlan& plan_ = *experiment_.system;
+  targets::SystemSubject& system_;
+  const experiment::Experiment experiment_;
+  const experiment::SystemPlan& plan_ = *experiment_.system;
   const std::uint64_t seed_;
   const std::string driver_log_;
   const std::function<void()> renew_taps_ = [this] { system_.renew_taps(); };
   std::unique_ptr<Recorder> recorder_;
   std::unique_ptr<RegtestChain> chain_;  // these seven exist once it has started
   std::unique_ptr<ServicePayer> payer_;
-  std::optional<chaos::PaymentGenerator> generator_;
+  std::optional<PaymentGenerator> generator_;
   std::optional<BlockHold> hold_;
   std::optional<OpenOrders> orders_;
   std::optional<OrderOutcomes> outcomes_;
@@ -127,18 +129,19 @@ class SystemPayments final : public chaos::Workload, public FaultObserver {
   bool faults_allowed_ = false, asking_ = false, asked_all_ = false, recorded_ = false;
 };
 
-Status SystemPayments::start(const chaos::Say& say) {
-  Result<std::unique_ptr<RegtestChain>> chain = RegtestChain::open(plan_.chain, kSystemStartLimit);
+Status SystemPayments::start(const targets::Say& say) {
+  Result<std::unique_ptr<RegtestChain>> chain =
+      RegtestChain::open(plan_.chain, targets::kSystemStartLimit);
   if (!chain) return chain.error();
   chain_ = std::move(chain).value();
-  say("chain: regtest at " + chaos::without_secrets(plan_.chain.rpc) + ", block " +
+  say("chain: regtest at " + without_secrets(plan_.chain.rpc) + ", block " +
       std::to_string(chain_->start().height));
   // Only now: a request may need the node's cookie, which it writes after it has opened its port.
   Result<std::unique_ptr<ServicePayer>> payer =
       ServicePayer::create(loop_, plan_.payment, driver_log_);
   if (!payer) return payer.error();
   payer_ = std::move(payer).value();
-  generator_.emplace(experiment_.workload, seed_, std::vector<std::string>{kDoor});
+  generator_.emplace(experiment_.workload, seed_, std::vector<std::string>{record::kDoor});
   watch_orders();
   chain_faults_.emplace(
       loop_, *chain_, plan_,
@@ -152,10 +155,10 @@ Status SystemPayments::start(const chaos::Say& say) {
 
 void SystemPayments::watch_orders() {
   Duration recovery_delay{};  // the longest that the run itself waits before it restores a part
-  for (const chaos::FaultRule& rule : experiment_.faults)
+  for (const experiment::FaultRule& rule : experiment_.faults)
     recovery_delay = std::max(recovery_delay, milliseconds(rule.recover.after_ms));
   hold_.emplace(loop_, seconds(plan_.chain.hold_blocks_s),
-                recovery_delay + system_.return_limit() + kPartEndLimit,
+                recovery_delay + system_.return_limit() + targets::kPartEndLimit,
                 BlockHold::Hooks{[this] { chain_->hold(kSeenLimit, renew_taps_); },
                                  [this] { chain_->resume(); }, [this] { return chain_->height(); },
                                  [this] { return system_.is_disturbed(); }});
@@ -198,8 +201,8 @@ bool SystemPayments::admit_extra() {
   return true;
 }
 
-chaos::Outcomes SystemPayments::outcomes() {
-  chaos::Outcomes out = outcomes_->look();
+Outcomes SystemPayments::outcomes() {
+  Outcomes out = outcomes_->look();
   out.admits_fault = out.admits_fault && faults_allowed_;
   return out;
 }
@@ -221,7 +224,7 @@ void SystemPayments::look_for_payment() {
 }
 
 // By its address, or by its program.
-bool SystemPayments::is_witness(const Part& part) const {
+bool SystemPayments::is_witness(const targets::Part& part) const {
   if (is_witness_address(part.plan().ready)) return true;
   const std::optional<ProcessFacts> found = part.local_process();
   return found && runs_bitcoin(*found);
@@ -240,7 +243,8 @@ void SystemPayments::before_witness_ends(const std::string& part) {
                   (why.empty() ? "" : ": " + why));
 }
 
-void SystemPayments::while_held(const TapMessage& message, const std::function<void()>& handle) {
+void SystemPayments::while_held(const record::TapMessage& message,
+                                const std::function<void()>& handle) {
   const bool stops_mining = hold_->enabled() && !hold_->active();
   if (stops_mining) chain_->hold(kSeenLimit, renew_taps_);
   const std::uint64_t faults_before = faults_;
@@ -251,7 +255,7 @@ void SystemPayments::while_held(const TapMessage& message, const std::function<v
 
 // A fault at the node's answer to a broadcast is meant for a payment of this run that the node has
 // and the service has not heard of. At any other it would pass a service that it never tested.
-bool SystemPayments::is_worth_a_fault(const TapMessage& message) {
+bool SystemPayments::is_worth_a_fault(const record::TapMessage& message) {
   const std::string& txid = message.txid;
   if (txid.empty()) return true;
   if (delivered_.contains(txid) || (hold_->enabled() && chain_->in_block(txid))) return false;
@@ -300,7 +304,7 @@ bool SystemPayments::ask_open(const std::vector<Order>& open) {
   return true;
 }
 
-Status SystemPayments::last_questions(const chaos::Say& say) {
+Status SystemPayments::last_questions(const targets::Say& say) {
   say("asking the service for the state of each payment");
   const auto done = std::make_shared<bool>(false);  // answers may come when nobody waits any more
   payer_->ask_states(
@@ -314,7 +318,7 @@ Status SystemPayments::last_questions(const chaos::Say& say) {
                "the service did not report the state of every payment within 60 s"};
 }
 
-Status SystemPayments::export_records(const chaos::Say& say) {
+Status SystemPayments::export_records(const targets::Say& say) {
   say("exporting the chain");
   std::vector<Hold> holds = hold_->finish();
   Result<Chain> chain = chain_->finish(plan_.chain.confirmations, kChainLimit);
@@ -333,18 +337,18 @@ Status SystemPayments::export_records(const chaos::Say& say) {
   return recorder_->close(*chain, loop_.now().us);
 }
 
-Checked check_payments(runtime::EventLoop& /*loop*/, const chaos::SystemPlan& plan) {
+targets::Checked check_payments(runtime::EventLoop& /*loop*/, const experiment::SystemPlan& plan) {
   // A secret may be written by a part at its start.
   if (const Status usable = check_client(plan.payment); !usable)
-    return plan.payment.driver ? usable.error() : unless_started(plan, usable.error());
+    return plan.payment.driver ? usable.error() : targets::unless_started(plan, usable.error());
   const Status open = probe_client(plan.payment);
-  if (!open && !unless_started(plan, open.error())) return open.error();
+  if (!open && !targets::unless_started(plan, open.error())) return open.error();
   return (plan.payment.driver ? "the run would start " : "requested with ") +
-         chaos::client_in_words(plan.payment);
+         experiment::client_in_words(plan.payment);
 }
 
-Checked check_chain(runtime::EventLoop& /*loop*/, const chaos::SystemPlan& plan) {
-  if (is_started_by_run(plan, chaos::address_of_url(plan.chain.rpc)))
+targets::Checked check_chain(runtime::EventLoop& /*loop*/, const experiment::SystemPlan& plan) {
+  if (targets::is_started_by_run(plan, experiment::address_of_url(plan.chain.rpc)))
     return quoted_command({plan.chain.rpc}) + ", of a part that would be started";
   const auto chain = RegtestChain::open(plan.chain, {});
   if (!chain) return chain.error();
@@ -354,24 +358,24 @@ Checked check_chain(runtime::EventLoop& /*loop*/, const chaos::SystemPlan& plan)
 
 }  // namespace
 
-Result<chaos::UnderTest> make_payment_system(runtime::EventLoop& loop,
-                                             const chaos::Experiment& experiment,
-                                             const std::string& run_dir) {
+Result<UnderTest> make_payment_system(runtime::EventLoop& loop,
+                                      const experiment::Experiment& experiment,
+                                      const std::string& run_dir) {
   std::error_code error;
   const std::string program = std::filesystem::read_symlink("/proc/self/exe", error).string();
   if (error) return Error{ErrorKind::Preflight, "/proc/self/exe: " + error.message()};
   Result<std::unique_ptr<Recorder>> recorder = Recorder::create(run_dir);
   if (!recorder) return Error{ErrorKind::Preflight, recorder.error().message};
-  auto system =
-      std::make_unique<SystemSubject>(loop, with_part_signals(experiment), run_dir, program);
+  auto system = std::make_unique<targets::SystemSubject>(loop, with_part_signals(experiment),
+                                                         run_dir, program);
   auto payments = std::make_unique<SystemPayments>(loop, *system, experiment, run_dir,
                                                    std::move(recorder).value());
   system->observe(*payments);
-  return chaos::UnderTest{std::move(system), std::move(payments)};
+  return UnderTest{std::move(system), std::move(payments)};
 }
 
-Status describe_payment_system(const chaos::SystemPlan& plan, const chaos::Say& say) {
-  return check_system(plan, {{"payments", check_payments}, {"chain", check_chain}}, say);
+Status describe_payment_system(const experiment::SystemPlan& plan, const targets::Say& say) {
+  return targets::check_system(plan, {{"payments", check_payments}, {"chain", check_chain}}, say);
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

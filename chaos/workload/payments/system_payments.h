@@ -12,13 +12,14 @@
 #include "chaos/workload/workload.h"
 #include "common/runtime/event_loop.h"
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 
 // Creates the record files in `run_dir`; starts nothing.
-[[nodiscard]] Result<chaos::UnderTest> make_payment_system(runtime::EventLoop& loop,
-                                                           const chaos::Experiment& experiment,
-                                                           const std::string& run_dir);
+[[nodiscard]] Result<UnderTest> make_payment_system(runtime::EventLoop& loop,
+                                                    const experiment::Experiment& experiment,
+                                                    const std::string& run_dir);
 // check_system() with the payment API and the chain.
-[[nodiscard]] Status describe_payment_system(const chaos::SystemPlan& plan, const chaos::Say& say);
+[[nodiscard]] Status describe_payment_system(const experiment::SystemPlan& plan,
+                                             const targets::Say& say);
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

@@ -3,12 +3,12 @@
 
 #include <algorithm>
 
-#include "chaos/process/proc_files.h"
+#include "chaos/base/process/proc_files.h"
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 
-bool is_place_of(const chaos::ChainPlan& chain, const std::string& place) {
-  return chaos::same_address(chaos::address_of_url(chain.rpc), place);
+bool is_place_of(const experiment::ChainPlan& chain, const std::string& place) {
+  return experiment::same_address(experiment::address_of_url(chain.rpc), place);
 }
 
 bool runs_bitcoin(const ProcessFacts& process) {
@@ -18,4 +18,4 @@ bool runs_bitcoin(const ProcessFacts& process) {
                              [](const std::string& word) { return word.ends_with("/bitcoind"); });
 }
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

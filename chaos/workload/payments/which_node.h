@@ -6,14 +6,14 @@
 
 #include <string>
 
+#include "chaos/base/process/held_process.h"
 #include "chaos/experiment/system_plan.h"
-#include "chaos/process/held_process.h"
 
-namespace roulette::system {
+namespace roulette::chaos::workload::payments {
 
 // `place`: HOST:PORT, as a part's `ready` and a tap's `to` have it.
-[[nodiscard]] bool is_place_of(const chaos::ChainPlan& chain, const std::string& place);
+[[nodiscard]] bool is_place_of(const experiment::ChainPlan& chain, const std::string& place);
 // By the name of its program, also of one that the dynamic loader was told to run.
 [[nodiscard]] bool runs_bitcoin(const ProcessFacts& process);
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::payments

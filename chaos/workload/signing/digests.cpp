@@ -4,12 +4,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "chaos/signature/test_digest.h"
+#include "chaos/base/signature/test_digest.h"
 
-namespace roulette::signing {
+namespace roulette::chaos::workload::signing {
 namespace {
-
-using chaos::RecordFields;
 
 constexpr char kConflict[] = "conflict";
 
@@ -59,7 +57,7 @@ void Digests::note_signed(std::int64_t slot) {
   highest_signed_ = std::max(slot, highest_signed_.value_or(slot));
 }
 
-RecordFields Digests::next(std::uint64_t /*number*/, chaos::Prng& /*prng*/) {
+RecordFields Digests::next(std::uint64_t /*number*/, experiment::Prng& /*prng*/) {
   return fresh();
 }
 
@@ -73,11 +71,11 @@ RecordFields Digests::conflicting(const RecordFields& /*payload*/) {
 
 // A signer that requires rising slots rejects a slot once it has seen a higher one. Some report
 // that as a server error, which a retry of the same slot would get for ever.
-bool Digests::is_overtaken(const RecordFields& payload, const chaos::Answer& answer) const {
+bool Digests::is_overtaken(const RecordFields& payload, const Answer& answer) const {
   const std::optional<std::int64_t> slot = request_of(payload).slot;
   if (!slot || !next_slot_) return false;
-  if (answer.told == chaos::Told::Refused) return *slot + 1 < *next_slot_;
+  if (answer.told == Told::Refused) return *slot + 1 < *next_slot_;
   return highest_signed_ && *slot < *highest_signed_;
 }
 
-}  // namespace roulette::signing
+}  // namespace roulette::chaos::workload::signing

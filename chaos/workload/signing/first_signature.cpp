@@ -7,11 +7,8 @@
 
 #include "common/crypto/hash.h"
 
-namespace roulette::signing {
+namespace roulette::chaos::workload::signing {
 namespace {
-
-using chaos::Answer;
-using chaos::Told;
 
 constexpr Duration kPause = milliseconds(250);
 constexpr Duration kOtherEndpointLimit = seconds(3);  // beyond twice the first signature's time
@@ -76,7 +73,7 @@ struct Attempt {
 
 Attempt ask(const FirstSignature& first, std::size_t endpoint, Duration limit,
             const std::function<bool()>& cancelled) {
-  const chaos::RecordFields payload = first.digests.extra("first");
+  const RecordFields payload = first.digests.extra("first");
   // The response may come after this function has returned.
   const auto response = std::make_shared<std::optional<Result<Answer>>>();
   const Instant sent = first.loop.now();
@@ -122,4 +119,4 @@ Result<Duration> FirstSignature::obtain(const std::function<bool()>& cancelled) 
   }
 }
 
-}  // namespace roulette::signing
+}  // namespace roulette::chaos::workload::signing

@@ -7,17 +7,17 @@
 #include <cstddef>
 #include <functional>
 
-#include "chaos/signature/public_key.h"
+#include "chaos/base/signature/public_key.h"
 #include "chaos/workload/signing/digests.h"
 #include "common/runtime/event_loop.h"
 
-namespace roulette::signing {
+namespace roulette::chaos::workload::signing {
 
 struct FirstSignature {
   runtime::EventLoop& loop;
   const signature::PublicKey& key;
   Digests& digests;
-  chaos::ExtraOperations& extra;
+  ExtraOperations& extra;
   std::size_t endpoints;
   Duration limit;  // for a signer that is not ready yet
 
@@ -25,4 +25,4 @@ struct FirstSignature {
   [[nodiscard]] Result<Duration> obtain(const std::function<bool()>& cancelled) const;
 };
 
-}  // namespace roulette::signing
+}  // namespace roulette::chaos::workload::signing

@@ -5,17 +5,15 @@
 #include <optional>
 #include <utility>
 
-#include "chaos/signature/read_signature.h"
-#include "chaos/signature/test_digest.h"
+#include "chaos/base/signature/read_signature.h"
+#include "chaos/base/signature/test_digest.h"
 #include "chaos/workload/signing/digests.h"
 #include "common/base/base64.h"
 #include "common/base/strings.h"
 
-namespace roulette::signing {
+namespace roulette::chaos::workload::signing {
 namespace {
 
-using chaos::Answer;
-using chaos::Told;
 using nlohmann::json;
 
 constexpr std::size_t kMostSignatureBytes = 80;
@@ -73,23 +71,23 @@ std::optional<std::string> joined_commitments(const json& list) {
   return joined(texts, ",");
 }
 
-system::Call call_of(const std::string& key, const SigningRequest& request) {
+Call call_of(const std::string& key, const SigningRequest& request) {
   const Bytes message = signature::test_message(request.preimage);
-  system::Call call{key,
-                    {{"digest_hex", to_hex(request.digest)},
-                     {"digest_base64", encode_base64(request.digest)},
-                     {"message_hex", to_hex(message)},
-                     {"message_base64", encode_base64(message)}}};
+  Call call{key,
+            {{"digest_hex", to_hex(request.digest)},
+             {"digest_base64", encode_base64(request.digest)},
+             {"message_hex", to_hex(message)},
+             {"message_base64", encode_base64(message)}}};
   if (request.slot) call.values["slot"] = *request.slot;
   return call;
 }
 
 }  // namespace
 
-SignerClient::SignerClient(std::unique_ptr<system::ServiceClient> service,
-                           const chaos::SigningPlan& plan, signature::PublicKey key)
+SignerClient::SignerClient(std::unique_ptr<ServiceClient> service, const SigningPlan& plan,
+                           signature::PublicKey key)
     : service_(std::move(service)),
-      endpoints_(chaos::endpoint_names(plan.client)),
+      endpoints_(experiment::endpoint_names(plan.client)),
       pointers_text_(joined(plan.signature_at, " and ",
                             [](const std::string& pointer) { return "\"" + pointer + "\""; })),
       key_(std::move(key)),
@@ -97,13 +95,13 @@ SignerClient::SignerClient(std::unique_ptr<system::ServiceClient> service,
   for (const std::string& pointer : plan.signature_at) pointers_.emplace_back(pointer);
 }
 
-void SignerClient::submit(std::size_t endpoint, const chaos::Operation& operation, Answered done) {
+void SignerClient::submit(std::size_t endpoint, const Operation& operation, Answered done) {
   const SigningRequest request = request_of(operation.payload);
-  system::Call call = call_of(operation.key, request);
+  Call call = call_of(operation.key, request);
   call.own_connection = operation.own_connection;
   service_->submit(
       endpoint, call,
-      [this, digest = request.digest, done = std::move(done)](const Result<system::Reply>& reply) {
+      [this, digest = request.digest, done = std::move(done)](const Result<Reply>& reply) {
         if (!reply) return done(reply.error());
         done(answer_of(*reply, digest));
       });
@@ -114,7 +112,7 @@ void SignerClient::query(std::size_t /*endpoint*/, const std::string& /*key*/,
   ROULETTE_ASSERT(!"the load does not query Immediate operations");
 }
 
-Answer SignerClient::answer_of(const system::Reply& reply, const Hash32& digest) {
+Answer SignerClient::answer_of(const Reply& reply, const Hash32& digest) {
   Answer answer{reply.told, reply.status, reply.handle, "", reply.problem, {}};
   const bool succeeded = reply.told == Told::Accepted;
   std::vector<const json*> values;
@@ -155,4 +153,4 @@ std::string SignerClient::problem() const {
          std::to_string(kMostCommitmentBytes) + " bytes";
 }
 
-}  // namespace roulette::signing
+}  // namespace roulette::chaos::workload::signing

@@ -1,4 +1,4 @@
-// Sends signing requests through chaos/client, and finds the signature in each response.
+// Sends signing requests through chaos/workload/client, and finds the signature in each response.
 //
 // Invariant: an answer is Accepted only if it has `signature` or `undecodable`. A valid signature
 // counts even if the signer called the response an error, because the caller now holds it.
@@ -9,19 +9,19 @@
 #include <string>
 #include <vector>
 
-#include "chaos/client/service_client.h"
-#include "chaos/experiment/signing_plan.h"
+#include "chaos/workload/client/service_client.h"
 #include "chaos/workload/operation.h"
+#include "chaos/workload/signing/signing_plan.h"
 
-namespace roulette::signing {
+namespace roulette::chaos::workload::signing {
 
-class SignerClient final : public chaos::Client {
+class SignerClient final : public Client {
  public:
-  SignerClient(std::unique_ptr<system::ServiceClient> service, const chaos::SigningPlan& plan,
+  SignerClient(std::unique_ptr<ServiceClient> service, const SigningPlan& plan,
                signature::PublicKey key);
 
   [[nodiscard]] const std::vector<std::string>& endpoints() const override { return endpoints_; }
-  void submit(std::size_t endpoint, const chaos::Operation& operation, Answered done) override;
+  void submit(std::size_t endpoint, const Operation& operation, Answered done) override;
   // Never called: a signature has no state to ask for.
   void query(std::size_t endpoint, const std::string& key, const std::string& id,
              Answered done) override;
@@ -31,10 +31,10 @@ class SignerClient final : public chaos::Client {
   [[nodiscard]] bool broken() const { return service_->broken(); }
 
  private:
-  [[nodiscard]] chaos::Answer answer_of(const system::Reply& reply, const Hash32& digest);
-  void add_commitments(const nlohmann::json& result, chaos::Answer& answer);
+  [[nodiscard]] Answer answer_of(const Reply& reply, const Hash32& digest);
+  void add_commitments(const nlohmann::json& result, Answer& answer);
 
-  std::unique_ptr<system::ServiceClient> service_;
+  std::unique_ptr<ServiceClient> service_;
   std::vector<std::string> endpoints_;
   std::vector<nlohmann::json::json_pointer> pointers_;  // the signature, or r and s
   std::string pointers_text_;
@@ -43,4 +43,4 @@ class SignerClient final : public chaos::Client {
   bool bad_commitments_ = false;
 };
 
-}  // namespace roulette::signing
+}  // namespace roulette::chaos::workload::signing

@@ -7,10 +7,8 @@
 #include "chaos/workload/signing/first_signature.h"
 #include "common/base/strings.h"
 
-namespace roulette::signing {
+namespace roulette::chaos::workload::signing {
 namespace {
-
-using chaos::Answer;
 
 constexpr Duration kFirstSignatureLimit = seconds(30);
 constexpr Duration kTick = milliseconds(50);
@@ -22,7 +20,7 @@ constexpr std::size_t kMostHeartbeatsInFlight = 128;
 SigningWorkload::SigningWorkload(runtime::EventLoop& loop, SigningSetup setup)
     : loop_(loop), setup_(std::move(setup)), digests_(setup_.run_id, setup_.first_slot) {}
 
-Status SigningWorkload::first_operation(chaos::ExtraOperations& extra, const chaos::Say& say,
+Status SigningWorkload::first_operation(ExtraOperations& extra, const targets::Say& say,
                                         const std::function<bool()>& cancelled) {
   const std::size_t count = endpoints().size();
   const Duration limit = std::max(kFirstSignatureLimit, answer_limit());
@@ -45,7 +43,7 @@ void SigningWorkload::begin() {
 
 // Long enough to show that a request which is still unanswered has missed every objective.
 Duration SigningWorkload::answer_limit() const {
-  const chaos::SigningObjectives& objectives = setup_.plan.objectives;
+  const SigningObjectives& objectives = setup_.plan.objectives;
   return milliseconds(std::max(objectives.outage_ms, objectives.p99_ms.value_or(0))) + seconds(2);
 }
 
@@ -53,7 +51,7 @@ Duration SigningWorkload::longest_retry() const {
   return kHeartbeat;
 }
 
-chaos::WorkloadLabels SigningWorkload::labels() const {
+WorkloadLabels SigningWorkload::labels() const {
   return {"waiting for a signature after the last fault",
           "the run ended while it was still waiting for a signature after the last fault",
           "too few members remain to sign; waiting for the last responses", "signed"};
@@ -66,8 +64,7 @@ void SigningWorkload::before_requests(const std::function<void()>& go) {
   go();
 }
 
-void SigningWorkload::submit(std::size_t endpoint, const chaos::Operation& operation,
-                             Answered done) {
+void SigningWorkload::submit(std::size_t endpoint, const Operation& operation, Answered done) {
   const SigningRequest request = request_of(operation.payload);
   if (request.is_conflict) return signer().submit(endpoint, operation, std::move(done));
   const Instant sent = loop_.now();
@@ -77,7 +74,7 @@ void SigningWorkload::submit(std::size_t endpoint, const chaos::Operation& opera
   signer().submit(endpoint, operation,
                   [this, endpoint, sent, slot = request.slot, digest = request.digest,
                    done = std::move(done)](const Result<Answer>& answer) {
-                    const bool is_signed = answer.ok() && answer->told == chaos::Told::Accepted;
+                    const bool is_signed = answer.ok() && answer->told == Told::Accepted;
                     if (is_signed && slot) digests_.note_signed(*slot);
                     if (conflicts_ && slot) conflicts_->note_answer(endpoint, *slot, sent, answer);
                     if (is_signed) note_signature(sent);
@@ -114,7 +111,7 @@ void SigningWorkload::verify(const Hash32& digest, const Answer& answer) {
 }
 
 // The slots that the last fault may have lost are requested before the next one.
-chaos::Outcomes SigningWorkload::outcomes() {
+Outcomes SigningWorkload::outcomes() {
   outcomes_.admits_fault = !conflicts_ || conflicts_->idle();
   return outcomes_;
 }
@@ -158,7 +155,7 @@ void SigningWorkload::send_heartbeat(std::size_t tried) {
     extra_->send_once(next_endpoint_++ % count, {"", digests_.extra("heartbeat")},
                       [this, tried, count](const Result<Answer>& answer) {
                         --heartbeats_in_flight_;
-                        const bool failed = !answer.ok() || answer->told != chaos::Told::Accepted;
+                        const bool failed = !answer.ok() || answer->told != Told::Accepted;
                         if (failed && tried + 1 < count) send_heartbeat(tried + 1);
                       });
   });
@@ -183,4 +180,4 @@ Duration SigningWorkload::completion_limit() const {
   return answer_limit() + seconds(30);
 }
 
-}  // namespace roulette::signing
+}  // namespace roulette::chaos::workload::signing

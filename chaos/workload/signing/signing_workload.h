@@ -14,15 +14,15 @@
 #include <string>
 #include <vector>
 
-#include "chaos/experiment/signing_plan.h"
 #include "chaos/workload/signing/digests.h"
+#include "chaos/workload/signing/signing_plan.h"
 #include "chaos/workload/signing/slot_conflicts.h"
 #include "chaos/workload/workload.h"
 
-namespace roulette::signing {
+namespace roulette::chaos::workload::signing {
 
 struct SigningSetup {
-  chaos::SigningPlan plan;
+  SigningPlan plan;
   signature::PublicKey key;
   std::string run_id;
   std::optional<std::int64_t> first_slot;  // nothing: requests have no slot
@@ -31,29 +31,29 @@ struct SigningSetup {
   bool in_sequence = false;  // outcomes() is needed
 };
 
-class SigningWorkload : public chaos::Workload, private chaos::Client {
+class SigningWorkload : public Workload, private Client {
  public:
   SigningWorkload(runtime::EventLoop& loop, SigningSetup setup);
 
-  Status first_operation(chaos::ExtraOperations& extra, const chaos::Say& say,
+  Status first_operation(ExtraOperations& extra, const targets::Say& say,
                          const std::function<bool()>& cancelled) override;
   void begin() override;
-  chaos::Generator& generator() override { return digests_; }
-  chaos::Client& client() override { return *this; }
-  chaos::Lifetime lifetime() const override { return chaos::Lifetime::Immediate; }
+  Generator& generator() override { return digests_; }
+  Client& client() override { return *this; }
+  Lifetime lifetime() const override { return Lifetime::Immediate; }
   Duration answer_limit() const override;
   std::uint64_t seed() const override { return setup_.seed; }
   Duration longest_retry() const override;
   void before_requests(const std::function<void()>& go) override;
-  chaos::Outcomes outcomes() override;
-  chaos::WorkloadLabels labels() const override;
+  Outcomes outcomes() override;
+  WorkloadLabels labels() const override;
   void ask_complete(std::function<void(Result<bool>)> done) override;
   Duration completion_limit() const override;
 
  protected:
   [[nodiscard]] const SigningSetup& setup() const { return setup_; }
   // Exists once start() has succeeded.
-  [[nodiscard]] virtual chaos::Client& signer() const = 0;
+  [[nodiscard]] virtual Client& signer() const = 0;
   // A part is down, or a fault holds a message.
   [[nodiscard]] virtual bool is_disturbed() const = 0;
   // Before every fault.
@@ -63,12 +63,12 @@ class SigningWorkload : public chaos::Workload, private chaos::Client {
 
  private:
   const std::vector<std::string>& endpoints() const override { return signer().endpoints(); }
-  void submit(std::size_t endpoint, const chaos::Operation& operation, Answered done) override;
+  void submit(std::size_t endpoint, const Operation& operation, Answered done) override;
   void query(std::size_t endpoint, const std::string& key, const std::string& id,
              Answered done) override;
 
   void note_signature(Instant sent);
-  void verify(const Hash32& digest, const chaos::Answer& answer);
+  void verify(const Hash32& digest, const Answer& answer);
   void tick();
   [[nodiscard]] bool needs_heartbeat() const;
   void send_heartbeat(std::size_t tried);
@@ -76,13 +76,13 @@ class SigningWorkload : public chaos::Workload, private chaos::Client {
   runtime::EventLoop& loop_;
   const SigningSetup setup_;
   Digests digests_;
-  chaos::ExtraOperations* extra_ = nullptr;  // once the first signature has verified
+  ExtraOperations* extra_ = nullptr;  // once the first signature has verified
   std::optional<SlotConflicts> conflicts_;
   std::optional<Instant> changed_at_;      // until a request that was sent later is signed
   std::optional<Instant> unsigned_since_;  // the first request after the latest signature
   std::optional<Instant> ending_since_;
   std::map<Hash32, Instant> first_sent_;  // in a sequence: of each digest, until it is signed
-  chaos::Outcomes outcomes_;
+  Outcomes outcomes_;
   Duration fastest_{};  // of all signatures
   std::uint64_t digests_seen_ = 0;
   Instant last_fresh_{};
@@ -90,4 +90,4 @@ class SigningWorkload : public chaos::Workload, private chaos::Client {
   runtime::Timer tick_{loop_, [this] { tick(); }};
 };
 
-}  // namespace roulette::signing
+}  // namespace roulette::chaos::workload::signing

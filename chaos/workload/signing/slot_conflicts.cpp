@@ -3,13 +3,10 @@
 
 #include <utility>
 
-#include "chaos/workload/open_loop.h"
+#include "chaos/engine/load/open_loop.h"
 
-namespace roulette::signing {
+namespace roulette::chaos::workload::signing {
 namespace {
-
-using chaos::Answer;
-using chaos::Told;
 
 constexpr std::size_t kSlotsPerFault = 4;  // of those signed last, and as many of those in flight
 constexpr std::size_t kMostRemembered = 32;
@@ -18,12 +15,12 @@ constexpr std::size_t kMostConflictsKept = 2 * kMostQueued;
 constexpr std::size_t kMostQueuedInFlight = 4;
 constexpr int kMostAttempts = 3;
 // For the response to a conflict that was sent ahead. Short enough not to make a turn late.
-constexpr Duration kLongestHold = chaos::kLateTurn - milliseconds(10);
+constexpr Duration kLongestHold = engine::kLateTurn - milliseconds(10);
 
 }  // namespace
 
-SlotConflicts::SlotConflicts(runtime::EventLoop& loop, Digests& digests,
-                             chaos::ExtraOperations& extra, std::size_t endpoints, double share)
+SlotConflicts::SlotConflicts(runtime::EventLoop& loop, Digests& digests, ExtraOperations& extra,
+                             std::size_t endpoints, double share)
     : loop_(loop), digests_(digests), extra_(extra), endpoints_(endpoints), share_(share) {}
 
 void SlotConflicts::note_answer(std::size_t endpoint, std::int64_t slot, Instant sent,
@@ -55,9 +52,9 @@ void SlotConflicts::before_requests(std::function<void()> go) {
 
 // Always the same conflict for one slot. A member that has not signed the slot commits to the first
 // digest that it sees. It would refuse a third one, and so hide that another member lost the slot.
-void SlotConflicts::send(std::size_t endpoint, std::int64_t slot, chaos::Client::Answered done) {
+void SlotConflicts::send(std::size_t endpoint, std::int64_t slot, Client::Answered done) {
   const auto [entry, is_new] = conflicts_.try_emplace(slot);
-  chaos::Operation& conflict = entry->second;
+  Operation& conflict = entry->second;
   if (is_new) conflict.payload = digests_.for_used_slot(slot);
   conflict.key = extra_.send_once(endpoint, conflict, std::move(done));
   if (conflicts_.size() > kMostConflictsKept) conflicts_.erase(conflicts_.begin());
@@ -118,4 +115,4 @@ void SlotConflicts::send_queued() {
   }
 }
 
-}  // namespace roulette::signing
+}  // namespace roulette::chaos::workload::signing

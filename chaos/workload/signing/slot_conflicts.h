@@ -16,18 +16,18 @@
 #include "chaos/workload/signing/digests.h"
 #include "common/runtime/event_loop.h"
 
-namespace roulette::signing {
+namespace roulette::chaos::workload::signing {
 
 class SlotConflicts {
  public:
   // `share` of the signed slots are requested again, whatever the faults.
-  SlotConflicts(runtime::EventLoop& loop, Digests& digests, chaos::ExtraOperations& extra,
+  SlotConflicts(runtime::EventLoop& loop, Digests& digests, ExtraOperations& extra,
                 std::size_t endpoints, double share);
 
   // ---- about the requests that are not conflicts ----
   void note_sent(std::int64_t slot) { in_flight_.insert(slot); }
   void note_answer(std::size_t endpoint, std::int64_t slot, Instant sent,
-                   const Result<chaos::Answer>& answer);
+                   const Result<Answer>& answer);
   // Calls `go` once a conflict has been sent ahead to each endpoint that may have restarted. A
   // signer that stores only its highest slot would otherwise cover a loss with the next new slot.
   void before_requests(std::function<void()> go);
@@ -54,20 +54,20 @@ class SlotConflicts {
     int attempts;
   };
   void enqueue(std::int64_t slot, std::size_t endpoint);
-  void send(std::size_t endpoint, std::int64_t slot, chaos::Client::Answered done);
+  void send(std::size_t endpoint, std::int64_t slot, Client::Answered done);
   void send_ahead(std::size_t endpoint, std::int64_t slot);
   void release();
 
   runtime::EventLoop& loop_;
   Digests& digests_;
-  chaos::ExtraOperations& extra_;
+  ExtraOperations& extra_;
   std::vector<Endpoint> endpoints_;
   double share_;
   double owed_ = 1;  // conflicts that `share_` has added up to; the first signed slot gets one
   std::multiset<std::int64_t> in_flight_;
   std::deque<std::int64_t> last_signed_;
   std::set<std::int64_t> before_faults_;
-  std::map<std::int64_t, chaos::Operation> conflicts_;  // by slot
+  std::map<std::int64_t, Operation> conflicts_;  // by slot
   std::deque<Queued> queue_;
   std::size_t queued_in_flight_ = 0;
   std::vector<std::function<void()>> waiting_;
@@ -76,4 +76,4 @@ class SlotConflicts {
   runtime::Timer deadline_{loop_, [this] { release(); }};
 };
 
-}  // namespace roulette::signing
+}  // namespace roulette::chaos::workload::signing

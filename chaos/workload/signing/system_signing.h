@@ -9,13 +9,14 @@
 #include "chaos/workload/workload.h"
 #include "common/runtime/event_loop.h"
 
-namespace roulette::system {
+namespace roulette::chaos::workload::signing {
 
 // Creates its record files in `run_dir`; starts nothing.
-[[nodiscard]] Result<chaos::UnderTest> make_signing_system(runtime::EventLoop& loop,
-                                                           const chaos::Experiment& experiment,
-                                                           const std::string& run_dir);
+[[nodiscard]] Result<UnderTest> make_signing_system(runtime::EventLoop& loop,
+                                                    const experiment::Experiment& experiment,
+                                                    const std::string& run_dir);
 // What a run would find now, a line each. Starts nothing and requests no signature.
-[[nodiscard]] Status describe_signing_system(const chaos::SystemPlan& plan, const chaos::Say& say);
+[[nodiscard]] Status describe_signing_system(const experiment::SystemPlan& plan,
+                                             const targets::Say& say);
 
-}  // namespace roulette::system
+}  // namespace roulette::chaos::workload::signing

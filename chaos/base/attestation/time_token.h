@@ -1,0 +1,39 @@
+// RFC 3161 time stamps: an authority's signed statement that a digest existed at a time.
+//
+// Invariant: a token counts only for the SHA-256 that it names. Only a certificate that the auditor
+// trusts says who issued it. Tokens are whole TimeStampResp, as `openssl ts -reply` writes them.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "common/base/bytes.h"
+#include "common/base/result.h"
+
+namespace roulette::chaos::inline base {
+
+inline constexpr std::size_t kMostTokenBytes = 1 << 20;
+
+struct TimeStamp {
+  std::string at;       // as the token says it, UTC: "20261126133000Z"
+  bool pinned = false;  // signed under a certificate that is trusted
+  std::int64_t unix_s = 0;
+};
+
+// A TimeStampReq that asks for the authority's certificate to be included.
+[[nodiscard]] std::string time_stamp_request(const Hash32& digest);
+
+// `authority`: the root certificates to trust, in PEM. If it is empty, the token is checked against
+// the certificate that it contains. Corrupt, with a message that calls the stamped data `subject`.
+[[nodiscard]] Result<TimeStamp> check_time_token(std::string_view token, const Hash32& digest,
+                                                 std::string_view authority,
+                                                 const std::string& subject);
+// The same for the envelope of a bundle.
+[[nodiscard]] Result<TimeStamp> check_time_stamp(std::string_view token, std::string_view envelope,
+                                                 std::string_view authority);
+
+// The text of a PEM file of up to 1 MiB. Usage if it has no certificate.
+[[nodiscard]] Result<std::string> read_authority_certificates(const std::string& path);
+
+}  // namespace roulette::chaos::inline base

@@ -1,0 +1,35 @@
+// A request made of the experiment file's template: placeholders filled in, secrets read, and each
+// value encoded for the place where it goes.
+//
+// Invariant: a secret is read when its request is made, and no error quotes it. Retries are
+// decided elsewhere (chaos/engine/load/load.h).
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "chaos/base/http/curl_client.h"
+#include "chaos/base/request/request_template.h"
+
+namespace roulette::chaos::inline base {
+
+// What each placeholder stands for, by its name without braces. No value has a control character.
+using RequestValues = std::map<std::string, std::string, std::less<>>;
+
+struct FilledRequest {
+  CurlRequest request;
+  std::vector<std::string> secrets;  // in each form in which a server might quote them
+};
+
+// Preflight where a secret or a file of `tls` cannot be read, or where {NAME|number} is given a
+// value that is not a number.
+[[nodiscard]] Result<FilledRequest> render(const RequestTemplate& request,
+                                           const RequestValues& values);
+
+// Everything but the unreserved characters of RFC 3986, 2.3.
+[[nodiscard]] std::string percent_encoded(std::string_view text);
+
+}  // namespace roulette::chaos::inline base

@@ -1,0 +1,91 @@
+// Holds a process before or after a chosen system call (named_call.h).
+//
+// Invariants: at most one call is held, and meanwhile the process's other intercepted calls wait
+// too. A call that is held "before" has had no effect. One that is held "after" has succeeded, and
+// its thread has not learned that. Traps and their counts outlast the process. Thread-safe.
+#pragma once
+
+#include <condition_variable>
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "chaos/base/power/named_call.h"
+
+namespace roulette::chaos::inline base::power {
+
+struct CallTrap {
+  std::string call, filter;  // as in NamedCall
+  bool after = false;
+  std::uint64_t passes = 1;  // the last of so many matching calls is held
+};
+
+struct HeldCall {
+  std::uint32_t trap = 0;
+  NamedCall call;
+};
+
+struct NotedCall {
+  NamedCall call;
+  pid_t thread = 0;
+  std::int64_t at_us = 0;  // before it was made, on the monotonic clock
+};
+
+class CallTraps {
+ public:
+  CallTraps();
+
+  // A trap is used up when it holds a call.
+  void arm(std::uint32_t id, CallTrap trap);
+  void disarm(std::uint32_t id);
+  // Calls are counted and held only while this is on. It is off at first.
+  void set_enabled(bool enabled);
+
+  // Keeps the next `most` calls for take_noted(), whether or not traps are enabled.
+  void note_calls(std::size_t most);
+  [[nodiscard]] std::vector<NotedCall> take_noted();
+
+  // Readable when take_held() has something.
+  [[nodiscard]] int fd() const { return announced_.get(); }
+  // Returns each held call once.
+  [[nodiscard]] std::optional<HeldCall> take_held();
+  // Lets the held call proceed, if there is one.
+  void release();
+  // For a process that was sent SIGSTOP: the thread stops where it is held, and proceeds after
+  // SIGCONT. With release() it would make the call first.
+  void release_into_pause();
+  // Nothing is held from now on.
+  void close();
+
+  // The handler of a CallListener. `next` handles what is not held, and may be empty.
+  [[nodiscard]] CallAnswer answer(Call& call, const CallListener::Handler& next);
+
+ private:
+  enum class Stage : std::uint8_t { Free, Chosen, Held, Released, Paused };
+  [[nodiscard]] bool is_watching(pid_t thread, bool& repeats);
+  void note(const Call& call, const NamedCall& named);
+  [[nodiscard]] std::optional<std::uint32_t> count(const NamedCall& call, bool after);
+  // Returns whether the call was released into a pause.
+  bool hold(Call& call, const HeldCall& held);
+  void end_hold(Stage how);
+
+  Callers callers_;
+  runtime::Descriptor announced_;
+  std::mutex mutex_;  // of everything below
+  std::condition_variable released_;
+  std::map<std::uint32_t, CallTrap> traps_;
+  bool enabled_ = false;
+  std::size_t notes_left_ = 0;
+  std::vector<NotedCall> noted_;
+  Stage stage_ = Stage::Free;
+  std::optional<HeldCall> untaken_;
+  CallTrap sprung_;  // the trap of the held call
+  const Call* held_ = nullptr;
+  std::set<pid_t> repeating_;  // threads that will make their held call again after a pause
+};
+
+}  // namespace roulette::chaos::inline base::power

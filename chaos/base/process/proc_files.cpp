@@ -1,0 +1,136 @@
+// See proc_files.h.
+#include "chaos/base/process/proc_files.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <fstream>
+#include <sstream>
+#include <string_view>
+
+#include <arpa/inet.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "common/base/whole_number.h"
+#include "common/runtime/descriptor.h"
+
+namespace roulette::chaos::inline base {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::size_t kHexWord = 8;
+constexpr std::size_t kMostStatBytes = 1024;  // enough for the first 23 fields
+
+// "0100007F:1F90": the address in 32-bit words, each in this machine's byte order, and the port.
+std::optional<TcpEnd> table_end(const std::string& text) {
+  const std::size_t colon = text.find(':');
+  std::array<std::uint32_t, 4> words{};
+  if (colon != kHexWord && colon != words.size() * kHexWord) return std::nullopt;
+  for (std::size_t at = 0; at < colon; at += kHexWord)
+    std::from_chars(&text[at], &text[at + kHexWord], words.at(at / kHexWord), 16);
+  std::uint16_t port = 0;
+  std::from_chars(&text[colon + 1], &text[text.size()], port, 16);
+  return tcp_end(colon == kHexWord ? AF_INET : AF_INET6, words.data(), port);
+}
+
+}  // namespace
+
+std::vector<pid_t> proc_pids(const fs::path& proc) {
+  std::vector<pid_t> out;
+  std::error_code error;
+  for (fs::directory_iterator i(proc, error), end; !error && i != end; i.increment(error)) {
+    if (const auto pid = read_whole_number<pid_t>(i->path().filename().string(), 1))
+      out.push_back(*pid);
+  }
+  std::sort(out.begin(), out.end());
+  return out;
+}
+
+fs::path proc_folder(pid_t pid) {
+  return "/proc/" + std::to_string(pid);
+}
+
+std::vector<std::string> proc_lines(const fs::path& file, char separator) {
+  std::vector<std::string> out;
+  std::ifstream in(file);
+  for (std::string line; std::getline(in, line, separator);) out.push_back(line);
+  return out;
+}
+
+std::string proc_link(const fs::path& link) {
+  std::error_code unreadable;
+  return fs::read_symlink(link, unreadable).string();
+}
+
+std::optional<ProcStat> proc_stat(pid_t pid) {
+  // Each kill reads this file of every process several times, so it does without streams.
+  const std::string path = "/proc/" + std::to_string(pid) + "/stat";
+  const runtime::Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  std::array<char, kMostStatBytes> buffer{};
+  const ssize_t size = file ? ::read(file.get(), buffer.data(), buffer.size()) : -1;
+  const std::string_view text(buffer.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
+  // The name is in parentheses and may contain anything, parentheses too.
+  std::size_t space = text.rfind(')');
+  if (space == std::string_view::npos) return std::nullopt;
+  std::array<std::string_view, 23> fields{};  // numbered as in proc(5)
+  ++space;
+  for (std::size_t i = 3; i < fields.size(); ++i) {
+    const std::size_t start = space + 1;
+    space = text.find(' ', start);
+    if (space == std::string_view::npos || space == start) return std::nullopt;
+    fields[i] = text.substr(start, space - start);
+  }
+  const auto take = [&](std::size_t field, auto& number) {
+    const std::string_view digits = fields[field];
+    return std::from_chars(digits.data(), digits.data() + digits.size(), number).ec == std::errc();
+  };
+  ProcStat out{fields[3].front()};
+  const bool complete = take(4, out.parent) && take(9, out.flags) && take(14, out.user_ticks) &&
+                        take(15, out.system_ticks) && take(22, out.start_ticks);
+  return complete ? std::optional(out) : std::nullopt;
+}
+
+TcpEnd tcp_end(int family, const void* address, std::uint16_t port) {
+  constexpr std::string_view kMapped = "::ffff:";  // IPv4 on an IPv6 socket, as Java binds
+  std::array<char, INET6_ADDRSTRLEN> buffer{};
+  ::inet_ntop(family, address, buffer.data(), buffer.size());
+  const std::string host = buffer.data();
+  if (host.starts_with(kMapped) && host.find('.') != std::string::npos)
+    return {host.substr(kMapped.size()), port};
+  return {family == AF_INET ? host : "[" + host + "]", port};
+}
+
+std::vector<TcpSocket> tcp_sockets(const fs::path& folder) {
+  std::vector<TcpSocket> out;
+  for (const char* table : {"net/tcp", "net/tcp6"}) {
+    for (const std::string& line : proc_lines(folder / table)) {
+      std::istringstream row(line);
+      std::string skip, near, far;
+      unsigned state = 0;
+      std::uint64_t inode = 0;  // stays 0 for the heading, and for a socket that nobody has open
+      row >> skip >> near >> far >> std::hex >> state >> std::dec;
+      row >> skip >> skip >> skip >> skip >> skip >> inode;
+      const std::optional<TcpEnd> local = table_end(near), remote = table_end(far);
+      if (inode != 0 && local && remote) out.push_back({inode, *local, *remote, state});
+    }
+  }
+  return out;
+}
+
+std::set<std::uint64_t> socket_inodes(const fs::path& folder) {
+  constexpr std::string_view kPrefix = "socket:[";
+  std::set<std::uint64_t> out;
+  std::error_code error;
+  for (fs::directory_iterator i(folder / "fd", error), end; !error && i != end;
+       i.increment(error)) {
+    const std::string link = proc_link(i->path());
+    if (!link.starts_with(kPrefix)) continue;
+    const std::string number = link.substr(kPrefix.size(), link.size() - kPrefix.size() - 1);
+    if (const auto inode = read_whole_number<std::uint64_t>(number)) out.insert(*inode);
+  }
+  return out;
+}
+
+}  // namespace roulette::chaos::inline base

@@ -1,0 +1,35 @@
+// The files that processes of this machine run, by SHA-256 (docs/TESTED_SOFTWARE.md).
+//
+// Invariant: an executable is read through its process. A script has a hash only if it is older
+// than its process. Every failure becomes an item with a `problem`. Blocks; any thread.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include <sys/types.h>
+
+#include <nlohmann/json_fwd.hpp>
+
+namespace roulette::chaos::inline base {
+
+struct SoftwareItem {
+  std::string kind;  // "version", "image", "executable" or "script"
+  std::string name;
+  std::string value;         // the version, or "sha256:HEX"
+  std::string problem = {};  // why there is no value
+  auto operator<=>(const SoftwareItem&) const = default;
+};
+using Software = std::vector<SoftwareItem>;
+
+// As in environment.json. from_json() throws nlohmann::json::exception.
+void to_json(nlohmann::json& out, const SoftwareItem& item);
+void from_json(const nlohmann::json& in, SoftwareItem& item);
+
+[[nodiscard]] SoftwareItem executable_of(pid_t pid);
+// Of these processes and their descendants, sorted and without repetitions.
+[[nodiscard]] Software software_of_trees(const std::vector<pid_t>& roots);
+// `id`, as a container engine or a kubelet reports it, ends in the digest.
+[[nodiscard]] SoftwareItem image_item(const std::string& name, const std::string& id);
+
+}  // namespace roulette::chaos::inline base

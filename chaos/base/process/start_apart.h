@@ -1,0 +1,36 @@
+// Starts a program that outlives us: a part of the user's system, or a tap.
+//
+// Invariant: it is in a session of its own, so neither Ctrl-C nor our end is its end; it reads
+// nothing, and what it says is appended to `log`.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <sys/types.h>
+
+#include "chaos/base/process/held_process.h"
+#include "chaos/base/process/spawner.h"
+#include "common/base/result.h"
+
+namespace roulette::chaos::inline base {
+
+// A number that all descendants of a program inherit, also those that daemonize.
+enum class Lineage : std::uint64_t { None = 0 };
+[[nodiscard]] Lineage new_lineage();
+
+// `words[0]` is looked up on PATH. Preflight when it cannot be started.
+[[nodiscard]] Result<pid_t> start_apart(std::vector<std::string> words, const std::string& log,
+                                        Lineage lineage = Lineage::None);
+
+// The same; with `calls`, these system calls of it are intercepted.
+[[nodiscard]] Result<Spawned> start_watched(std::vector<std::string> words, const std::string& log,
+                                            Lineage lineage,
+                                            const std::optional<power::WatchedCalls>& calls);
+
+// The processes of a lineage whose parent is not of it: the program and what has detached from it.
+[[nodiscard]] std::vector<HeldProcess> roots_of(Lineage lineage);
+
+}  // namespace roulette::chaos::inline base

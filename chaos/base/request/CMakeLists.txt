@@ -1,0 +1,2 @@
+# HTTP requests and addresses as an experiment file describes them. Pure.
+chaos_module(request_template.cpp web_address.cpp)

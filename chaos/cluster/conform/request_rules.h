@@ -1,0 +1,24 @@
+// The rules that show in a signer's answers. Each is tried in its first life and after a restart;
+// those that take a shape are tried with every shape. Their texts are in signer_rules.cpp.
+#pragma once
+
+#include "chaos/cluster/conform/examiner.h"
+
+namespace roulette::chaos::cluster::conform::rules {
+
+void greeting(Examiner& exam);
+void journal_check_first(Examiner& exam);
+void coordinators_only(Examiner& exam);
+void nonce_pool(Examiner& exam);
+void journal_head(Examiner& exam, Shape shape);
+void signs_payments(Examiner& exam, Shape shape);
+void nonce_signs_once(Examiner& exam, Shape shape);
+void nonce_of_connection(Examiner& exam, Shape shape);
+void one_outpoint(Examiner& exam, Shape shape);
+void one_withdrawal(Examiner& exam, Shape shape);
+void own_group(Examiner& exam, Shape shape);
+void well_formed(Examiner& exam, Shape shape);
+void own_limits(Examiner& exam, Shape shape);
+void asked_by_client(Examiner& exam, Shape shape);
+
+}  // namespace roulette::chaos::cluster::conform::rules

@@ -1,0 +1,116 @@
+// The cluster's latencies and stalls: see timelines.h.
+#include <algorithm>
+#include <utility>
+
+#include "chaos/cluster/judge/checkers.h"
+#include "chaos/cluster/judge/timelines.h"
+#include "chaos/judge/time_search.h"
+
+namespace roulette::chaos::cluster {
+namespace {
+
+// session_opened to aggregated, of each withdrawal's first completed session.
+std::vector<judge::Wait> signing_waits(const History& history) {
+  scratch::Index<std::pair<scratch::Text, scratch::Text>, std::int64_t>
+      opened;  // by boot and session
+  for (const SessionOpened& e : history.events.opened)
+    opened.emplace(std::pair{e.boot, e.session_digest}, e.t_us);
+  scratch::Set<scratch::Text> done;
+  std::vector<judge::Wait> out;
+  for (const Aggregated& e : history.events.aggregated) {
+    const auto found = opened.find({e.boot, e.session_digest});
+    if (found != opened.end() && done.insert(e.withdrawal_id).second)
+      out.push_back({found->second, e.t_us});
+  }
+  const auto end_us = judge::unanswered_until(history);
+  for (const SessionOpened& e : history.events.opened) {
+    if (end_us && done.insert(e.withdrawal_id).second)
+      out.push_back({e.t_us, std::max(e.t_us, *end_us), true});
+  }
+  return out;
+}
+
+// The node has it. An answer that was lost with its node is followed by one that says so.
+bool accepted(scratch::Text outcome) {
+  return outcome == "accepted" || outcome == "already-in-mempool" || outcome == "already-confirmed";
+}
+
+judge::Reply coordinator_reply(const judge::Operation& op) {
+  return {op.ok(), op.state == "rejected" || op.client_error(), op.unanswered || op.status >= 500,
+          op.state};
+}
+
+scratch::Index<scratch::Text, std::int64_t> times_by_key(
+    const History& history, const scratch::Index<scratch::Text, std::int64_t>& by_id) {
+  scratch::Index<scratch::Text, std::int64_t> out;
+  const auto ids = ids_by_key(history);
+  for (const auto& [key, id] : ids.in_any_order()) {
+    if (const auto found = by_id.find(id); found != by_id.end()) out.emplace(key, found->second);
+  }
+  return out;
+}
+
+}  // namespace
+
+scratch::Index<scratch::Text, std::int64_t> first_held(const History& history) {
+  scratch::Index<scratch::Text, std::int64_t> out;
+  for (const BroadcastResult& e : history.events.broadcast_results) {
+    if (accepted(e.outcome)) out.emplace(e.withdrawal_id, e.t_us);
+  }
+  return out;
+}
+
+judge::Progress progress_until(const History& history,
+                               const scratch::Index<scratch::Text, std::int64_t>& by_id) {
+  judge::Progress out{coordinator_reply, times_by_key(history, by_id), {}};
+  // The sender of a payment may have died before it logged that.
+  const auto paid = payments_by_key(history);
+  for (const auto& [key, payments] : paid.in_any_order()) out.paid.insert(key);
+  return out;
+}
+
+void measure_cluster(const History& history, judge::Verdict& verdict) {
+  const judge::PhaseSamples signing =
+      judge::samples_by_phase(history.events, signing_waits(history));
+  verdict.signing_undisturbed = judge::quantiles_of(signing.undisturbed);
+  verdict.signing_disturbed = judge::quantiles_of(signing.disturbed);
+  judge::measure_payments(history, progress_until(history, first_held(history)), verdict);
+}
+
+std::optional<double> undisturbed_signed_p99_ms(const History& history) {
+  std::vector<judge::Wait> waits =
+      judge::payment_waits(history, progress_until(history, first_signed(history)));
+  const auto pauses =
+      judge::pauses_of(history.events);  // they say nothing of how long signing takes
+  std::erase_if(waits, [&](const judge::Wait& wait) {
+    return wait.unanswered || !pauses.touching(wait.start_us, wait.end_us).empty();
+  });
+  const judge::Quantiles calm =
+      judge::quantiles_of(judge::samples_by_phase(history.events, waits).undisturbed);
+  return calm.n == 0 ? std::nullopt : std::optional(calm.p99);
+}
+
+std::vector<judge::Interval> signing_stalls(const History& history, judge::Interval within) {
+  scratch::Index<scratch::Text, judge::Interval>
+      owed;  // by key: until it was signed, or refused for good
+  for (const judge::FirstInvoke& op : judge::first_invokes(history))
+    owed[op.key] = {op.invoked_us, judge::kForever};
+  for (const judge::Operation& op : history.operations) {
+    if (owed.contains(op.key) && !op.get() && !op.conflict() && coordinator_reply(op).refused)
+      owed[op.key].to = std::min(owed[op.key].to, op.answered_us);
+  }
+  std::vector<std::int64_t> signed_us;
+  const auto times = times_by_key(history, first_signed(history));
+  for (const auto& [key, at_us] : times.in_any_order()) {
+    if (owed.contains(key)) signed_us.push_back(owed[key].to = std::max(at_us, owed[key].from));
+  }
+  std::vector<judge::Interval> waiting, out;
+  for (const auto& [key, time] : owed.in_any_order()) waiting.push_back(time);
+  for (const judge::Interval& stall : judge::stalls_between(waiting, signed_us)) {
+    const judge::Interval clipped{std::max(stall.from, within.from), std::min(stall.to, within.to)};
+    if (clipped.from < clipped.to) out.push_back(clipped);
+  }
+  return out;
+}
+
+}  // namespace roulette::chaos::cluster

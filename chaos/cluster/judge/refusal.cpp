@@ -1,0 +1,210 @@
+// safe-refusal: with fewer than t signers nothing is signed and nothing new accepted; what was
+// accepted resumes.
+//
+// Invariant: a loss is counted from the moment the tool *saw* the last victim dead or stopped, so
+// that a signal on its way is nobody's fault; detection may take kDetectionUs (400 ms of silence, a
+// ping, a busy machine), not more.
+#include <algorithm>
+
+#include "chaos/cluster/judge/checkers.h"
+#include "chaos/cluster/judge/timelines.h"
+#include "chaos/judge/time_search.h"
+
+namespace roulette::chaos::cluster {
+namespace {
+
+constexpr std::int64_t kDetectionUs = 1'000'000;
+constexpr std::int64_t kLeastExercisedUs = 500'000;  // of refusing, after detection
+
+class Refusal {
+ public:
+  Refusal(const History& history, const std::vector<judge::Interval>& losses, judge::Findings& out)
+      : history_(history), losses_(losses), out_(out), affected_(losses.size()) {
+    if (losses.empty()) return;
+    for (const judge::Operation& op : history.operations) {
+      if (op.get() || op.conflict()) continue;
+      const auto [found, first] = first_sent_.emplace(op.key, op.invoked_us);
+      if (!first) found->second = std::min(found->second, op.invoked_us);
+    }
+    for (const ShareEvent& e : history.events.released) shares_[e.session_digest].push_back(&e);
+    for (const Aggregated& e : history.events.aggregated)
+      completed_[e.session_digest].push_back(&e);
+    find_new_keys();
+    find_commands();
+    find_open_payments();
+  }
+
+  void check() {
+    for (std::size_t i = 0; i < losses_.size(); ++i) {
+      check_sessions(losses_[i]);
+      check_new_keys(losses_[i], affected_[i]);
+      check_commands(losses_[i], affected_[i]);
+      check_resumed(affected_[i]);
+    }
+  }
+
+  [[nodiscard]] std::uint64_t refused() const { return refused_; }
+
+ private:
+  // The records that one loss concerns, in the order of their files.
+  struct Proposal {
+    judge::At at;
+    scratch::Text key;
+    std::int64_t t_us = 0;
+  };
+  struct Affected {
+    std::vector<const judge::Operation*> new_keys, open;
+    std::vector<Proposal> proposals;
+  };
+
+  // Of the losses that began at `began_by` or earlier and ended later than `ended_after`.
+  std::span<Affected> affected(std::int64_t began_by, std::int64_t ended_after) {
+    const auto first = std::ranges::upper_bound(losses_, ended_after, {}, &judge::Interval::to);
+    const auto end =
+        std::ranges::upper_bound(first, losses_.end(), began_by, {}, &judge::Interval::from);
+    return {affected_.begin() + (first - losses_.begin()), static_cast<std::size_t>(end - first)};
+  }
+
+  static std::int64_t detected(const judge::Interval& loss) { return loss.from + kDetectionUs; }
+
+  void check_sessions(const judge::Interval& loss) {
+    for (const SessionOpened& session :
+         judge::events_between(history_.events.opened, loss.from, loss.to - 1)) {
+      out_.checked();
+      for (const Aggregated* e : completed_[session.session_digest]) {
+        if (e->boot != session.boot || e->t_us >= loss.to) continue;
+        out_.violation(
+            e->at, {"signed-without-quorum",
+                    {{"session", session.session_digest}, {"opened", history_.ref(session.at)}}});
+      }
+      if (session.t_us < detected(loss)) continue;
+      for (const ShareEvent* e : shares_[session.session_digest]) {
+        if (e->t_us >= loss.to) continue;
+        out_.violation(e->at, {"share-without-quorum",
+                               {{"process", e->process},
+                                {"session", session.session_digest},
+                                {"after_ms", (session.t_us - loss.from) / 1000},
+                                {"opened", history_.ref(session.at)}}});
+      }
+    }
+  }
+
+  void find_new_keys() {
+    for (const judge::Operation& op : history_.operations) {
+      if (op.get() || op.conflict() || !op.answered) continue;
+      for (Affected& one : affected(first_sent_.at(op.key) - kDetectionUs, op.answered_us))
+        one.new_keys.push_back(&op);
+    }
+  }
+
+  void check_new_keys(const judge::Interval& loss, const Affected& records) {
+    for (const judge::Operation* request : records.new_keys) {
+      const judge::Operation& op = *request;
+      if (op.ok()) {
+        out_.violation(op.answer_at, {"accepted-without-quorum",
+                                      {{"key", op.key},
+                                       {"status", op.status},
+                                       {"after_ms", (op.answered_us - loss.from) / 1000}}});
+      } else if (op.status == 503 && op.problem.contains("quorum-lost")) {
+        out_.checked();
+        ++refused_;
+      } else if (op.status < 500) {
+        out_.violation(op.answer_at,
+                       {"refused-with-other-status", {{"key", op.key}, {"status", op.status}}});
+      }
+    }
+  }
+
+  // Refused before anything is proposed: no Withdraw was stamped meanwhile.
+  void check_commands(const judge::Interval& loss, const Affected& records) {
+    for (const Proposal& one : records.proposals) {
+      out_.violation(one.at, {"proposed-without-quorum",
+                              {{"key", one.key}, {"after_ms", (one.t_us - loss.from) / 1000}}});
+    }
+  }
+
+  void find_commands() {
+    const Replica* replica = history_.reference();
+    const auto offset = wall_offset();
+    if (!offset) return;
+    for (const LedgerEntry& entry : replica->entries) {
+      for (const LedgerCommand& c : entry.commands) {
+        if (c.command != "withdraw" || c.outcome != "applied" || c.requested_at_us == 0) continue;
+        const std::int64_t at = c.requested_at_us - *offset;
+        const auto sent = first_sent_.find(c.key);
+        if (sent == first_sent_.end()) continue;
+        for (Affected& one : affected(std::min(sent->second, at) - kDetectionUs, at))
+          one.proposals.push_back({entry.at, c.key, at});
+      }
+    }
+  }
+
+  // Unix time less CLOCK_MONOTONIC, as the tool saw it.
+  std::optional<std::int64_t> wall_offset() const {
+    for (const judge::Phase& phase : history_.events.phases) {
+      if (phase.wall_us != 0) return phase.wall_us - phase.t_us;
+    }
+    return std::nullopt;
+  }
+
+  void find_open_payments() {
+    if (history_.lasting_quorum_loss() || history_.interrupted) return;
+    const auto done = first_signed(history_);
+    for (const WithdrawalRow& row : history_.reference()->withdrawals) {
+      if (!row.signed_tx.empty()) in_ledger_.insert(row.withdrawal_id);
+    }
+    for (const judge::Operation& op : history_.operations) {
+      if (op.conflict() || !op.ok() || op.state == "rejected" || op.id.empty()) continue;
+      const auto at = done.find(op.id);
+      for (Affected& one :
+           affected(at == done.end() ? judge::kForever : at->second, op.answered_us))
+        one.open.push_back(&op);
+    }
+  }
+
+  // What was accepted before the heal and not signed before the loss is signed in the end.
+  void check_resumed(const Affected& records) {
+    scratch::Set<scratch::Text> seen;
+    for (const judge::Operation* op : records.open) {
+      if (!seen.insert(op->id).second) continue;
+      out_.checked();
+      if (!in_ledger_.contains(op->id))
+        out_.violation(op->answer_at, {"not-resumed", {{"key", op->key}}});
+    }
+  }
+
+  const History& history_;
+  const std::vector<judge::Interval>& losses_;
+  judge::Findings& out_;
+  std::vector<Affected> affected_;  // by loss
+  scratch::Set<scratch::Text> in_ledger_;
+  scratch::Index<scratch::Text, std::int64_t> first_sent_;
+  scratch::Index<scratch::Text, std::vector<const ShareEvent*>> shares_;
+  scratch::Index<scratch::Text, std::vector<const Aggregated*>> completed_;
+  std::uint64_t refused_ = 0;
+};
+
+}  // namespace
+
+void check_safe_refusal(const History& history, judge::Findings& out) {
+  const auto within = judge::phases_of(history.events).load_and_drain();
+  if (!within) return out.inconclusive({"load-start-unknown"});
+  const auto losses = Timelines(history).quorum_lost(history.experiment.cluster, *within);
+  Refusal refusal(history, losses, out);
+  refusal.check();
+  std::size_t long_enough = 0;
+  for (const judge::Interval& loss : losses) {
+    long_enough +=
+        loss.to == judge::kForever || loss.to - loss.from >= kDetectionUs + kLeastExercisedUs ? 1
+                                                                                              : 0;
+  }
+  if (long_enough == 0) {
+    out.not_exercised(
+        {"quorum-never-lost", {{"least_ms", (kDetectionUs + kLeastExercisedUs) / 1000}}});
+  } else if (refusal.refused() == 0) {
+    out.inconclusive({"no-refusal-seen"});
+  }
+  out.note({"quorum-losses", {{"losses", long_enough}, {"refusals", refusal.refused()}}});
+}
+
+}  // namespace roulette::chaos::cluster

@@ -1,0 +1,2 @@
+# The kill matrix on real processes.
+chaos_module(cell_payments.cpp cell_run.cpp matrix_cluster.cpp stranger.cpp)

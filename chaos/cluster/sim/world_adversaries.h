@@ -1,0 +1,66 @@
+// Coordinators that ask signers for what they must refuse.
+//
+// Invariant: a liar has what its place gives it (its connections, the nonces handed to them, what
+// it saw) and the other parties' real machines; it never gets their secrets. All it asks for here
+// must be refused, so the judge's rules hold for the honest ones unchanged: what only a binding
+// forbids is asked of who is bound, what the policy forbids of anybody. A coordinator that binds
+// coins to a payment of its own before anybody else does lies only where clients sign: elsewhere
+// signers cannot tell it from an honest one (docs/THREAT_MODEL.md).
+#pragma once
+
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "chaos/cluster/sim/world_part.h"
+#include "chaos/cluster/sim/world_seats.h"
+#include "common/bitcoin/transaction.h"
+
+namespace roulette::chaos::cluster::sim {
+
+class Eavesdropper;
+class Forgers;
+class Network;
+class Windows;
+
+class LyingCoordinators : Part {
+ public:
+  LyingCoordinators(Ground& ground, Seats& seats, const Windows& windows, Network& network,
+                    Eavesdropper& heard, Forgers& forgers)
+      : Part(ground),
+        seats_(seats),
+        windows_(windows),
+        network_(network),
+        heard_(heard),
+        forgers_(forgers) {}
+
+  // Before the run, where any will lie: then all that coordinators send and get is overheard.
+  void listen() { listening_ = true; }
+  void see_sent(ProcessName coordinator, wire::Message& message);  // a liar may change its own
+  void see_received(ProcessName coordinator, ProcessName from, const wire::Message& message);
+  // A signer's record is applied and not durable yet: a conflicting request meets it.
+  void hurry(const SignerSeat& signer, const signer::Record& record);
+
+  void lie_during(std::uint64_t window);  // now and then, until it is over
+
+ private:
+  using Asked = std::pair<Hash32, std::size_t>;  // a session, and the signer asked
+  void attack(CoordinatorSeat& liar, std::uint32_t amount);
+  void attack_across_epochs(CoordinatorSeat& liar, std::uint16_t target, wire::SignRequest request);
+  [[nodiscard]] std::optional<bool> spoil(wire::SignRequest& request, CoordinatorLie as,
+                                          std::uint16_t liar, std::uint16_t target);
+  [[nodiscard]] std::optional<bool> mix(wire::SignRequest& request, std::uint16_t target);
+  [[nodiscard]] bool twist(wire::SignRequest& request, CoordinatorLie as);
+  void twist_unrequested(wire::SignRequest& request, bitcoin::Transaction& tx);
+  void forge(const wire::SignRequest& request);
+
+  Seats& seats_;
+  const Windows& windows_;
+  Network& network_;
+  Eavesdropper& heard_;
+  Forgers& forgers_;
+  bool listening_ = false;
+  std::set<Asked> tolerated_;  // mixtures with a nonce that was fresh
+};
+
+}  // namespace roulette::chaos::cluster::sim

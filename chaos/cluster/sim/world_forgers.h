@@ -1,0 +1,54 @@
+// Coordinators that break one rule at a time: whom they tell, when, and with which nonces. What
+// they say is forged_request.h's and forged_command.h's.
+//
+// Invariant: a liar has what its place gives it (its connections, the nonces handed to them, what
+// it saw, the books) and a client's stolen key; never the signers' secrets. What the wire's codec
+// refuses it cannot say.
+#pragma once
+
+#include <optional>
+
+#include "chaos/cluster/sim/forged_request.h"
+#include "chaos/cluster/sim/world_part.h"
+#include "chaos/cluster/sim/world_seats.h"
+
+namespace roulette::chaos::cluster::sim {
+
+class Eavesdropper;
+class Network;
+class Windows;
+class Witness;
+
+class Forgers : Part {
+ public:
+  Forgers(Ground& ground, const Insider& insider, const Seats& seats, const Windows& windows,
+          Network& network, Witness& witness, Eavesdropper& heard)
+      : Part(ground),
+        insider_(insider),
+        seats_(seats),
+        windows_(windows),
+        network_(network),
+        witness_(witness),
+        heard_(heard) {}
+
+  void deceive(CoordinatorSeat& liar, CoordinatorLie as);  // signers, or the ledger
+  void flood(CoordinatorSeat& liar, CoordinatorLie as, std::uint16_t signer,
+             const signer::SigningRecord& signing);
+  void forge_while_signing(CoordinatorSeat& liar, CoordinatorLie as);
+  void falsify_heads(ProcessName coordinator, wire::Message& message) const;
+
+ private:
+  void ask_signer(CoordinatorSeat& liar, SignerId target, wire::SignRequest request);
+  [[nodiscard]] std::optional<SignerId> whom_to_ask(const CoordinatorSeat& liar, CoordinatorLie as,
+                                                    const wire::SignRequest& heard);
+  void forge_command(CoordinatorSeat& liar, CoordinatorLie as);
+
+  const Insider& insider_;
+  const Seats& seats_;
+  const Windows& windows_;
+  Network& network_;
+  Witness& witness_;
+  Eavesdropper& heard_;
+};
+
+}  // namespace roulette::chaos::cluster::sim

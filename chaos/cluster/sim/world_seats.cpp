@@ -1,0 +1,50 @@
+// Names of places, and seats by name: see world_seats.h.
+#include "chaos/cluster/sim/world_seats.h"
+
+namespace roulette::chaos::cluster::sim {
+
+std::string Place::text() const {
+  return std::string(role_name(role)) + "." + effect + "." + subject;
+}
+
+bool Place::is(std::string_view point) const {
+  const std::string_view first = effect;
+  return point.size() > first.size() && point.substr(0, first.size()) == first &&
+         point[first.size()] == '.' && point.substr(first.size() + 1) == subject;
+}
+
+bool Place::chatter() const {
+  // Asked at every place: most differ in the first letter.
+  if (std::string_view("clsgb").find(subject[0]) == std::string_view::npos) return false;
+  const std::string_view what = subject;
+  return what == "coordinator_heartbeat" || what == "ledger_heartbeat" || what == "signer_ping" ||
+         what == "signer_status" || what == "get_tip" || what == "get_mempool" || what == "barrier";
+}
+
+Seats::Seats(const WorldOptions& options)
+    : signers(options.shape.signers),
+      coordinators(options.shape.coordinators),
+      ledgers(options.shape.ledgers) {
+  const auto name_all = [&options](auto& seats, Role role) {
+    std::uint16_t index = 0;
+    for (Seat& seat : seats) {
+      seat.name = {role, index++};
+      const auto stream = static_cast<std::uint64_t>(role) << 16 | seat.name.index;
+      seat.entropy = std::make_unique<SimEntropy>(options.seed * 1'000'003 + stream);
+    }
+  };
+  name_all(signers, Role::Signer);
+  name_all(coordinators, Role::Coordinator);
+  name_all(ledgers, Role::Ledger);
+}
+
+Seat* Seats::find(ProcessName name) {
+  const auto in = [&](auto& seats) -> Seat* {
+    return name.index < seats.size() ? &seats[name.index] : nullptr;
+  };
+  if (name.role == Role::Signer) return in(signers);
+  if (name.role == Role::Coordinator) return in(coordinators);
+  return name.role == Role::Ledger ? in(ledgers) : nullptr;
+}
+
+}  // namespace roulette::chaos::cluster::sim

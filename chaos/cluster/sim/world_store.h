@@ -1,0 +1,49 @@
+// Replicas' orders to the log's store: snapshots and trims.
+//
+// Invariant: the store acts on its way, whether or not its asker lives to hear of it. What it
+// keeps, and what it refuses, is ordered_log.h's.
+#pragma once
+
+#include <functional>
+
+#include "chaos/cluster/sim/world_part.h"
+#include "chaos/cluster/sim/world_seats.h"
+
+namespace roulette::chaos::cluster::sim {
+
+class Network;
+class OrderedLog;
+class Processes;
+class Windows;
+class Witness;
+
+class StoreOrders : Part {
+ public:
+  StoreOrders(Ground& ground, Windows& windows, OrderedLog& log, Network& network,
+              Processes& processes, Witness& witness)
+      : Part(ground),
+        windows_(windows),
+        log_(log),
+        network_(network),
+        processes_(processes),
+        witness_(witness) {}
+
+  void compute(LedgerSeat& seat, const ledger::Compute& order);
+  void store_chunk(LedgerSeat& seat, const ledger::StoreChunk& order);
+  void store_manifest(LedgerSeat& seat, const ledger::StoreManifest& order);
+  void read_snapshot(LedgerSeat& seat, const ledger::ReadSnapshot& order);
+  void trim(LedgerSeat& seat, const ledger::TrimLog& order);
+  void store_page(LedgerSeat& seat, const ledger::StorePage& order);
+  void read_page(LedgerSeat& seat, const ledger::ReadPage& order);
+
+ private:
+  void store(LedgerSeat& seat, std::uint64_t order, std::function<bool()> action);
+
+  Windows& windows_;
+  OrderedLog& log_;
+  Network& network_;
+  Processes& processes_;
+  Witness& witness_;
+};
+
+}  // namespace roulette::chaos::cluster::sim

@@ -1,0 +1,3 @@
+# The engine: one experiment from its file to its verdict.
+chaos_module(fault_record.cpp fault_sequence.cpp faults.cpp kpi_watch.cpp preflight.cpp run.cpp
+  run_alarms.cpp run_end.cpp stop_rules.cpp subjects.cpp)

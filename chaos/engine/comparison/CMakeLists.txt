@@ -1,0 +1,2 @@
+# The variants of one experiment, and their metrics side by side. Pure.
+chaos_module(compare.cpp comparison.cpp comparison_report.cpp system_variants.cpp)

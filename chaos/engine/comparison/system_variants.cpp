@@ -1,0 +1,161 @@
+// See system_variants.h.
+#include "chaos/engine/comparison/system_variants.h"
+
+#include <algorithm>
+#include <filesystem>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/experiment/document_text.h"
+#include "chaos/experiment/outline.h"
+#include "chaos/experiment/schedule.h"
+#include "chaos/experiment/system_faults.h"
+#include "chaos/experiment/system_plan.h"
+#include "chaos/experiment/yaml_tree.h"
+#include "chaos/workload/signing/signing_plan.h"
+#include "common/base/strings.h"
+
+namespace roulette::chaos::engine {
+namespace {
+
+using nlohmann::json;
+
+constexpr char kExtension[] = "/extensions/0";
+
+Result<json> document_of(const experiment::Experiment& file) {
+  json document;
+  const Result<experiment::LineMap> lines = experiment::parse_yaml(file.text, file.path, document);
+  if (!lines) return lines.error();
+  return document;
+}
+
+class SystemDeriver {
+ public:
+  SystemDeriver(const experiment::Experiment& reference, const json& document)
+      : reference_(reference), shared_(document.at(json::json_pointer(kExtension))) {}
+
+  [[nodiscard]] Result<Variant> derive(const experiment::Experiment& file) const {
+    Result<json> document = document_of(file);
+    if (!document) return document.error();
+    Variant out;
+    out.name = std::filesystem::path(file.path).stem().string();
+    json& extension = document->at(json::json_pointer(kExtension));
+    extension["seed"] = reference_.seed;
+    extension["workload"] = shared_.at("workload");
+    extension["workload"]["duration_s"] = reference_.workload.duration_s;
+    extension["faults"] = faults_for(file);
+    extension["floor"] = {{"settled", 1}};
+    if (std::ranges::any_of(reference_.faults, [](auto& rule) { return !rule.probe.empty(); }))
+      out.notes.emplace_back("probes are left out, because they depend on the quorum");
+    if (&file != &reference_ && !file.faults.empty())
+      out.notes.push_back("its own faults are replaced by those of " + reference_.path);
+    Result<experiment::Experiment> parsed =
+        experiment::parse_experiment(experiment::json_document(*document), file.path);
+    if (!parsed)
+      return parsed.error().with_context("under the faults of " + reference_.path +
+                                         " (line numbers are of the combined file)");
+    out.experiment = std::move(parsed).value();
+    describe(*file.system, out);
+    return out;
+  }
+
+ private:
+  static void describe(const experiment::SystemPlan& system, Variant& out) {
+    out.scheme = system.signing ? system.signing->scheme : "payments";
+    out.shape = counted(system.parts.size(), "part");
+    if (!system.signing) return;
+    const workload::signing::QuorumPlan& quorum = system.signing->quorum;
+    out.shape = std::to_string(quorum.threshold) + " of " + counted(quorum.parts.size(), "member");
+  }
+
+  [[nodiscard]] std::string counterpart(const std::string& part,
+                                        const experiment::Experiment& file) const {
+    const std::vector<std::string> own = experiment::member_limit(reference_).members;
+    const std::vector<std::string> other = experiment::member_limit(file).members;
+    const auto found = std::ranges::find(own, part);
+    if (found == own.end()) return part;
+    return other.at(static_cast<std::size_t>(found - own.begin()) % other.size());
+  }
+
+  [[nodiscard]] json target_for(const experiment::FaultInstance& fault,
+                                const experiment::Experiment& file) const {
+    std::vector<std::string> parts;
+    for (const targets::Victim& victim : fault.victims) {
+      const std::string part = counterpart(victim.name, file);
+      if (std::ranges::count(parts, part) == 0) parts.push_back(part);
+    }
+    return parts.size() == 1 ? json{{"part", parts.front()}} : json{{"parts", parts}};
+  }
+
+  [[nodiscard]] json faults_for(const experiment::Experiment& file) const {
+    json out = json::array();
+    for (const experiment::FaultInstance& fault : experiment::draw_schedule(reference_).instances) {
+      const experiment::FaultRule& drawn_from = reference_.faults.at(fault.rule);
+      if (!drawn_from.probe.empty()) continue;
+      json rule = shared_.at("faults").at(fault.rule);
+      // `member` is drawn from each variant's own quorum, so that it can hit all of them.
+      const json& target = rule.at("target");
+      if (target.is_object() && drawn_from.target.tap.empty() &&
+          !experiment::is_found_late(drawn_from.target.part))
+        rule["target"] = target_for(fault, file);
+      if (fault.trigger_process) {
+        const std::string& by = fault.trigger_process->name;  // a tap, or a part's system call
+        rule["trigger"]["point"] = counterpart(by, file) + fault.point.substr(by.size());
+      } else {
+        rule["trigger"] = {{"at_ms", fault.at_ms.value_or(0)}};
+      }
+      out.push_back(std::move(rule));
+    }
+    return out;
+  }
+
+  const experiment::Experiment& reference_;
+  const json& shared_;
+};
+
+Status check_comparable(const std::vector<experiment::Experiment>& files) {
+  if (files.size() > kMaxComparedFiles)
+    return Error{ErrorKind::Usage,
+                 "at most " + std::to_string(kMaxComparedFiles) + " files can be compared"};
+  for (const experiment::Experiment& file : files) {
+    if (!file.system)
+      return Error{ErrorKind::Usage,
+                   file.path +
+                       " tests the built-in cluster, whose variants are compared within "
+                       "one file: name only that file, or only files with `system:`"};
+    if (experiment::outline_of(file).operation != experiment::outline_of(files.front()).operation)
+      return Error{ErrorKind::Usage, file.path + " and " + files.front().path +
+                                         " have different workloads: compare signers with "
+                                         "signers, and payout services with payout services"};
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<ComparePlan> plan_system_compare(const std::vector<experiment::Experiment>& files) {
+  if (const Status comparable = check_comparable(files); !comparable) return comparable.error();
+  const Result<json> document = document_of(files.front());
+  if (!document) return document.error();
+  const SystemDeriver deriver(files.front(), *document);
+  ComparePlan plan;
+  plan.experiment = files.front();
+  plan.schedule_hash = experiment::draw_schedule(plan.experiment).hash;
+  for (const experiment::Experiment& file : files) {
+    Result<Variant> variant = deriver.derive(file);
+    if (!variant) return variant.error();
+    if (std::ranges::count(plan.variants, variant->name, &Variant::name) > 0)
+      return Error{ErrorKind::Usage, "two files are named '" + variant->name +
+                                         "', so their results could not be distinguished: "
+                                         "rename one"};
+    if (variant->experiment.faults.empty())
+      return Error{ErrorKind::Usage, files.front().path +
+                                         " has no fault except probes, and the first file's "
+                                         "faults are used for all: add one, or change the order"};
+    plan.variants.push_back(std::move(variant).value());
+  }
+  plan.reference = plan.variants.front().name;
+  return plan;
+}
+
+}  // namespace roulette::chaos::engine

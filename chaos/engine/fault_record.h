@@ -1,0 +1,48 @@
+// One fault of a run as it went, and its lines in faults.ndjson (docs/RECORDS.md).
+//
+// Invariant: a line says what was done and seen, one victim a line; what never fired says why not.
+// Whether that suffices is the verdict's business.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chaos/experiment/schedule.h"
+#include "chaos/fault/injection.h"
+#include "chaos/targets/senders.h"
+
+namespace roulette::chaos::engine {
+
+// What became of one victim.
+struct Strike : fault::Injection {
+  using fault::Injection::Injection;
+  std::optional<pid_t> pid;
+  std::string stays_away;      // why nobody brings it back
+  std::function<void()> undo;  // of undo_after(), until it is called
+};
+
+struct StruckFault {
+  experiment::FaultInstance plan;
+  std::optional<targets::Hit> hit;
+  std::optional<targets::Sender> sender;  // of the message, where the hit is one
+  std::string late_target;        // kSender or the like; then plan.victims is that part, once known
+  std::string probe;              // FaultRule::probe
+  std::optional<Instant> anchor;  // when the point of `after` was passed
+  bool in_sequence = false;
+  std::optional<Instant> due, passed;  // then: its turn, and the success that ended its cell
+  std::vector<std::unique_ptr<Strike>> strikes;
+  std::string why_not = "its time did not come before the load ended";
+  [[nodiscard]] bool timed() const { return !plan.trigger_process.has_value(); }
+};
+
+// The victim is, or may be, an instance that had nothing to do with the message.
+[[nodiscard]] bool misses_sender(const targets::Sender& sender);
+// The proof of its kind is there (rule fault-proof).
+[[nodiscard]] bool proven(const StruckFault& fault, const Strike& strike);
+// Its lines, one a victim. `trigger`: the kind of the rule's trigger, as the file names it.
+[[nodiscard]] std::vector<std::string> record_lines(const StruckFault& fault, const char* trigger);
+
+}  // namespace roulette::chaos::engine

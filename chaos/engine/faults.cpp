@@ -1,0 +1,654 @@
+// Faults under way: see faults.h.
+#include "chaos/engine/faults.h"
+
+#include <algorithm>
+#include <deque>
+#include <functional>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "chaos/engine/fault_record.h"
+#include "chaos/experiment/fault_rules.h"
+#include "chaos/experiment/system_faults.h"
+#include "chaos/fault/fault_kind.h"
+
+namespace roulette::chaos::engine {
+namespace {
+
+constexpr std::uint32_t kMaxDeferrals = 2000;  // passes let through because the budget was used up
+constexpr Duration kDeferral = milliseconds(100);  // timed faults try again then
+// Messages of an unknown sender that a fault lets pass. Then it is injected: it proves nothing, but
+// it may still bring out a double payment.
+constexpr std::uint32_t kMaxUnknownSenders = 30;
+
+enum class Phase : std::uint8_t { Waiting, Armed, Over };  // over: injected, or given up
+
+struct Instance : StruckFault {
+  std::size_t position = 0;
+  Phase phase = Phase::Waiting;
+  std::uint32_t deferrals = 0, unknown_senders = 0;
+  std::unique_ptr<runtime::Timer> timer;
+  std::optional<std::uint64_t> successes_before;  // of a probe: when all was up again
+  std::string awaited;                            // the point of `after`, until it is passed
+
+  [[nodiscard]] std::size_t fired() const {
+    return static_cast<std::size_t>(std::ranges::count_if(
+        strikes, [](const auto& one) { return one->facts.send_result == 0; }));
+  }
+  [[nodiscard]] bool is_over() const {
+    return phase == Phase::Over &&
+           std::ranges::all_of(strikes, [](const auto& one) { return one->over; });
+  }
+};
+
+bool strikes(const experiment::FaultInstance& plan, const targets::Victim& victim) {
+  return std::count(plan.victims.begin(), plan.victims.end(), victim) > 0;
+}
+
+void undo_once(Strike& strike) {
+  if (const auto undo = std::exchange(strike.undo, nullptr)) undo();
+}
+
+std::string why_sender_is_missed(const targets::Sender& sender, const std::string& victim) {
+  const std::string message = "the last message at its point, from " + sender.described + ", ";
+  if (sender.relation == targets::SenderRelation::OtherInstance)
+    return message + "belonged to another instance of the program that " + victim +
+           " runs: write `target: sender`, or `other_instance: true` if that is intended";
+  return message + "may have had nothing to do with " + victim +
+         ": list every process of your service under `parts` and give each instance a tap of its "
+         "own, or write `other_instance: true`";
+}
+
+}  // namespace
+
+struct FaultEngine::State {
+  runtime::EventLoop& loop;
+  runtime::EventLog& log;
+  targets::Victims& victims;
+  targets::Points& points;
+  const experiment::Experiment& experiment;
+  std::deque<Instance> instances = {};  // timers keep references
+  // By position in `instances`: those that were injected and may not be over. A long run has
+  // thousands of faults, and few at a time.
+  std::set<std::size_t> active = {};
+  std::vector<std::function<void()>> when_told = {};
+  std::vector<experiment::FaultInstance> unscheduled = {};
+  fault::WorkloadTargets targets = {};
+  std::function<void()> injected = [] {};
+  bool ended = false, has_probes = false;
+  std::size_t retired_fired = 0;  // by the faults that have left `active`
+  std::uint64_t successes = 0;
+  const experiment::MemberLimit member_limit = experiment::member_limit(experiment);
+  const targets::Senders* senders =
+      dynamic_cast<const targets::Senders*>(&points);  // none: points are no messages
+
+  class LoggedStrike final : public Strike {
+   public:
+    LoggedStrike(State& state, Instance& instance)
+        : Strike(state.victims, state.points), state_(state), instance_(instance) {}
+    [[nodiscard]] Instant now() const override { return state_.loop.now(); }
+    void after(Duration delay, std::function<void()> action) override {
+      timers_.push_back(std::make_unique<runtime::Timer>(state_.loop, std::move(action)));
+      timers_.back()->arm(now() + delay);
+    }
+    void undo_after(Duration delay, std::function<void()> action) override {
+      undo = std::move(action);
+      after(run_is_ending ? Duration{} : delay, [this] { undo_once(*this); });
+    }
+    void when_recovery_is_due(std::function<void()> action) override {
+      if (recover.after_ms == kRecoverWhenTold)
+        return state_.when_told.push_back(std::move(action));
+      const Duration delay = milliseconds(recover.after_ms);
+      if (instance_.plan.fault->ends_victim()) return after(delay, std::move(action));
+      undo_after(delay, std::move(action));
+    }
+    void log(const std::string& moment) override { state_.note(instance_, victim, moment); }
+    void report(const char* event, const Status& status) override {
+      state_.report(event, victim, status);
+    }
+    void doubt(std::string why) override { instance_.why_not = std::move(why); }
+
+   private:
+    State& state_;
+    Instance& instance_;
+    std::vector<std::unique_ptr<runtime::Timer>> timers_;
+  };
+
+  // ---- arming ----
+
+  // What a victim is put back to is kept now: later it would be newer than the fault says.
+  void keep_old_records() {
+    std::set<targets::Victim> kept;
+    for (const Instance& instance : instances) {
+      if (instance.plan.recover.how != targets::RecoverHow::RolledBack) continue;
+      for (const targets::Victim& victim : instance.plan.victims) {
+        if (kept.insert(victim).second)
+          report("keep_records_failed", victim, victims.keep_records(victim));
+      }
+    }
+  }
+
+  void schedule(Instance& instance, Instant at) {
+    instance.timer = std::make_unique<runtime::Timer>(loop, [this, &instance] { due(instance); });
+    instance.timer->arm(at);
+  }
+
+  void due(Instance& instance) {
+    if (ended || instance.phase != Phase::Waiting) return;
+    if (waits_for_turn(instance)) return schedule(instance, loop.now() + kDeferral);
+    if (instance.timed()) {
+      if (aim(instance, std::nullopt)) return strike_all(instance);
+      if (++instance.deferrals < kMaxDeferrals) schedule(instance, loop.now() + kDeferral);
+      return;
+    }
+    instance.phase = Phase::Armed;
+    instance.why_not = "the point was not passed often enough before the load ended";
+    if (instance.in_sequence) instance.why_not = "the point was not passed often enough";
+    if (const experiment::FaultRule* rule = rule_of(instance)) {
+      if (const auto* point = std::get_if<experiment::PointTrigger>(&rule->trigger))
+        instance.awaited = point->after;
+    }
+    if (instance.awaited.empty()) return arm(instance, instance.plan.occurrence);
+    instance.why_not = instance.awaited + ", the point of `after`, was not passed";
+    points.arm(armed_at(instance), {instance.plan.id, instance.awaited, 1});
+  }
+
+  // Who passes the point that the fault waits for now.
+  static targets::Victim armed_at(const Instance& instance) {
+    const std::string tap = instance.awaited.substr(0, instance.awaited.find('.'));
+    return tap.empty() ? *instance.plan.trigger_process : targets::Victim{tap, tap};
+  }
+
+  void cancel(Instance& instance) {
+    if (instance.phase == Phase::Armed) {
+      const targets::Victim by = armed_at(instance);
+      points.disarm(by, instance.plan.id);
+      const std::string unseen = senders != nullptr ? senders->blind_spots(by.name) : "";
+      if (!unseen.empty()) instance.why_not += "; " + unseen;
+    }
+    instance.timer.reset();
+    instance.phase = Phase::Over;
+  }
+
+  // A probe needs a known number of members, so it runs alone, at its place in the schedule.
+  bool waits_for_turn(Instance& instance) const {
+    if (!has_probes) return false;
+    for (const Instance& earlier : instances) {
+      if (&earlier == &instance) break;
+      if (earlier.is_over() || (earlier.probe.empty() && instance.probe.empty())) continue;
+      instance.why_not = "fault " + std::to_string(earlier.plan.id) +
+                         " was not over when the load ended, and a probe never overlaps another "
+                         "fault: raise duration_s";
+      return true;
+    }
+    if (instance.probe.empty()) return false;
+    for (const targets::Victim& one : victims.all()) {
+      if (is_available(one)) continue;
+      instance.why_not = "a probe needs every part up, and " + one.name + " was down";
+      return true;
+    }
+    // A probe restarts members, which could end and so hide an outage that an earlier fault caused.
+    if (instance.in_sequence || &instance == &instances.front()) return false;
+    if (!instance.successes_before) instance.successes_before = successes;
+    instance.why_not = "no operation succeeded after the fault before it";
+    return instance.successes_before == successes;
+  }
+
+  // Finds a target that only the run can know, and checks the blast radius. If the fault cannot be
+  // injected now, `why_not` has the reason. `by`: who has reached the point.
+  bool aim(Instance& instance, const std::optional<targets::Victim>& by) {
+    const std::string& late = instance.late_target;
+    if (!late.empty()) {
+      const Result<targets::Victim> found =
+          late == experiment::kLeader ? victims.leader() : party_to_message(late);
+      if (!found) instance.why_not = found.error().message;
+      if (!found) return false;
+      const experiment::FaultRule* rule = rule_of(instance);
+      if (rule != nullptr && !rule->target.parts.empty() &&
+          std::ranges::count(rule->target.parts, found->name) == 0) {
+        instance.why_not = "its target was " + found->name + ", which `among` does not list";
+        return false;
+      }
+      instance.plan.victims = {*found};
+    }
+    if (!within_budget(instance, by) || !within_member_limit(instance)) {
+      instance.why_not = by ? "the blast radius was used up whenever the point was passed"
+                            : "the blast radius was used up whenever it was due";
+      if (!late.empty()) instance.plan.victims = {{late, late}};
+      return false;
+    }
+    if (const auto removal = instance.plan.fault->removal) {
+      for (const targets::Victim& victim : instance.plan.victims) {
+        instance.why_not = victims.removal_obstacle(victim, *removal);
+        if (instance.why_not.empty()) continue;
+        if (!late.empty()) instance.plan.victims = {{late, late}};
+        return false;
+      }
+    }
+    if (const experiment::FaultRule* rule = rule_of(instance); rule != nullptr && !late.empty()) {
+      instance.plan.recover.after_ms =  // as if the file had named the part
+          experiment::recovery_delay_ms(experiment, *rule, instance.plan.victims.front().name);
+    }
+    return true;
+  }
+
+  [[nodiscard]] Result<targets::Victim> party_to_message(const std::string& which) const {
+    const targets::Sender sender = senders == nullptr ? targets::Sender{} : senders->sender(which);
+    const std::string& part = which == experiment::kSender ? sender.part : sender.receiver;
+    if (!part.empty()) return targets::Victim{part, part};
+    if (which == experiment::kReceiver)
+      return Error{ErrorKind::Refused,
+                   "the last message at its point went to no single part: `target: receiver` needs "
+                   "a tap directly in front of one of the parts"};
+    return Error{ErrorKind::Refused,
+                 "the last message at its point came from " + sender.described +
+                     ": `target: sender` needs a sender that can be traced to one part"};
+  }
+
+  [[nodiscard]] bool within_member_limit(const Instance& instance) const {
+    std::uint32_t down = 0, hit = 0;
+    for (const std::string& name : member_limit.members) {
+      const targets::Victim member{name, name};
+      if (strikes(instance.plan, member))
+        ++hit;
+      else if (!is_available(member))
+        ++down;
+    }
+    return hit == 0 || instance.plan.fault->network == fault::NetworkAction::Delay ||
+           hit + down <= (instance.probe.empty() ? member_limit.faults : member_limit.most);
+  }
+
+  void arm(const Instance& instance, std::uint64_t passes) {
+    points.arm(*instance.plan.trigger_process, {instance.plan.id, instance.plan.point, passes});
+  }
+
+  // Those of the group that are down, paused or standing still, plus those this fault would take.
+  bool within_budget(const Instance& instance,
+                     const std::optional<targets::Victim>& standing_still) const {
+    if (instance.plan.over_budget) return true;
+    std::map<std::string, std::uint32_t> down;  // by group
+    for (const targets::Victim& one : victims.all()) {
+      const bool struck = strikes(instance.plan, one);
+      const bool serving = is_available(one) || (one == standing_still && !being_struck(one)) ||
+                           (struck && is_starting(instance, one));
+      if (struck && !serving) return false;  // it is down already: killing it again proves nothing
+      if (struck || !serving) ++down[one.group];
+    }
+    return instance.plan.fault->network == fault::NetworkAction::Delay ||
+           std::ranges::all_of(instance.plan.victims, [&](const targets::Victim& one) {
+             return down[one.group] <= experiment::most_down(experiment, one.group);
+           });
+  }
+
+  // It serves, and no network fault has cut it off.
+  [[nodiscard]] bool is_available(const targets::Victim& victim) const {
+    return victims.serving(victim) &&
+           !any_open(victim, [](const fault::Fault& fault, const Strike&) {
+             return fault->effect == fault::FaultEffect::Cuts;
+           });
+  }
+
+  // A fault during recovery may hit a victim that runs again and is not ready yet.
+  [[nodiscard]] bool is_starting(const Instance& instance, const targets::Victim& victim) const {
+    const experiment::FaultRule* rule = rule_of(instance);
+    const auto still_down = [](const fault::Fault&, const Strike& one) {
+      return !one.facts.reaped_us || !one.facts.restarted_us;
+    };
+    return rule != nullptr && rule->during_recovery && !any_open(victim, still_down) &&
+           victims.pid(victim).has_value();
+  }
+
+  // An earlier fault is still taking effect, so an exit could not be attributed to either.
+  bool being_struck(const targets::Victim& victim) const {
+    return any_open(victim, [](const fault::Fault& fault, const Strike& strike) {
+      return !fault->applies_to(fault::FaultTarget::Token) && !strike.facts.reaped_us;
+    });
+  }
+
+  // Asks for each injection at the victim that is not over, until `ask` says yes.
+  bool any_open(const targets::Victim& victim,
+                const std::function<bool(const fault::Fault&, Strike&)>& ask) const {
+    for (const std::size_t position : std::vector(active.begin(), active.end())) {
+      const Instance& instance = instances[position];
+      for (const auto& strike : instance.strikes) {
+        if (strike->victim == victim && !strike->over && ask(instance.plan.fault, *strike))
+          return true;
+      }
+    }
+    return false;
+  }
+
+  void each_open(const targets::Victim& victim,
+                 const std::function<void(const fault::Fault&, Strike&)>& act) const {
+    any_open(victim, [&](const fault::Fault& fault, Strike& strike) {
+      act(fault, strike);
+      return false;
+    });
+  }
+
+  void on_hit(const targets::Victim& by, const targets::Hit& hit) {
+    Instance* instance = by_id(hit.arm_id);
+    if (instance != nullptr && instance->phase == Phase::Armed && !ended) {
+      if (!instance->awaited.empty())
+        pass_anchor(*instance, hit);
+      else if (takes_hit(*instance, by))
+        return strike_at(*instance, by, hit);
+      else if (++instance->deferrals < kMaxDeferrals)
+        arm(*instance, 1);
+    }
+    points.release(by, hit);
+  }
+
+  // The anchor is still held, so nothing that follows from it can pass the point uncounted.
+  void pass_anchor(Instance& instance, const targets::Hit& hit) {
+    instance.why_not = "the point was not passed often enough after " + instance.awaited;
+    instance.awaited.clear();
+    instance.anchor = hit.at;
+    arm(instance, instance.plan.occurrence);
+  }
+
+  // If not, `why_not` has the reason, and the fault waits for the next pass.
+  bool takes_hit(Instance& instance, const targets::Victim& by) {
+    if (!aim(instance, by)) return false;
+    if (senders == nullptr) return true;
+    const std::string& victim = instance.plan.victims.front().name;
+    targets::Sender sender = senders->sender(victim);
+    const experiment::FaultRule* rule = rule_of(instance);
+    const bool intended = instance.late_target == experiment::kReceiver ||
+                          instance.late_target == experiment::kLeader ||
+                          (rule != nullptr && rule->other_instance);
+    if (misses_sender(sender) && intended)
+      sender.relation = targets::SenderRelation::OtherInstanceIntended;
+    if (misses_sender(sender)) {
+      instance.why_not = why_sender_is_missed(sender, victim);
+      if (sender.relation == targets::SenderRelation::OtherInstance ||
+          ++instance.unknown_senders <= kMaxUnknownSenders)
+        return false;
+    }
+    instance.sender = std::move(sender);
+    return true;
+  }
+
+  void strike_at(Instance& instance, const targets::Victim& by, const targets::Hit& hit) {
+    instance.hit = hit;
+    note(instance, by, "hit");
+    const fault::FaultEffect effect = instance.plan.fault->effect;
+    if (effect == fault::FaultEffect::Message) points.take(by, hit);
+    strike_all(instance);
+    if (effect == fault::FaultEffect::Message) return;  // the fault decides what becomes of it
+    if (instance.sender && misses_sender(*instance.sender) && instance.why_not.empty())
+      instance.why_not = why_sender_is_missed(*instance.sender, instance.plan.victims.front().name);
+    if (strikes(instance.plan, by) && effect == fault::FaultEffect::Kills)
+      return;  // never released
+    // A victim elsewhere is dead, or stopped, before who passed the point moves on: its signal came
+    // first, and SIGKILL and SIGSTOP take effect before the victim runs another instruction of its
+    // own.
+    points.release(by, hit);
+  }
+
+  void retire_finished() {
+    std::erase_if(active, [this](std::size_t position) {
+      const Instance& instance = instances[position];
+      if (instance.is_over()) retired_fired += instance.fired();
+      return instance.is_over();
+    });
+  }
+
+  void strike_all(Instance& instance) {
+    const experiment::FaultInstance& plan = instance.plan;
+    instance.phase = Phase::Over;
+    instance.why_not.clear();
+    retire_finished();
+    active.insert(instance.position);
+    for (const targets::Victim& victim : plan.victims) {
+      Strike& one = *instance.strikes.emplace_back(std::make_unique<LoggedStrike>(*this, instance));
+      one.fault_id = plan.id;
+      one.victim = victim;
+      one.hit = instance.hit;
+      one.recover = plan.recover;
+      one.facts.parameters = plan.fault.parameters;
+      one.targets = targets;
+      one.peers = plan.fault.peers;
+      if (!plan.fault->takes_nothing_down() && !plan.fault->network) one.pid = victims.pid(victim);
+    }
+    for (const auto& one : instance.strikes) {
+      for (const auto& other : instance.strikes) one->together.push_back(other.get());
+    }
+    for (const auto& one : instance.strikes) plan.fault->inject(*one);
+    injected();
+  }
+
+  // ---- records ----
+
+  void report(const char* event, const targets::Victim& victim, const Status& status) {
+    if (status) return;
+    runtime::EventFields fields;
+    fields.add("name", victim.name).add("error", status.error().message);
+    log.write(event, fields);
+  }
+
+  void note(const Instance& instance, const targets::Victim& victim, const std::string& moment) {
+    runtime::EventFields fields;
+    fields.add("fault_id", instance.plan.id)
+        .add("name", victim.name)
+        .add("point", instance.plan.point)
+        .add("moment", moment);
+    log.write("fault", fields);
+  }
+
+  Instance& add(const experiment::FaultInstance& plan) {
+    Instance& instance = instances.emplace_back();
+    instance.position = instances.size() - 1;
+    instance.plan = plan;
+    return instance;
+  }
+
+  Instance* by_id(std::uint32_t id) {
+    // A schedule numbers its faults from 1.
+    if (id - 1 < instances.size() && instances[id - 1].plan.id == id) return &instances[id - 1];
+    const auto found = std::find_if(instances.begin(), instances.end(),
+                                    [&](const Instance& i) { return i.plan.id == id; });
+    return found == instances.end() ? nullptr : &*found;
+  }
+
+  // Null for a fault outside the schedule.
+  [[nodiscard]] const experiment::FaultRule* rule_of(const Instance& instance) const {
+    const std::size_t rule = instance.plan.rule;
+    return rule < experiment.faults.size() ? &experiment.faults[rule] : nullptr;
+  }
+
+  [[nodiscard]] const char* trigger_kind(const Instance& instance) const {
+    if (rule_of(instance) == nullptr) return instance.timed() ? "at_ms" : "point";
+    const experiment::Trigger& trigger = rule_of(instance)->trigger;
+    if (std::holds_alternative<experiment::PointTrigger>(trigger)) return "point";
+    if (std::holds_alternative<experiment::AtTrigger>(trigger)) return "at_ms";
+    if (std::holds_alternative<experiment::EveryTrigger>(trigger)) return "every_ms";
+    return "roulette";
+  }
+};
+
+FaultEngine::FaultEngine(runtime::EventLoop& loop, runtime::EventLog& log,
+                         targets::Victims& victims, targets::Points& points,
+                         const experiment::Experiment& experiment,
+                         const experiment::Schedule& schedule)
+    : state_(new State{loop, log, victims, points, experiment}) {
+  for (const experiment::FaultInstance& plan : schedule.instances) {
+    Instance& instance = state_->add(plan);
+    instance.in_sequence = experiment.sequence.has_value();
+    if (experiment::is_found_late(plan.victims.front().name))
+      instance.late_target = plan.victims.front().name;
+    if (const experiment::FaultRule* rule = state_->rule_of(instance)) instance.probe = rule->probe;
+    if (!instance.probe.empty()) state_->has_probes = true;
+  }
+}
+
+FaultEngine::~FaultEngine() = default;
+
+void FaultEngine::reach(const fault::WorkloadTargets& targets) {
+  state_->targets = targets;
+}
+
+void FaultEngine::begin(Instant began) {
+  state_->keep_old_records();
+  for (Instance& instance : state_->instances) {
+    if (!instance.in_sequence)
+      state_->schedule(instance, began + milliseconds(instance.plan.at_ms.value_or(0)));
+  }
+}
+
+FaultEngine::Stage FaultEngine::stage(std::size_t index) const {
+  const Instance& instance = state_->instances.at(index);
+  if (instance.phase != Phase::Over) return Stage::Pending;
+  const auto has_fired = [](const auto& one) { return one->facts.send_result == 0; };
+  if (std::ranges::none_of(instance.strikes, has_fired))
+    return instance.is_over() ? Stage::GivenUp : Stage::Starting;
+  return instance.is_over() ? Stage::Recovered : Stage::Injected;
+}
+
+const std::vector<targets::Victim>& FaultEngine::victims(std::size_t index) const {
+  return state_->instances.at(index).plan.victims;
+}
+
+void FaultEngine::make_due(std::size_t index) {
+  Instance& instance = state_->instances.at(index);
+  instance.due = state_->loop.now();
+  state_->due(instance);
+}
+
+void FaultEngine::give_up(std::size_t index, const std::string& why) {
+  Instance& instance = state_->instances.at(index);
+  instance.why_not = instance.due ? why + ": " + instance.why_not : why;
+  state_->cancel(instance);
+}
+
+void FaultEngine::note_success_after(std::size_t index) {
+  if (stage(index) == Stage::Recovered) state_->instances[index].passed = state_->loop.now();
+}
+
+Instant FaultEngine::last_injection() const {
+  Instant last{};
+  for (const Instance& instance : state_->instances) {
+    for (const auto& one : instance.strikes) last = std::max(last, Instant{one->facts.sent_us});
+  }
+  return last;
+}
+
+void FaultEngine::on_injection(std::function<void()> injected) {
+  state_->injected = std::move(injected);
+}
+
+bool FaultEngine::explains(const targets::Victim& victim, const targets::End& end) const {
+  return state_->any_open(victim, [&](const fault::Fault& fault, const Strike& one) {
+    return !one.facts.reaped_us && fault->explains(one, end);
+  });
+}
+void FaultEngine::ended(const targets::Victim& victim, const targets::End& end) {
+  state_->any_open(victim, [&](const fault::Fault& fault, Strike& one) {
+    return !one.facts.reaped_us && fault->ended(one, end);
+  });
+}
+void FaultEngine::winds_down(const targets::Victim& victim) {
+  state_->each_open(victim, [](const fault::Fault&, Strike& one) {
+    if (!one.facts.reaped_us) one.facts.shutdown_started = true;
+  });
+}
+void FaultEngine::paused(const targets::Victim& victim) {
+  state_->each_open(victim,
+                    [](const fault::Fault& fault, Strike& one) { fault->paused(one, true); });
+}
+void FaultEngine::went_on(const targets::Victim& victim) {
+  state_->each_open(victim,
+                    [](const fault::Fault& fault, Strike& one) { fault->paused(one, false); });
+}
+void FaultEngine::serves(const targets::Victim& victim) {
+  state_->each_open(victim, [](const fault::Fault& fault, Strike& one) {
+    if (!one.facts.ready_us) fault->serves(one);
+  });
+}
+// It is not on its way back any more, and down for good.
+void FaultEngine::stays_away(const targets::Victim& victim, const std::string& why) {
+  state_->each_open(victim, [&](const fault::Fault&, Strike& one) {
+    if (!one.facts.restarted_us) return;
+    one.over = true;
+    one.stays_away = why;
+    one.log(why.empty() ? "quarantined" : "stays_away");
+  });
+}
+void FaultEngine::hit(const targets::Victim& by, const targets::Hit& hit) {
+  state_->on_hit(by, hit);
+}
+
+void FaultEngine::strike(const experiment::FaultInstance& plan,
+                         const std::optional<targets::Hit>& hit) {
+  Instance& instance = state_->add(plan);
+  state_->unscheduled.push_back(plan);
+  if (hit)
+    state_->strike_at(instance, *plan.trigger_process, *hit);
+  else
+    state_->strike_all(instance);
+}
+
+std::vector<experiment::FaultInstance> FaultEngine::unscheduled() const {
+  return state_->unscheduled;
+}
+
+void FaultEngine::recover_now() {
+  const auto actions = std::exchange(state_->when_told, {});
+  for (const auto& action : actions) action();
+}
+
+bool FaultEngine::proven(std::uint32_t fault_id) const {
+  const Instance* instance = state_->by_id(fault_id);
+  return instance != nullptr && !instance->strikes.empty() &&
+         std::all_of(instance->strikes.begin(), instance->strikes.end(),
+                     [&](const auto& one) { return engine::proven(*instance, *one); });
+}
+
+void FaultEngine::end() {
+  state_->ended = true;
+  for (Instance& instance : state_->instances) state_->cancel(instance);
+}
+
+void FaultEngine::undo_all() {
+  for (const std::size_t position : state_->active) {
+    for (const auto& one : state_->instances[position].strikes) {
+      one->run_is_ending = true;
+      undo_once(*one);
+    }
+  }
+}
+
+void FaultEngine::count_successes(std::uint64_t total) {
+  state_->successes = total;
+}
+
+bool FaultEngine::probes() const {
+  return std::ranges::any_of(state_->active, [this](std::size_t position) {
+    const Instance& one = state_->instances[position];
+    return !one.probe.empty() && !one.is_over();
+  });
+}
+
+bool FaultEngine::settled() const {
+  // From the end, where the pending faults are.
+  return std::all_of(state_->instances.rbegin(), state_->instances.rend(),
+                     std::mem_fn(&Instance::is_over));
+}
+
+std::size_t FaultEngine::fired() const {
+  std::size_t n = state_->retired_fired;
+  for (const std::size_t position : state_->active) n += state_->instances[position].fired();
+  return n;
+}
+
+std::vector<std::string> FaultEngine::records() const {
+  std::vector<std::string> lines{R"({"format":"roulette-faults","version":1})"};
+  for (const Instance& instance : state_->instances) {
+    for (std::string& line : record_lines(instance, state_->trigger_kind(instance)))
+      lines.push_back(std::move(line));
+  }
+  return lines;
+}
+
+}  // namespace roulette::chaos::engine

@@ -1,0 +1,95 @@
+// Carries a schedule out: arms points, strikes, collects the proof of each fault, recovers the
+// victims.
+//
+// Invariants: nobody is struck but while the blast radius holds (or the rule declares that it goes
+// over); a fault counts as fired only with the proof of its kind (rule fault-proof); every
+// scheduled instance ends as exactly one line a victim in faults.ndjson, the ones that never fired
+// with the reason. What a victim is only Victims knows, and what a fault does only its kind.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chaos/experiment/schedule.h"
+#include "chaos/fault/workload_targets.h"
+#include "chaos/targets/points.h"
+#include "chaos/targets/victims.h"
+#include "common/runtime/event_log.h"
+#include "common/runtime/event_loop.h"
+
+namespace roulette::chaos::engine {
+
+inline constexpr std::uint32_t kRecoverWhenTold = UINT32_MAX;
+
+class FaultEngine final : public targets::VictimWatcher, public targets::PointWatcher {
+ public:
+  // Both must tell it what they see: it is their watcher.
+  FaultEngine(runtime::EventLoop& loop, runtime::EventLog& log, targets::Victims& victims,
+              targets::Points& points, const experiment::Experiment& experiment,
+              const experiment::Schedule& schedule);
+  ~FaultEngine();
+
+  // Before begin(). They must stay valid while the loop runs.
+  void reach(const fault::WorkloadTargets& targets);
+  // The load began: everything scheduled is relative to `began`.
+  void begin(Instant began);
+
+  [[nodiscard]] bool explains(const targets::Victim& victim,
+                              const targets::End& end) const override;
+  void ended(const targets::Victim& victim, const targets::End& end) override;
+  void winds_down(const targets::Victim& victim) override;
+  void paused(const targets::Victim& victim) override;
+  void went_on(const targets::Victim& victim) override;
+  void serves(const targets::Victim& victim) override;
+  void stays_away(const targets::Victim& victim, const std::string& why) override;
+  void hit(const targets::Victim& by, const targets::Hit& hit) override;
+
+  // One more instance, outside the schedule, that strikes now, whatever the blast radius: at the
+  // hit of a point that the caller armed (who passed it is released here, or dies), or untimed.
+  // `recover.after_ms == kRecoverWhenTold` keeps the victims away until recover_now().
+  void strike(const experiment::FaultInstance& plan, const std::optional<targets::Hit>& hit);
+  void recover_now();
+  [[nodiscard]] std::vector<experiment::FaultInstance> unscheduled()
+      const;  // by strike(), in order
+  // Every victim of this instance was struck and shows the proof of its kind.
+  [[nodiscard]] bool proven(std::uint32_t fault_id) const;
+
+  // ---- for a sequence (fault_sequence.h), whose faults begin() leaves waiting ----
+  // Starting: it was handed to the workload, and has not taken effect yet.
+  enum class Stage : std::uint8_t { Pending, Starting, Injected, Recovered, GivenUp };
+  [[nodiscard]] Stage stage(std::size_t index) const;  // in the schedule
+  [[nodiscard]] const std::vector<targets::Victim>& victims(
+      std::size_t index) const;  // once it is injected
+  // Arms it, or injects it as soon as the blast radius allows.
+  void make_due(std::size_t index);
+  // Of one that is pending.
+  void give_up(std::size_t index, const std::string& why);
+  // An operation has succeeded that was first requested after this fault was over.
+  void note_success_after(std::size_t index);
+  [[nodiscard]] Instant last_injection() const;
+  // `injected` must not call the engine.
+  void on_injection(std::function<void()> injected);
+
+  // Disarms and cancels what has not fired. Recoveries under way go on.
+  void end();
+  // After end(): resumes what is paused, restores tokens and releases delayed messages now. Killed
+  // victims and the network are left to Subject::finish(), and the chain to the workload.
+  void undo_all();
+  // How many operations have succeeded so far. A probe waits for one more after an earlier fault.
+  void count_successes(std::uint64_t total);
+  [[nodiscard]] bool probes() const;  // a probe is in progress
+  // No victim is on its way back.
+  [[nodiscard]] bool settled() const;
+  [[nodiscard]] std::size_t fired() const;
+  // The lines of faults.ndjson, header included. Complete once settled().
+  [[nodiscard]] std::vector<std::string> records() const;
+
+ private:
+  struct State;
+  std::unique_ptr<State> state_;
+};
+
+}  // namespace roulette::chaos::engine

@@ -1,0 +1,44 @@
+// When the machine itself stood still: a thread that only sleeps, and wakes late.
+//
+// Invariant: a pause is told when this process was not run for so long. It waits for no disk, no
+// lock that others hold and no socket, so a slow tool or cluster is no pause.
+#pragma once
+
+#include <condition_variable>
+#include <cstdint>
+#include <mutex>
+#include <thread>
+#include <vector>
+
+#include "common/base/time.h"
+
+namespace roulette::chaos::engine {
+
+// By CLOCK_MONOTONIC: from when it should have woken until it did.
+struct MachinePause {
+  std::int64_t from_us = 0, to_us = 0;
+};
+
+class MachineWatch {
+ public:
+  MachineWatch();
+  ~MachineWatch();
+  MachineWatch(const MachineWatch&) = delete;
+  MachineWatch& operator=(const MachineWatch&) = delete;
+
+  // Those since the last call.
+  [[nodiscard]] std::vector<MachinePause> take();
+  // Of all so far.
+  [[nodiscard]] Duration paused();
+
+ private:
+  void watch();
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  bool over_ = false;
+  std::vector<MachinePause> pauses_;
+  Duration paused_{};
+  std::thread thread_;  // last: it uses the others
+};
+
+}  // namespace roulette::chaos::engine

@@ -1,0 +1,51 @@
+// The user's own figures while a run strikes: each is asked for again and again by a thread of its
+// own, so that one that hangs keeps nobody waiting.
+//
+// Invariant: a figure that is not there is beyond any bound, and never told by its last value. A
+// rule applies once its figure was beyond its bound without a break for its time. Nothing is asked
+// any more once the object is gone.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chaos/experiment/run_rules.h"
+#include "common/base/result.h"
+#include "common/base/time.h"
+
+namespace roulette::chaos::engine {
+
+struct KpiReading {
+  bool asked = false;           // it has answered, or failed to, at least once
+  std::optional<double> value;  // nothing: `why`; of a figure without a bound 0: all is well
+  std::string why;
+};
+
+class KpiWatch {
+ public:
+  explicit KpiWatch(const std::vector<experiment::KpiRule>& rules);
+  ~KpiWatch();  // waits for a question under way: kAnswerLimit at most
+  KpiWatch(const KpiWatch&) = delete;
+  KpiWatch& operator=(const KpiWatch&) = delete;
+
+  [[nodiscard]] KpiReading latest(std::size_t rule) const;
+  // The first figure that is not there, for a run that would begin blind.
+  [[nodiscard]] Status all_there() const;
+  // Why the load ends now, if it does. Asked several times a second.
+  [[nodiscard]] std::optional<std::string> broken(Instant now);
+
+ private:
+  struct Asker;
+  std::vector<std::unique_ptr<Asker>> askers_;
+  std::vector<std::optional<Instant>> since_;  // it is beyond its bound
+};
+
+// Of an answer of Prometheus' /api/v1/query: the one number in it, or `no_data` for NaN or none.
+[[nodiscard]] Result<double> prometheus_value(const std::string& body,
+                                              std::optional<double> no_data = {});
+// The last word of what a program said.
+[[nodiscard]] Result<double> printed_value(const std::string& said);
+
+}  // namespace roulette::chaos::engine

@@ -1,0 +1,315 @@
+// Start and load of a run: see run.h.
+#include "chaos/engine/run.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <functional>
+
+#include "chaos/engine/preflight.h"
+#include "chaos/engine/run_alarms.h"
+#include "common/base/strings.h"
+
+namespace roulette::chaos::engine {
+namespace {
+
+constexpr Duration kTick = milliseconds(200);
+constexpr Duration kSequenceStep = milliseconds(20);
+constexpr Duration kFirstFigures = seconds(10);
+constexpr Duration kLookAtRules = milliseconds(100);  // a lever stops a run within a second
+
+}  // namespace
+
+Run::Run(experiment::Experiment experiment, const RunSettings& settings, RunWatcher& watcher)
+    : e_(std::move(experiment)),
+      settings_(settings),
+      watcher_(watcher),
+      schedule_(experiment::draw_schedule(e_)),
+      stop_rules_(e_.stop) {
+  facts_.schedule_hash = to_hex(schedule_.hash);
+}
+
+Result<RunEnd> Run::execute() {
+  const Result<MakeUnderTest> make =
+      settings_.script != nullptr
+          ? MakeUnderTest([this](RunFolder& folder) { return settings_.script->make(folder); })
+          : find_subject(e_, settings_.binaries, settings_.keep);
+  if (!make) return make.error();
+  if (const Status ready = prepare(); !ready) return ready.error();
+  if (settings_.seat) {
+    auto allowed = evidence::govern::GovernedRun::begin(*settings_.seat, e_, schedule_);
+    if (!allowed) return allowed.error();
+    governed_ = std::move(allowed).value();
+  }
+  Result<RunEnd> end = carry_out(*make);
+  if (!governed_) return end;
+  const std::string run_dir = folder_ ? folder_->path() : "";
+  // What never came to a verdict has its end in the log all the same, unless it has one.
+  if (!end) static_cast<void>(governed_->ended(run_dir, end.error().message));
+  const Status logged =
+      governed_->judged(run_dir, end ? judge::verdict_name(end->verdict.verdict) : "");
+  if (!logged) watcher_.say("warning: " + logged.error().message);
+  return end;
+}
+
+// Nothing of a file that was not allowed is executed, and no approval is used up by a disk that is
+// full.
+Status Run::prepare() {
+  if (e_.text.empty()) return {};  // rules are read from the file
+  Result<experiment::RunRules> rules = experiment::run_rules(e_);
+  if (!rules) return rules.error();
+  kpi_rules_ = std::move(rules->kpis);
+  if (rules->preflight.empty()) return {};
+  if (settings_.seat)
+    if (Status allowed = evidence::govern::GovernedRun::may_begin(*settings_.seat, e_, schedule_);
+        !allowed)
+      return allowed;
+  return preflight(e_, rules->preflight, settings_.runs_dir, say_);
+}
+
+Status Run::set_up(const MakeUnderTest& make) {
+  const std::string label =
+      settings_.label.empty() ? std::filesystem::path(e_.path).stem().string() : settings_.label;
+  auto folder = RunFolder::create(settings_.runs_dir, label);
+  if (!folder) return folder.error();
+  folder_ = std::move(folder).value();
+  signals_ = std::make_unique<runtime::TerminationSignals>(folder_->loop(), [this] {
+    signalled_ = true;
+    interrupt("interrupted by a signal");
+  });
+  if (!e_.text.empty())
+    if (const Status written = folder_->write("experiment.yaml", e_.text); !written)
+      return written.error();
+  Result<workload::UnderTest> made = make(*folder_);
+  if (!made) return made.error();
+  subject_ = std::move(made->subject);
+  workload_ = std::move(made->workload);
+  watcher_.began(e_, folder_->path());
+  if (governed_) watch_rules();
+  if (const Status started = start(); !started) return not_started(started.error());
+  const Status first = workload_->first_operation(*load_, say_, [this] { return stopped_; });
+  if (!first) return abandoned(first.error(), "stopped before any fault");
+  return {};
+}
+
+Status Run::try_first_operation() {
+  const Result<MakeUnderTest> make = find_subject(e_, settings_.binaries, false);
+  if (!make) return make.error();
+  if (Status ready = set_up(*make); !ready) return ready;
+  load_->close();
+  subject_->abandon();
+  return {};
+}
+
+Result<RunEnd> Run::carry_out(const MakeUnderTest& make) {
+  if (const Status ready = set_up(make); !ready) return ready.error();
+  RunAlarms alarms(e_, *folder_, *subject_, *workload_, watcher_);
+  if (const Status driven = drive(); !driven) {
+    alarms.finish();
+    return not_started(driven.error());
+  }
+  if (governed_ && facts_.interrupted)
+    if (const Status told = governed_->stopped(facts_.interruption); !told)
+      facts_.problems.push_back("the interruption could not be written to the audit log: " +
+                                told.error().message);
+  heal();
+  alarms.finish();
+  alarms_ = alarms.raised();
+  finish();
+  Result<judge::Verdict> verdict = judge();
+  if (!verdict) return verdict.error();
+  return RunEnd{std::move(verdict).value(), folder_->path()};
+}
+
+// From the first process on to the last record.
+void Run::watch_rules() {
+  watcher_.say("governance: " + governed_->told());
+  rules_ = std::make_unique<runtime::Timer>(folder_->loop(), [this] {
+    const auto why = governed_->must_stop(!load_over_);
+    emergency_stopped_ = why.has_value();
+    if (why) return interrupt(*why);
+    rules_->arm(folder_->loop().now() + kLookAtRules);
+  });
+  rules_->arm(folder_->loop().now());
+}
+
+void Run::phase(const std::string& name, const runtime::EventFields& fields) {
+  folder_->phase(name, fields);
+  watcher_.phase(name, subject_->victims());
+}
+
+void Run::interrupt(const std::string& why) {
+  stopped_ = true;
+  if (subject_) subject_->cancel_start();
+  facts_.interrupted = true;
+  facts_.interruption = why;
+  watcher_.say(why);
+  folder_->loop().stop();
+}
+
+Status Run::start() {
+  // Flags can override these two, and the live page redraws the schedule from them.
+  runtime::EventFields plan;
+  plan.add("seed", e_.seed).add("duration_s", std::uint64_t{e_.workload.duration_s});
+  phase("setup", plan);
+  faults_ = std::make_unique<FaultEngine>(folder_->loop(), folder_->log(), subject_->victims(),
+                                          subject_->points(), e_, schedule_);
+  subject_->watch(faults_.get(), faults_.get());
+  if (Status up = subject_->start(say_); !up) return up;
+  if (Status up = workload_->start(say_); !up) return up;
+  if (Status written = folder_->write("environment.json", subject_->environment_json()); !written)
+    return written;
+  auto load =
+      Load::create(folder_->loop(), e_.workload, *workload_, folder_->path() + "/history.ndjson");
+  if (!load) return load.error();
+  load_ = std::move(load).value();
+  const auto hits_client = [](const experiment::FaultRule& rule) {
+    return rule.target.workload == experiment::kClient;
+  };
+  if (std::ranges::any_of(e_.faults, hits_client))
+    faulty_client_ = std::make_unique<FaultyClient>(*load_, [this] { return faults_->fired(); });
+  faults_->reach({workload_->chain(), faulty_client_.get(), subject_->network()});
+  return look_at_kpis();
+}
+
+// Whoever cannot see his figures when all is well would not see them when it burns.
+Status Run::look_at_kpis() {
+  if (kpi_rules_.empty()) return {};
+  kpis_ = std::make_unique<KpiWatch>(kpi_rules_);
+  static_cast<void>(folder_->loop().run_until(
+      [this] { return stopped_ || kpis_->all_there().ok(); }, kFirstFigures));
+  if (stopped_) return Error{ErrorKind::Preflight, facts_.interruption};
+  return kpis_->all_there();
+}
+
+Error Run::not_started(const Error& error) {
+  return abandoned(error, std::string(subject_->name()) + " did not start");
+}
+
+Error Run::abandoned(const Error& error, const std::string& context) {
+  if (load_) load_->close();  // stopping the subject runs the loop, and nothing more may be sent
+  subject_->abandon();
+  // No verdict will say it.
+  runtime::EventFields why;
+  why.add("why", facts_.interrupted ? facts_.interruption : error.message);
+  folder_->log().write("not_started", why);
+  if (facts_.interrupted) return Error{ErrorKind::Preflight, facts_.interruption};
+  if (error.kind == ErrorKind::Usage) return error;
+  return Error{ErrorKind::Preflight,
+               context + ": " + error.message + " (logs: " + folder_->path() + "/work)"};
+}
+
+Status Run::drive() {
+  Status driven;
+  if (settings_.script == nullptr)
+    load_phase();
+  else
+    driven = settings_.script->drive(
+        {*folder_, *faults_, *load_, [this] { return stopped_; },
+         [this](const std::string& problem) { facts_.problems.push_back(problem); }});
+  load_->stop();
+  faults_->end();
+  load_over_ = true;
+  report_schedule();
+  return driven;
+}
+
+void Run::report_schedule() {
+  const LoadCounts counts = load_->counts();
+  if (counts.late + counts.skipped == 0) return;
+  watcher_.say("the load fell behind its schedule: " + counted(counts.late, "request") +
+               " sent late, " + std::to_string(counts.skipped) + " never sent");
+}
+
+void Run::load_phase() {
+  workload_->begin();
+  subject_->begin();
+  began_ = folder_->loop().now();
+  phase("undisturbed");
+  load_->begin(began_);
+  faults_->begin(began_);
+  if (e_.sequence) begin_sequence();
+  tick_ = std::make_unique<runtime::Timer>(folder_->loop(), [this] { tick(); });
+  tick_->arm(began_ + kTick);
+  folder_->loop().run();
+  if (!sequence_) return;
+  sequence_step_->cancel();
+  tick_->cancel();
+  if (!sequence_->problem().empty()) facts_.problems.push_back(sequence_->problem());
+}
+
+void Run::begin_sequence() {
+  runtime::EventLoop& loop = folder_->loop();
+  const auto send = [this, endpoint = std::size_t{0}]() mutable {
+    workload_->before_requests([this, at = endpoint++ % workload_->client().endpoints().size()] {
+      if (!load_over_) load_->request(at);
+    });
+  };
+  sequence_ = std::make_unique<FaultSequence>(
+      e_, schedule_, *faults_, *workload_,
+      FaultSequence::Requests{send, [this] { return load_->counts().open; }},
+      subject_->return_limit(), began_);
+  sequence_step_ = std::make_unique<runtime::Timer>(loop, [this, &loop] {
+    if (stopped_ || load_over_) return;
+    sequence_step_->arm(loop.now() + kSequenceStep);
+    note_disturbed_phase(loop.now());
+    sequence_->advance(loop.now());
+    if (sequence_->finished()) loop.stop();
+  });
+  faults_->on_injection([this, &loop] { sequence_step_->arm(loop.now()); });
+  sequence_step_->arm(began_);
+}
+
+void Run::note_disturbed_phase(Instant now) {
+  if (disturbed_ || now < began_ + seconds(e_.workload.undisturbed_s)) return;
+  disturbed_ = true;
+  phase("disturbed");
+}
+
+void Run::tick() {
+  const Instant now = folder_->loop().now();
+  note_disturbed_phase(now);
+  show(now);
+  if (const auto why = stop_rules_.broken(*load_, now)) interrupt(*why);
+  if (const auto why = kpis_ ? kpis_->broken(now) : std::nullopt; why && !stopped_) interrupt(*why);
+  if (!load_->broken().empty()) interrupt(load_->broken());
+  stop_if_hopeless();
+  faults_->count_successes(load_->counts().acknowledged);
+  if (sequence_ && !stopped_) return tick_->arm(now + kTick);  // it ends the load itself
+  if (!faults_->settled()) faults_pending_at_ = now;
+  const bool waits = now < faults_pending_at_ + seconds(2);  // with some load after the last fault
+  // A probe that began late is completed, because only the load can give it a result.
+  const Duration overtime =
+      faults_->probes() ? subject_->return_limit() : seconds(waits ? settings_.overtime_s : 0);
+  const Duration length = seconds(e_.workload.duration_s) + overtime;
+  if (stopped_ || load_time(now) >= length) return folder_->loop().stop();
+  tick_->arm(now + kTick);
+}
+
+// A suspended workload admits few new operations, so that time is not taken from the load.
+Duration Run::load_time(Instant now) const {
+  if (sequence_) return now - began_;
+  return (now - began_) - workload_->suspended_since(began_);
+}
+
+void Run::stop_if_hopeless() {
+  const int status = load_->counts().last_status;
+  const bool lasting_error = status != 0 && status < 500 && status != 408 && status != 429;
+  if (const auto why = workload_->hopeless(lasting_error || load_over_); why && !stopped_)
+    interrupt("stopped early: " + *why);
+}
+
+void Run::show(Instant now) {
+  LoadProgress facts;
+  facts.elapsed_s = static_cast<double>(load_time(now).us) / 1e6;
+  facts.load = load_->counts();
+  facts.accepted = workload_->labels().accepted;
+  facts.fired = faults_->fired();
+  for (const experiment::FaultInstance& planned : schedule_.instances)
+    facts.scheduled += planned.victims.size();  // a fault a victim, as fired() counts
+  if (sequence_) facts.turn = sequence_->turns();
+  facts.turns = schedule_.instances.size();
+  facts.standing = subject_->standing();
+  watcher_.progress(facts);
+}
+
+}  // namespace roulette::chaos::engine

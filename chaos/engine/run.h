@@ -1,0 +1,168 @@
+// One experiment from its file to its verdict: start, load, faults, healing, records, judgement.
+//
+// Invariants: what is under test is reached through its seams alone (chaos/targets and
+// chaos/workload); a run that ends for whatever reason has ended its subject; the verdict is
+// written last, so where something went wrong before it, there is none. Nothing is printed here: a
+// watcher is told.
+#pragma once
+
+#include <ctime>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chaos/engine/fault_sequence.h"
+#include "chaos/engine/faults.h"
+#include "chaos/engine/folder/run_folder.h"
+#include "chaos/engine/kpi_watch.h"
+#include "chaos/engine/load/faulty_client.h"
+#include "chaos/engine/load/load.h"
+#include "chaos/engine/stop_rules.h"
+#include "chaos/engine/subjects.h"
+#include "chaos/evidence/govern/governed_run.h"
+#include "chaos/experiment/schedule.h"
+#include "chaos/judge/verdict.h"
+#include "common/runtime/process.h"
+
+namespace roulette::chaos::engine {
+
+// A run whose subject and workload have started, as a script sees it.
+struct StartedRun {
+  RunFolder& folder;
+  FaultEngine& faults;
+  Load& load;
+  std::function<bool()> stopped;                    // by a signal or a rule: drive() should return
+  std::function<void(const std::string&)> problem;  // the run cannot pass any more
+};
+
+// Takes the place of an experiment's timed load and schedule. Start, healing, records and verdict
+// remain the engine's.
+class RunScript {
+ public:
+  // In place of find_subject().
+  [[nodiscard]] virtual Result<workload::UnderTest> make(RunFolder& folder) = 0;
+  // Calls begin() of what it uses, and logs the phases. An error ends the run without a verdict.
+  [[nodiscard]] virtual Status drive(const StartedRun& run) = 0;
+
+ protected:
+  ~RunScript() = default;
+};
+
+struct RunSettings {
+  std::string runs_dir = "runs";
+  std::string label;                    // in the run folder's name; empty: the file's name
+  bool keep = false;                    // keeps work/
+  std::optional<std::uint32_t> heal_s;  // for operations to complete; nothing: the usual
+  // The load goes on for at most this much longer while a fault has not fired or not recovered.
+  std::uint32_t overtime_s = 0;
+  cluster::BinaryOptions binaries;
+  std::optional<evidence::govern::Seat> seat;  // nothing: no rules but the experiment's own
+  RunScript* script = nullptr;                 // null: the experiment's load and schedule
+};
+
+struct RunEnd {
+  judge::Verdict verdict;
+  std::string run_dir;
+};
+
+struct LoadProgress {
+  double elapsed_s = 0;
+  LoadCounts load;
+  const char* accepted = "acknowledged";  // the workload's word for `load.acknowledged`
+  std::size_t fired = 0, scheduled = 0;   // faults, one a victim
+  std::optional<std::size_t> turn;        // in a sequence: the fault that is being tried,
+  std::size_t turns = 0;                  // of so many
+  targets::Standing standing;
+};
+
+class RunWatcher {
+ public:
+  virtual void began(const experiment::Experiment& experiment, const std::string& run_dir) = 0;
+  virtual void phase(const std::string& name, const targets::Victims& victims) = 0;
+  virtual void say(const std::string& line) = 0;
+  virtual void progress(const LoadProgress& facts) = 0;  // several times a second
+  virtual void alarm(const std::string& line) { say(line); }
+
+ protected:
+  ~RunWatcher() = default;
+};
+
+class Run {
+ public:
+  // An experiment without `text` has no file to be judged again from, so it gets no journal.
+  Run(experiment::Experiment experiment, const RunSettings& settings, RunWatcher& watcher);
+  [[nodiscard]] Result<RunEnd> execute();
+  // In place of execute(), for a dry run: starts the subject, carries out the workload's first
+  // operation, and stops. No load, no fault, no verdict, and no governance.
+  [[nodiscard]] Status try_first_operation();
+  // Why it was stopped, also where execute() returned an error.
+  [[nodiscard]] bool signalled() const { return signalled_; }
+  [[nodiscard]] bool emergency_stopped() const { return emergency_stopped_; }
+
+ private:
+  [[nodiscard]] Status prepare();
+  [[nodiscard]] Result<RunEnd> carry_out(const MakeUnderTest& make);
+  [[nodiscard]] Status set_up(const MakeUnderTest& make);
+  void watch_rules();
+  void phase(const std::string& name, const runtime::EventFields& fields = {});
+  void interrupt(const std::string& why);
+  [[nodiscard]] Status start();
+  [[nodiscard]] Status look_at_kpis();
+  [[nodiscard]] Error abandoned(const Error& error, const std::string& context);
+  [[nodiscard]] Error not_started(const Error& error);
+
+  [[nodiscard]] Status drive();
+  void load_phase();
+  void begin_sequence();
+  void note_disturbed_phase(Instant now);
+  void tick();
+  [[nodiscard]] Duration load_time(Instant now) const;
+  void report_schedule();
+  void stop_if_hopeless();
+  void show(Instant now);
+
+  // Its end (run_end.cpp).
+  void heal();
+  void await_completion();
+  [[nodiscard]] bool has_seen_violation();
+  [[nodiscard]] bool quorum_is_gone();
+  void heal_without_quorum();
+  void finish();
+  void close_log();
+  [[nodiscard]] Status resolve();
+  [[nodiscard]] Result<judge::Verdict> judge();
+  [[nodiscard]] Result<judge::Verdict> written_verdict();
+  [[nodiscard]] Result<judge::Verdict> judge_records();
+
+  experiment::Experiment e_;
+  RunSettings settings_;
+  RunWatcher& watcher_;
+  experiment::Schedule schedule_;
+  std::unique_ptr<evidence::govern::GovernedRun> governed_;  // where there is a seat
+  // Destroyed in reverse: clients and faults before what they work on.
+  std::unique_ptr<RunFolder> folder_;
+  std::unique_ptr<runtime::TerminationSignals> signals_;
+  std::unique_ptr<targets::Subject> subject_;
+  std::unique_ptr<workload::Workload> workload_;
+  std::unique_ptr<FaultEngine> faults_;
+  std::unique_ptr<FaultSequence> sequence_;  // where the file has one
+  std::unique_ptr<Load> load_;
+  std::unique_ptr<FaultyClient> faulty_client_;  // where the file has a fault of the client
+  std::unique_ptr<runtime::Timer> tick_, rules_, sequence_step_;
+  StopRules stop_rules_;
+  std::vector<experiment::KpiRule> kpi_rules_;
+  std::unique_ptr<KpiWatch> kpis_;  // where there are such rules, once all has started
+  judge::RunFacts facts_;
+  std::vector<std::string> alarms_;
+  std::string journal_;  // the text of journal.json, if the run has one
+  Instant began_{}, faults_pending_at_{};
+  std::int64_t started_s_ = std::time(nullptr);
+  bool disturbed_ = false, load_over_ = false;
+  bool stopped_ = false;
+  bool signalled_ = false, emergency_stopped_ = false;
+  targets::Say say_ = [this](const std::string& line) { watcher_.say(line); };
+};
+
+}  // namespace roulette::chaos::engine

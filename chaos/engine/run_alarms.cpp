@@ -1,0 +1,68 @@
+// See run_alarms.h.
+#include "chaos/engine/run_alarms.h"
+
+#include <algorithm>
+
+#include "chaos/experiment/system_plan.h"
+#include "chaos/workload/signing/signing_plan.h"
+#include "common/runtime/durable_file.h"
+
+namespace roulette::chaos::engine {
+namespace {
+
+constexpr Duration kAlarmInterval = milliseconds(500);
+constexpr Duration kLongestAlarmInterval = seconds(30);
+constexpr std::int64_t kRestPerAlarmLook = 200;  // times as long as the look held up the load
+
+}  // namespace
+
+RunAlarms::RunAlarms(const experiment::Experiment& experiment, RunFolder& folder,
+                     targets::Subject& subject, workload::Workload& workload, RunWatcher& watcher)
+    : folder_(folder),
+      subject_(subject),
+      workload_(workload),
+      watcher_(watcher),
+      timer_(folder.loop(), [this] { look(); }) {
+  const std::filesystem::path run = folder.path();
+  std::vector files{run / "history.ndjson"};
+  if (!experiment.system) {
+    for (const targets::Victim& process : subject.victims().all())
+      files.push_back(run / "work" / process.name / "events.ndjson");
+    records_.emplace(files, record::cluster_check());
+  } else if (const auto& signing = experiment.system->signing) {
+    records_.emplace(files,
+                     record::signing_check(workload::signing::test_key_of(*signing).value()));
+  }
+  timer_.arm(folder.loop().now() + kAlarmInterval);
+}
+
+void RunAlarms::look() {
+  const Instant began = folder_.loop().now();
+  if (records_) {
+    for (const auto& [kind, text] : records_->alarms()) report(kind, text);
+  } else if (const std::string violation = workload_.outcomes().violation; !violation.empty()) {
+    report("wrong-payment", violation);
+  }
+  for (const std::string& exit : subject_.facts().unasked_exits) report("unplanned-exit", exit);
+  const Instant now = folder_.loop().now();
+  timer_.arm(now +
+             std::clamp((now - began) * kRestPerAlarmLook, kAlarmInterval, kLongestAlarmInterval));
+}
+
+void RunAlarms::report(const std::string& kind, const std::string& text) {
+  if (!reported_.insert(kind).second) return;
+  watcher_.alarm("ALARM " + raised_.emplace_back(kind + ": " + text));
+  const std::filesystem::path file = std::filesystem::path(folder_.path()) / record::kAlarmLog;
+  const Status made = runtime::create_folder_durably(file.parent_path());
+  const auto log = made ? runtime::EventLog::open(file, {Role::Tool, 0}, {}) : made.error();
+  if (!log) return watcher_.say("warning: the alarm was not logged: " + log.error().message);
+  (*log)->write("alarm", runtime::EventFields().add("kind", kind).add("why", text));
+}
+
+void RunAlarms::finish() {
+  if (records_) records_->stop();
+  look();
+  timer_.cancel();
+}
+
+}  // namespace roulette::chaos::engine

@@ -1,0 +1,40 @@
+// Reports a safety violation while the run is in progress: to the watcher, and in the alarm log.
+//
+// Invariant: each kind of alarm is reported once. An alarm does not stop the run.
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "chaos/engine/run.h"
+#include "chaos/record/record_watch.h"
+
+namespace roulette::chaos::engine {
+
+class RunAlarms {
+ public:
+  // The subject and the workload have started.
+  RunAlarms(const experiment::Experiment& experiment, RunFolder& folder, targets::Subject& subject,
+            workload::Workload& workload, RunWatcher& watcher);
+  // Looks for the last time. Call it before the records are exported.
+  void finish();
+  // "KIND: text", in the order in which they were raised.
+  [[nodiscard]] const std::vector<std::string>& raised() const { return raised_; }
+
+ private:
+  void look();
+  void report(const std::string& kind, const std::string& text);
+
+  RunFolder& folder_;
+  targets::Subject& subject_;
+  workload::Workload& workload_;
+  RunWatcher& watcher_;
+  std::set<std::string> reported_;  // kinds
+  std::vector<std::string> raised_;
+  std::optional<record::RecordWatch> records_;  // nothing: the workload follows the payments
+  runtime::Timer timer_;
+};
+
+}  // namespace roulette::chaos::engine

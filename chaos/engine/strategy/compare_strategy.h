@@ -1,0 +1,18 @@
+// `roulette compare`: the variants of an experiment in turns.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "chaos/engine/strategy/one_run.h"
+
+namespace roulette::chaos::engine {
+
+struct CompareOptions : RunOptions {
+  std::vector<std::string> schemes;  // or variants of the file; empty: all
+  std::string out_dir;               // empty: a new folder in runs_dir
+  bool csv = false;
+};
+[[nodiscard]] Result<int> compare_command(const CompareOptions& options);
+
+}  // namespace roulette::chaos::engine

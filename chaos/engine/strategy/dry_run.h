@@ -1,0 +1,23 @@
+// `--dry-run`: what would stop an experiment from starting.
+//
+// Invariant: no fault is injected, and every check is made although an earlier one failed. The
+// checks start nothing and execute no command of the file. Only if all of them pass, and no
+// governance folder applies, does a signing experiment start its parts to make one signature.
+#pragma once
+
+#include "chaos/engine/strategy/one_run.h"
+
+namespace roulette::chaos::engine {
+
+// The faults that the seed draws, a line each, and their hash.
+void print_schedule(const experiment::Experiment& experiment);
+
+// Prints what was found, a line each. The error lists all that is wrong.
+[[nodiscard]] Status dry_run(const experiment::Experiment& experiment, const RunOptions& options);
+
+// Only the programs, the system under test and the runs folder; prints nothing.
+[[nodiscard]] Status dry_run_subject(const experiment::Experiment& experiment,
+                                     const cluster::BinaryOptions& binaries,
+                                     const std::string& runs_dir);
+
+}  // namespace roulette::chaos::engine

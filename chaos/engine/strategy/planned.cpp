@@ -1,0 +1,161 @@
+// See planned.h.
+#include "chaos/engine/strategy/planned.h"
+
+#include <algorithm>
+#include <ctime>
+
+#include "chaos/cluster/judge/requirements.h"
+#include "chaos/engine/strategy/one_run.h"
+#include "chaos/evidence/govern/audit_log.h"
+#include "chaos/evidence/govern/chosen_plan.h"
+#include "chaos/evidence/govern/exploration_plan.h"
+#include "chaos/evidence/govern/governed.h"
+#include "chaos/evidence/govern/plan_facts.h"
+#include "chaos/evidence/govern/search_plan.h"
+#include "chaos/experiment/schedule.h"
+#include "chaos/experiment/sequence_text.h"
+#include "common/crypto/hash.h"
+#include "common/runtime/durable_file.h"
+
+namespace roulette::chaos::engine {
+namespace {
+
+namespace fs = std::filesystem;
+using nlohmann::json;
+
+constexpr char kPlansFolder[] = "plans";  // the text of each planned experiment, by its SHA-256
+constexpr std::size_t kMostExperimentBytes = 4 << 20;
+
+Result<json> steps_of(const experiment::Experiment& experiment) {
+  const auto stairs = escalation::staircase_of(experiment);
+  if (!stairs) return stairs.error();
+  json out = json::array();
+  for (const escalation::Disturbance& step : stairs->steps) {
+    const auto one = search_step(experiment, step);
+    if (!one) return one.error();
+    out.push_back({{"disturbance", describe(step)},
+                   {"experiment", to_hex(crypto::sha256(as_bytes(one->text)))}});
+  }
+  return out;
+}
+
+Result<json> facts_of(const experiment::Experiment& experiment, PlanKind kind) {
+  if (kind == PlanKind::Exploration) return evidence::govern::exploration_facts(experiment);
+  json facts = evidence::govern::plan_facts(experiment, experiment::draw_schedule(experiment));
+  if (kind == PlanKind::Run) return facts;
+  Result<json> steps = steps_of(experiment);
+  if (!steps) return steps;
+  facts[evidence::govern::kSearch] = std::move(steps).value();
+  return facts;
+}
+
+PlanKind kind_of(const json& plan) {
+  if (plan.contains(evidence::govern::kExplore)) return PlanKind::Exploration;
+  return plan.contains(evidence::govern::kSearch) ? PlanKind::Search : PlanKind::Run;
+}
+
+// The facts of a run that uses the whole scope of the exploration, and takes no time.
+Result<json> widest_run(const experiment::Experiment& explored) {
+  Result<json> plan = evidence::govern::exploration_facts(explored);
+  if (!plan) return plan;
+  json run = std::move(plan).value();
+  run[evidence::govern::kFootprint] = run.at(evidence::govern::kExplore);
+  run["duration_s"] = 0U;
+  return run;
+}
+
+}  // namespace
+
+Result<experiment::Experiment> search_step(const experiment::Experiment& experiment,
+                                           const escalation::Disturbance& step) {
+  Result<experiment::Experiment> out = disturbed(experiment, step);
+  if (!out || experiment.system) return out;
+  return cluster::names_requirements(experiment) ? cluster::with_requirements(*out)
+                                                 : cluster::with_new_requirements(*out);
+}
+
+Result<json> planned(const fs::path& folder, const experiment::Experiment& experiment,
+                     PlanKind kind) {
+  Result<json> facts = facts_of(experiment, kind);
+  if (!facts) return facts;
+  // A wrong name makes no folder.
+  if (const auto log = evidence::govern::log_text(folder); !log) return log.error();
+  const fs::path plans = folder / kPlansFolder;
+  Status kept = runtime::create_folder_durably(plans);
+  if (kept)
+    kept =
+        runtime::write_file_durably(plans / (facts->at("experiment").get<std::string>() + ".yaml"),
+                                    as_bytes(experiment.text), 0664);
+  if (!kept) return Error{ErrorKind::Preflight, kept.error().message};
+  return facts;
+}
+
+// What is approved is drawn again from the text that the folder keeps, not believed.
+Result<std::string> checked_plan(const fs::path& folder, const json& plan) {
+  const std::string digest = plan.at("experiment");
+  const fs::path path = folder / kPlansFolder / (digest + ".yaml");
+  const auto text = runtime::read_whole_file(path, kMostExperimentBytes);
+  if (!text) return Error{ErrorKind::Preflight, text.error().message};
+  if (to_hex(crypto::sha256(*text)) != digest)
+    return Error{ErrorKind::Preflight, path.string() + " is not the planned experiment (SHA-256)"};
+  Result<experiment::Experiment> experiment =
+      experiment::parse_experiment(std::string(text->begin(), text->end()), path.string());
+  if (!experiment) return Error{ErrorKind::Preflight, experiment.error().message};
+  experiment->seed = plan.at("seed");
+  experiment->workload.duration_s = plan.at("duration_s");
+  const PlanKind kind = kind_of(plan);
+  const Result<json> drawn = facts_of(*experiment, kind);
+  if (!drawn) return Error{ErrorKind::Preflight, drawn.error().message};
+  for (const char* key : {"kind", "schedule", "targets", "blast_radius", "strikes",
+                          evidence::govern::kSearch, evidence::govern::kExplore}) {
+    if (plan.contains(key) && drawn->at(key) != plan.at(key))
+      return Error{ErrorKind::Preflight,
+                   path.string() + " does not match the plan: its `" + key + "` differs"};
+  }
+  std::string out = "  Experiment file: " + path.string() + "\n";
+  if (kind == PlanKind::Exploration)
+    return out + "  Each run keeps the file's parts, taps, requests and stop rules. Faults of " +
+           "messages may occur at any of its taps.\n";
+  if (kind == PlanKind::Search) {
+    out += "  A search that may run each of these steps, with different seeds:\n";
+    for (const json& step : plan.at(evidence::govern::kSearch))
+      out += "  " + step.at("disturbance").get<std::string>() + "\n";
+    return out;
+  }
+  if (experiment->sequence) out += "  " + experiment::sequence_sentence(*experiment) + "\n";
+  for (const experiment::FaultInstance& one : experiment::draw_schedule(*experiment).instances)
+    out += "  " + experiment::fault_sentence(*experiment, one) + "\n";
+  return out;
+}
+
+Result<std::optional<std::uint32_t>> approved_seconds(const experiment::Experiment& explored,
+                                                      const RunOptions& options) {
+  const auto obeyed = evidence::govern::folder_to_obey(options.govern, &explored);
+  if (!obeyed) return obeyed.error();
+  const std::optional<std::string>& folder = *obeyed;
+  if (!folder) return std::optional<std::uint32_t>();
+  const Result<std::string> text = evidence::govern::log_text(*folder);
+  if (!text) return text.error();
+  const Result<json> run = widest_run(explored);
+  if (!run) return run.error();
+  const evidence::govern::Reading log = evidence::govern::read_log(*text);
+  const std::string refused = "refused by " + *folder + ": ";
+  if (!log.findings.empty()) return Error{ErrorKind::Preflight, refused + log.findings.front()};
+  const evidence::govern::Standing& standing = log.standing;
+  const std::int64_t now = std::max<std::int64_t>(std::time(nullptr), standing.last_at());
+  if (const std::string why = evidence::govern::run_defect(standing, *run, now); !why.empty())
+    return Error{ErrorKind::Preflight,
+                 refused + why +
+                     (standing.lever() ? ""
+                                       : " (an exploration needs an approved `roulette govern "
+                                         "plan FILE --explore --minutes N`)")};
+  std::uint64_t most_s = 0;
+  for (const auto& [number, plan] : standing.plans()) {
+    if (standing.plan_defect(number, *run, now).empty())
+      most_s = std::max(most_s, standing.remaining_s(number));
+  }
+  return std::optional(static_cast<std::uint32_t>(
+      std::min<std::uint64_t>(most_s, std::uint64_t{evidence::govern::kMostExploredMinutes} * 60)));
+}
+
+}  // namespace roulette::chaos::engine

@@ -1,0 +1,32 @@
+// Which system and which workload an experiment names: the one place where a new kind of either is
+// registered.
+//
+// Invariant: whatever can be missing is found before anything is made (ErrorKind::Preflight).
+#pragma once
+
+#include <functional>
+
+#include "chaos/cluster/target/cluster.h"
+#include "chaos/engine/folder/run_folder.h"
+#include "chaos/experiment/experiment.h"
+#include "chaos/workload/workload.h"
+
+namespace roulette::chaos::engine {
+
+// Writes its files into the folder, which outlives it; starts nothing.
+using MakeUnderTest = std::function<Result<workload::UnderTest>(RunFolder&)>;
+// `keep`: what a run leaves outside its folder stays.
+[[nodiscard]] Result<MakeUnderTest> find_subject(const experiment::Experiment& experiment,
+                                                 const cluster::BinaryOptions& binaries, bool keep);
+// What the run needs and does not create itself, as it is found now, a line each. Starts and
+// signals nothing.
+[[nodiscard]] Status describe_subject(const experiment::Experiment& experiment,
+                                      const targets::Say& say);
+// What the workload's first operation is called, if a dry run should carry it out; otherwise null.
+[[nodiscard]] const char* first_operation_of(const experiment::Experiment& experiment);
+// find_subject() and describe_subject(), and the versions of the programs: for a dry run.
+[[nodiscard]] Status dry_check_subject(const experiment::Experiment& experiment,
+                                       const cluster::BinaryOptions& binaries,
+                                       const targets::Say& say);
+
+}  // namespace roulette::chaos::engine

@@ -1,0 +1,79 @@
+// See late_payments.h.
+#include "chaos/evidence/canary/late_payments.h"
+
+#include <fstream>
+#include <map>
+
+#include "chaos/record/growing_file.h"
+#include "common/bitcoin/address.h"
+#include "common/bitcoin/chain_facts.h"
+#include "common/runtime/durable_file.h"
+
+namespace roulette::chaos::evidence::canary {
+namespace {
+
+Status each_line(const fs::path& file, const std::function<Status(const std::string&)>& take) {
+  std::ifstream in(file);
+  for (std::string line; std::getline(in, line);)
+    if (Status taken = take(line); !taken) return taken.error().with_context(file.string());
+  return in.eof() ? Status{} : Error{ErrorKind::Io, file.string() + " cannot be read"};
+}
+
+Status read_payees(const fs::path& blocks, std::map<std::string, Hash32>& txids) {
+  return each_line(blocks, [&](const std::string& line) -> Status {
+    if (record::text_field(line, "record") != "block") return {};
+    const auto block = bitcoin::parse_block_hex(record::text_field(line, "hex"));
+    if (!block) return block.error();
+    for (std::size_t i = 0; i < block->txids.size(); ++i) {
+      for (const bitcoin::TxOut& output : block->transactions[i].outputs)
+        if (const auto address = bitcoin::address_from_script(output.script))
+          txids.emplace(*address, block->txids[i]);
+    }
+    return {};
+  });
+}
+
+Status remember_orders(const fs::path& history, const fs::path& to) {
+  std::string addresses;
+  const Status read = each_line(history, [&](const std::string& line) {
+    if (record::text_field(line, "type") == "key")
+      addresses.append(record::text_field(line, "address")).append("\n");
+    return Status{};
+  });
+  return read ? runtime::write_file_durably(to, as_bytes(addresses)) : read;
+}
+
+// The earlier bundle is half of the evidence, and retention would delete it.
+Status keep_evidence(const fs::path& bundle, const fs::path& folder) {
+  std::error_code error;
+  if (fs::exists(bundle, error))
+    fs::copy_file(bundle, folder / bundle.filename(), fs::copy_options::skip_existing, error);
+  return error ? Error{ErrorKind::Io, bundle.string() + ": " + error.message()} : Status{};
+}
+
+}  // namespace
+
+Status check_late_payments(const fs::path& root, std::uint64_t segment, const fs::path& run,
+                           bool passed, const record::Raise& raise) {
+  const fs::path blocks = run / "state/blocks.ndjson";
+  if (std::error_code unused; !fs::exists(blocks, unused)) return {};
+  std::map<std::string, Hash32> txids;  // by address
+  if (Status read = read_payees(blocks, txids); !read) return read;
+  const auto remembered = kOrders.list(root);
+  if (!remembered) return remembered.error();
+  for (const std::uint64_t earlier : *remembered) {
+    if (earlier >= segment) break;
+    const Status compared = each_line(kOrders.path(root, earlier), [&](const std::string& address) {
+      const auto paid = txids.find(address);
+      if (paid == txids.end()) return Status{};
+      raise({"late-payment", "transaction " + bitcoin::txid_to_hex(paid->second) + " pays " +
+                                 address + ", whose order was closed in segment " +
+                                 std::to_string(earlier)});
+      return keep_evidence(kBundles.path(root, earlier), kRuns.path(root, segment));
+    });
+    if (!compared) return compared;
+  }
+  return passed ? remember_orders(run / "history.ndjson", kOrders.path(root, segment)) : Status{};
+}
+
+}  // namespace roulette::chaos::evidence::canary

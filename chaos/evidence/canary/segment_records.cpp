@@ -1,0 +1,78 @@
+// See segment_records.h.
+#include "chaos/evidence/canary/segment_records.h"
+
+#include <sys/stat.h>
+
+#include <nlohmann/json.hpp>
+
+#include "common/runtime/folder_lock.h"
+
+namespace roulette::chaos::evidence::canary {
+namespace {
+
+constexpr std::size_t kMaxVerdictBytes = 64 << 20;
+
+SegmentVerdict summary_of(const nlohmann::json& verdict, const nlohmann::json& journal) {
+  SegmentVerdict out;
+  out.verdict = verdict.at("verdict");
+  if (!verdict.at("reasons").empty()) out.reason = verdict.at("reasons").at(0);
+  if (journal.at("interrupted").get<bool>())
+    out.interruption = journal.at("interruption").get<std::string>();
+  out.completed = verdict.at("load").at("settled");
+  out.faults = verdict.at("faults").at("proven");
+  for (const auto& one : verdict.at("invariants"))
+    out.invariants[one.at("id").get<std::string>()] = one.at("status");
+  for (const auto& one : verdict.at("findings")) {
+    if (one.at("kind") != "note")
+      out.findings.push_back({one.at("kind"), one.value("invariant", ""), one.at("code")});
+  }
+  return out;
+}
+
+}  // namespace
+
+fs::path SegmentRecords::run() const {
+  std::error_code unused;
+  for (const auto& entry : fs::directory_iterator(folder_, unused))
+    if (entry.is_directory(unused)) return entry.path();
+  return {};
+}
+
+bool SegmentRecords::in_use() const {
+  std::error_code unused;
+  return !run().empty() && fs::exists(run() / "work/lock", unused) &&
+         !runtime::FolderLock::take(run() / "work");
+}
+
+void SegmentRecords::read_alarms(const record::Raise& raise) {
+  if (!alarms_ && !run().empty()) alarms_.emplace(run() / record::kAlarmLog);
+  if (!alarms_) return;
+  const auto read = alarms_->read_more(SIZE_MAX, [&](std::string_view line) {
+    const auto field = [line](auto name) { return std::string(record::text_field(line, name)); };
+    if (field("event") == "alarm") raise({field("kind"), field("why")});
+  });
+  if (!read) raise({"unreadable-record", read.error().message});
+}
+
+std::uint64_t SegmentRecords::last_request_s() const {
+  struct stat facts {};
+  if (run().empty() || ::stat((run() / "history.ndjson").c_str(), &facts) != 0) return 0;
+  return static_cast<std::uint64_t>(facts.st_mtime);
+}
+
+Result<SegmentVerdict> SegmentRecords::verdict() const {
+  if (run().empty()) return Error{ErrorKind::Preflight, "the run was refused or did not start"};
+  if (std::error_code unused; !fs::exists(run() / "verdict.json", unused))
+    return Error{ErrorKind::Preflight, "the run ended without a verdict; see the canary's output"};
+  const auto verdict = read_text(run() / "verdict.json", kMaxVerdictBytes);
+  if (!verdict) return verdict.error();
+  const auto journal = read_text(run() / "journal.json", kMaxVerdictBytes);
+  if (!journal) return journal.error();
+  try {
+    return summary_of(nlohmann::json::parse(*verdict), nlohmann::json::parse(*journal));
+  } catch (const nlohmann::json::exception& wrong) {
+    return Error{ErrorKind::Corrupt, std::string("the verdict is damaged: ") + wrong.what()};
+  }
+}
+
+}  // namespace roulette::chaos::evidence::canary

@@ -1,0 +1,381 @@
+// Putting a year together: see programme.h.
+#include "chaos/evidence/programme/programme.h"
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <set>
+
+#include "chaos/evidence/programme/audit_logs.h"
+#include "chaos/evidence/programme/reconciliation.h"
+#include "chaos/judge/verdict_summary.h"
+#include "chaos/judge/wording.h"
+#include "common/base/strings.h"
+
+namespace roulette::chaos::evidence::programme {
+namespace {
+
+using judge::seconds_text;
+
+// With both results, where the run's own rules and today's give different ones.
+std::string headline_with_rules(const judge::Verdict& verdict) {
+  const std::vector<std::string> lines = judge::other_result_lines(verdict);
+  return lines.empty() ? verdict.headline : verdict.headline + "; " + lines.front();
+}
+
+// A new release of this tool does not fix the system that it tests.
+Tested system_software(const EvidenceRun& run) {
+  Tested out = run.tested;
+  std::erase_if(out, [](const auto& item) { return item.part == kToolPart; });
+  return out;
+}
+
+bool identifies_software(const EvidenceRun& run) {
+  return std::ranges::any_of(system_software(run),
+                             [](const auto& item) { return !item.value.empty(); });
+}
+
+// The first invariant that one run violated and the other did not show to hold; empty if none.
+std::string invariant_not_retested(const judge::Verdict& found, const judge::Verdict& retest) {
+  for (const judge::InvariantResult& violated : found.invariants) {
+    const auto holds = [&](const judge::InvariantResult& one) {
+      return one.id == violated.id && one.status == judge::InvariantStatus::Pass;
+    };
+    if (violated.status == judge::InvariantStatus::Fail &&
+        std::ranges::none_of(retest.invariants, holds))
+      return violated.id;
+  }
+  return "";
+}
+
+std::vector<std::string> retest_changes(const EvidenceRun& found, const EvidenceRun& retest) {
+  std::vector<std::string> out = compare_tested(found.tested, retest.tested).lines();
+  if (found.setup != retest.setup)
+    out.emplace_back("the experiment file configures the system differently");
+  if (const std::string other = difference(found.plan, retest.plan); !other.empty())
+    out.push_back("the retest differs in " + other);
+  return out;
+}
+
+void measure_recovery(const EvidenceRun& run, TestRow& row) {
+  for (const auto& [what, outages] : run.outages) {
+    for (const double ms : outages.ms) row.recovery_ms = std::max(row.recovery_ms.value_or(0), ms);
+    row.never_back = row.never_back || outages.away > 0;
+  }
+}
+
+TestRow test_row(const TestEntry& entry, const EvidenceRun& run) {
+  TestRow row;
+  row.entry = entry;
+  row.run = run.run;
+  row.sha256 = run.sha256;
+  row.signer = run.signer;
+  row.scenario = run.title;
+  row.headline = headline_with_rules(run.verdict);
+  row.start_s = run.start_s;
+  row.day = day_of(run.start_s);
+  row.verdict = run.verdict.verdict;
+  row.views_checked = run.views_checked;
+  row.controls = run.controls;
+  std::ranges::transform(run.tested, std::back_inserter(row.tested), tested_line);
+  row.counts = !run.expects_duplicate;
+  row.without_faults = run.proven_rules && run.proven_rules->empty();
+  measure_recovery(run, row);
+  return row;
+}
+
+class Maker {
+ public:
+  Maker(const ProgrammeFile& file, const std::vector<FoundBundle>& bundles, Day as_of, Day today)
+      : file_(file) {
+    out_.today = today;
+    out_.title = file.title;
+    out_.from = file.from;
+    out_.to = file.to;
+    out_.as_of = as_of;
+    out_.pinned = !file.trust.empty();
+    for (const FoundBundle& bundle : bundles) found_.emplace(bundle.name, &bundle);
+  }
+
+  Programme make(const AuditLogs& logs) {
+    Reconciliation reconciliation(file_, logs.review(file_, out_), out_);
+    take_tests(reconciliation);
+    reconciliation.finish();
+    name_unlisted();
+    for (const auto& [name, entry] : file_.services) add_service(name, entry);
+    for (const FindingEntry& entry : file_.findings) add_finding(entry);
+    demand_findings();
+    if (out_.as_of < std::min(out_.to, out_.today - 1))
+      out_.limits.push_back("test intervals and completeness were checked only up to " +
+                            day_text(out_.as_of) + ", because of --as-of");
+    out_.controls = controls_of(out_);
+    std::stable_sort(out_.concerns.begin(), out_.concerns.end(),
+                     [](const Concern& a, const Concern& b) { return a.gravity < b.gravity; });
+    return std::move(out_);
+  }
+
+ private:
+  void concern(Gravity gravity, const std::string& service, const std::string& what) {
+    out_.add(gravity, service, what);
+  }
+
+  void take_tests(Reconciliation& reconciliation) {
+    std::map<std::string, std::string> seen;  // run -> bundle
+    for (const TestEntry& entry : file_.tests) {
+      if (const std::string why = defect_of(entry, seen); !why.empty()) {
+        concern(Gravity::Missing, entry.service, entry.bundle + " left out: " + why);
+        out_.doubted.insert(entry.service);
+        continue;
+      }
+      const EvidenceRun& run = *found_.at(entry.bundle)->run;
+      taken_.emplace(entry.bundle, &run);
+      if (!is_of_period(run)) continue;
+      out_.tests.push_back(test_row(entry, run));
+      reconciliation.check_test(run, out_.tests.back());
+      if (run.expects_duplicate)
+        out_.limits.push_back(entry.bundle +
+                              " does not count: it expects a payment to be made twice");
+      else if (out_.tests.back().without_faults)
+        out_.limits.push_back(entry.bundle + " meets no test interval: it has no proven fault");
+    }
+    std::ranges::stable_sort(out_.tests, {}, &TestRow::start_s);
+  }
+
+  // An exploration can begin in one period and continue in the next.
+  [[nodiscard]] bool is_of_period(const EvidenceRun& run) const {
+    return std::ranges::any_of(run.marks,
+                               [&](const RunMark& mark) { return file_.covers(mark.start_s); });
+  }
+
+  // Why a bundle is no evidence of this year; empty when it is.
+  std::string defect_of(const TestEntry& entry, std::map<std::string, std::string>& seen) const {
+    const auto found = found_.find(entry.bundle);
+    if (found == found_.end()) return "there is no such file in the folder of programme.yaml";
+    const Result<EvidenceRun>& run = found->second->run;
+    if (!run) return run.error().message;
+    if (!file_.trust.empty() &&
+        std::find(file_.trust.begin(), file_.trust.end(), run->signer) == file_.trust.end())
+      return "signed by " + run->signer + ", which `trust` does not name";
+    const Day day = day_of(run->start_s);
+    if (day > file_.to || (!is_of_period(*run) && !found_something(entry.bundle)))
+      return "it ran on " + day_text(day) + ", outside the programme's period";
+    if (day > out_.today) return "it is dated " + day_text(day) + ", which is in the future";
+    for (const RunMark& mark : run->marks)
+      if (seen.contains(mark.records)) return "the same run as " + seen.at(mark.records);
+    for (const RunMark& mark : run->marks) seen.emplace(mark.records, entry.bundle);
+    return "";
+  }
+
+  // An earlier year's run stays as what found something that this year mends.
+  [[nodiscard]] bool found_something(const std::string& bundle) const {
+    return std::any_of(file_.findings.begin(), file_.findings.end(),
+                       [&](const FindingEntry& finding) { return finding.found_in == bundle; });
+  }
+
+  void name_unlisted() {
+    std::set<std::string> listed;
+    for (const TestEntry& entry : file_.tests) listed.insert(entry.bundle);
+    for (const auto& [name, bundle] : found_) {
+      if (!listed.contains(name))
+        concern(Gravity::Missing, "",
+                name +
+                    " left out: programme.yaml does not list it under `tests`, with its service "
+                    "and tester");
+    }
+  }
+
+  void add_service(const std::string& name, const ServiceEntry& entry) {
+    ServiceRow row{name, entry, {}, {}, 0};
+    bool never_back = false;
+    for (std::size_t i = 0; i < out_.tests.size(); ++i) {
+      const TestRow& test = out_.tests[i];
+      if (test.entry.service != name) continue;
+      ++row.tests;
+      if (test.is_conclusive()) row.last_test = i;
+      if (test.recovery_ms && (!row.worst || *test.recovery_ms > row.worst->ms))
+        row.worst = Worst{*test.recovery_ms, test.entry.bundle};
+      if (!test.never_back) continue;
+      never_back = true;
+      concern(Gravity::Finding, name,
+              test.entry.bundle + ": a process had not recovered when the run ended");
+    }
+    judge_service(row, never_back);
+    out_.services.push_back(std::move(row));
+  }
+
+  void judge_service(const ServiceRow& row, bool never_back) {
+    const double objective_ms = row.entry.recovery_objective_s * 1000;
+    if (!row.last_test) {
+      concern(
+          Gravity::Missing, row.name,
+          "no test in this period passed or failed: run one, bundle it and list it under `tests`");
+      return;
+    }
+    if (!row.worst && !never_back)
+      concern(Gravity::Missing, row.name,
+              "no test measured a recovery: add one that kills and restarts a process");
+    if (row.worst && row.worst->ms > objective_ms)
+      concern(Gravity::Finding, row.name,
+              "recovery took " + seconds_text(row.worst->ms) + " in " + row.worst->bundle +
+                  ", the objective is " + seconds_text(objective_ms));
+    if (row.entry.test_every_days)
+      check_intervals(row.name, *row.entry.test_every_days);
+    else
+      out_.limits.push_back(row.name + " has no test interval: add `test_every_days`");
+    check_subjects(row.name);
+  }
+
+  // Only programme.yaml says which service a bundle tested.
+  void check_subjects(const std::string& service) {
+    std::map<std::string, std::string> first_bundles;  // by what was under test
+    for (const TestRow& test : out_.tests) {
+      if (test.entry.service == service && test.is_conclusive())
+        first_bundles.emplace(taken_.at(test.entry.bundle)->plan.subject, test.entry.bundle);
+    }
+    if (first_bundles.size() > 1)
+      out_.limits.push_back(
+          "the tests of " + service + " differ in what is under test: " +
+          joined(first_bundles, ", ", [](const auto& one) { return one.second; }));
+  }
+
+  void check_intervals(const std::string& service, Day most) {
+    const Day until = std::min(out_.as_of, out_.to);
+    const std::string too_long = ", more than " + std::to_string(most) + " days";
+    const auto check_gap = [&](Day from, Day to) {
+      if (to - from > most)
+        concern(Gravity::Finding, service,
+                "not tested between " + day_text(from) + " and " + day_text(to) + too_long);
+    };
+    std::optional<Day> last;
+    for (const TestRow& test : out_.tests) {
+      if (test.entry.service != service || !test.is_conclusive() || test.day > until) continue;
+      check_gap(last.value_or(out_.from), test.day);
+      last = test.day;
+    }
+    if (!last) return check_gap(out_.from, until);
+    if (until - *last > most)
+      concern(Gravity::Finding, service,
+              "last tested on " + day_text(*last) + too_long + " ago: test it now");
+  }
+
+  // Why the named run does not show that a finding is mended; empty when it does.
+  [[nodiscard]] std::string retest_defect(const FindingEntry& entry) const {
+    const std::string& name = entry.retested_in;
+    if (!taken_.contains(name)) return name + " was left out, so it is not evidence";
+    const EvidenceRun& retest = *taken_.at(name);
+    if (retest.verdict.verdict != judge::VerdictKind::Pass)
+      return "the verdict of " + name + " is " + judge::verdict_name(retest.verdict.verdict);
+    if (!taken_.contains(entry.found_in)) return entry.found_in + ", which found it, was left out";
+    const EvidenceRun& found = *taken_.at(entry.found_in);
+    if (retest.start_s <= found.start_s) return name + " is not later than the run that found it";
+    if (found.plan.faults != retest.plan.faults)
+      return name + " did not have the same faults as " + entry.found_in;
+    if (found.proven_rules && retest.proven_rules &&
+        !std::ranges::includes(*retest.proven_rules, *found.proven_rules))
+      return name + " did not inject every fault that " + entry.found_in + " did";
+    if (const std::string id = invariant_not_retested(found.verdict, retest.verdict); !id.empty())
+      return name + " did not check " + id;
+    const auto counts = [&](const TestRow& one) { return one.entry.bundle == name && one.counts; };
+    return std::ranges::any_of(out_.tests, counts) ? "" : name + " does not count as a test";
+  }
+
+  // A system that fails and then passes unchanged fails intermittently.
+  void check_fix(FindingRow& row) {
+    const FindingEntry& entry = row.entry;
+    const EvidenceRun &found = *taken_.at(entry.found_in), &retest = *taken_.at(entry.retested_in);
+    row.changes = retest_changes(found, retest);
+    if (const std::string other = difference(found.plan, retest.plan); !other.empty())
+      out_.limits.push_back("the retest of " + entry.id + " differs in " + other);
+    const auto software = compare_tested(system_software(found), system_software(retest));
+    if (found.verdict.verdict != judge::VerdictKind::Fail || software.new_build) return;
+    if (!entry.fix.empty())
+      out_.limits.push_back("no record shows the fix of " + entry.id + ": " + entry.fix);
+    else if (!identifies_software(found))
+      out_.limits.push_back(entry.found_in +
+                            " does not identify its software, so no record shows "
+                            "a fix of " +
+                            entry.id);
+    else if (found.setup != retest.setup)
+      out_.limits.push_back("the retest of " + entry.id +
+                            " shows no new build, only an edited experiment file");
+    else
+      row.why_open =
+          "the test was repeated until it passed: " + entry.retested_in +
+          " shows no change of the system. If a change is not recorded, state it in `fix`";
+  }
+
+  void add_finding(const FindingEntry& entry) {
+    FindingRow row{entry, FindingState::Open, ""};
+    if (!entry.retested_in.empty()) row.why_open = retest_defect(entry);
+    if (!entry.retested_in.empty() && row.why_open.empty()) check_fix(row);
+    if (!entry.retested_in.empty() && row.why_open.empty())
+      row.state = FindingState::Retested;
+    else if (out_.as_of > entry.deadline)
+      row.state = FindingState::Overdue;
+    // In time or not: until it is retested somebody has to mend it.
+    if (row.state != FindingState::Retested)
+      concern(Gravity::Finding, entry.service,
+              entry.id + (row.state == FindingState::Overdue ? " was due on " : " is open until ") +
+                  day_text(entry.deadline) + " (" + entry.owner + "): " +
+                  (row.why_open.empty() ? "fix it, and name the passing run in retested_in"
+                                        : row.why_open));
+    const auto found = taken_.find(entry.found_in);
+    if (row.state != FindingState::Retested && found != taken_.end() &&
+        !is_of_period(*found->second))
+      out_.doubted.insert(entry.service);
+    out_.findings.push_back(std::move(row));
+  }
+
+  // A failed run that nobody wrote down is forgotten by the next audit.
+  void demand_findings() {
+    std::set<std::string> known;
+    for (const FindingEntry& entry : file_.findings) known.insert(entry.found_in);
+    for (const TestRow& test : out_.tests) {
+      if (test.verdict == judge::VerdictKind::Fail && !known.contains(test.entry.bundle))
+        concern(Gravity::Finding, test.entry.service,
+                test.entry.bundle +
+                    " failed and no finding names it: add one with owner and "
+                    "deadline");
+    }
+  }
+
+  const ProgrammeFile& file_;
+  std::map<std::string, const FoundBundle*> found_;
+  std::map<std::string, const EvidenceRun*> taken_;  // by bundle: those that are evidence
+  Programme out_;
+};
+
+}  // namespace
+
+const char* state_name(FindingState state) {
+  constexpr std::array kNames{"retested", "open", "overdue"};
+  return kNames.at(static_cast<std::size_t>(state));
+}
+
+const char* approval_name(Approval approval) {
+  constexpr std::array kNames{"ungoverned", "approved", "exempt", "unapproved"};
+  return kNames.at(static_cast<std::size_t>(approval));
+}
+
+std::vector<std::string> TestRow::testers() const {
+  if (signed_testers.empty()) return entry.tested_by;
+  return {signed_testers.begin(), signed_testers.end()};
+}
+
+void Programme::add(Gravity gravity, const std::string& service, const std::string& what) {
+  const auto same = [&](const Concern& one) { return one.service == service && one.what == what; };
+  if (std::ranges::none_of(concerns, same)) concerns.push_back({gravity, service, what});
+}
+
+std::size_t Programme::count(Gravity gravity) const {
+  return static_cast<std::size_t>(
+      std::count_if(concerns.begin(), concerns.end(),
+                    [&](const Concern& concern) { return concern.gravity == gravity; }));
+}
+
+Programme make_programme(const ProgrammeFile& file, const std::vector<FoundBundle>& bundles,
+                         const AuditLogs& logs, Day as_of, Day today) {
+  return Maker(file, bundles, as_of, today).make(logs);
+}
+
+}  // namespace roulette::chaos::evidence::programme

@@ -1,0 +1,2 @@
+# Carries out the runs of an exploration.
+chaos_module(explore_folder.cpp explore_strategy.cpp observing_script.cpp)

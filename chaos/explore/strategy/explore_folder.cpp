@@ -1,0 +1,141 @@
+// See explore_folder.h.
+#include "chaos/explore/strategy/explore_folder.h"
+
+#include <algorithm>
+#include <iostream>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "chaos/engine/strategy/strategy.h"
+#include "chaos/explore/programs.h"
+#include "chaos/explore/search.h"
+#include "chaos/view/exploration/views.h"
+#include "common/base/utf8.h"
+#include "common/crypto/hash.h"
+#include "common/runtime/process.h"
+
+namespace roulette::chaos::explore {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::size_t kMostStemBytes = 100;
+
+Exploration new_exploration(const experiment::Experiment& explored) {
+  Exploration out;
+  ByteArray<8> id{};
+  runtime::KernelEntropy().fill(id);
+  out.id = to_hex(id);
+  out.title = explored.title;
+  out.experiment_sha256 = to_hex(crypto::sha256(as_bytes(explored.text)));
+  out.programs_sha256 = programs_digest(*explored.system);
+  out.seed = explored.seed;
+  return out;
+}
+
+// Empty: it can be. After a finding, the usual next call is the test of a fix.
+std::string why_not_continued(const Exploration& old, const Exploration& wanted,
+                              const ExploreOptions& options) {
+  if (options.fresh) return "--fresh was given";
+  if (old.experiment_sha256 != wanted.experiment_sha256) return "it explored another file";
+  if (old.seed != wanted.seed) return "it has another seed";
+  if (old.programs_sha256 != wanted.programs_sha256) return "a part's program has changed";
+  if (finding_to_repeat(old) != nullptr) return "";
+  if (has_reproduction(old) && !options.keep_going)
+    return "it ended with a finding, and --keep-going was not given";
+  if (!old.findings.empty() && old.findings.back().cells.empty()) return "it fails without a fault";
+  if (old.cells.empty()) return "it did not get as far as a plan";
+  if (options.observe) return "--observe was given";
+  return std::ranges::any_of(old.cells, is_open) ? "" : "it is complete";
+}
+
+// Folder names begin with the time.
+std::optional<fs::path> newest_of(const Exploration& wanted, const std::string& runs_dir) {
+  std::vector<fs::path> folders;
+  std::error_code error;
+  for (fs::directory_iterator i(runs_dir, error), end; !error && i != end; i.increment(error)) {
+    if (i->path().filename().string().find("-explore-") != std::string::npos)
+      folders.push_back(i->path());
+  }
+  std::ranges::sort(folders, std::ranges::greater{});
+  for (const fs::path& folder : folders) {
+    const Result<Exploration> old = read_exploration(folder);
+    if (old && old->experiment_sha256 == wanted.experiment_sha256 && old->seed == wanted.seed)
+      return fs::absolute(folder, error);
+  }
+  return std::nullopt;
+}
+
+Result<ExploreFolder> create(const experiment::Experiment& explored, Exploration exploration,
+                             const ExploreOptions& options) {
+  std::string stem = fs::path(explored.path).stem().string().substr(0, kMostStemBytes);
+  stem.resize(first_not_utf8(stem));
+  const Result<fs::path> path = engine::make_series_folder(
+      options.runs_dir, options.out_dir, "explore-" + stem + "-" + exploration.id.substr(0, 4));
+  if (!path) return path.error();
+  Result<runtime::FolderLock> lock = runtime::FolderLock::take(*path);
+  if (!lock) return lock.error();
+  if (const Status kept = engine::write_files(*path, {{"experiment.yaml", explored.text}}); !kept)
+    return Error{ErrorKind::Preflight, kept.error().message};
+  return ExploreFolder{*path, std::move(lock).value(), std::move(exploration)};
+}
+
+}  // namespace
+
+const Finding* finding_to_repeat(const Exploration& exploration) {
+  if (exploration.findings.empty()) return nullptr;
+  const Finding& newest = exploration.findings.back();
+  const auto first = std::ranges::find(exploration.runs, newest.first_run, &RunEntry::folder);
+  const auto is_repeat = [](const RunEntry& run) {
+    return run.purpose == Purpose::Repeat && (run.verdict == "pass" || run.verdict == "fail");
+  };
+  if (first == exploration.runs.end() || std::any_of(first, exploration.runs.end(), is_repeat))
+    return nullptr;
+  return &newest;
+}
+
+bool has_reproduction(const Exploration& exploration) {
+  return std::ranges::any_of(exploration.findings,
+                             [](const auto& finding) { return !finding.repeated_run.empty(); });
+}
+
+Status ExploreFolder::save() const {
+  const Status written =
+      engine::write_files(path, {{kExplorationFile, exploration_json(exploration)},
+                                 {"junit.xml", view::exploration_junit(exploration)},
+                                 {"report.html", view::exploration_html(exploration)}});
+  if (written) return {};
+  return Error{ErrorKind::Preflight, written.error().message};
+}
+
+Result<ExploreFolder> open_explore_folder(const experiment::Experiment& explored,
+                                          const ExploreOptions& options) {
+  Exploration wanted = new_exploration(explored);
+  const bool is_named = !options.out_dir.empty();
+  std::error_code error;
+  if (is_named && (!fs::exists(options.out_dir, error) || fs::is_empty(options.out_dir, error)))
+    return create(explored, std::move(wanted), options);
+  const std::optional<fs::path> path =
+      is_named ? fs::absolute(options.out_dir, error) : newest_of(wanted, options.runs_dir);
+  if (!path) return create(explored, std::move(wanted), options);
+  if (!is_exploration(*path))
+    return Error{ErrorKind::Usage, "--out: " + path->string() +
+                                       " is not empty and holds no exploration: name a new folder"};
+  Result<runtime::FolderLock> lock = runtime::FolderLock::take(*path);
+  if (!lock) return lock.error();
+  Result<Exploration> old = read_exploration(*path);
+  if (!old) return old.error();
+  const std::string why = why_not_continued(*old, wanted, options);
+  if (why.empty()) {
+    std::cerr << "continuing the exploration in " << path->string()
+              << " (--fresh starts a new one)\n";
+    return ExploreFolder{*path, std::move(lock).value(), std::move(old).value()};
+  }
+  const std::string refusal = "the exploration in " + path->string() + " is not continued: " + why;
+  if (is_named) return Error{ErrorKind::Usage, "--out: " + refusal + ". Name a new folder"};
+  std::cerr << refusal << "\n";
+  return create(explored, std::move(wanted), options);
+}
+
+}  // namespace roulette::chaos::explore

@@ -1,0 +1,34 @@
+// The folder of an exploration: found again by a later call, or made new.
+//
+// Invariants: only one process works in it. An exploration is continued only on the same file, seed
+// and programs, and never once it is complete, so an old result is not reported as a new one.
+// Nothing is overwritten or deleted to make room.
+#pragma once
+
+#include <filesystem>
+#include <string>
+
+#include "chaos/explore/record/exploration.h"
+#include "chaos/explore/strategy/explore_strategy.h"
+#include "common/runtime/folder_lock.h"
+
+namespace roulette::chaos::explore {
+
+struct ExploreFolder {
+  std::filesystem::path path;  // absolute
+  runtime::FolderLock lock;
+  Exploration exploration;
+
+  // Writes explore.json and its views.
+  [[nodiscard]] Status save() const;
+};
+
+// Says on stderr whether it continues an exploration, and why not.
+[[nodiscard]] Result<ExploreFolder> open_explore_folder(const experiment::Experiment& explored,
+                                                        const ExploreOptions& options);
+
+[[nodiscard]] bool has_reproduction(const Exploration& exploration);
+// The newest finding, if no run has tried to repeat it yet. Null otherwise.
+[[nodiscard]] const Finding* finding_to_repeat(const Exploration& exploration);
+
+}  // namespace roulette::chaos::explore

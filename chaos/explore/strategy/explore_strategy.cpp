@@ -1,0 +1,345 @@
+// See explore_strategy.h.
+#include "chaos/explore/strategy/explore_strategy.h"
+
+#include <algorithm>
+#include <ctime>
+#include <iostream>
+#include <utility>
+
+#include "chaos/base/text/shell_word.h"
+#include "chaos/engine/strategy/planned.h"
+#include "chaos/engine/strategy/strategy.h"
+#include "chaos/experiment/system_plan.h"
+#include "chaos/explore/observe/diagram.h"
+#include "chaos/explore/strategy/explore_folder.h"
+#include "chaos/explore/strategy/observing_script.h"
+#include "chaos/explore/trial_file.h"
+#include "chaos/judge/run_journal.h"
+#include "chaos/view/exploration/views.h"
+#include "common/base/strings.h"
+#include "common/runtime/clock.h"
+#include "common/runtime/durable_file.h"
+
+namespace roulette::chaos::explore {
+namespace {
+
+namespace fs = std::filesystem;
+
+// The cells of one run. A longer run pays less often for its start and its watch window, but shows
+// later what only the judge can see.
+constexpr double kRunLoadS = 110;
+constexpr double kShortRunLoadS = 60;  // while disk faults wait, each of which needs a run
+// Costs are estimates, so a run gets more cells than should fit. Its `duration_s` ends it.
+constexpr double kSpareCells = 2;
+constexpr double kStartAndEndS = 8;
+constexpr double kLeastWatchS = 10;
+constexpr char kApprovalUsedUp[] = "the approved minutes are used up";
+
+class ExploreStrategy final : public engine::Strategy {
+ public:
+  ExploreStrategy(const ExploreOptions& options, experiment::Experiment explored,
+                  experiment::ExploreScope scope, ExploreFolder folder)
+      : options_(options),
+        explored_(std::move(explored)),
+        scope_(std::move(scope)),
+        folder_(std::move(folder)) {}
+
+  [[nodiscard]] Status resume();
+  [[nodiscard]] std::string runs_dir() const { return folder_.path / "runs"; }
+
+  Result<std::optional<engine::PlannedRun>> next() override;
+  Status record(const engine::RunResult& run) override;
+  Result<int> conclude() override;
+
+ private:
+  [[nodiscard]] double spent_s() const { return runtime::monotonic_s() - began_s_; }
+  [[nodiscard]] double overhead_s() const;
+  [[nodiscard]] double run_load_s() const;
+  [[nodiscard]] double least_load_s(const Trial& trial) const;
+  [[nodiscard]] std::optional<Trial> choose(double left_s, bool may_exceed);
+  [[nodiscard]] std::string heading(const Trial& trial) const;
+  [[nodiscard]] Result<RunOutcome> outcome_of(const std::string& run_dir,
+                                              const judge::Verdict& verdict) const;
+  [[nodiscard]] Status take(const engine::RunEnd& end, bool stopped_by_operator);
+  [[nodiscard]] Status plan(const std::string& run_dir);
+  [[nodiscard]] Status plan_second_faults(const RunOutcome& outcome);
+  [[nodiscard]] Status write_reproduction();
+  void print_next_steps() const;
+
+  const ExploreOptions& options_;
+  const experiment::Experiment explored_;
+  const experiment::ExploreScope scope_;
+  ExploreFolder folder_;
+  Exploration& state_ = folder_.exploration;
+  Search search_{state_};
+  const double budget_s_ = options_.minutes.value_or(kDefaultExploreMinutes) * 60;
+  const double began_s_ = runtime::monotonic_s();
+  Trial trial_;  // in progress
+  std::optional<ObservingScript> observer_;
+  bool tried_cells_ = false;  // in this call
+};
+
+Status ExploreStrategy::resume() {
+  state_.ending.clear();
+  const Finding* finding = finding_to_repeat(state_);
+  if (finding == nullptr) return {};
+  const auto run = std::ranges::find(state_.runs, finding->first_run, &RunEntry::folder);
+  trial_ = {Purpose::Cells, cells_named(state_, run->cells)};
+  const fs::path run_dir = folder_.path / run->folder;
+  const Result<judge::Verdict> verdict = judge::judge_folder(run_dir);
+  const Result<RunOutcome> outcome = verdict ? outcome_of(run_dir, *verdict) : verdict.error();
+  if (!outcome) return outcome.error();
+  search_.resume(trial_, *outcome);
+  return {};
+}
+
+// What a run takes besides its cells.
+double ExploreStrategy::overhead_s() const {
+  const experiment::SystemPlan& system = *explored_.system;
+  if (system.signing) return kStartAndEndS;
+  return kStartAndEndS + system.chain.hold_blocks_s +
+         std::max<double>(kLeastWatchS, system.payment.paid_within_s.value_or(0));
+}
+
+double ExploreStrategy::run_load_s() const {
+  const auto waits = [](const Cell& cell) { return cell.changes_disk && is_open(cell); };
+  return std::ranges::count_if(state_.cells, waits) > 1 ? kShortRunLoadS : kRunLoadS;
+}
+
+// A repetition needs all its cells. Other runs are worth their start with the first one.
+double ExploreStrategy::least_load_s(const Trial& trial) const {
+  double out = 0;
+  for (const std::size_t i : trial.cells) {
+    out += state_.cells[i].cost_ms / 1000.0;
+    if (trial.purpose == Purpose::Cells) break;
+  }
+  return out;
+}
+
+// Nothing, with the reason in `ending`. A call tries at least one cell, and repeats a finding once,
+// whatever its budget is, unless approved minutes are the limit.
+std::optional<Trial> ExploreStrategy::choose(double left_s, bool may_exceed) {
+  const auto end = [this](std::string why) {
+    state_.ending = std::move(why);
+    return std::nullopt;
+  };
+  if (!state_.ending.empty()) return std::nullopt;
+  if (state_.runs.empty() && left_s > 0) return Trial{Purpose::Observe, {}};
+  const bool fails_without_faults =
+      !state_.findings.empty() && state_.findings.back().cells.empty();
+  if (!search_.investigates() &&
+      (fails_without_faults || (!options_.keep_going && has_reproduction(state_))))
+    return end("it stopped at a finding");
+  if (options_.observe && !search_.investigates()) return end("--observe: no fault was injected");
+  std::optional<Trial> trial =
+      search_.next(kSpareCells * std::min(run_load_s(), left_s - overhead_s()));
+  if (!trial && !state_.runs.empty()) return end("every cell was tried");
+  const bool is_due =
+      trial && (trial->purpose == Purpose::Cells
+                    ? !tried_cells_ && state_.runs.back().purpose != Purpose::Observe
+                    : finding_to_repeat(state_) != nullptr);
+  if (trial && ((may_exceed && is_due) || left_s >= overhead_s() + least_load_s(*trial)))
+    return trial;
+  return end(left_s >= budget_s_ - spent_s()
+                 ? formatted("the budget (--minutes %g) is used up", budget_s_ / 60)
+                 : kApprovalUsedUp);
+}
+
+std::string ExploreStrategy::heading(const Trial& trial) const {
+  const std::string run = "run " + std::to_string(state_.runs.size() + 1) + ": ";
+  if (trial.purpose == Purpose::Observe) return run + "observing, without faults";
+  const std::string cells = trial.cells.size() == 1 ? state_.cells[trial.cells.front()].sentence
+                                                    : counted(trial.cells.size(), "cell");
+  if (trial.purpose == Purpose::Repeat) return run + "repeating the finding: " + cells;
+  if (trial.purpose == Purpose::Shrink) return run + "trying the finding with less: " + cells;
+  const auto open = static_cast<std::size_t>(std::ranges::count_if(state_.cells, is_open));
+  return run + (trial.cells.size() == 1 ? "" : "up to ") + cells +
+         formatted(" (%zu of %zu left; %.1f of %g minutes used)", open, state_.cells.size(),
+                   spent_s() / 60, budget_s_ / 60);
+}
+
+Result<std::optional<engine::PlannedRun>> ExploreStrategy::next() {
+  const Result<std::optional<std::uint32_t>> approved =
+      engine::approved_seconds(explored_, options_);
+  if (!approved && state_.runs.empty()) return approved.error();
+  if (!approved) state_.ending = approved.error().message;
+  const bool governed = approved && approved->has_value();
+  const double approved_s = governed ? **approved : kMostExploreMinutes * 60;
+  const double left_s = std::min(budget_s_ - spent_s(), approved_s);
+  const std::optional<Trial> trial = choose(left_s, approved_s > overhead_s() + 2 * kRunLoadS);
+  if (!trial) return std::optional<engine::PlannedRun>();
+  trial_ = *trial;
+  double longest_s = 0;  // a cell that has begun is completed
+  for (const std::size_t i : trial_.cells)
+    longest_s = std::max(longest_s, state_.cells[i].cost_ms / 1000.0);
+  const double fits_s = std::min(left_s - overhead_s() - longest_s,
+                                 trial_.purpose == Purpose::Cells ? run_load_s() : left_s);
+  const double load_s = std::max(fits_s, std::max(longest_s, least_load_s(trial_)) + kStartAndEndS);
+  Result<experiment::Experiment> experiment =
+      trial_experiment(explored_, state_, trial_, std::min(load_s, approved_s));
+  if (!experiment) return experiment.error();
+  engine::PlannedRun planned{std::move(experiment).value(), heading(trial_)};
+  if (trial_.purpose == Purpose::Observe)
+    planned.script = &observer_.emplace(planned.experiment, options_);
+  RunEntry& entry = state_.runs.emplace_back();
+  entry.purpose = trial_.purpose;
+  for (const std::size_t i : trial_.cells) entry.cells.push_back(state_.cells[i].result.id);
+  entry.verdict = "error";
+  entry.summary = "it has not finished";
+  entry.started_s = std::time(nullptr);
+  tried_cells_ = tried_cells_ || !trial_.cells.empty();
+  if (const Status saved = folder_.save(); !saved) return saved.error();
+  return std::optional(std::move(planned));
+}
+
+Result<RunOutcome> ExploreStrategy::outcome_of(const std::string& run_dir,
+                                               const judge::Verdict& verdict) const {
+  std::vector<const Cell*> cells;
+  for (const std::size_t i : trial_.cells) cells.push_back(&state_.cells[i]);
+  Result<RunOutcome> outcome = read_outcome(run_dir, verdict, cells);
+  if (outcome) outcome->folder = "runs" / fs::path(run_dir).filename();
+  return outcome;
+}
+
+Status ExploreStrategy::record(const engine::RunResult& run) {
+  RunEntry& entry = state_.runs.back();
+  entry.took_s = run.took_s;
+  state_.used_s += run.took_s;
+  const Status taken = run.end ? take(*run.end, run.stopped) : Status{};
+  if (!run.end) entry.summary = run.end.error().message;
+  if (!run.end || !taken)
+    state_.ending = "a run ended with an error: " + (taken ? entry.summary : taken.error().message);
+  if (run.stopped && state_.ending.empty()) state_.ending = "it was stopped";
+  return targets::both(taken, folder_.save());
+}
+
+Status ExploreStrategy::take(const engine::RunEnd& end, bool stopped_by_operator) {
+  RunEntry& entry = state_.runs.back();
+  entry.folder = "runs" / fs::path(end.run_dir).filename();
+  entry.verdict = judge::verdict_name(end.verdict.verdict);
+  entry.summary = end.verdict.summary;
+  Result<RunOutcome> outcome = outcome_of(end.run_dir, end.verdict);
+  if (!outcome) return outcome.error();
+  outcome->stopped_by_rule = outcome->interrupted && !stopped_by_operator;
+  const bool passed = end.verdict.verdict == judge::VerdictKind::Pass;
+  std::cerr << "run " << state_.runs.size() << " ends in " << entry.verdict << ": "
+            << (passed ? entry.summary : outcome->summary) << std::endl;
+  if (outcome->interrupted) state_.ending = "a run was stopped: " + outcome->summary;
+  search_.record(trial_, *outcome);
+  if (end.verdict.verdict == judge::VerdictKind::Fail) return write_reproduction();
+  if (trial_.purpose == Purpose::Observe)
+    return outcome->interrupted ? Status{} : plan(end.run_dir);
+  return passed ? plan_second_faults(*outcome) : Status{};
+}
+
+Status ExploreStrategy::plan(const std::string& run_dir) {
+  Result<Observation> observation = read_observation(run_dir, explored_);
+  if (!observation) return observation.error();
+  if (observation->operations == 0)
+    return Error{ErrorKind::Preflight,
+                 "no operation completed although there was no fault; `roulette explain " +
+                     shell_word(run_dir) + "` says why"};
+  state_.observation = std::move(observation).value();
+  state_.version = kExplorationVersion;
+  search_.add(plan_cells(explored_, scope_, state_.observation));
+  double planned_s = 0;
+  for (const Cell& cell : state_.cells) planned_s += cell.cost_ms / 1000.0;
+  std::cerr << "\n"
+            << diagram_text(state_.observation) << "\n"
+            << counted(state_.cells.size(), "cell")
+            << formatted(" planned so far; they take roughly %.0f minutes\n",
+                         planned_s * (1 + overhead_s() / kRunLoadS) / 60 + 1);
+  return {};
+}
+
+// What a system does during a recovery shows only once it has had one.
+Status ExploreStrategy::plan_second_faults(const RunOutcome& outcome) {
+  Status failed;
+  for (const std::size_t i : trial_.cells) {
+    const Cell first = state_.cells[i];
+    if (!has_second_faults(first) || first.result.status != record::CellStatus::Exercised ||
+        first.result.life != outcome.folder)
+      continue;
+    const auto recovery = read_recovery(folder_.path / outcome.folder, first.rule);
+    if (!recovery) {
+      state_.cells[i].result.status =
+          record::CellStatus::Unproven;  // the plan is not complete without them
+      state_.cells[i].result.reason = recovery.error().message;
+      failed = recovery.error();
+      continue;
+    }
+    search_.add(
+        explore::plan_second_faults(explored_, scope_, state_.observation, first, *recovery));
+  }
+  return failed;
+}
+
+Status ExploreStrategy::write_reproduction() {
+  Finding& finding = state_.findings.back();
+  if (finding.repeated_run.empty()) return {};
+  const Result<std::string> text = reproduction_text(explored_, state_, finding);
+  if (!text) return text.error();
+  finding.reproduction = "reproduce-" + std::to_string(state_.findings.size()) + ".yaml";
+  return engine::write_files(folder_.path, {{finding.reproduction, *text}});
+}
+
+void ExploreStrategy::print_next_steps() const {
+  const std::string program = shell_word(options_.program);
+  std::cerr << "\nreport:   " << (folder_.path / "report.html").string() << "\n"
+            << "evidence: " << program << " bundle " << shell_word(folder_.path) << "\n";
+  const auto open = static_cast<std::size_t>(std::ranges::count_if(state_.cells, is_open));
+  if (open == 0 && finding_to_repeat(state_) == nullptr) return;
+  std::cerr << "next:     ";
+  if (state_.ending == kApprovalUsedUp)
+    std::cerr << "have more minutes approved (`govern plan --explore`), then ";
+  if (finding_to_repeat(state_) != nullptr) {
+    std::cerr << "run the same command again to repeat the finding alone\n";
+    return;
+  }
+  const char* how = has_reproduction(state_) ? "with --keep-going" : "again";
+  std::cerr << "run the same command " << (options_.observe ? "without --observe" : how)
+            << " to try the " << counted(open, "remaining cell") << "\n";
+}
+
+Result<int> ExploreStrategy::conclude() {
+  if (const Status saved = folder_.save(); !saved) return saved.error();
+  if (!options_.junit.empty()) {
+    const std::string xml = view::exploration_junit(state_);
+    if (const Status kept = runtime::write_file_durably(options_.junit, as_bytes(xml), 0644); !kept)
+      return Error{ErrorKind::Preflight, "--junit: " + kept.error().message};
+  }
+  if (options_.json) std::cout << exploration_json(state_) << std::flush;
+  std::ostream& screen = options_.json ? std::cerr : std::cout;
+  screen << "\n" << view::grid_text(state_, folder_.path) << std::flush;
+  print_next_steps();
+  return judge::verdict_exit_code(verdict_of(state_));
+}
+
+}  // namespace
+
+Result<int> explore_command(const ExploreOptions& options) {
+  Result<experiment::Experiment> explored = engine::experiment_of(options.path, options);
+  if (!explored) return explored.error();
+  Result<experiment::ExploreScope> scope = experiment::explore_scope(*explored);
+  if (!scope) return scope.error();
+  if (const auto approved = engine::approved_seconds(*explored, options); !approved)
+    return approved.error();
+  std::error_code error;
+  if (!options.junit.empty() &&
+      !fs::is_directory(fs::absolute(options.junit, error).parent_path(), error))
+    return Error{ErrorKind::Usage, "--junit: the folder of " + options.junit + " does not exist"};
+  if (!explored->faults.empty())
+    std::cerr << "note: the `faults` of the file are not used; `explore` plans its own\n";
+  engine::set_environment();
+  Result<ExploreFolder> folder = open_explore_folder(*explored, options);
+  if (!folder) return folder.error();
+  ExploreStrategy strategy(options, std::move(explored).value(), std::move(scope).value(),
+                           std::move(folder).value());
+  if (const Status resumed = strategy.resume(); !resumed) return resumed.error();
+  engine::RunOptions runs = options;
+  runs.runs_dir = strategy.runs_dir();
+  runs.label = "explore";
+  return engine::run_series(strategy, runs);
+}
+
+}  // namespace roulette::chaos::explore

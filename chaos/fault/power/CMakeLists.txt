@@ -1,4 +1,0 @@
-# Intercepts the system calls of a process: for power loss, and for kill points at those calls.
-add_library(roulette_chaos_power STATIC call_listener.cpp call_traps.cpp caller.cpp
-  durable_names.cpp named_call.cpp power_watch.cpp unsynced_file.cpp write_filter.cpp)
-target_link_libraries(roulette_chaos_power PUBLIC roulette_base PRIVATE Threads::Threads)

@@ -1,0 +1,298 @@
+// The records and checks that all runs on a user's own system share: see own_system.h.
+#include "chaos/judge/own_system.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <set>
+#include <sstream>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/base/files/record_file.h"
+#include "chaos/judge/fault_proof.h"
+#include "chaos/judge/record_reader.h"
+#include "common/base/time.h"
+
+namespace roulette::chaos::judge {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::size_t kMaxPointsObserved = 1000;
+constexpr std::size_t kMaxPointsNamed = 24;
+
+// What ran, and the terms of the experiment, by which verify_bundle.py judges: it reads no YAML.
+std::optional<Finding> terms_defect(const std::string& run_dir,
+                                    const experiment::SystemPlan& plan) {
+  const std::string name = "environment.json";
+  const json told = read_document(run_dir + "/" + name, "roulette-environment");
+  if (told.is_null()) return Finding("file-reformatted", {{"file", name}});
+  if (told.value("terms", json()) != json::parse(experiment::terms_json(plan)))
+    return Finding("terms-differ", {{"file", name}});
+  const json parts = told.value("parts", json::object()), taps = told.value("taps", json::object());
+  for (const experiment::PartPlan& part : plan.parts) {
+    const json ran = parts.contains(part.name) ? parts.at(part.name) : json();
+    if (part.is_remote() ? !ran.contains("found")
+                         : !ran.contains("pid") || !ran.contains("executable"))
+      return Finding("part-not-described", {{"file", name}, {"part", part.name}});
+  }
+  for (const experiment::TapPlan& tap : plan.taps) {
+    if (!taps.contains(tap.name))
+      return Finding("tap-not-described", {{"file", name}, {"tap", tap.name}});
+  }
+  if (plan.signing || told.contains("chain")) return std::nullopt;
+  return Finding("file-field-missing", {{"file", name}, {"field", std::string("chain")}});
+}
+
+// Kubernetes lets a pod shut down before it is evicted or deleted, which shows nothing of a crash.
+void note_graceful_stops(const RunRecords& records, Verdict& verdict) {
+  std::set<std::string> stopped;
+  for (const FaultRecord& fault : records.faults) {
+    const fault::FaultKind* kind = fault::find_fault(fault.signal);
+    if (fault.fired && kind != nullptr && kind->removal) stopped.insert(fault.victim);
+  }
+  for (const FaultRecord& fault : records.faults) {
+    if (fault.counts() && has_effect(fault, fault::FaultEffect::Kills)) stopped.erase(fault.victim);
+  }
+  if (stopped.empty()) return;
+  verdict.coverage.limits.push_back(
+      {"crash-not-tested", {{"parts", std::vector<std::string>(stopped.begin(), stopped.end())}}});
+}
+
+void note_spared_connections(const RunRecords& records, Verdict& verdict) {
+  std::set<std::string> spared;
+  for (const FaultRecord& fault : records.faults) {
+    for (const std::string& address : fault.seen.list("not_affected")) spared.insert(address);
+  }
+  if (spared.empty()) return;
+  const std::vector<std::string> addresses(spared.begin(), spared.end());
+  verdict.coverage.limits.push_back({"connections-not-affected", {{"addresses", addresses}}});
+}
+
+// Whether it is the run that its file asks for, and came to its end.
+void check_run(const RunRecords& records, Assessment& out) {
+  if (const auto defect = terms_defect(out.run_dir, *records.experiment.system))
+    out.doubt(Topic::Invariants, *defect);
+  for (const std::string& exit : out.facts.unasked_exits)
+    out.doubt(Topic::Ending, {"unasked-exit", {{"exit", exit}}});
+  if (!phases_of(records.log()).settle) out.doubt(Topic::Ending, {"run-not-ended"});
+  note_graceful_stops(records, out.verdict);
+  note_spared_connections(records, out.verdict);
+  if (out.facts.schedule_hash.empty()) out.doubt(Topic::Ending, {"schedule-not-recorded"});
+}
+
+// The points of one tap first, since that is where the wanted one should have been.
+std::vector<std::string> points_to_name(const std::map<std::string, std::uint64_t>& observed,
+                                        const std::string& tap, RulesVersion rules) {
+  std::vector<std::string> names;
+  for (const auto& [name, count] : observed) names.push_back(name);
+  const auto of_tap = [&](const std::string& name) { return name.starts_with(tap + "."); };
+  if (rules >= kNonceRules) std::ranges::stable_partition(names, of_tap);
+  names.resize(std::min(names.size(), kMaxPointsNamed));
+  return names;
+}
+
+}  // namespace
+
+CheckerList own_system_list(const std::shared_ptr<RunRecords>& records, Checker workload) {
+  CheckerList list;
+  list.records = records;
+  list.checkers = {std::move(workload),
+                   {.check = [records](Assessment& out) { check_run(*records, out); }}};
+  list.prove = [records](const FaultRecord& fault) { return observed_defect(*records, fault); };
+  list.fault_noun = [](const FaultRecord& fault) { return fault::find_fault(fault.signal)->noun; };
+  return list;
+}
+
+void read_counted_file(const std::string& run_dir, const record::RecordFile& file,
+                       RunRecords& records, const TakeRecord& take) {
+  std::uint64_t count = 0;
+  bool ended = false;
+  const std::uint16_t index =
+      read_records(run_dir, file.path, file.format, records, [&](Fields& fields) {
+        const std::string record = fields.text("record");
+        const std::int64_t t_us = fields.integer("t_us");
+        if (ended) return fields.fail("a record after the last one");
+        if (record != "end") {
+          ++count;
+          return take(fields, record, t_us);
+        }
+        ended = true;
+        const std::uint64_t written = fields.count("records");
+        if (written != count)
+          fields.fail(std::to_string(count) + " records where " + std::to_string(written) +
+                      " were written");
+      });
+  Source& source = records.sources[index];
+  if (source.whole() && !ended) note_defect(source, 0, "its last line is missing");
+}
+
+void read_taps(const std::string& run_dir, RunRecords& records) {
+  const auto take = [&](Fields& fields, const std::string& record, std::int64_t t_us) {
+    if (record != "message") return fields.fail("unknown record '" + record + "'");
+    TapSeen seen{fields.at(),
+                 t_us,
+                 fields.text("tap"),
+                 fields.text("method"),
+                 fields.text("fate"),
+                 fields.hex_or_empty("txid", 32),
+                 fields.boolean("answer")};
+    (void)fields.count("status");
+    (void)fields.count("bytes");
+    if (fields.has("transactions"))
+      seen.transactions = scratch::stored(fields.text_list("transactions"));
+    seen.transactions_omitted = fields.boolean_or_false("transactions_omitted");
+    if (std::ranges::count(records.experiment.system->taps, seen.tap.str(),
+                           &experiment::TapPlan::name) == 0)
+      return fields.fail("there is no tap '" + seen.tap.str() + "'");
+    if (seen.fate != "passed") keep(fields, records.intercepted, seen);
+    keep(fields, records.taps, std::move(seen));
+  };
+  read_counted_file(run_dir, record::kTapsRecord, records, take);
+  // An exploration plans from this file. No verdict rests on what it says.
+  if (records.experiment.system->observed)
+    read_counted_file(run_dir, record::kObservedRecord, records, [](auto&&...) {});
+}
+
+// Its lines only ever prove faults, so a missing file or line cannot lead to a pass.
+void read_part_records(const std::string& run_dir, RunRecords& records) {
+  constexpr record::RecordFile kFile{"state/parts.ndjson", "roulette-parts"};
+  if (!files::record_exists(run_dir + "/" + kFile.path)) return;
+  const auto take = [&](Fields& fields, const std::string& record, std::int64_t t_us) {
+    PartEvent seen{record, fields.text("part"), t_us};
+    if (seen.event != "copied") seen.fault_id = fields.count("fault_id");
+    if (seen.event == "call") {
+      seen.point = fields.text("point");
+      seen.sequence = fields.integer("sequence");
+    } else if (seen.event == "copied" || seen.event == "wiped" || seen.event == "rolled-back") {
+      seen.files = fields.count("files");
+    } else {
+      fields.fail("unknown record '" + seen.event + "'");
+    }
+    keep(fields, records.part_events, std::move(seen));
+  };
+  read_counted_file(run_dir, kFile, records, take);
+}
+
+const experiment::PartPlan* part_named(const RunRecords& records, const std::string& name) {
+  const std::vector<experiment::PartPlan>& parts = records.experiment.system->parts;
+  const auto found = std::ranges::find(parts, name, &experiment::PartPlan::name);
+  return found == parts.end() ? nullptr : &*found;
+}
+
+bool stays_down(const FaultRecord& fault) {
+  return fault.recover == "none" && !takes_nothing_down(fault) && !fault.ready_us;
+}
+
+std::vector<workload::payments::Absence> absences_of(const RunRecords& records) {
+  std::vector<workload::payments::Absence> out;
+  for (const FaultRecord& fault : records.faults) {
+    if (!fault.fired || stays_down(fault)) continue;
+    const experiment::PartPlan* part = part_named(records, fault.victim);
+    std::optional<std::int64_t> within_us;
+    if (part != nullptr && part->returns_within_ms && !keeps_running(fault))
+      within_us = return_allowance_us(records, fault, milliseconds(*part->returns_within_ms).us);
+    out.push_back({fault.victim, fault.sent_us, fault.ready_us, within_us, fault.stays_away});
+  }
+  return out;
+}
+
+bool return_is_proven(const RunRecords& records, const FaultRecord& fault) {
+  const experiment::PartPlan* part = part_named(records, fault.victim);
+  return takes_nothing_down(fault) || keeps_running(fault) ||
+         (part != nullptr && part->proves_readiness());
+}
+
+std::vector<Finding> return_doubts(const RunRecords& records, const FirstSuccess& first_success) {
+  std::vector<Finding> out;
+  for (const FaultRecord& fault : records.faults) {
+    const experiment::PartPlan* part = part_named(records, fault.victim);
+    if (!fault.fired || part == nullptr || !part->returns_within_ms || stays_down(fault) ||
+        return_is_proven(records, fault))
+      continue;
+    const std::int64_t objective_ms = *part->returns_within_ms;
+    // From then on, no request can have been served by the process that the fault hit.
+    const auto success_us = first_success(fault.reaped_us.value_or(fault.sent_us));
+    const std::int64_t allowed_us = return_allowance_us(records, fault, objective_ms * 1000);
+    if (success_us && *success_us - fault.sent_us <= allowed_us) continue;
+    Finding doubt("return-not-shown", {{"part", part->name}, {"objective_ms", objective_ms}});
+    if (success_us) doubt.arguments["accepted_ms"] = (*success_us - fault.sent_us) / 1000;
+    out.push_back(std::move(doubt));
+  }
+  return out;
+}
+
+void note_return_objectives(const RunRecords& records, Verdict& verdict) {
+  for (const workload::payments::Absence& absence : absences_of(records)) {
+    if (!absence.returns_within_us) continue;
+    const std::int64_t away_us = absence.back_us.value_or(0) - absence.gone_us;
+    const bool probed = part_named(records, absence.part)->proves_readiness();
+    verdict.objectives.push_back(
+        {"return of " + absence.part + (probed ? "" : " (without a readiness probe)"),
+         "at most " + std::to_string(*absence.returns_within_us / 1000) + " ms",
+         absence.back_us ? std::to_string(away_us / 1000) + " ms" : "not back",
+         absence.back_us && away_us <= *absence.returns_within_us});
+  }
+}
+
+// A lost message is also recorded as held.
+std::map<std::string, std::uint64_t> observed_points(const RunRecords& records) {
+  std::map<std::string, std::uint64_t> out;
+  const auto count = [&](const std::string& name) {
+    if (out.size() < kMaxPointsObserved || out.contains(name)) ++out[name];
+  };
+  for (const TapSeen& seen : records.taps) {
+    if (seen.fate == "lost") continue;
+    std::istringstream methods(seen.method.str());
+    for (std::string method; std::getline(methods, method, ',');)
+      count(seen.tap.str() + "." + method + (seen.answer ? ".answer.before" : ".request.before"));
+  }
+  for (const PartEvent& seen : records.part_events) {
+    if (seen.event == "call") count(seen.point);
+  }
+  return out;
+}
+
+std::vector<Finding> point_doubts(const RunRecords& records) {
+  const auto observed = observed_points(records);
+  std::vector<Finding> out;
+  std::set<std::string> reported;
+  for (const FaultRecord& fault : records.faults) {
+    const auto point = experiment::parse_tap_point(fault.point);
+    if (fault.fired || is_waived(records, fault) || !point || !reported.insert(fault.point).second)
+      continue;
+    const auto found = observed.find(fault.point);
+    if (found == observed.end()) {
+      const std::vector<std::string> names = points_to_name(observed, point->tap, records.rules);
+      out.push_back(Finding("point-never-occurred", {{"point", fault.point}, {"observed", names}}));
+    } else if (!fault.has_hit && !records.experiment.sequence) {
+      out.push_back(Finding("point-too-rare", {{"point", fault.point},
+                                               {"count", found->second},
+                                               {"fault", fault.fault_id},
+                                               {"occurrence", fault.occurrence}}));
+    }
+  }
+  return out;
+}
+
+std::vector<Finding> answers_by_status(const std::vector<const ClientRequest*>& requests) {
+  std::map<std::pair<bool, int>, std::pair<std::uint64_t, std::string>> answers;
+  for (const ClientRequest* request : requests) {
+    if (request->get()) continue;
+    auto& [count, error] = answers[{request->answered, request->status}];
+    ++count;
+    const scratch::Text text = request->answered ? request->problem : request->error;
+    if (!text.empty()) error = text;
+  }
+  std::vector<Finding> out;
+  for (const auto& [kind, seen] : answers) {
+    const auto [answered, status] = kind;
+    const char* code = status == 0 ? "answers-of-driver" : "answers-with-status";
+    out.push_back(Finding(answered ? code : "no-answers",
+                          {{"status", status}, {"count", seen.first}, {"error", seen.second}}));
+  }
+  return out;
+}
+
+}  // namespace roulette::chaos::judge

@@ -1,0 +1,29 @@
+// Checks of single record lines, which show a violation while the run is still in progress.
+//
+// Invariant: a check only raises alarms. It may miss a violation, and the judge never calls it.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "chaos/base/signature/public_key.h"
+
+namespace roulette::chaos::record {
+
+// In the run folder. It is not a record, so the judge never reads it.
+inline constexpr char kAlarmLog[] = "logs/alarms.ndjson";
+
+struct Alarm {
+  std::string kind;  // docs/LONG_RUNS.md lists them
+  std::string text;
+};
+using Raise = std::function<void(Alarm)>;
+using LineCheck = std::function<void(std::string_view line, const Raise&)>;
+
+// Takes the client history and the daemons' event logs.
+[[nodiscard]] LineCheck cluster_check();
+// Takes the client history.
+[[nodiscard]] LineCheck signing_check(signature::PublicKey key);
+
+}  // namespace roulette::chaos::record

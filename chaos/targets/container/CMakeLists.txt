@@ -1,0 +1,2 @@
+# Parts in Docker or Podman containers.
+chaos_module(container_keeper.cpp)

@@ -1,0 +1,34 @@
+// The Job that holds an agent on a node (docs/AGENT_PODS.md).
+//
+// Invariant: its container exits when the agent has gone or never came, and Kubernetes then deletes
+// the Job and its pod. Neither step needs the run.
+#pragma once
+
+#include <string>
+
+#include <nlohmann/json_fwd.hpp>
+
+#include "chaos/experiment/place_plan.h"
+
+namespace roulette::chaos::targets {
+
+// The pod's only writable folder, and the file in it to which the agent writes its pid.
+inline constexpr char kAgentPodFolder[] = "/tmp";
+inline constexpr char kAgentPidFile[] = "/tmp/roulette-agent.pid";
+
+// The Job's deadline until its agent answers: it ends a pod that never starts. Then it is extended.
+inline constexpr int kAgentStartDeadlineS = 180;
+inline constexpr int kAgentRunDeadlineS = 7 * 24 * 3600;
+
+struct AgentPowers {
+  bool signals = false, network = false;
+};
+
+[[nodiscard]] nlohmann::json agent_job_manifest(const experiment::KubernetesPlan& plan,
+                                                AgentPowers powers, const std::string& name,
+                                                const std::string& node);
+
+// `script`, such that the container stays while it runs.
+[[nodiscard]] std::string agent_session_script(const std::string& script);
+
+}  // namespace roulette::chaos::targets

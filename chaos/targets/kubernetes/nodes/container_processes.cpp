@@ -1,0 +1,90 @@
+// See container_processes.h, and network_namespace() in node_agents.h.
+//
+// Runtimes name a container's group "ID", "cri-containerd-ID.scope", "crio-ID.scope" or the like,
+// below its pod's "podUID" or "kubepods-burstable-podUID.slice". In a cgroup namespace the path
+// starts with "/..", and still has both names.
+#include "chaos/targets/kubernetes/nodes/container_processes.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <tuple>
+#include <utility>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include "chaos/base/process/proc_files.h"
+#include "chaos/targets/kubernetes/nodes/node_agents.h"
+#include "common/base/strings.h"
+
+namespace roulette::chaos::targets {
+namespace {
+
+constexpr std::size_t kFullContainerIdLength = 64, kPodUidLength = 36;
+constexpr char kOwnNetworkFile[] = "/proc/self/ns/net";
+
+bool is_in_group_named(pid_t pid, const std::string& name) {
+  return std::ranges::any_of(proc_lines(proc_folder(pid) / "cgroup"), [&name](std::string line) {
+    std::ranges::replace(line, '_', '-');  // systemd's spelling of a uid
+    // CRI-O's monitor has the container's id too, but runs outside of it.
+    return line.find(name) != std::string::npos && line.find("crio-conmon-") == std::string::npos;
+  });
+}
+
+Result<std::vector<HeldProcess>> processes_in_group_named(const std::string& name) {
+  std::vector<HeldProcess> found;
+  for (const pid_t pid : proc_pids()) {
+    if (!is_in_group_named(pid, name)) continue;
+    Result<HeldProcess> held = HeldProcess::hold_unread(pid);
+    if (!held && held.error().kind == ErrorKind::Refused) return held.error();
+    if (held && is_in_group_named(pid, name) && !held->gone())
+      found.push_back(std::move(held).value());
+  }
+  std::ranges::sort(found, {}, [](const HeldProcess& held) {
+    return std::tuple(held.facts().start_ticks, held.facts().pid);
+  });
+  return found;
+}
+
+Result<runtime::Descriptor> open_network_file(const std::string& path) {
+  runtime::Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file) return Error{ErrorKind::Io, path + ": " + std::strerror(errno)};
+  return file;
+}
+
+}  // namespace
+
+Result<std::vector<HeldProcess>> container_processes(const std::string& id) {
+  const std::string digits = id.substr(id.rfind('/') + 1);
+  // Anything shorter could match other containers.
+  if (digits.size() != kFullContainerIdLength || !consists_of(digits, "0123456789abcdef"))
+    return Error{ErrorKind::Refused, "`" + id + "` is not a valid container id"};
+  return processes_in_group_named(digits);
+}
+
+Result<runtime::Descriptor> network_namespace(const std::string& pod_uid) {
+  if (pod_uid.empty()) return open_network_file(kOwnNetworkFile);
+  if (pod_uid.size() != kPodUidLength || !consists_of(pod_uid, "0123456789abcdef-"))
+    return Error{ErrorKind::Refused, "`" + pod_uid + "` is not a valid pod uid"};
+  const auto processes = processes_in_group_named("pod" + pod_uid);
+  if (!processes) return processes.error();
+  const Error ended{ErrorKind::Preflight, "pod " + pod_uid + " has no process on this node"};
+  if (processes->empty()) return ended;
+  const HeldProcess& sandbox = processes->front();
+  auto file = open_network_file(proc_folder(sandbox.facts().pid) / "ns/net");
+  if (sandbox.gone()) return ended;
+  if (!file) return file;
+  // An agent that does network work is in its node's namespace.
+  struct stat of_pod {
+  }, of_node{};
+  if (::fstat(file->get(), &of_pod) != 0 || ::stat(kOwnNetworkFile, &of_node) != 0)
+    return Error{ErrorKind::Io, std::string("a network namespace: ") + std::strerror(errno)};
+  if (of_pod.st_ino == of_node.st_ino)
+    return Error{ErrorKind::Refused,
+                 "the pod uses its node's network (hostNetwork), so a network fault or a tap "
+                 "would affect the whole node"};
+  return file;
+}
+
+}  // namespace roulette::chaos::targets

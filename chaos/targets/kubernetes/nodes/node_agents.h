@@ -1,0 +1,42 @@
+// The agents on the nodes of a Kubernetes cluster, each in a short-lived pod, and what they do to
+// the containers there.
+//
+// Invariant: no agent pod is started unless a fault or a tap needs one, and none outlives its
+// lease.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "chaos/targets/agent/service.h"
+#include "chaos/targets/system/places.h"
+#include "common/runtime/descriptor.h"
+
+namespace roulette::chaos::targets {
+
+class NodeAgents {
+ public:
+  // Starts the agents that the parts of `places.plan()` need, and blocks until they answer. In a
+  // dry run it only checks that it could.
+  [[nodiscard]] static Result<std::unique_ptr<NodeAgents>> open(Places& places,
+                                                                const Places::Line& say);
+  virtual ~NodeAgents() = default;
+  // Never blocks. An error while the node has no agent; one is then started. A link stays valid as
+  // long as this object.
+  [[nodiscard]] virtual Result<agent::Link*> on(const std::string& node) = 0;
+  [[nodiscard]] virtual bool is_starting(const std::string& node) const = 0;  // as of the last on()
+  virtual void close() = 0;                                                   // deletes their pods
+};
+
+// The agent's service "container". Every operation has `id`: the container's id as Kubernetes
+// reports it, "containerd://HEX".
+//   signal {id, number}  SIGKILL or SIGSTOP to all of its processes, SIGTERM to its first one.
+//                        Replies {pid} when they have ended or stopped; for SIGTERM, at once.
+//   resume {id}          An error if it did not outlive its pause.
+[[nodiscard]] std::unique_ptr<agent::Service> container_service(agent::Session& session);
+
+// In the agent: the network namespace of a pod on its node, for setns(2). It outlives the restarts
+// of the pod's containers. For an empty uid, the agent's own.
+[[nodiscard]] Result<runtime::Descriptor> network_namespace(const std::string& pod_uid);
+
+}  // namespace roulette::chaos::targets

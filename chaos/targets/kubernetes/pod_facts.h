@@ -1,0 +1,47 @@
+// What a Pod object of the Kubernetes API says about one of its containers.
+//
+// Invariant: an end is reported only for a container id that the kubelet saw terminate. Missing or
+// mistyped members read as empty; nothing here throws.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+namespace roulette::chaos::targets {
+
+// Null where `object` has nothing at this JSON pointer.
+[[nodiscard]] const nlohmann::json& api_field(const nlohmann::json& object, const char* pointer);
+
+struct ContainerEnd {
+  std::string pod, pod_uid, exit_code;
+};
+
+struct PodFacts {
+  std::string name, uid, node;
+  std::string owner;  // its controller: "deployment/payout"; empty without one
+  std::vector<std::string> addresses, containers;
+  std::string restart_policy;
+  std::uint64_t grace_s = 0;
+  bool ending = false;            // it is being deleted, or has finished for good
+  bool evicted_by_taint = false;  // as from a node that is not ready
+  // Container ids of its other containers, without init containers:
+  std::vector<std::string> others_running, others_ended;
+
+  // Of the container:
+  nlohmann::json spec;       // null if the pod has none of that name
+  std::string container_id;  // empty unless it runs
+  std::string image_id;      // "registry/name@sha256:HEX"
+  std::string waiting;       // "CrashLoopBackOff"
+  std::uint64_t restarts = 0;
+  bool ready = false;                        // and so is the pod
+  std::map<std::string, ContainerEnd> ends;  // by container id
+};
+
+// `container`: its name; empty for the first one. It may be a sidecar among the init containers.
+[[nodiscard]] PodFacts pod_facts(const nlohmann::json& pod, const std::string& container);
+
+}  // namespace roulette::chaos::targets

@@ -1,0 +1,97 @@
+// A part that the run starts from its `command`, restarts after a fault, and stops at its end.
+//
+// Invariant: signals reach all that the command started, also what has detached from it.
+#include <csignal>
+#include <memory>
+#include <utility>
+
+#include "chaos/base/process/program_answer.h"
+#include "chaos/targets/local/local_keeper.h"
+#include "chaos/targets/system/call_watch.h"
+#include "chaos/targets/system/left_parts.h"
+
+namespace roulette::chaos::targets {
+namespace {
+
+class CommandKeeper final : public LocalKeeper {
+ public:
+  CommandKeeper(const experiment::PartPlan& part, const std::string& log)
+      : LocalKeeper(part, part.command, log, new_lineage()),
+        watch_(part.needs.intercepts_calls() || part.needs.observed
+                   ? std::make_unique<CallWatch>(part)
+                   : nullptr) {}
+  CallWatch* call_watch() override { return watch_.get(); }
+  bool belongs_to_run() const override { return true; }
+  bool has_exited() const override { return exited_.has_value(); }
+
+  Status check_start() const override {
+    Status startable = LocalKeeper::check_start();
+    return startable && watch_ ? watch_->check() : startable;
+  }
+
+  Status launch() override {
+    if (find()) return {};  // it runs, but was not ready in time
+    if (Status started = LocalKeeper::launch(); !started) return started;
+    const Result<HeldProcess> now = HeldProcess::hold(latest_);
+    return note(now ? now->facts() : ProcessFacts{latest_, 0, 0, 0, {}, {}});
+  }
+
+  Status end(runtime::EventLoop& loop, Duration limit) override {
+    reap();
+    Processes roots = detached();
+    if (runs()) {
+      Result<HeldProcess> root = HeldProcess::hold_unread(latest_);
+      if (root) roots.push_back(std::move(root).value());
+    }
+    Processes all;
+    const Status sent = signal_trees(std::move(roots), SIGTERM, all);
+    const auto over = [&] {
+      reap();
+      return pids_of(all).empty();
+    };
+    for (const Instant until = loop.now() + limit; !over() && loop.now() < until;)
+      static_cast<void>(loop.run_until(over, find_interval()));
+    if (!sent) return sent.error().with_context("part " + plan_.name + " still runs");
+    if (const std::string left = pids_of(all); !left.empty())
+      return Error{ErrorKind::Preflight,
+                   plan_.name + " did not stop after SIGTERM: stop process " + left + " yourself"};
+    forget_part(plan_);
+    return {};
+  }
+
+ private:
+  // It is not reaped, so its pid is still its own.
+  bool runs() const { return latest_ >= 0 && !exited_; }
+
+  Result<HeldProcess> hold() override {
+    if (runs()) return HeldProcess::hold(latest_);
+    if (!exited_) return Error{ErrorKind::Preflight, "it does not run"};
+    const std::string left = pids_of(roots_of(lineage_));
+    const std::string daemon =
+        left.empty() ? ""
+                     : " and left process " + left +
+                           " in the background: a `command` must stay in the foreground (no "
+                           "-daemon, no &), or use `pid_file` with `start`";
+    return Error{ErrorKind::Preflight,
+                 "its command " + exit_in_words(*exited_) + daemon + "; " + log_report()};
+  }
+
+  // What the command started and is no longer its descendant. Containers are their engine's.
+  Processes detached() const override {
+    Processes out = roots_of(lineage_);
+    std::erase_if(out, [this](const HeldProcess& root) {
+      return (runs() && root.facts().pid == latest_) || is_engine_helper(root.facts().pid);
+    });
+    return out;
+  }
+
+  std::unique_ptr<CallWatch> watch_;
+};
+
+}  // namespace
+
+std::unique_ptr<Keeper> command_keeper(const experiment::PartPlan& part, const std::string& log) {
+  return std::make_unique<CommandKeeper>(part, log);
+}
+
+}  // namespace roulette::chaos::targets

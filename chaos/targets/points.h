@@ -1,0 +1,56 @@
+// Places in the work of what is under test at which a run can strike: a step of a process, a
+// message that passes a tap.
+//
+// Invariant: at a hit of an armed point the work stands still, and goes on only by release(), by
+// lose(), or by the end of who does it. An armed point stays armed, and its count goes on, over
+// restarts of who passes it; a hit uses it up. Who is struck meanwhile is not its business.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "chaos/targets/victim.h"
+#include "common/base/result.h"
+#include "common/base/time.h"
+
+namespace roulette::chaos::targets {
+
+struct Arm {
+  std::uint32_t id = 0;  // the fault's
+  std::string point;
+  std::uint64_t passes = 1;  // the last of so many from now on is the hit
+};
+
+struct Hit {
+  std::uint32_t arm_id = 0;
+  std::string point;
+  std::uint64_t occurrence = 0;  // passes since it was armed
+  std::uint64_t sequence = 0;    // names this hit to who stands still
+  Instant at{};
+};
+
+class PointWatcher {
+ public:
+  virtual void hit(const Victim& by, const Hit& hit) = 0;
+  virtual void passed(const Victim& /*by*/, std::uint32_t /*arm_id*/) {}  // not yet the hit
+
+ protected:
+  ~PointWatcher() = default;
+};
+
+class Points {
+ public:
+  virtual ~Points() = default;
+  // `by`: who passes the point; a process, or a tap.
+  virtual void arm(const Victim& by, const Arm& arm) = 0;
+  virtual void disarm(const Victim& by, std::uint32_t arm_id) = 0;
+  virtual void release(const Victim& by, const Hit& hit) = 0;
+  // A fault acts on the held message. The fault lasts until release() or lose() ends it.
+  virtual void take(const Victim& /*by*/, const Hit& /*hit*/) {}
+  // The message that was held never arrives. Refused where there is no message to lose.
+  [[nodiscard]] virtual Status lose(const Victim& by, const Hit& hit) {
+    return Error{ErrorKind::Refused, hit.point + " of " + by.name + " is a step, not a message"};
+  }
+};
+
+}  // namespace roulette::chaos::targets

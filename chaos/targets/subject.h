@@ -1,0 +1,89 @@
+// The system under test in a run: started, given faults, and brought to an orderly end. What its
+// clients ask of it is the workload's business (chaos/workload/workload.h).
+//
+// Invariants: everything runs on the loop that it was made with; what one call started, finish() or
+// abandon() ends, whatever became of the run. Its records lie in the run's folder when finish()
+// returns; what they mean is the checkers' business (chaos/judge).
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chaos/targets/points.h"
+#include "chaos/targets/victims.h"
+#include "common/base/result.h"
+
+namespace roulette::chaos::fault {
+class NetworkControl;  // chaos/fault/network_control.h
+}  // namespace roulette::chaos::fault
+
+namespace roulette::chaos::targets {
+
+using Say = std::function<void(const std::string& line)>;
+
+// How many of the members that operations need are there: "signers up 3/5 (quorum 3)".
+struct Standing {
+  std::string who;  // "signers"
+  std::uint32_t up = 0, all = 0, needed = 0;
+};
+
+// What it saw of itself over the run, for the run's journal.
+struct SubjectFacts {
+  std::vector<std::string> unasked_exits;   // nobody asked for them, no fault explains them
+  std::map<std::string, double> memory_mb;  // the most that one process of a group held
+};
+
+// Fails if either does, with the messages of both.
+[[nodiscard]] inline Status both(const Status& first, const Status& second) {
+  if (first || second) return first ? second : first;
+  return Error{first.error().kind, first.error().message + "; " + second.error().message};
+}
+
+// What clients and workload do within Subject::finish(), in this order.
+struct LastSteps {
+  std::function<Status()> last_questions;  // it still answers, and takes no new operation
+  std::function<Status()> export_records;  // nothing more is asked; it may block the loop
+};
+
+class Subject {
+ public:
+  virtual ~Subject() = default;
+
+  // For messages: "the cluster".
+  [[nodiscard]] virtual const char* name() const = 0;
+  // Whom it tells of ends, returns and hits, as long as the loop runs.
+  virtual void watch(VictimWatcher* victims, PointWatcher* points) = 0;
+  // Runs the loop until it serves.
+  [[nodiscard]] virtual Status start(const Say& say) = 0;
+  // start() under way returns at its next wait.
+  virtual void cancel_start() = 0;
+  // The load begins.
+  virtual void begin() {}
+
+  [[nodiscard]] virtual Victims& victims() = 0;
+  [[nodiscard]] virtual Points& points() = 0;
+  [[nodiscard]] virtual fault::NetworkControl* network() { return nullptr; }
+  [[nodiscard]] virtual Standing standing() const = 0;
+
+  // Longest that anybody who was struck may take to be back.
+  [[nodiscard]] virtual Duration return_limit() const { return seconds(30); }
+  // The orderly end, with its records; every step that cannot be done is in the error.
+  [[nodiscard]] virtual Status finish(const LastSteps& steps, const Say& say) = 0;
+  // The end of a run that never was one: no records.
+  virtual void abandon() = 0;
+
+  [[nodiscard]] virtual SubjectFacts facts() const { return {}; }
+  [[nodiscard]] virtual std::string environment_json() const = 0;
+  // Its own signature over the run's journal and verdict, where it has a key for that: the text of
+  // identity.dsse.json.
+  [[nodiscard]] virtual Result<std::optional<std::string>> vouch(
+      const std::string& /*journal*/, const std::string& /*verdict*/) const {
+    return std::optional<std::string>{};
+  }
+};
+
+}  // namespace roulette::chaos::targets

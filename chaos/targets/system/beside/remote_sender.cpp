@@ -1,0 +1,56 @@
+// See remote_sender.h.
+#include "chaos/targets/system/beside/remote_sender.h"
+
+#include <algorithm>
+#include <string_view>
+
+namespace roulette::chaos::targets {
+namespace {
+
+constexpr std::size_t kContainerIdDigits = 64;
+
+// Every container runtime names a container's control group after its id.
+bool owns_client(const Incarnation& now, const tap::TapRoute& route) {
+  if (std::ranges::count(route.client_ancestry, now.id) > 0) return true;
+  for (std::size_t from = 0, end = 0; from < now.id.size(); from = end + 1) {
+    end = std::min(now.id.find_first_not_of("0123456789abcdef", from), now.id.size());
+    if (end - from == kContainerIdDigits &&
+        route.client_cgroup.find(now.id.substr(from, end - from)) != std::string::npos)
+      return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+RemoteSender::RemoteSender(const SystemState& system, const PartVictims& parts,
+                           const tap::TapRoute& route)
+    : system_(system), parts_(parts), location_(route.location) {
+  std::size_t owners = 0;
+  for (const auto& [name, member] : parts.members()) {
+    Keeper& keeper = member.part.keeper();
+    if (std::ranges::count(keeper.locations(), location_, &Location::name) == 0) continue;
+    keeper.aim_at(location_);
+    const Result<Incarnation> now = member.part.find();
+    if (now && owns_client(*now, route)) part_ = ++owners == 1 ? name : "";
+  }
+}
+
+RemoteSender::~RemoteSender() {
+  for (const auto& [name, member] : parts_.members()) member.part.keeper().aim_at("");
+}
+
+// What program a remote part runs is not known, so any other part may be a replica of the sender.
+Sender RemoteSender::relative_to(const std::string& victim) const {
+  const auto member = parts_.members().find(victim);
+  const bool is_other = member == parts_.members().end() ||
+                        system_.observer->is_witness_address(member->second.part.plan().ready);
+  return {part_,
+          victim == part_ ? SenderRelation::Victim
+          : is_other      ? SenderRelation::OtherProgram
+                          : SenderRelation::Unknown,
+          part_.empty() ? "a process at " + location_ + " that could not be traced to a part"
+                        : "part " + part_ + " at " + location_};
+}
+
+}  // namespace roulette::chaos::targets

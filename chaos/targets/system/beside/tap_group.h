@@ -1,0 +1,88 @@
+// The taps beside one remote part, one in each of its locations, as one tap for a TapHolder.
+//
+// Invariants: a point counts the messages of all locations, and holds one of them. Times are those
+// of this machine. A network fault that missed a location reports that as its problem.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/tap/tap_channel.h"
+#include "chaos/targets/system/places.h"
+
+namespace roulette::chaos::targets {
+
+class TapGroup final : public tap::TapChannel {
+ public:
+  using Locations = std::function<std::vector<Location>()>;
+  TapGroup(runtime::EventLoop& loop, experiment::TapPlan plan, Locations locations);
+  ~TapGroup() override;
+  TapGroup(const TapGroup&) = delete;
+  TapGroup& operator=(const TapGroup&) = delete;
+
+  // Runs the loop until every location has its tap. Later locations get theirs when they appear.
+  [[nodiscard]] Status start();
+
+  void listen(Listener listener) override { listener_ = std::move(listener); }
+  [[nodiscard]] bool send(const nlohmann::json& order) override;
+  [[nodiscard]] Status begin_fault(const nlohmann::json& order) override;
+
+ private:
+  using Id = std::int64_t;
+  struct Member {
+    Location location;
+    std::string topic;
+    bool open = false, opening = false;
+    Instant since = {}, listed = {};  // when it was first and last among the locations
+    std::string problem = "its node has no agent";  // while it is not open
+  };
+  // A member's own number for a held message or a connection.
+  struct Numbered {
+    Id member = 0, number = 0;
+  };
+  struct Armed {
+    nlohmann::json order;
+    std::int64_t passes_left = 0;
+  };
+  struct Fault {
+    std::set<Id> members;  // that have not reported its end
+    bool ended = false;
+    std::int64_t affected = 0, least_delay_us = 0;
+    std::string problem = {};
+  };
+
+  void follow_locations();
+  void open(Id id, Member& member);
+  void on_opened(Id id, const Result<nlohmann::json>& outcome);
+  void remove(Id id);
+  [[nodiscard]] std::string missing_tap(Duration for_at_least) const;
+  void tell(Id member, const nlohmann::json& order);
+  void tell_all(const nlohmann::json& order);
+  void settle(nlohmann::json order);
+  void hear(Id member, nlohmann::json line);
+  void on_hit(Id member, nlohmann::json line);
+  void on_healed(Id member, const nlohmann::json& line);
+  void report_healed();
+
+  runtime::EventLoop& loop_;
+  experiment::TapPlan plan_;
+  Locations locations_;
+  Listener listener_;
+  runtime::Timer timer_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // for the agents' answers
+  std::map<Id, Member> members_;
+  Id last_member_ = 0;
+  std::vector<nlohmann::json> setup_;  // the orders that every new member gets
+  std::map<Id, Armed> armed_;
+  std::map<Id, Numbered> held_, losing_;  // by point
+  std::map<Id, Fault> faults_;
+};
+
+}  // namespace roulette::chaos::targets

@@ -1,0 +1,159 @@
+// See tap_service.h.
+#include "chaos/targets/system/beside/tap_service.h"
+
+#include <future>
+#include <map>
+#include <thread>
+#include <utility>
+
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/tap/tap.h"
+#include "chaos/tap/tap_channel.h"
+#include "chaos/targets/agent/link.h"
+#include "chaos/targets/kubernetes/nodes/node_agents.h"
+#include "chaos/targets/system/beside/redirect.h"
+#include "chaos/targets/system/beside/socket_owner.h"
+#include "chaos/targets/system/network/network_namespace.h"
+#include "chaos/targets/system/network/nft_table.h"
+
+namespace roulette::chaos::targets {
+namespace {
+
+using nlohmann::json;
+
+// A tap on a thread of its own, which is in the part's network namespace.
+class AgentTap {
+ public:
+  AgentTap(agent::Session& session, std::string topic)
+      : session_(session), topic_(std::move(topic)) {}
+  ~AgentTap() {
+    redirect_.reset();
+    channel.reset();
+    ::eventfd_write(stop_.get(), 1);
+    if (thread_.joinable()) thread_.join();
+  }
+  AgentTap(const AgentTap&) = delete;
+  AgentTap& operator=(const AgentTap&) = delete;
+
+  Status open(const std::string& pod_uid, const tap::TapPlace& place) {
+    const Result<runtime::Descriptor> network = network_namespace(pod_uid);
+    if (!network) return network.error();
+    if (!stop_) return network_call_error("cannot start a tap");
+    if (Status started = start_thread(network->get(), place); !started) return started;
+    auto made = tap::local_tap_channel(session_.loop(), place.control);
+    if (!made) return made.error();
+    channel = std::move(made).value();
+    channel->listen({[this](const json& line) { forward(line); },
+                     [this](const std::string& why) {
+                       forward({{"told", "refused"}, {"why", why}});
+                     }});
+    if (!place.listen.empty()) return {};
+    const std::vector<tap::SocketAddress> servers = tap::server_addresses(place.to).value();
+    auto table = NftTable::create(session_, network->get(), redirect_rules(servers, addresses_));
+    if (!table) return table.error();
+    redirect_ = std::move(table).value();
+    for (const tap::SocketAddress& server : servers) addresses_.push_back(server.text());
+    return {};
+  }
+
+  std::unique_ptr<tap::TapChannel> channel;  // null after the lease
+
+ private:
+  Status start_thread(int network, const tap::TapPlace& place) {
+    std::promise<Status> opened;
+    std::future<Status> outcome = opened.get_future();
+    thread_ = std::thread([this, network, place, report = std::move(opened)]() mutable {
+      bool runs = false;
+      const Status status = within_network(network, [&]() -> Status {
+        const Result<std::unique_ptr<tap::Tap>> tap = tap::Tap::open(place);
+        if (!tap) return tap.error();
+        addresses_ = (*tap)->addresses();
+        thread_id_ = ::gettid();
+        runs = true;
+        report.set_value({});
+        (*tap)->run(stop_.get());
+        return {};
+      });
+      if (!runs) report.set_value(status);
+    });
+    return outcome.get();
+  }
+
+  // The connection waits while its route is reported, so its owner can still be found.
+  void forward(json line) {
+    if (line.contains("route") && line.at("told") != "lost") {
+      const SocketOwner owner = find_socket_owner(thread_id_, line.at("route").at(0), addresses_);
+      line["client_cgroup"] = owner.cgroups;
+      line["client_ancestry"] = owner.ancestry;
+    }
+    session_.emit(topic_, line);
+  }
+
+  agent::Session& session_;
+  std::string topic_;
+  runtime::Descriptor stop_{::eventfd(0, EFD_CLOEXEC)};
+  std::vector<std::string> addresses_;  // at which clients reach it
+  pid_t thread_id_ = 0;
+  std::thread thread_;
+  std::unique_ptr<NftTable> redirect_;
+};
+
+class AgentTaps final : public agent::Service {
+ public:
+  explicit AgentTaps(agent::Session& session) : session_(session) {}
+
+  void handle(const std::string& operation, const json& arguments, const Reply& reply) override {
+    const Status done = carry_out(operation, arguments);
+    reply(done ? Result<json>(json::object()) : done.error());
+  }
+
+ private:
+  Status carry_out(const std::string& operation, const json& arguments) {
+    const auto id = arguments.at("id").get<std::string>();
+    if (operation == "open") return open(id, arguments);
+    if (operation == "close") {
+      taps_.erase(id);
+      return {};
+    }
+    const auto found = taps_.find(id);
+    if (found == taps_.end() || !found->second->channel)
+      return Error{ErrorKind::Refused, "the agent has no such tap"};
+    std::unique_ptr<tap::TapChannel>& channel = found->second->channel;
+    if (operation == "begin-fault") return channel->begin_fault(arguments.at("order"));
+    if (operation == "end-lease")
+      channel.reset();
+    else if (operation != "order")
+      return Error{ErrorKind::Usage, "a tap has no operation '" + operation + "'"};
+    else if (!channel->send(arguments.at("order")))
+      return Error{ErrorKind::Refused, "it no longer accepts commands"};
+    return {};
+  }
+
+  Status open(const std::string& id, const json& arguments) {
+    tap::TapPlace place{arguments.at("listen"), arguments.at("to"),
+                        session_.folder() + "/tap-" + std::to_string(++opened_)};
+    place.beside = true;
+    place.mark = place.listen.empty() ? kTapMark : 0;
+    place.lease = agent::kLease;
+    auto tap = std::make_unique<AgentTap>(session_, id);
+    Status status = tap->open(arguments.at("pod_uid"), place);
+    if (status) taps_[id] = std::move(tap);
+    return status;
+  }
+
+  agent::Session& session_;
+  std::map<std::string, std::unique_ptr<AgentTap>> taps_;
+  std::uint64_t opened_ = 0;
+};
+
+}  // namespace
+
+std::unique_ptr<agent::Service> tap_service(agent::Session& session) {
+  return std::make_unique<AgentTaps>(session);
+}
+
+}  // namespace roulette::chaos::targets

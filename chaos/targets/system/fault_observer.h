@@ -1,0 +1,57 @@
+// How the workload on a user's system learns of faults and of the messages that taps see.
+//
+// Invariant: every call is made on the loop. An observer that blocks calls
+// SystemSubject::renew_taps() at least ten times a second.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+
+#include "chaos/record/system_files.h"
+
+namespace roulette::chaos::targets {
+
+class Part;
+
+// The witness is the service from which the workload reads what really happened: for payments, the
+// Bitcoin node. It can be a part, and so be killed. Signatures need none.
+class FaultObserver {
+ public:
+  [[nodiscard]] virtual bool is_witness_address(const std::string& /*address*/) const {
+    return false;
+  }
+  [[nodiscard]] virtual bool is_witness(const Part& /*part*/) const { return false; }
+  // The workload's own entries in environment.json.
+  [[nodiscard]] virtual std::map<std::string, std::string> environment() const { return {}; }
+  // The problem of a run in which the observer never called SystemSubject::allow_faults().
+  [[nodiscard]] virtual std::string why_no_faults() const = 0;
+
+  // Before every fault, of whatever kind.
+  virtual void before_fault() = 0;
+  // After that, if the fault ends the witness.
+  virtual void before_witness_ends(const std::string& /*part*/) {}
+  // After every attempt to end a part, successful or not.
+  virtual void after_signal() = 0;
+  // A part serves again, or a fault of a message is over.
+  virtual void recovered() = 0;
+
+  // Every message that a tap passed, held or lost.
+  virtual void record(const record::TapMessage& message) = 0;
+  // Before record(), of a message that passed.
+  virtual void delivered(const record::TapMessage& /*message*/) {}
+  // A tap holds this message. Calls `handle` once, which may inject a fault.
+  virtual void while_held(const record::TapMessage& /*message*/,
+                          const std::function<void()>& handle) {
+    handle();
+  }
+  // From within `handle`. False: a fault here would test nothing, so the point is armed again.
+  [[nodiscard]] virtual bool is_worth_a_fault(const record::TapMessage& /*message*/) {
+    return true;
+  }
+
+ protected:
+  ~FaultObserver() = default;
+};
+
+}  // namespace roulette::chaos::targets

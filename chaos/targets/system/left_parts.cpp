@@ -1,0 +1,143 @@
+// Notes about parts: see left_parts.h.
+#include "chaos/targets/system/left_parts.h"
+
+#include <cerrno>
+#include <charconv>
+#include <csignal>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <optional>
+
+#include <unistd.h>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/base/process/own_files.h"
+#include "chaos/base/text/quoted_output.h"
+#include "chaos/targets/system/keeper.h"
+#include "chaos/targets/system/kill_hazard.h"
+#include "common/base/json_text.h"
+
+namespace roulette::chaos::targets {
+namespace {
+
+using nlohmann::json;
+namespace fs = std::filesystem;
+
+constexpr const char* kFolder = "roulette-parts";
+
+Result<fs::path> note_of(const experiment::PartPlan& part) {
+  const Result<std::string> folder = private_folder(kFolder);
+  if (!folder) return folder.error();
+  return fs::path(*folder) / (std::to_string(::getpid()) + "-" + part.name);
+}
+
+// Its number may be another one's by now.
+std::optional<HeldProcess> living(const json& process) {
+  Result<HeldProcess> held = HeldProcess::hold(process.at("pid").get<pid_t>());
+  if (held && held->facts().start_ticks == process.at("start_ticks").get<std::uint64_t>())
+    return std::move(held).value();
+  return std::nullopt;
+}
+
+// A note's name starts with its writer's pid. While that process lives, a note that does not parse
+// may be an unfinished draft.
+bool writer_may_live(const fs::path& note) {
+  const std::string name = note.filename().string();
+  pid_t pid = 0;
+  std::from_chars(name.data(), name.data() + name.size(), pid);
+  return pid > 0 && ::kill(pid, 0) == 0;
+}
+
+bool is_back(const json& note) {
+  experiment::PartPlan part;
+  part.unit = note.at("systemd").get<std::string>();
+  part.container = note.at("container").get<std::string>();
+  part.engine = note.at("engine").get<std::string>();
+  part.pid_file = note.at("pid_file").get<std::string>();
+  part.executable = note.at("executable").get<std::string>();
+  return keeper_of(part, "")->find().ok();
+}
+
+// Empty: nothing is left of it.
+std::string told(const json& note) {
+  const std::string pid = std::to_string(note.at("pid").get<pid_t>());
+  const std::string part = "part " + note.at("part").get<std::string>();
+  const std::optional<HeldProcess> alive = living(note);
+  if (alive && alive->stopped()) return part + " is still paused; resume it: kill -CONT " + pid;
+  if (note.at("started").get<bool>()) {
+    std::string pids = alive ? " " + pid : "";
+    for (const HeldProcess& root : roots_of(Lineage{note.value("lineage", std::uint64_t{0})})) {
+      const std::string other = std::to_string(root.facts().pid);
+      if (other != pid && !is_engine_helper(root.facts().pid)) pids += " " + other;
+    }
+    return pids.empty() ? "" : part + " was started by a run and still runs; stop it: kill" + pids;
+  }
+  if (alive || is_back(note)) return "";
+  return part +
+         " was killed by a run and is still down; start it: " + note.at("start").get<std::string>();
+}
+
+}  // namespace
+
+Status note_part(const experiment::PartPlan& part, const ProcessFacts& process,
+                 const std::string& start, Lineage lineage) {
+  if (!part.host.empty()) return {};  // an agent restores its parts, and leaves no file behind
+  const Result<fs::path> path = note_of(part);
+  if (!path) return path.error();
+  const Result<ProcessFacts> self = own_facts();
+  if (!self) return self.error();
+  const json note{{"tool", {{"pid", self->pid}, {"start_ticks", self->start_ticks}}},
+                  {"part", part.name},
+                  {"started", !part.command.empty()},
+                  {"pid", process.pid},
+                  {"start_ticks", process.start_ticks},
+                  {"pid_file", part.pid_file.empty() ? "" : fs::absolute(part.pid_file).string()},
+                  {"executable", part.executable},
+                  {"systemd", part.unit},
+                  {"container", part.container},
+                  {"engine", part.engine},
+                  {"lineage", static_cast<std::uint64_t>(lineage)},
+                  {"start", !start.empty()       ? start
+                            : part.start.empty() ? "as you do"
+                                                 : quoted_command(part.start)}};
+  const std::string fresh = path->string() + ".new";
+  {
+    std::ofstream out(fresh, std::ios::trunc);
+    out << json_line(note) << std::flush;
+    if (!out) return Error{ErrorKind::Preflight, fresh + ": " + std::strerror(errno)};
+  }
+  if (::rename(fresh.c_str(), path->c_str()) == 0) return {};
+  return Error{ErrorKind::Preflight, path->string() + ": " + std::strerror(errno)};
+}
+
+void forget_part(const experiment::PartPlan& part) {
+  if (!part.host.empty()) return;
+  if (const Result<fs::path> path = note_of(part)) ::unlink(path->c_str());
+}
+
+std::vector<std::string> left_parts() {
+  std::vector<std::string> out;
+  const Result<std::string> folder = private_folder(kFolder);
+  if (!folder) return out;
+  std::error_code error;
+  for (fs::directory_iterator i(*folder, error), end; !error && i != end; i.increment(error)) {
+    std::ifstream in(i->path());
+    const json note = json::parse(in, nullptr, false);
+    std::string line;
+    try {
+      if (note.at("tool").at("pid") == ::getpid() || living(note.at("tool"))) continue;
+      line = told(note);
+    } catch (const json::exception&) {  // cut off while it was written: nothing was done yet
+      if (writer_may_live(i->path())) continue;
+    }
+    if (line.empty())
+      ::unlink(i->path().c_str());
+    else
+      out.push_back(line);
+  }
+  return out;
+}
+
+}  // namespace roulette::chaos::targets

@@ -1,0 +1,28 @@
+// What a run that was killed has left behind: parts that it started and that still run, parts that
+// it struck and that are not back.
+//
+// Invariant: a part is noted before anything is done to it, and forgotten when there is nothing to
+// mend any more; the notes of a run that lives are its own business. They lie where only their user
+// reads and writes, and outlive the tool, not the machine: no process does.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "chaos/base/process/held_process.h"
+#include "chaos/base/process/start_apart.h"
+#include "chaos/experiment/part_plan.h"
+#include "common/base/result.h"
+
+namespace roulette::chaos::targets {
+
+// In place of an earlier note of that part by this run. `start`: the command that starts it by
+// hand, where its keeper knows one.
+[[nodiscard]] Status note_part(const experiment::PartPlan& part, const ProcessFacts& process,
+                               const std::string& start = "", Lineage lineage = Lineage::None);
+void forget_part(const experiment::PartPlan& part);
+
+// What dead runs have left, a line each, with the command that mends it.
+[[nodiscard]] std::vector<std::string> left_parts();
+
+}  // namespace roulette::chaos::targets

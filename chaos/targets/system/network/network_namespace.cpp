@@ -1,0 +1,80 @@
+// See network_namespace.h.
+#include "chaos/targets/system/network/network_namespace.h"
+
+#include <array>
+#include <cerrno>
+#include <fstream>
+#include <system_error>
+
+#include <fcntl.h>
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <sched.h>
+#include <sys/stat.h>
+
+#include "common/runtime/descriptor.h"
+
+namespace roulette::chaos::targets {
+namespace {
+
+runtime::Descriptor network_of_thread() {
+  return runtime::Descriptor(::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC));
+}
+
+}  // namespace
+
+Error network_call_error(const std::string& what) {
+  return Error{ErrorKind::Preflight, what + ": " + std::generic_category().message(errno)};
+}
+
+Status within_network(int network, const std::function<Status()>& work) {
+  const runtime::Descriptor home = network_of_thread();
+  struct stat here {};
+  struct stat there {};
+  if (::fstat(home.get(), &here) != 0 || ::fstat(network, &there) != 0)
+    return network_call_error("cannot open the network namespace");
+  if (here.st_ino == there.st_ino) return work();
+  if (::setns(network, CLONE_NEWNET) != 0)
+    return network_call_error("cannot enter the network namespace (this needs CAP_SYS_ADMIN)");
+  Status done = work();
+  const int returned = ::setns(home.get(), CLONE_NEWNET);
+  ROULETTE_ASSERT(returned == 0);  // or later rules would go into the wrong namespace
+  return done;
+}
+
+Result<std::string> network_identity(int network) {
+  struct stat facts {};
+  std::string boot;
+  std::ifstream("/proc/sys/kernel/random/boot_id") >> boot;
+  if (::fstat(network, &facts) != 0 || boot.empty())
+    return network_call_error("cannot identify the network namespace");
+  return boot + "/" + std::to_string(facts.st_ino);
+}
+
+Result<std::string> own_network_identity() {
+  return network_identity(network_of_thread().get());
+}
+
+std::vector<InterfaceAddress> interface_addresses() {
+  std::vector<InterfaceAddress> out;
+  ifaddrs* all = nullptr;
+  if (::getifaddrs(&all) != 0) return out;
+  for (const ifaddrs* one = all; one != nullptr; one = one->ifa_next) {
+    if (one->ifa_addr == nullptr || (one->ifa_flags & IFF_LOOPBACK) != 0) continue;
+    const int family = one->ifa_addr->sa_family;
+    if (family != AF_INET && family != AF_INET6) continue;
+    const socklen_t size = family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
+    std::array<char, NI_MAXHOST> text{};
+    if (::getnameinfo(one->ifa_addr, size, text.data(), NI_MAXHOST, nullptr, 0, NI_NUMERICHOST) !=
+        0)
+      continue;
+    const std::string label = one->ifa_name, address = text.data();  // "eth0:1", "fe80::1%eth0"
+    out.push_back({label.substr(0, label.find(':')), address.substr(0, address.find('%'))});
+  }
+  ::freeifaddrs(all);
+  return out;
+}
+
+}  // namespace roulette::chaos::targets

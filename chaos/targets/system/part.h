@@ -1,0 +1,97 @@
+// One part of a system under test, of whatever kind (keeper.h): found, signalled, and watched until
+// it serves again.
+//
+// Invariant: `gone` reports success only with the keeper's proof of the end, `back` only when
+// another incarnation runs and passes its readiness probes, if it has any.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "chaos/targets/system/keeper.h"
+#include "chaos/targets/system/readiness.h"
+
+namespace roulette::chaos::targets {
+
+class Part {
+ public:
+  using Done = std::function<void(Status)>;
+  using Back = std::function<void(Result<Incarnation>)>;
+  Part(runtime::EventLoop& loop, experiment::PartPlan plan, std::unique_ptr<Keeper> keeper);
+  // With the keeper that the plan names. `log` takes the output of what is started.
+  Part(runtime::EventLoop& loop, const experiment::PartPlan& plan, const std::string& log,
+       Places* places = nullptr)
+      : Part(loop, plan, keeper_of(plan, log, places)) {}
+
+  [[nodiscard]] const experiment::PartPlan& plan() const { return plan_; }
+  [[nodiscard]] bool belongs_to_run() const { return keeper_->belongs_to_run(); }
+  [[nodiscard]] CallWatch* call_watch() const { return keeper_->call_watch(); }
+  [[nodiscard]] Keeper& keeper() const { return *keeper_; }
+  // What a signal would reach now.
+  [[nodiscard]] Result<Incarnation> find() const;
+  // Nothing where it does not run, or not on this machine.
+  [[nodiscard]] std::optional<ProcessFacts> local_process() const;
+  // "process 4711 of user 0, /usr/bin/payout; " and who restarts it.
+  [[nodiscard]] Result<std::string> description() const;
+  // What would keep it from being started or probed: a missing program, a `command` whose place is
+  // taken or that must not be signalled. Runs the loop. `may_execute`: its readiness command may be
+  // run.
+  [[nodiscard]] Status check_start(bool may_execute);
+  // Refused, with the remedy, where one of the plan's signals would do harm. The part must run.
+  // strike() and pause() check again.
+  [[nodiscard]] Status check_signals() const { return named(keeper_->check_signals()); }
+  // Starts a part that belongs to the run and does not run; nothing to do for others.
+  [[nodiscard]] Status ensure_started();
+  // It runs, and a readiness probe has just passed. Never waits for a probe: ask repeatedly, for up
+  // to probe_time().
+  [[nodiscard]] bool serves();
+  [[nodiscard]] Duration probe_time() const;
+
+  // SIGKILL or SIGTERM. `gone` is called once, from the loop: when the end is proven, or with the
+  // reason why it is not. A second signal takes the place of one that has not ended it.
+  [[nodiscard]] Status strike(int signal, const Done& gone);
+  // The same for a pod that Kubernetes is asked to stop.
+  [[nodiscard]] Status remove(PodRemoval how, const Done& gone);
+  // `paused` is called once, from the loop, when none of it runs.
+  [[nodiscard]] Status pause(const Done& paused);
+  // After a pause. Refused where it has not outlived it.
+  [[nodiscard]] Status go_on() { return keeper_->resume(); }
+  // From here on it should come back; `back` is called once, from the loop: with who it is now;
+  // Refused, with what to write instead, where its restart policy leaves it down; or after `limit`
+  // with what to do by hand. `force`: the run starts it, whoever else ought to.
+  [[nodiscard]] Status bring_back(Duration limit, const Back& back, bool force = false);
+  // Stops a part that belongs to the run, and waits up to `limit` for that. Runs the loop.
+  [[nodiscard]] Status end(Duration limit);
+
+ private:
+  friend Status start_all(runtime::EventLoop& loop, const std::vector<Part*>& parts, Duration limit,
+                          const std::function<bool()>& cancelled);
+  [[nodiscard]] Status named(const Status& status) const;
+  [[nodiscard]] Status check_place_is_free();
+  [[nodiscard]] bool is_ready(const Incarnation& now);
+  [[nodiscard]] std::string why_not_serving(const Result<Incarnation>& now) const;
+  void again(Duration after, std::function<void()> look);
+  [[nodiscard]] Status follow_death(const Result<Incarnation>& signalled, const Done& gone);
+  void await_death(Instant limit, const Done& gone);
+  void await_pause(Instant limit, const Done& paused);
+  void await_return(Instant limit, const Back& back);
+
+  runtime::EventLoop& loop_;
+  experiment::PartPlan plan_;
+  std::unique_ptr<Keeper> keeper_;
+  Readiness readiness_{plan_};
+  std::function<void()> look_;
+  runtime::Timer timer_;
+  Incarnation signalled_;
+  bool checked_ = false;    // by check_start()
+  bool returning_ = false;  // it is waited for, and was started where the run does that
+};
+
+// Checks all parts, starts those that belong to the run, and runs the loop until every part serves
+// and is safe to signal. Fails as soon as a started one exits. The caller ends what was started.
+[[nodiscard]] Status start_all(runtime::EventLoop& loop, const std::vector<Part*>& parts,
+                               Duration limit, const std::function<bool()>& cancelled);
+
+}  // namespace roulette::chaos::targets

@@ -1,0 +1,348 @@
+// See part_victims.h.
+#include "chaos/targets/system/part_victims.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <csignal>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/targets/system/leader.h"
+#include "chaos/targets/system/tap_points.h"
+
+namespace roulette::chaos::targets {
+namespace {
+
+constexpr record::RecordFile kPartRecords{"state/parts.ndjson", "roulette-parts"};
+constexpr Duration kReturnLimit = seconds(60);      // for a part without an objective,
+constexpr Duration kBeyondObjective = seconds(10);  // with one to say how late it was,
+constexpr Duration kMaxReturnLimit = seconds(900);  // but not for ever
+constexpr Duration kLastProbeLimit = seconds(5);    // for a part that is on its way back by itself
+constexpr Duration kLastProbeInterval = milliseconds(100);
+
+Duration return_limit_of(const experiment::PartPlan& part) {
+  if (!part.returns_within_ms) return kReturnLimit;
+  return std::clamp(milliseconds(*part.returns_within_ms) + kBeyondObjective, kReturnLimit,
+                    kMaxReturnLimit);
+}
+
+}  // namespace
+
+void SystemState::record(const char* what, const std::string& part, nlohmann::json fields) {
+  if (!part_records) check(part_records.emplace().create(run_dir, kPartRecords));
+  fields["part"] = part;
+  part_records->write(what, loop.now().us, std::move(fields));
+}
+
+PartVictims::PartVictims(SystemState& system, TapPoints& taps) : system_(system), taps_(taps) {
+  for (const experiment::PartPlan& part : system.plan.parts) {
+    const std::string log = system.log_of(part.name);
+    Member& member =
+        members_.try_emplace(part.name, system.loop, part, log, &system.places).first->second;
+    if (part.needs.changes_data())
+      member.disk = std::make_unique<PartDisk>(system, member.part, [this] { taps_.renew(); });
+  }
+}
+
+Status PartVictims::start(const Say& say, const std::function<bool()>& cancelled) {
+  std::vector<Part*> parts;
+  for (auto& [name, member] : members_) {
+    if (Status safe = member.disk ? member.disk->check() : Status{}; !safe) return safe;
+    parts.push_back(&member.part);
+  }
+  if (Status up = start_all(system_.loop, parts, kSystemStartLimit, cancelled); !up) return up;
+  for (auto& [name, member] : members_) {
+    member.up = true;
+    const Result<std::string> found = member.part.description();
+    if (!found) return found.error();
+    say("part " + name + ": " + *found);
+    for (const std::string& warning : member.part.keeper().warnings()) say("warning: " + warning);
+    if (Status kept = member.part.plan().needs.rollback ? member.disk->keep_copy() : Status{};
+        !kept)
+      return kept;
+  }
+  return {};
+}
+
+bool PartVictims::is_recovering() const {
+  if (workload_faults_ > 0) return true;
+  return std::ranges::any_of(
+      members_, [](const auto& one) { return !one.second.up && !one.second.left_down; });
+}
+
+bool PartVictims::runs(const std::string& name) const {
+  const Member& member = members_.at(name);
+  return member.up || (system_.plan.sequence && member.awaited);
+}
+
+Duration PartVictims::return_limit() const {
+  Duration longest = kReturnLimit;
+  for (const experiment::PartPlan& part : system_.plan.parts)
+    longest = std::max(longest, return_limit_of(part));
+  return longest;
+}
+
+std::vector<Victim> PartVictims::all() const {
+  std::vector<Victim> out;
+  for (const auto& [name, member] : members_) out.push_back(victim_named(name));
+  return out;
+}
+
+std::optional<pid_t> PartVictims::pid(const Victim& victim) const {
+  const std::optional<ProcessFacts> found = members_.at(victim.name).part.local_process();
+  return found ? std::optional(found->pid) : std::nullopt;
+}
+
+bool PartVictims::serving(const Victim& victim) const {
+  const Member& member = members_.at(victim.name);
+  return member.up && member.part.keeper().is_steady();
+}
+
+Result<Victim> PartVictims::leader() {
+  taps_.renew();
+  const Result<std::string> part = find_leader(system_.plan);
+  taps_.renew();
+  if (!part) return part.error();
+  const Part& named = members_.at(*part).part;
+  if (named.plan().pods && named.keeper().locations().size() > named.plan().pods->victims)
+    return Error{ErrorKind::Refused, "the leader is one of several pods of " + *part +
+                                         ": make each of them a part, with `pod: NAME`"};
+  return victim_named(*part);
+}
+
+int PartVictims::signal(const Victim& victim, int number) {
+  if (number == SIGSTOP) return pause(victim.name);
+  return end_part(victim.name, number == SIGKILL, [number](Part& part, const Part::Done& gone) {
+    return part.strike(number, gone);
+  });
+}
+
+int PartVictims::remove_pod(const Victim& victim, PodRemoval how) {
+  return end_part(victim.name, false,
+                  [how](Part& part, const Part::Done& gone) { return part.remove(how, gone); });
+}
+
+std::string PartVictims::removal_obstacle(const Victim& victim, PodRemoval how) {
+  taps_.renew();
+  return members_.at(victim.name).part.keeper().removal_obstacle(how);
+}
+
+int PartVictims::end_part(const std::string& name, bool killed,
+                          const std::function<Status(Part&, const Part::Done&)>& send) {
+  if (!system_.faults_allowed) return -EAGAIN;
+  FaultObserver& observer = *system_.observer;
+  observer.before_fault();
+  taps_.renew();
+  Member& member = members_.at(name);
+  member.is_witness = observer.is_witness(member.part);
+  if (member.is_witness) observer.before_witness_ends(name);
+  const Status sent = send(member.part, [this, name](const Status& gone) { on_gone(name, gone); });
+  observer.after_signal();
+  system_.check(sent);
+  if (!sent) return -ESRCH;
+  member.up = false;
+  member.dying = member.struck = true;
+  member.killed = killed;
+  member.awaited = member.started = false;
+  changed_();
+  return 0;
+}
+
+int PartVictims::cut_power(const Victim& victim) {
+  Member& member = members_.at(victim.name);
+  if (!member.part.plan().needs.power_loss) return -EOPNOTSUPP;
+  const int sent = signal(victim, SIGKILL);
+  if (sent == 0) member.without_power = true;
+  return sent;
+}
+
+int PartVictims::begin_workload_fault() {
+  if (!system_.faults_allowed) return -EAGAIN;
+  system_.observer->before_fault();
+  ++workload_faults_;
+  return 0;
+}
+
+void PartVictims::end_workload_fault() {
+  --workload_faults_;
+  system_.observer->recovered();
+}
+
+Status PartVictims::take_records(const Victim& victim, RecoverHow how, std::uint32_t fault_id) {
+  Member& member = members_.at(victim.name);
+  if (!member.disk)
+    return Error{ErrorKind::Refused, victim.name + " has no disposable data directory"};
+  if (member.part.find())
+    return Error{ErrorKind::Refused, victim.name + " was restarted before its data was changed"};
+  return member.disk->take_data(how, fault_id);
+}
+
+void PartVictims::leave_down(const Victim& victim) {
+  members_.at(victim.name).left_down = true;
+}
+
+// Something must resume the process if the run dies: a tap, unless its keeper sees to that.
+int PartVictims::pause(const std::string& name) {
+  if (!system_.faults_allowed) return -EAGAIN;
+  system_.observer->before_fault();
+  taps_.renew();
+  Member& member = members_.at(name);
+  const std::optional<ProcessFacts> found = member.part.local_process();
+  const bool own = member.part.belongs_to_run(), remote = member.part.plan().is_remote();
+  if (remote) {
+    const Status sent =
+        member.part.pause([this, name](const Status& paused) { on_paused(name, paused); });
+    system_.check(sent);
+    if (!sent) return -ESRCH;
+  } else if (!found || (!own && !taps_.can_guard())) {
+    return -ESRCH;
+  }
+  member.up = false;
+  member.dying = member.killed = true;
+  member.awaited = false;  // Part waits for one thing at a time; resume() asks again
+  member.paused = remote ? kRemotePid : found->pid;
+  if (!remote) own ? on_guarded(found->pid) : taps_.guard(*found);
+  changed_();
+  return 0;
+}
+
+void PartVictims::on_guarded(pid_t pid) {
+  for (auto& [name, member] : members_) {
+    if (member.paused != pid) continue;
+    const Status sent =
+        member.part.pause([this, one = name](const Status& paused) { on_paused(one, paused); });
+    if (sent) continue;
+    if (member.part.belongs_to_run()) member.paused = 0;  // or its held call would be stopped
+    on_paused(name, sent);
+  }
+}
+
+void PartVictims::on_paused(const std::string& name, const Status& paused) {
+  members_.at(name).dying = false;
+  system_.check(paused);
+  taps_.release_waiting();
+  changed_();
+  if (paused) system_.ends->paused(victim_named(name));
+}
+
+Status PartVictims::resume(const Victim& victim) {
+  Member& member = members_.at(victim.name);
+  Status resumed = member.part.go_on();
+  const pid_t paused = std::exchange(member.paused, 0);
+  if (!member.part.belongs_to_run() && paused != kRemotePid) taps_.unguard(paused);
+  const bool was_starting = member.struck;
+  member.up = resumed.ok() && !was_starting;
+  if (resumed && was_starting) system_.check(wait_for(victim.name, false));
+  changed_();
+  system_.observer->recovered();
+  system_.check(resumed);
+  if (resumed)
+    system_.loop.post([this, victim] { system_.ends->went_on(victim); });
+  else
+    member.struck = true;
+  return resumed;
+}
+
+void PartVictims::on_gone(const std::string& name, const Status& gone) {
+  Member& member = members_.at(name);
+  member.dying = false;
+  system_.check(gone);
+  taps_.release_waiting();
+  changed_();
+  member.without_power = member.without_power && gone.ok();
+  if (!gone) return;
+  // A power loss is complete only when the files are changed, so that is the time of the end.
+  const auto report = [this, name, &member] {
+    End end;
+    if (std::exchange(member.without_power, false)) end.lost = member.disk->lose_power();
+    end.at = system_.loop.now();
+    end.proof = member.part.keeper().proof();
+    system_.ends->ended(victim_named(name), end);
+  };
+  if (member.without_power) return member.disk->ended(report);
+  if (member.disk) member.disk->ended(nullptr);
+  report();
+}
+
+Status PartVictims::bring_back(const Victim& victim) {
+  if (members_.at(victim.name).struck) return wait_for(victim.name, false);
+  // The end of the run has restored it already.
+  system_.loop.post([this, victim] { system_.ends->serves(victim); });
+  return {};
+}
+
+Status PartVictims::wait_for(const std::string& name, bool start) {
+  Member& member = members_.at(name);
+  if (member.disk) member.disk->restarts();
+  const auto back = [this, name](const Result<Incarnation>& now) {
+    on_back(name, now ? Status{} : now.error());
+  };
+  Status waits = member.part.bring_back(return_limit_of(member.part.plan()), back, start);
+  member.awaited = waits.ok();
+  if (start && waits) member.started = true;
+  changed_();
+  return waits;
+}
+
+void PartVictims::on_back(const std::string& name, const Status& back) {
+  Member& member = members_.at(name);
+  member.awaited = false;
+  if (back) {
+    member.up = true;
+    member.struck = false;
+    changed_();
+    system_.observer->recovered();
+    return system_.ends->serves(victim_named(name));
+  }
+  if (back.error().kind != ErrorKind::Refused || member.started) return system_.check(back);
+  // Its keeper has failed. The run starts it, so that the remaining faults still test something.
+  system_.ends->stays_away(victim_named(name), back.error().message);
+  system_.check(wait_for(name, true));
+}
+
+void PartVictims::restore(const std::string& name) {
+  runtime::EventLoop& loop = system_.loop;
+  Member& member = members_.at(name);
+  if (member.paused != 0) static_cast<void>(resume(victim_named(name)));
+  const auto has_ended = [&] { return !member.dying && !member.without_power; };
+  const bool tried = member.started && !member.awaited;
+  if (!member.struck || tried || !loop.run_until(has_ended, kPartEndLimit)) return;
+  if (!member.awaited) system_.check(wait_for(name, true));
+  // on_back() reports the outcome.
+  static_cast<void>(loop.run_until([&] { return !member.awaited; },
+                                   return_limit_of(member.part.plan()) + kPartEndLimit));
+}
+
+void PartVictims::restore_all() {
+  for (const auto& [name, member] : members_) {
+    if (!member.left_down) restore(name);
+  }
+}
+
+void PartVictims::check_all_serve() {
+  runtime::EventLoop& loop = system_.loop;
+  for (auto& [name, member] : members_) {
+    if (member.left_down) continue;
+    const Instant until = loop.now() + kLastProbeLimit + member.part.probe_time();
+    while (member.up && !member.part.serves() && !member.part.keeper().has_exited() &&
+           loop.now() < until)
+      static_cast<void>(loop.run_until([] { return false; }, kLastProbeInterval));
+    if (!member.up || !member.part.serves())
+      system_.trouble("part " + name + " is down: " +
+                      (member.part.plan().command.empty()
+                           ? "start it again"
+                           : "run again with --keep, and read work/" + name + ".log"));
+  }
+}
+
+void PartVictims::end_all() {
+  for (const auto& [name, member] : members_) {
+    if (member.left_down && (member.paused != 0 || !member.part.belongs_to_run())) restore(name);
+  }
+  for (auto& [name, member] : members_) system_.check(member.part.end(kPartEndLimit));
+  if (auto records = std::exchange(system_.part_records, std::nullopt))
+    system_.check(records->end(system_.loop.now().us));
+}
+
+}  // namespace roulette::chaos::targets

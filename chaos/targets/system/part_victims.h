@@ -1,0 +1,135 @@
+// The parts of a user's system as the victims of faults.
+//
+// Invariants: no fault is injected before faults are allowed. The end of a run restores every part
+// that the run did not start, and stops only the parts that it started.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "chaos/experiment/system_plan.h"
+#include "chaos/record/record_writer.h"
+#include "chaos/targets/subject.h"
+#include "chaos/targets/system/fault_observer.h"
+#include "chaos/targets/system/part.h"
+#include "chaos/targets/system/part_disk.h"
+
+namespace roulette::chaos::targets {
+
+inline constexpr Duration kSystemStartLimit = seconds(60);
+inline constexpr pid_t kRemotePid = -1;
+inline constexpr Duration kPartEndLimit = seconds(30);
+
+// What the parts and the taps share during a run.
+struct SystemState {
+  runtime::EventLoop& loop;
+  experiment::SystemPlan plan;
+  std::string run_dir;
+  FaultObserver* observer = nullptr;  // these three are set before the start
+  VictimWatcher* ends = nullptr;
+  PointWatcher* hits = nullptr;
+  bool faults_allowed = false;
+  std::string troubles = {};  // in order; any of them keeps the run from passing
+  std::optional<record::RecordWriter> part_records = {};  // from the first of them on
+
+  void trouble(const std::string& what) { troubles += (troubles.empty() ? "" : "; ") + what; }
+  void check(const Status& status) {
+    if (!status) trouble(status.error().message);
+  }
+  // A held system call, or a change to a part's data.
+  void record(const char* what, const std::string& part, nlohmann::json fields);
+  Places places{loop, plan, [this](const std::string& what) { trouble(what); }};
+  // Where a part or a tap that the run starts writes its output.
+  [[nodiscard]] std::string log_of(const std::string& name) const {
+    return run_dir + "/work/" + name + ".log";
+  }
+};
+
+// A part or a tap, as the fault engine names it.
+[[nodiscard]] inline Victim victim_named(const std::string& name) {
+  return {name, name};
+}
+
+class TapPoints;
+
+class PartVictims final : public Victims {
+ public:
+  struct Member {
+    Member(runtime::EventLoop& loop, const experiment::PartPlan& plan, const std::string& log,
+           Places* places)
+        : part(loop, plan, log, places) {}
+    Part part;
+    bool up = false, is_witness = false;
+    bool dying = false, killed = false;  // after SIGTERM it may need a held message to stop
+    pid_t paused = 0;                    // or about to be; kRemotePid for a remote part
+    bool struck = false;                 // and not back since
+    bool awaited = false;                // on_back() will be called
+    bool started = false;                // by the run, in place of its keeper
+    bool left_down = false;              // by `recover: {how: none}`
+    bool without_power = false;          // until its end is reported
+    std::unique_ptr<PartDisk> disk;      // if a fault may change its data
+  };
+
+  // `taps` is not used before start().
+  PartVictims(SystemState& system, TapPoints& taps);
+
+  [[nodiscard]] std::vector<Victim> all() const override;
+  [[nodiscard]] std::optional<pid_t> pid(const Victim& victim) const override;
+  [[nodiscard]] bool serving(const Victim& victim) const override;
+  [[nodiscard]] Result<Victim> leader() override;
+  [[nodiscard]] int signal(const Victim& victim, int number) override;
+  [[nodiscard]] Status bring_back(const Victim& victim) override;
+  [[nodiscard]] Status resume(const Victim& victim) override;
+  void leave_down(const Victim& victim) override;
+  [[nodiscard]] int cut_power(const Victim& victim) override;
+  [[nodiscard]] int remove_pod(const Victim& victim, PodRemoval how) override;
+  [[nodiscard]] std::string removal_obstacle(const Victim& victim, PodRemoval how) override;
+  [[nodiscard]] int begin_workload_fault() override;
+  void end_workload_fault() override;
+  // start() has made the copies: the victim of a fault may be known only when it is injected.
+  [[nodiscard]] Status keep_records(const Victim& /*victim*/) override { return {}; }
+  [[nodiscard]] Status take_records(const Victim& victim, RecoverHow how,
+                                    std::uint32_t fault_id) override;
+
+  [[nodiscard]] Status start(const Say& say, const std::function<bool()>& cancelled);
+  [[nodiscard]] const std::map<std::string, Member>& members() const { return members_; }
+  // It is up or, in a sequence, on its way back: a second fault may wait for its recovery code.
+  [[nodiscard]] bool runs(const std::string& name) const;
+  [[nodiscard]] Duration return_limit() const;
+  // Whether a part is down that is expected back, or a fault of the chain or of a client lasts.
+  [[nodiscard]] bool is_recovering() const;
+  // `changed` is called when a part has gone down or come up, or a fault has taken effect.
+  void on_change(std::function<void()> changed) { changed_ = std::move(changed); }
+  // A tap will resume this process if the run dies, so it may be paused now.
+  void on_guarded(pid_t pid);
+  // Resumes or starts every part that is expected back. Runs the loop.
+  void restore_all();
+  // Reports each part that should serve and does not. Runs the loop.
+  void check_all_serve();
+  // Stops the parts that the run started, and restores others that were left down. Runs the loop.
+  void end_all();
+
+ private:
+  void restore(const std::string& name);
+  // `send` ends the part, and calls its argument when it is gone.
+  int end_part(const std::string& name, bool killed,
+               const std::function<Status(Part&, const Part::Done&)>& send);
+  int pause(const std::string& name);
+  void on_paused(const std::string& name, const Status& paused);
+  void on_gone(const std::string& name, const Status& gone);
+  Status wait_for(const std::string& name, bool start);
+  void on_back(const std::string& name, const Status& back);
+
+  SystemState& system_;
+  TapPoints& taps_;
+  std::map<std::string, Member> members_;
+  std::function<void()> changed_ = [] {};
+  std::uint32_t workload_faults_ = 0;  // in progress
+};
+
+}  // namespace roulette::chaos::targets

@@ -1,0 +1,228 @@
+// See point_recorder.h.
+#include "chaos/targets/system/point_recorder.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/base/process/proc_files.h"
+#include "chaos/targets/system/call_watch.h"
+#include "chaos/workload/signing/signing_plan.h"
+#include "common/base/strings.h"
+
+namespace roulette::chaos::targets {
+namespace {
+
+using nlohmann::json;
+using Ports = std::set<std::uint16_t>;
+
+constexpr Duration kTakeCallsEvery = milliseconds(20);
+
+std::pair<unsigned, unsigned> ephemeral_ports() {
+  constexpr std::pair<unsigned, unsigned> kLinuxDefault{32768, 60999};
+  std::pair<unsigned, unsigned> range;
+  std::ifstream file("/proc/sys/net/ipv4/ip_local_port_range");
+  return file >> range.first >> range.second ? range : kLinuxDefault;
+}
+
+// Every number in the text that can be a port.
+void add_ports(const std::string& text, Ports& ports) {
+  constexpr unsigned kBeyondPorts = 65536;
+  unsigned number = 0;
+  for (const char c : text + " ") {
+    if (c >= '0' && c <= '9') {
+      number = std::min(number * 10 + static_cast<unsigned>(c - '0'), kBeyondPorts);
+      continue;
+    }
+    if (number > 0 && number < kBeyondPorts) ports.insert(static_cast<std::uint16_t>(number));
+    number = 0;
+  }
+}
+
+Ports client_ports(const experiment::SystemPlan& plan) {
+  const experiment::ClientPlan& client = plan.signing ? plan.signing->client : plan.payment;
+  Ports ports;
+  for (std::size_t step = 0; step < client.steps(); ++step) {
+    for (const std::string& url : client.step(step).urls) {
+      if (const auto place = experiment::split_address(experiment::address_of_url(url)))
+        ports.insert(place->port);
+    }
+  }
+  return ports;
+}
+
+Ports named_ports(const experiment::SystemPlan& plan) {
+  Ports ports = client_ports(plan);
+  add_ports(experiment::address_of_url(plan.chain.rpc), ports);
+  for (const experiment::TapPlan& tap : plan.taps) add_ports(tap.listen + " " + tap.to, ports);
+  for (const experiment::PartPlan& part : plan.parts)
+    add_ports(part.ready + " " + joined(part.command, " "), ports);
+  return ports;
+}
+
+bool is_proxy(pid_t thread) {
+  const std::filesystem::path folder = proc_folder(thread);
+  return identify_program(proc_link(folder / "exe"), proc_lines(folder / "cmdline", '\0')).proxy;
+}
+
+}  // namespace
+
+PointRecorder::PointRecorder(SystemState& system, PartVictims& parts, TapPoints& taps,
+                             SystemPoints& points)
+    : system_(system),
+      parts_(parts),
+      taps_(taps),
+      points_(points),
+      timer_(system.loop, [this] { take_calls(); }),
+      ephemeral_ports_(ephemeral_ports()),
+      named_ports_(named_ports(system.plan)),
+      client_ports_(client_ports(system.plan)) {
+  system_.check(file_.create(system_.run_dir, record::kObservedRecord));
+  for (const auto& [name, member] : parts_.members()) {
+    CallWatch* watch = member.part.call_watch();
+    if (watch != nullptr && member.part.plan().needs.observed) watch_calls(name, *watch);
+  }
+  for (const experiment::TapPlan& tap : system_.plan.taps) {
+    servers_[tap.name] = taps_.trace({"", "", "", tap.to}).receiver;
+    taps_.observe(tap.name,
+                  {[this, name = tap.name](std::int64_t id, const tap::TapRoute& route) {
+                     on_link(name, id, route);
+                   },
+                   [this, name = tap.name](const json& message) { on_message(name, message); },
+                   [this] { note_limit(); }});
+  }
+  take_calls();
+}
+
+void PointRecorder::watch_calls(const std::string& part, CallWatch& watch) {
+  if (!watch.why_unwatched().empty())
+    return write("not-intercepted", {{"part", part}, {"why", watch.why_unwatched()}});
+  for (const power::NotedCall& noted : watch.traps().take_noted())
+    owners_[address_text(noted.call.local)] = {part, noted.thread};
+  owners_.erase("");
+  watch.traps().note_calls(kMaxObservedPasses + 1);
+}
+
+void PointRecorder::write(const char* record, json fields) {
+  if (!ended_) file_.write(record, system_.loop.now().us, std::move(fields));
+}
+
+void PointRecorder::write_pass(const char* record, const std::string& key, Instant at,
+                               json fields) {
+  last_seen_[key] = at;
+  file_.write(record, at.us, std::move(fields));
+  if (++passes_ == kMaxObservedPasses) note_limit();
+}
+
+void PointRecorder::note_limit() {
+  if (!std::exchange(limited_, true)) write("limit", json::object());
+}
+
+void PointRecorder::end() {
+  take_calls();
+  for (const experiment::TapPlan& tap : system_.plan.taps) {
+    if (const std::string unseen = taps_.blind_spots(tap.name); !unseen.empty())
+      write("blind-spot", {{"text", unseen}});
+  }
+  ended_ = true;
+  timer_.cancel();
+  system_.check(file_.end(system_.loop.now().us));
+}
+
+// Tracing reads much of /proc, which can take longer than a connection waits. It is not needed
+// where a part was seen to send on the connection, unless that part is a proxy.
+void PointRecorder::on_link(const std::string& tap, std::int64_t id, const tap::TapRoute& route) {
+  if (ended_ || limited_) return;
+  take_calls();
+  const auto owner = owners_.find(route.client);
+  const bool is_known = owner != owners_.end() && !is_proxy(owner->second.thread);
+  const TapPoints::Ends ends =
+      is_known ? TapPoints::Ends{owner->second.part, servers_.at(tap)} : taps_.trace(route);
+  links_[{tap, id}] = ends;
+  tap_ends_[route.tap_out] = ends.client;
+}
+
+void PointRecorder::on_message(const std::string& tap, json message) {
+  if (ended_ || limited_) return;
+  const TapPoints::Ends& ends = links_[{tap, message.at("link").get<std::int64_t>()}];
+  message.erase("told");
+  message.update({{"tap", tap},
+                  {"sender", ends.sender},
+                  {"receiver", ends.receiver},
+                  {"client", ends.client}});
+  const std::string key = tap + " " + message.at("names").dump();
+  const Instant at{message.at("t_us").get<std::int64_t>()};
+  write_pass("message", key, at, std::move(message));
+}
+
+// In the order of time, so that a request's sender is known before its response is looked at.
+void PointRecorder::take_calls() {
+  std::vector<std::pair<std::string, power::NotedCall>> calls;
+  for (const auto& [name, member] : parts_.members()) {
+    CallWatch* watch = member.part.call_watch();
+    if (watch == nullptr) continue;
+    for (power::NotedCall& noted : watch->traps().take_noted())
+      calls.emplace_back(name, std::move(noted));
+  }
+  std::ranges::stable_sort(calls, {}, [](const auto& one) { return one.second.at_us; });
+  for (const auto& [part, noted] : calls) {
+    if (!limited_) on_call(part, noted);
+  }
+  timer_.arm(system_.loop.now() + kTakeCallsEvery);
+}
+
+void PointRecorder::on_call(const std::string& part, const power::NotedCall& noted) {
+  const power::NamedCall& call = noted.call;
+  if (const std::string local = address_text(call.local); !local.empty())
+    owners_[local] = {part, noted.thread};
+  json fields = call.name == "send" ? send_fields(part, call) : json{{"paths", call.paths}};
+  fields.update({{"part", part}, {"call", call.name}, {"thread", noted.thread}});
+  const std::string key = part + " " + call.name + " " + std::to_string(fields.value("port", 0));
+  write_pass("call", key, Instant{noted.at_us}, std::move(fields));
+}
+
+bool PointRecorder::is_stable(std::uint16_t port) const {
+  return port != 0 && (port < ephemeral_ports_.first || port > ephemeral_ports_.second ||
+                       named_ports_.contains(port));
+}
+
+json PointRecorder::send_fields(const std::string& part, const power::NamedCall& call) {
+  const std::string local = address_text(call.local);
+  const std::string peer = address_text(call.peer);
+  const std::uint16_t local_port = power::port_of(call.local);
+  const std::uint16_t peer_port = power::port_of(call.peer);
+  const bool serves = is_stable(local_port) && !is_stable(peer_port);
+  const std::uint16_t port = serves ? local_port : is_stable(peer_port) ? peer_port : 0;
+  const auto has_tap = [&](std::string experiment::TapPlan::*end, const std::string& address) {
+    return std::ranges::any_of(system_.plan.taps, [&](const experiment::TapPlan& tap) {
+      return !address.empty() && experiment::same_address(tap.*end, address);
+    });
+  };
+  // A server that sends first does so before the tap reports the connection.
+  const bool from_tap = tap_ends_.contains(peer);
+  const bool answers_tap = has_tap(&experiment::TapPlan::to, local) &&
+                           (from_tap || (!owners_.contains(peer) && !client_ports_.contains(port)));
+  const bool asks_tap = has_tap(&experiment::TapPlan::listen, peer);
+  const std::string receiver = answers_tap || asks_tap ? "" : receiver_of(part, call, port, serves);
+  const bool client = answers_tap ? from_tap && tap_ends_.at(peer) : serves && receiver.empty();
+  json fields{{"port", port},     {"ports", {local_port, peer_port}},
+              {"serves", serves}, {"receiver", receiver},
+              {"client", client}, {"tapped", asks_tap || (answers_tap && !client)}};
+  if (call.bytes_received) fields["received"] = *call.bytes_received;
+  return fields;
+}
+
+std::string PointRecorder::receiver_of(const std::string& part, const power::NamedCall& call,
+                                       std::uint16_t port, bool serves) {
+  if (const auto owner = owners_.find(address_text(call.peer)); owner != owners_.end())
+    return owner->second.part;
+  if (port == 0 || (serves && client_ports_.contains(port))) return "";
+  const auto [known, is_new] = receivers_.try_emplace({part, port});
+  if (is_new) known->second = points_.receiver(call);
+  return known->second;
+}
+
+}  // namespace roulette::chaos::targets

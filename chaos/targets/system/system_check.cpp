@@ -1,0 +1,109 @@
+// Checking a user's system without a run: see system_check.h.
+#include "chaos/targets/system/system_check.h"
+
+#include <algorithm>
+
+#include "chaos/base/text/quoted_output.h"
+#include "chaos/tap/standing_taps.h"
+#include "chaos/tap/tap_address.h"
+#include "chaos/targets/system/data_directory.h"
+#include "chaos/targets/system/leader.h"
+#include "chaos/targets/system/part.h"
+#include "chaos/targets/system/readiness.h"
+
+namespace roulette::chaos::targets {
+namespace {
+
+// Without the command probe, which is the file's own code.
+experiment::PartPlan without_command_probe(experiment::PartPlan part) {
+  part.probe.command.clear();
+  return part;
+}
+
+Checked check_part(Places& places, const experiment::PartPlan& wanted) {
+  const experiment::SystemPlan& plan = places.plan();
+  Part part(places.loop(), wanted, "/dev/null", &places);
+  const bool runs_probe = !wanted.probe.command.empty();
+  const Status startable = part.check_start(false);
+  if (part.belongs_to_run() && !startable) return startable.error();
+  if (wanted.needs.changes_data()) {
+    if (const Status safe = check_data_directory(plan, wanted, ""); !safe) return safe.error();
+  }
+  std::string found;
+  if (!part.belongs_to_run()) {
+    const Result<std::string> running = part.description();
+    if (!running && !startable)
+      return Error{ErrorKind::Preflight,
+                   running.error().message + "; " + startable.error().message};
+    if (!running) return running.error();
+    if (!startable) return startable.error();
+    if (const Status safe = part.check_signals(); !safe) return safe.error();
+    found = *running;
+    for (const std::string& warning : part.keeper().warnings()) found += "; warning: " + warning;
+    const bool probed_here = !part.keeper().runs_probes();
+    if (const Status ready = probed_here ? probe_part(without_command_probe(wanted)) : Status{};
+        !ready) {
+      const Checked later = unless_started(plan, ready.error().with_context("not ready"));
+      if (!later) return later;
+      found += "; " + *later;
+    }
+  } else {
+    found = "would be started: " + quoted_command({wanted.command.front()});
+  }
+  return found + (runs_probe ? "; its readiness command was not executed" : "");
+}
+
+Checked check_tap(const experiment::SystemPlan& plan, const experiment::TapPlan& tap) {
+  if (!tap.beside.empty()) return "would run beside " + tap.beside + " and lead to " + tap.to;
+  for (const experiment::TapPlan& other : plan.taps) {
+    if (other.beside.empty() && other.name < tap.name && tap::same_place(other.listen, tap.listen))
+      return Error{ErrorKind::Preflight, tap.listen + " is taken by the tap " + other.name};
+  }
+  return tap::describe_tap(tap.listen, tap.to);
+}
+
+Checked check_leader(const experiment::SystemPlan& plan) {
+  if (!plan.leader->command.empty()) return std::string("its command was not executed");
+  const Checked leader = find_leader(plan);
+  return leader ? leader : unless_started(plan, {ErrorKind::Preflight, leader.error().message});
+}
+
+}  // namespace
+
+Checked unless_started(const experiment::SystemPlan& plan, const Error& error) {
+  const auto is_command = [](const experiment::PartPlan& part) { return !part.command.empty(); };
+  if (error.kind != ErrorKind::Preflight || std::ranges::none_of(plan.parts, is_command))
+    return error;
+  return error.message + ", unless a part of the run makes it";
+}
+
+bool is_started_by_run(const experiment::SystemPlan& plan, const std::string& address) {
+  return std::ranges::any_of(plan.parts, [&](const experiment::PartPlan& part) {
+    return !part.command.empty() && experiment::same_address(part.ready, address);
+  });
+}
+
+Status check_system(const experiment::SystemPlan& plan, const std::vector<WorkloadCheck>& workload,
+                    const Say& say) {
+  runtime::EventLoop loop;
+  std::string missing;
+  const auto report = [&](const std::string& name, const Checked& finding) {
+    const std::string& what = finding ? *finding : finding.error().message;
+    const std::string line = what.starts_with(name + ": ") ? what : name + ": " + what;
+    say(line);
+    if (!finding) missing += (missing.empty() ? "" : "; ") + line;
+  };
+  Places places(loop, plan, say);
+  const Status reached = places.open(say, true);
+  if (!reached) report("hosts and cluster", reached.error());
+  for (const experiment::PartPlan& part : plan.parts) {
+    if (reached || !part.is_remote()) report("part " + part.name, check_part(places, part));
+  }
+  for (const experiment::TapPlan& tap : plan.taps) report("tap " + tap.name, check_tap(plan, tap));
+  if (plan.leader) report("leader", check_leader(plan));
+  for (const WorkloadCheck& one : workload) report(one.name, one.check(loop, plan));
+  if (missing.empty()) return {};
+  return Error{ErrorKind::Preflight, "the system is not ready for a run: " + missing};
+}
+
+}  // namespace roulette::chaos::targets

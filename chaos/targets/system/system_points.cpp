@@ -1,0 +1,160 @@
+// See system_points.h.
+#include "chaos/targets/system/system_points.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include <netinet/in.h>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/base/process/proc_files.h"
+#include "chaos/experiment/experiment.h"
+#include "chaos/targets/system/call_watch.h"
+#include "common/base/assert.h"
+
+namespace roulette::chaos::targets {
+namespace {
+
+std::string subject_of(const power::NamedCall& call) {
+  return call.paths.empty() ? address_text(call.peer) : call.paths.back();
+}
+
+}  // namespace
+
+std::string address_text(const sockaddr_storage& address) {
+  sockaddr_in four{};
+  sockaddr_in6 six{};
+  std::memcpy(&four, &address, sizeof four);
+  std::memcpy(&six, &address, sizeof six);
+  const std::uint16_t port = power::port_of(address);
+  if (address.ss_family == AF_INET) return tcp_end(AF_INET, &four.sin_addr, port).text();
+  return address.ss_family == AF_INET6 ? tcp_end(AF_INET6, &six.sin6_addr, port).text() : "";
+}
+
+SystemPoints::SystemPoints(SystemState& system, PartVictims& parts, TapPoints& taps)
+    : system_(system), parts_(parts), taps_(taps) {
+  for (const auto& [name, member] : parts.members()) {
+    CallWatch* watch = member.part.call_watch();
+    if (watch == nullptr) continue;
+    traps_[name] = &watch->traps();
+    watches_.push_back(std::make_unique<runtime::ReadWatch>(
+        system.loop, watch->traps().fd(), [this, part = name] { on_held(part); }));
+  }
+  parts.on_change([this] { on_parts_changed(); });
+}
+
+void SystemPoints::allow() {
+  taps_.send_armed();
+  on_parts_changed();
+}
+
+void SystemPoints::arm(const Victim& by, const Arm& arm) {
+  const std::optional<experiment::CallPoint> point = experiment::parse_call_point(arm.point);
+  if (!point) return taps_.arm(by, arm);
+  ROULETTE_ASSERT(traps_.contains(point->part));  // a file that names another part is refused
+  armed_[arm.id] = arm;
+  traps_.at(point->part)->arm(arm.id, {point->call, point->filter, point->after, arm.passes});
+}
+
+void SystemPoints::disarm(const Victim& by, std::uint32_t arm_id) {
+  if (armed_.erase(arm_id) == 0) return taps_.disarm(by, arm_id);
+  traps_.at(by.name)->disarm(arm_id);
+}
+
+void SystemPoints::take(const Victim& by, const Hit& hit) {
+  if (!experiment::parse_call_point(hit.point)) taps_.take(by, hit);
+}
+
+void SystemPoints::release(const Victim& by, const Hit& hit) {
+  if (!experiment::parse_call_point(hit.point)) taps_.release(by, hit);
+}
+
+Status SystemPoints::lose(const Victim& by, const Hit& hit) {
+  return experiment::parse_call_point(hit.point) ? Points::lose(by, hit) : taps_.lose(by, hit);
+}
+
+void SystemPoints::on_held(const std::string& part) {
+  const std::optional<power::HeldCall> held = traps_.at(part)->take_held();
+  if (!held) return;
+  if (const auto found = armed_.find(held->trap); found != armed_.end()) {
+    const Arm point = found->second;
+    if (parts_.runs(part)) {
+      const Hit hit{point.id, point.point, point.passes, ++last_sequence_, system_.loop.now()};
+      system_.record("call", part,
+                     {{"fault_id", point.id},
+                      {"sequence", hit.sequence},
+                      {"point", point.point},
+                      {"subject", subject_of(held->call)}});
+      armed_.erase(found);
+      deciding_ = Held{part, held->call};
+      system_.hits->hit(victim_named(part), hit);
+      deciding_.reset();
+    } else {  // another fault came first
+      arm(victim_named(part), {point.id, point.point, 1});
+    }
+  }
+  waiting_.insert(part);
+  on_parts_changed();
+}
+
+// A part that is being paused cannot stop while its call is held, so that one does not wait.
+void SystemPoints::on_parts_changed() {
+  const auto& members = parts_.members();
+  for (const auto& [part, traps] : traps_)
+    traps->set_enabled(system_.faults_allowed && parts_.runs(part));
+  const bool in_progress = std::ranges::any_of(
+      members, [](const auto& one) { return one.second.dying && one.second.killed; });
+  std::erase_if(waiting_, [&](const std::string& part) {
+    const bool paused = members.at(part).paused != 0;
+    if (paused)
+      traps_.at(part)->release_into_pause();
+    else if (!in_progress)
+      traps_.at(part)->release();
+    return paused || !in_progress;
+  });
+}
+
+// Through a tap, it is the part that listens behind it.
+std::string SystemPoints::receiver(const power::NamedCall& call) const {
+  const std::string peer = address_text(call.peer);
+  if (peer.empty()) return "";
+  std::map<pid_t, std::string> running;
+  std::vector<pid_t> roots;
+  for (const auto& [name, member] : parts_.members()) {
+    const std::optional<ProcessFacts> found = member.part.local_process();
+    if (!found) continue;
+    running[found->pid] = name;
+    roots.push_back(found->pid);
+  }
+  ProcessSockets machine(roots, [this] { taps_.renew(); });
+  const auto tap = std::ranges::find_if(system_.plan.taps, [&](const experiment::TapPlan& one) {
+    return experiment::same_address(one.listen, peer);
+  });
+  const bool tapped = tap != system_.plan.taps.end();
+  pid_t pid = tapped ? machine.listener(tap->to) : machine.owner(peer, address_text(call.local));
+  // A connection has no owner until it is accepted.
+  if (pid == 0 && experiment::same_address(peer, "localhost" + peer.substr(peer.rfind(':'))))
+    pid = machine.listener(peer);
+  for (const auto& [root, name] : running) {
+    if (pid != 0 && machine.descends_from(pid, root)) return name;
+  }
+  return "";
+}
+
+Sender SystemPoints::sender(const std::string& victim) const {
+  if (!deciding_) return taps_.sender(victim);
+  // The file names the caller in the point, so a victim other than the caller is intended.
+  const bool is_victim = victim == deciding_->part;
+  return {deciding_->part, is_victim ? SenderRelation::Victim : SenderRelation::OtherProgram,
+          "part " + deciding_->part,
+          victim == experiment::kReceiver ? receiver(deciding_->call) : ""};
+}
+
+std::string SystemPoints::blind_spots(const std::string& by) const {
+  return std::ranges::count(system_.plan.taps, by, &experiment::TapPlan::name) > 0
+             ? taps_.blind_spots(by)
+             : "";
+}
+
+}  // namespace roulette::chaos::targets

@@ -1,0 +1,148 @@
+// A system under test in a run: see system_subject.h.
+#include "chaos/targets/system/system_subject.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <thread>
+#include <utility>
+
+#include <sys/utsname.h>
+#include <unistd.h>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/targets/system/left_parts.h"
+#include "chaos/workload/signing/signing_plan.h"
+#include "common/base/json_text.h"
+
+namespace roulette::chaos::targets {
+
+SystemSubject::SystemSubject(runtime::EventLoop& loop, experiment::SystemPlan plan,
+                             std::string run_dir, std::string program)
+    : system_{loop, std::move(plan), std::move(run_dir)}, program_(std::move(program)) {}
+
+void SystemSubject::watch(VictimWatcher* victims, PointWatcher* points) {
+  system_.ends = victims;
+  system_.hits = points;
+}
+
+Status SystemSubject::start(const Say& say) {
+  for (const std::string& line : left_parts()) say("left by a run that was killed: " + line);
+  tool_ = executable_of(::getpid());
+  if (Status open = system_.places.open(say, false); !open) return open;
+  if (Status taps = taps_.start(program_, say); !taps) return taps;
+  if (Status parts = parts_.start(say, [this] { return cancelled_; }); !parts) return parts;
+  if (Status surveyed = software_.survey_start(); !surveyed) return surveyed;
+  if (Status taps = taps_.start_beside(say); !taps) return taps;
+  return part_network_->start(say);
+}
+
+Status SystemSubject::begin(const fault::NetworkFault& fault) {
+  const bool at_parts = parts_.members().contains(fault.victims.front());
+  taps_.renew();
+  fault::NetworkControl* network = at_parts ? part_network_.get() : taps_.network();
+  Status begun = network->begin(fault);
+  if (begun) network_faults_[fault.id] = network;
+  return begun;
+}
+
+void SystemSubject::end(std::uint32_t id, std::function<void(fault::NetworkEvidence)> healed) {
+  // If finish() has ended it, it stays unproven.
+  if (const auto fault = network_faults_.extract(id)) fault.mapped()->end(id, std::move(healed));
+}
+
+void SystemSubject::begin() {
+  if (system_.plan.observed)
+    recorder_ = std::make_unique<PointRecorder>(system_, parts_, taps_, points_);
+}
+
+void SystemSubject::allow_faults() {
+  system_.faults_allowed = true;
+  points_.allow();
+}
+
+Standing SystemSubject::standing() const {
+  if (const auto& signing = system_.plan.signing) {
+    const workload::signing::QuorumPlan& quorum = signing->quorum;
+    const auto members_up = std::ranges::count_if(
+        quorum.parts, [this](const std::string& name) { return parts_.members().at(name).up; });
+    return {"signers", static_cast<std::uint32_t>(members_up),
+            static_cast<std::uint32_t>(quorum.parts.size()), quorum.threshold};
+  }
+  const auto all = static_cast<std::uint32_t>(parts_.members().size());
+  const auto up = std::ranges::count_if(parts_.members(), [](auto& one) { return one.second.up; });
+  return {"parts", static_cast<std::uint32_t>(up), all, all};
+}
+
+bool SystemSubject::is_disturbed() const {
+  return taps_.holds_for_fault() || parts_.is_recovering();
+}
+
+std::string SystemSubject::environment_json() const {
+  using nlohmann::json;
+  const experiment::SystemPlan& plan = system_.plan;
+  json out{{"format", "roulette-environment"},
+           {"version", 1},
+           {"parts", json::object()},
+           {"taps", json::object()}};
+  for (const auto& [name, value] : system_.observer->environment()) out[name] = value;
+  utsname kernel{};
+  ::uname(&kernel);  // latencies are comparable only on the same kind of machine
+  out["kernel"] = std::string(kernel.sysname) + " " + kernel.release;
+  out["machine"] = kernel.machine;
+  out["programs"]["roulette"] = {{"version", "roulette " ROULETTE_VERSION},
+                                 {"path", tool_.name},
+                                 {"sha256", tool_.value.substr(tool_.value.find(':') + 1)}};
+  out["software"] = software_.at_start();
+  out["cores"] = std::thread::hardware_concurrency();
+  out["terms"] = json::parse(experiment::terms_json(plan));
+  for (const auto& [part, member] : parts_.members()) {
+    if (const std::optional<ProcessFacts> found = member.part.local_process())
+      out["parts"][part] = {{"pid", found->pid},
+                            {"start_ticks", found->start_ticks},
+                            {"uid", found->uid},
+                            {"executable", found->executable},
+                            {"cgroup", found->cgroup}};
+    const Result<std::string> described = member.part.description();
+    if (member.part.plan().is_remote() && described) out["parts"][part] = {{"found", *described}};
+  }
+  for (const experiment::TapPlan& tap : plan.taps)
+    out["taps"][tap.name] = {{"listen", tap.listen}, {"to", tap.to}};
+  if (json places = system_.places.environment(); !places.is_null()) out["places"] = places;
+  if (json sites = part_network_->environment(); !sites.is_null()) out["sites"] = sites;
+  return json_document(out);
+}
+
+// A run that ends early is no reason to leave a part down.
+void SystemSubject::abandon() {
+  part_network_->stop();
+  parts_.restore_all();
+  taps_.end_leases();
+  parts_.end_all();
+  taps_.stop_own();
+  system_.places.close();
+}
+
+Status SystemSubject::finish(const LastSteps& steps, const Say& say) {
+  if (!system_.faults_allowed) trouble(system_.observer->why_no_faults());
+  // A run that was stopped heals the network first: the steps below need it, and can take long.
+  part_network_->stop();
+  while (!network_faults_.empty()) end(network_faults_.begin()->first, [](const auto&) {});
+  if (recorder_) recorder_->end();
+  taps_.report_blind_spots(say);
+  parts_.restore_all();
+  system_.check(steps.last_questions());
+  parts_.check_all_serve();
+  taps_.end_leases();  // nothing is waited for any more, and this loop stands still now
+  // The run's own log is all that there is of events.
+  std::error_code error;
+  std::filesystem::copy_file(system_.run_dir + "/work/tool-0.events.ndjson",
+                             system_.run_dir + "/events.ndjson", error);
+  if (error) trouble("events.ndjson: " + error.message());
+  system_.check(steps.export_records());
+  system_.check(software_.survey_end(say));
+  abandon();
+  return system_.troubles.empty() ? Status{} : Error{ErrorKind::Preflight, system_.troubles};
+}
+
+}  // namespace roulette::chaos::targets

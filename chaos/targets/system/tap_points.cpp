@@ -1,0 +1,323 @@
+// See tap_points.h.
+#include "chaos/targets/system/tap_points.h"
+
+#include <algorithm>
+#include <chrono>
+#include <future>
+#include <thread>
+#include <utility>
+
+#include <netinet/tcp.h>
+
+#include "chaos/base/process/proc_files.h"
+#include "chaos/tap/standing_taps.h"
+#include "chaos/tap/tap_address.h"
+#include "chaos/targets/system/beside/tap_group.h"
+#include "chaos/targets/system/system_check.h"
+#include "common/base/assert.h"
+#include "common/runtime/ports.h"
+
+namespace roulette::chaos::targets {
+namespace {
+
+bool is_being_killed(const PartVictims::Member& member) {
+  return member.dying && member.killed && member.paused == 0;
+}
+
+// Read twice, because the kernel may skip a socket in its table while others come and go.
+bool reaches_server(const tap::TapRoute& route) {
+  const auto is_open = [&](const TcpSocket& one) {
+    return one.state == TCP_ESTABLISHED && one.local.text() == route.tap_out &&
+           one.remote.text() == route.server;
+  };
+  return std::ranges::any_of(tcp_sockets("/proc"), is_open) ||
+         std::ranges::any_of(tcp_sockets("/proc"), is_open);
+}
+
+// One read of /proc can block for seconds on a busy machine, so a thread renews the leases while
+// `work` runs. It gives up after a while, so that a run that hangs holds no traffic.
+void with_leases(const std::map<std::string, std::unique_ptr<tap::TapHolder>>& taps,
+                 const std::function<void()>& work) {
+  constexpr std::chrono::milliseconds kRenewal(400);
+  constexpr int kMostRenewals = 25;
+  std::jthread renewer;  // joined after `working` is gone
+  std::promise<void> working;
+  renewer = std::jthread([&taps, kRenewal, over = working.get_future()] {
+    for (int i = 0; i < kMostRenewals && over.wait_for(kRenewal) != std::future_status::ready;
+         ++i) {
+      for (const auto& [name, tap] : taps) tap->renew_from_thread();
+    }
+  });
+  work();
+}
+
+}  // namespace
+
+tap::TapHolder::Hooks TapPoints::hooks() {
+  const auto trouble = [this](const std::string& what) { system_.trouble(what); };
+  return {[this](const record::TapMessage& message) {
+            system_.observer->delivered(message);
+            system_.observer->record(message);
+          },
+          [this](std::int64_t number, const record::TapMessage& message) {
+            with_leases(taps_, [&] {
+              system_.observer->while_held(message, [&] { on_hit(number, message); });
+              remote_.reset();
+            });
+          },
+          [this](std::int64_t number, const record::TapMessage& message) {
+            taken_.erase(number);
+            system_.observer->record(message);
+            system_.observer->recovered();
+            system_.ends->ended(victim_named(message.tap), {Instant{message.at_us}, {}, {}, {}});
+          },
+          trouble,
+          [this](pid_t pid) { parts_.on_guarded(pid); },
+          trouble};
+}
+
+Status TapPoints::start(const std::string& program, const Say& say) {
+  for (const experiment::TapPlan& tap : system_.plan.taps) {
+    if (!tap.beside.empty()) {
+      const bool on_host = !parts_.members().at(tap.beside).part.plan().pods;
+      if (Status started = on_host ? start_remote(tap, say) : Status{}; !started) return started;
+      continue;
+    }
+    if (Status started = start_tap(program, tap); !started) return started;
+    say("tap " + tap.name + ": " + tap.listen + " to " + tap.to +
+        (started_.contains(tap.listen) ? "" : ", already running"));
+  }
+  return start_guard(program);
+}
+
+Status TapPoints::start_tap(const std::string& program, const experiment::TapPlan& tap) {
+  const Result<std::string> control = tap::tap_control(tap.listen);
+  const Result<bool> started =
+      !control ? control.error()
+               : tap::ensure_tap(program, tap.listen, tap.to, system_.log_of(tap.name));
+  if (!started) return started.error().with_context("tap " + tap.name);
+  if (*started) started_.insert(tap.listen);
+  if (const Status able = system_.plan.cuts_taps ? tap::check_network_faults(*control) : Status{};
+      !able)
+    return able.error().with_context("tap " + tap.name);
+  auto held = tap::TapHolder::hold(system_.loop, tap.name, *control, hooks());
+  if (!held) return held.error();
+  taps_[tap.name] = std::move(held).value();
+  taps_[tap.name]->define(tap.points);
+  if (guarding_.empty()) guarding_ = tap.name;
+  return {};
+}
+
+Status TapPoints::start_beside(const Say& say) {
+  for (const experiment::TapPlan& tap : system_.plan.taps) {
+    if (taps_.contains(tap.name)) continue;
+    if (Status started = start_remote(tap, say); !started) return started;
+  }
+  return {};
+}
+
+Status TapPoints::start_remote(const experiment::TapPlan& tap, const Say& say) {
+  if (const Status usable = tap::Tap::check_beside(tap.listen, tap.to); !usable)
+    return usable.error().with_context("tap " + tap.name);
+  Keeper& keeper = parts_.members().at(tap.beside).part.keeper();
+  auto made =
+      std::make_unique<TapGroup>(system_.loop, tap, [&keeper] { return keeper.locations(); });
+  TapGroup& group = *made;
+  auto holder = tap::TapHolder::hold(system_.loop, tap.name, std::move(made), hooks());
+  holder->define(tap.points);
+  if (const Status started = group.start(); !started)
+    return started.error().with_context("tap " + tap.name);
+  taps_[tap.name] = std::move(holder);
+  say("tap " + tap.name + ": beside " + tap.beside + ", " +
+      (tap.listen.empty() ? "on its connections" : tap.listen) + " to " + tap.to);
+  return {};
+}
+
+// A paused part that outlives the run must be resumed if the run dies. Where the file has no tap to
+// do that, one is started that carries no traffic.
+Status TapPoints::start_guard(const std::string& program) {
+  const auto needs_guard = [](const experiment::PartPlan& part) {
+    return part.signals.pause && part.command.empty() && !part.is_remote();
+  };
+  if (can_guard() || std::ranges::none_of(system_.plan.parts, needs_guard)) return {};
+  const auto ports = runtime::free_ports(2);
+  if (!ports) return ports.error();
+  experiment::TapPlan tap;
+  tap.name = "pause_guard";  // not a valid name in a file
+  tap.listen = guard_ = "127.0.0.1:" + std::to_string(ports->front());
+  tap.to = "127.0.0.1:" + std::to_string(ports->back());
+  return start_tap(program, tap);
+}
+
+void TapPoints::renew() {
+  if (system_.loop.now() < next_renewal_) return;  // a tap that is not scheduled reads nothing
+  next_renewal_ = system_.loop.now() + milliseconds(50);
+  for (const auto& [name, tap] : taps_) tap->renew();
+}
+
+void TapPoints::unguard(pid_t pid) {
+  if (can_guard()) taps_.at(guarding_)->unguard(pid);
+}
+
+void TapPoints::arm(const Victim& by, const Arm& arm) {
+  const auto point = experiment::parse_tap_point(arm.point);
+  ROULETTE_ASSERT(point && taps_.contains(by.name));  // a file that names another is refused
+  armed_[++last_number_] = {by.name, arm, *point};
+  if (system_.faults_allowed) send(last_number_);
+}
+
+void TapPoints::send_armed() {
+  for (const auto& [number, armed] : armed_) send(number);
+}
+
+void TapPoints::send(std::int64_t number) {
+  const Armed& armed = armed_.at(number);
+  taps_.at(armed.tap)->arm(number, armed.point.method, armed.point.answer,
+                           static_cast<std::int64_t>(armed.arm.passes));
+}
+
+void TapPoints::disarm(const Victim& by, std::uint32_t arm_id) {
+  std::erase_if(armed_, [&](const auto& one) {
+    if (one.second.arm.id != arm_id) return false;
+    taps_.at(by.name)->release(one.first);
+    return true;
+  });
+}
+
+void TapPoints::on_hit(std::int64_t number, record::TapMessage message) {
+  if (const tap::TapRoute& route = taps_.at(message.tap)->route(); route.location.empty())
+    trace_ = trace_of(route);
+  else
+    remote_.emplace(system_, parts_, route);
+  message.sender = remote_ ? remote_->part() : trace_->part();
+  system_.observer->record(message);
+  const Victim tap = victim_named(message.tap);
+  const auto armed = armed_.extract(number);
+  if (armed) {
+    const Arm& point = armed.mapped().arm;
+    if (system_.observer->is_worth_a_fault(message))
+      return system_.hits->hit(tap, {point.id, point.point, point.passes,
+                                     static_cast<std::uint64_t>(number), system_.loop.now()});
+    arm(tap, {point.id, point.point, 1});
+  }
+  taps_.at(message.tap)->release(number);
+}
+
+// Reading /proc keeps the loop from running, for long on a busy machine.
+std::unique_ptr<SenderTrace> TapPoints::trace_of(const tap::TapRoute& route) {
+  renew();
+  std::vector<RunningPart> running;
+  for (const auto& [name, member] : parts_.members()) {
+    if (member.part.plan().is_remote()) {
+      untraceable_.insert(name);
+      continue;
+    }
+    const Result<Incarnation> found = member.part.find();
+    if (!found) continue;
+    const bool is_witness = system_.observer->is_witness_address(member.part.plan().ready);
+    if (found->process)
+      running.push_back({name, found->process->pid, is_witness});
+    else
+      untraceable_.insert(name);
+  }
+  auto found = std::make_unique<SenderTrace>(route, std::move(running), [this] { renew(); });
+  renew();
+  return found;
+}
+
+TapPoints::Ends TapPoints::trace(const tap::TapRoute& route) {
+  if (!route.location.empty()) return {RemoteSender(system_, parts_, route).part(), ""};
+  Ends ends;
+  with_leases(taps_, [&] {
+    const std::unique_ptr<SenderTrace> found = trace_of(route);
+    ends = {found->part(), found->receiver(), found->is_from_client()};
+  });
+  return ends;
+}
+
+Sender TapPoints::sender(const std::string& victim) const {
+  if (remote_) return remote_->relative_to(victim);
+  Sender found = trace_->relative_to(victim);
+  if (untraceable_.contains(victim)) found.relation = SenderRelation::Unknown;
+  // A sender that is no local part may be a replica of the victim on another host.
+  const auto member = parts_.members().find(victim);
+  if (found.part.empty() && found.relation == SenderRelation::OtherProgram &&
+      member != parts_.members().end() &&
+      !system_.observer->is_witness_address(member->second.part.plan().ready) &&
+      std::ranges::any_of(system_.plan.parts, &experiment::PartPlan::is_remote))
+    found.relation = SenderRelation::Unknown;
+  return found;
+}
+
+// The part that would have sent the answer a moment later is being killed.
+bool TapPoints::kills_server_of(const std::string& tap) const {
+  const std::string& server =
+      std::ranges::find(system_.plan.taps, tap, &experiment::TapPlan::name)->to;
+  const bool to_witness = system_.observer->is_witness_address(server);
+  return std::ranges::any_of(parts_.members(), [&](const auto& one) {
+    const PartVictims::Member& member = one.second;
+    const bool serves = experiment::same_address(member.part.plan().ready, server) ||
+                        (to_witness && member.is_witness);
+    return serves && is_being_killed(member);
+  });
+}
+
+void TapPoints::take(const Victim& by, const Hit& hit) {
+  system_.observer->before_fault();
+  taken_[static_cast<std::int64_t>(hit.sequence)] = taps_.at(by.name)->route();
+}
+
+void TapPoints::release(const Victim& by, const Hit& hit) {
+  // A delay can outlast an abandoned run. The end of the lease has released its message.
+  if (!taps_.contains(by.name)) return;
+  const auto point = experiment::parse_tap_point(hit.point);
+  if (const auto taken = taken_.extract(static_cast<std::int64_t>(hit.sequence))) {
+    // A client that gave up on its answer is being tested; a request that arrives nowhere is not.
+    const bool asks = point && !point->answer, is_local = taken.mapped().location.empty();
+    if (asks && is_local && !reaches_server(taken.mapped()))
+      system_.trouble("tap " + by.name + ": " + tap::kServerClosedEarly);
+    system_.observer->recovered();
+    if (asks && !is_local) return taps_.at(by.name)->release_to_server(taken.key());
+    return taps_.at(by.name)->release(taken.key());  // whatever another fault does meanwhile
+  }
+  const bool lost = point && point->answer && kills_server_of(by.name);
+  const bool killed = std::ranges::any_of(
+      parts_.members(), [](const auto& one) { return is_being_killed(one.second); });
+  released_.push_back({by.name, static_cast<std::int64_t>(hit.sequence), lost, killed});
+  release_waiting();
+}
+
+void TapPoints::release_waiting() {
+  const auto is_dying = [](const auto& one) { return one.second.dying && one.second.killed; };
+  if (std::ranges::any_of(parts_.members(), is_dying)) return;
+  for (const auto& [tap, number, lost, killed] : std::exchange(released_, {})) {
+    tap::TapHolder& holder = *taps_.at(tap);
+    lost     ? holder.lose(number)
+    : killed ? holder.release_after_kill(number)
+             : holder.release(number);
+  }
+}
+
+Status TapPoints::lose(const Victim& by, const Hit& hit) {
+  taps_.at(by.name)->lose(static_cast<std::int64_t>(hit.sequence));
+  return {};
+}
+
+void TapPoints::report_blind_spots(const Say& say) const {
+  for (const auto& [name, tap] : taps_) {
+    if (!guard_.empty() && name == guarding_) continue;
+    if (const std::string unseen = tap->blind_spots(); !unseen.empty()) say(unseen);
+  }
+}
+
+// Other taps stay: one of the user's programs may talk through them.
+void TapPoints::stop_own() {
+  if (started_.erase(guard_) != 0) system_.check(tap::stop_tap(guard_));
+  for (const experiment::TapPlan& tap : system_.plan.taps) {
+    if (tap.beside.empty() && is_started_by_run(system_.plan, tap.to) &&
+        started_.erase(tap.listen) != 0)
+      system_.check(tap::stop_tap(tap.listen));
+  }
+}
+
+}  // namespace roulette::chaos::targets

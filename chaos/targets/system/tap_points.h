@@ -1,0 +1,114 @@
+// The messages that pass the taps of a user's system, as kill points.
+//
+// Invariants: no message is held before faults are allowed. A message that was held for a kill or a
+// pause is released only after that fault has taken effect.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "chaos/tap/tap_holder.h"
+#include "chaos/targets/senders.h"
+#include "chaos/targets/system/beside/remote_sender.h"
+#include "chaos/targets/system/part_victims.h"
+#include "chaos/targets/system/sender.h"
+#include "chaos/targets/system/tap_faults.h"
+
+namespace roulette::chaos::targets {
+
+class TapPoints final : public Points, public Senders {
+ public:
+  TapPoints(SystemState& system, PartVictims& parts) : system_(system), parts_(parts) {}
+
+  void arm(const Victim& by, const Arm& arm) override;
+  void disarm(const Victim& by, std::uint32_t arm_id) override;
+  void take(const Victim& by, const Hit& hit) override;
+  void release(const Victim& by, const Hit& hit) override;
+  [[nodiscard]] Status lose(const Victim& by, const Hit& hit) override;
+
+  [[nodiscard]] Sender sender(const std::string& victim) const override;
+  [[nodiscard]] std::string blind_spots(const std::string& tap) const override {
+    return taps_.at(tap)->blind_spots();
+  }
+
+  // Starts each tap that no earlier run left, as a process of `program`, and takes its lease.
+  [[nodiscard]] Status start(const std::string& program, const Say& say);
+  // When all parts serve: starts the taps in pods. start() has started those on hosts.
+  [[nodiscard]] Status start_beside(const Say& say);
+  // Network faults whose victim is a tap.
+  [[nodiscard]] fault::NetworkControl* network() { return &faults_; }
+  // Faults are allowed now: sends the points that were armed before.
+  void send_armed();
+  // Renews the leases; for callers that keep the loop from running.
+  void renew();
+  // Lets released messages go on, unless a part is still being killed or paused.
+  void release_waiting();
+  [[nodiscard]] bool holds_for_fault() const { return !taken_.empty(); }
+  // A tap resumes a guarded process when its lease ends.
+  [[nodiscard]] bool can_guard() const { return !guarding_.empty(); }
+  void guard(const ProcessFacts& process) { taps_.at(guarding_)->guard(process); }
+  void unguard(pid_t pid);
+
+  // The parts that `target: sender` and `target: receiver` find on a connection.
+  struct Ends {
+    std::string sender, receiver;
+    bool client = false;  // the sender is the run's own client
+  };
+  [[nodiscard]] Ends trace(const tap::TapRoute& route);
+  void observe(const std::string& tap, tap::TapHolder::Observer observer) {
+    taps_.at(tap)->observe(std::move(observer));
+  }
+
+  void report_blind_spots(const Say& say) const;
+  void end_leases() {
+    taps_.clear();
+    guarding_.clear();
+  }
+  // Stops the taps that this run started in front of parts that it started.
+  void stop_own();
+
+ private:
+  // The engine arms a point again while its message is still held, so each arming has a number.
+  struct Armed {
+    std::string tap;
+    Arm arm;
+    experiment::TapPoint point;
+  };
+  struct Released {
+    std::string tap;
+    std::int64_t number;
+    bool lost, killed;
+  };
+  [[nodiscard]] tap::TapHolder::Hooks hooks();
+  [[nodiscard]] Status start_tap(const std::string& program, const experiment::TapPlan& tap);
+  [[nodiscard]] Status start_remote(const experiment::TapPlan& tap, const Say& say);
+  [[nodiscard]] Status start_guard(const std::string& program);
+  void send(std::int64_t number);
+  void on_hit(std::int64_t number, record::TapMessage message);
+  [[nodiscard]] std::unique_ptr<SenderTrace> trace_of(const tap::TapRoute& route);
+  [[nodiscard]] bool kills_server_of(const std::string& tap) const;
+
+  SystemState& system_;
+  PartVictims& parts_;
+  TapHolders taps_;
+  TapFaults faults_{system_.loop, taps_};
+  Instant next_renewal_{};
+  std::unique_ptr<SenderTrace> trace_;  // of the message that was held last
+  std::optional<RemoteSender> remote_;  // in its place, within the hit at a tap beside a part
+  std::map<std::int64_t, tap::TapRoute> taken_;  // held messages that a fault acts on
+  std::set<std::string> untraceable_;            // parts without a local process
+  std::set<std::string> started_;                // addresses of taps that no earlier run left
+  std::string guard_;                            // address of a tap that only guards paused parts
+  std::string guarding_;                         // name of the local tap that guards them
+  std::map<std::int64_t, Armed> armed_;
+  std::int64_t last_number_ = 0;
+  std::vector<Released> released_;  // for release_waiting()
+};
+
+}  // namespace roulette::chaos::targets

@@ -1,0 +1,75 @@
+// An exploration as JUnit XML. See views.h.
+#include "chaos/base/text/terminal_text.h"
+#include "chaos/explore/record/grid.h"
+#include "chaos/view/exploration/views.h"
+#include "common/base/strings.h"
+
+namespace roulette::chaos::view {
+namespace {
+
+using record::CellResult;
+using record::CellStatus;
+
+// XML 1.0 has no way to write control characters, bytes that are not UTF-8, U+FFFE and U+FFFF.
+std::string xml_characters(const std::string& text) {
+  std::string out = visible_line(text);
+  for (const char* excluded : {"\xef\xbf\xbe", "\xef\xbf\xbf"})
+    for (auto at = out.find(excluded); at != std::string::npos; at = out.find(excluded, at))
+      out.replace(at, 3, "?");
+  return out;
+}
+
+CellResult summary_case(const std::string& name, CellStatus status, const std::string& message) {
+  CellResult out;
+  out.point = "(exploration)";
+  out.id = name;
+  out.status = status;
+  out.reason = message;
+  return out;
+}
+
+// CI systems show skipped cases as green, so an inconclusive verdict must be an error.
+CellResult verdict_case(const explore::Exploration& exploration) {
+  const judge::VerdictKind verdict = explore::verdict_of(exploration);
+  const CellStatus status = verdict == judge::VerdictKind::Pass   ? CellStatus::Exercised
+                            : verdict == judge::VerdictKind::Fail ? CellStatus::Failed
+                                                                  : CellStatus::Unproven;
+  return summary_case("verdict", status,
+                      std::string(judge::verdict_name(verdict)) + ": " +
+                          explore::summary_of(exploration) +
+                          (exploration.ending.empty() ? "" : "; " + exploration.ending));
+}
+
+CellResult finding_case(const explore::Exploration& exploration, std::size_t index) {
+  const explore::Finding& finding = exploration.findings[index];
+  std::string message =
+      explore::explanation_of(exploration, finding) + " " + explore::cause_of(finding);
+  for (const std::string& cell : explore::sentences_of(exploration, finding.cells))
+    message += " " + explore::as_sentence(cell);
+  if (!finding.remedy.empty()) message += " To fix it: " + explore::as_sentence(finding.remedy);
+  if (!finding.reproduction.empty())
+    message += " To reproduce it: roulette run FOLDER/" + finding.reproduction;
+  return summary_case("finding " + std::to_string(index + 1) + ": " + explore::name_of(finding),
+                      CellStatus::Failed, message);
+}
+
+}  // namespace
+
+std::string exploration_junit(const explore::Exploration& exploration) {
+  std::vector<CellResult> cases{verdict_case(exploration)};
+  for (std::size_t i = 0; i < exploration.findings.size(); ++i)
+    cases.push_back(finding_case(exploration, i));
+  for (const explore::Cell& cell : exploration.cells) {
+    CellResult& one = cases.emplace_back(cell.result);
+    one.reason = std::string(status_row(one.status).word) + ": " +
+                 (one.reason.empty() ? explore::meaning_of(one.status) : one.reason) + " (" +
+                 cell.sentence + ")";
+  }
+  for (CellResult& one : cases) {
+    for (std::string* text : {&one.point, &one.id, &one.reason}) *text = xml_characters(*text);
+  }
+  return cells_junit("roulette explore: " + xml_characters(exploration.title), cases,
+                     [](const CellResult& one) { return one.id; });
+}
+
+}  // namespace roulette::chaos::view

@@ -1,0 +1,29 @@
+// An exploration for people and for CI: text for a terminal, JUnit XML, and one HTML page.
+//
+// Invariant: each view follows from explore.json alone, and text from a user's file or service is
+// escaped. The JUnit XML has a failure or an error unless the verdict is `pass`.
+#pragma once
+
+#include <cstddef>
+#include <filesystem>
+#include <string>
+
+#include "chaos/explore/record/exploration.h"
+
+namespace roulette::chaos::view {
+
+inline constexpr std::size_t kTextColumns = 80;
+
+// The grid, the gaps, the findings and last the verdict. `folder` is the exploration's, as the
+// printed commands should name it. Sentences are wrapped at `width`; commands are not.
+[[nodiscard]] std::string grid_text(const explore::Exploration& exploration,
+                                    const std::filesystem::path& folder,
+                                    std::size_t width = kTextColumns);
+
+// A test case for each cell, each finding and the verdict.
+[[nodiscard]] std::string exploration_junit(const explore::Exploration& exploration);
+
+// Complete without scripts or a network. Paths in it are relative to the exploration's folder.
+[[nodiscard]] std::string exploration_html(const explore::Exploration& exploration);
+
+}  // namespace roulette::chaos::view

@@ -1,0 +1,416 @@
+// See run_picture.h.
+#include "chaos/view/serve/run_picture.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/base/stats/quantile.h"
+#include "chaos/record/growing_file.h"
+#include "chaos/view/serve/limits.h"
+#include "common/base/json_text.h"
+
+namespace roulette::chaos::view::serve {
+namespace {
+
+using record::number_field;
+using record::text_field;
+
+using nlohmann::json;
+
+constexpr std::size_t kMaxWordsKept = 200;  // of a reason
+constexpr std::string_view kUndisturbed = "undisturbed";
+constexpr std::int64_t kWarmUpUs = 1'000'000;  // the first payments are still under way
+
+// Payments and keys are told apart by 64 bits of their names: of 65,536 at once two are the same
+// once in ten thousand million runs, and then a figure is off by one.
+std::uint64_t name_of(std::string_view text) {
+  return std::hash<std::string_view>()(text);
+}
+
+std::string text_of(const json& line, const char* name) {
+  return string_member(line, name).substr(0, kMaxWordsKept);
+}
+
+// A coordinator that lives and says that it cannot serve lacks others, a quorum or a ledger, who
+// are shown as away themselves; it changes its mind many times a second.
+bool only_waits(const std::string& name, const std::string& why) {
+  return name.starts_with("coordinator-") && !why.starts_with("SIG") && why != "exited" &&
+         !why.starts_with("stands still");
+}
+
+bool asks_for_payment(std::string_view intent) {
+  return intent == "new" || intent == "retry" || intent == "duplicate";
+}
+
+}  // namespace
+
+const char* standing_name(Standing standing) {
+  constexpr std::array kNames{"starting", "up", "away", "ended"};
+  return kNames.at(static_cast<std::size_t>(standing));
+}
+
+std::int64_t RunPicture::since_begin(std::string_view line) {
+  const std::int64_t t_us = number_field(line, "t_us");
+  if (t_us <= 0) return 0;
+  if (begin_us_ == 0) begin_us_ = t_us;
+  const std::int64_t since = std::max<std::int64_t>(t_us - begin_us_, 0);
+  taken_us_ = since;
+  last_us_ = std::max(last_us_, since);
+  return since;
+}
+
+void RunPicture::count(Step step, std::int64_t at_us, std::uint32_t number) {
+  const auto index = static_cast<std::size_t>(step);
+  totals_[index] += number;
+  series_.at(at_us).counts[index] += number;
+  if (Bucket* second = recent_.at(at_us)) second->counts[index] += number;
+  if (!phases_.empty() && phases_.back().name == kUndisturbed &&
+      at_us >= phases_.back().at_us + kWarmUpUs)
+    usual_[index] += number;
+}
+
+// A second of the undisturbed load; nothing before it went on for long enough.
+std::optional<double> RunPicture::usual_per_s(Step step) const {
+  const auto begin = std::find_if(phases_.begin(), phases_.end(),
+                                  [](const Phase& phase) { return phase.name == kUndisturbed; });
+  if (begin == phases_.end()) return std::nullopt;
+  const std::int64_t end = begin + 1 == phases_.end() ? last_us_ : (begin + 1)->at_us;
+  const std::int64_t span = end - begin->at_us - kWarmUpUs;
+  if (span < kWarmUpUs) return std::nullopt;
+  return static_cast<double>(usual_[static_cast<std::size_t>(step)]) * 1e6 /
+         static_cast<double>(span);
+}
+
+std::uint64_t RunPicture::total(Step step) const {
+  if (step != Step::Confirmed) return totals_[static_cast<std::size_t>(step)];
+  return settled_below(1);
+}
+
+// Payments in blocks that have at least so many on them, their own among them.
+std::uint64_t RunPicture::settled_below(std::uint32_t depth) const {
+  std::uint64_t payments = buried_;
+  for (const Block& block : blocks_)
+    if (block.height + depth <= height() + 1) payments += block.payments;
+  return payments;
+}
+
+// ---- events ----
+
+void RunPicture::take_event(std::string_view line) {
+  const std::string_view event = text_field(line, "event");
+  if (event.empty()) return;  // the heading
+  const std::int64_t at = since_begin(line);
+  const bool of_tool = text_field(line, "process").starts_with("tool-");
+  (of_tool ? heard_.tool : heard_.daemons) = at;
+  if (begin_wall_us_ == 0) begin_wall_us_ = number_field(line, "wall_us");
+  if (event == "signed_applied") return take_step(line, at, false);
+  if (event == "broadcast_result") {
+    const std::string_view outcome = text_field(line, "outcome");
+    // An answer that was lost is made up for by the next one: the node knows it already.
+    if (outcome == "accepted" || outcome.starts_with("already")) take_step(line, at, true);
+    return;
+  }
+  if (event == "block_applied") return take_block(line, at);
+  if (of_tool) take_tool_event(event, std::string(line), at);
+}
+
+void RunPicture::take_tool_event(std::string_view event, const std::string& text, std::int64_t at) {
+  if (event == "usage" || event == "traffic") return;
+  const json line = json::parse(text, nullptr, false);
+  if (!line.is_object()) return;
+  const std::string name = text_of(line, "name");
+  if (event == "phase" && line.value("seed", json()).is_number_unsigned())
+    settings_ = {line.at("seed"), static_cast<std::uint32_t>(number_field(text, "duration_s"))};
+  if (event == "phase") return enter_phase(name, at);
+  if (event == "fault") return take_fault(text, name, at);
+  if (event == "alarm" && alarm_.empty()) alarm_ = text_of(line, "why");
+  if (event == "not_started") not_started_ = text_of(line, "why");
+  if (event == "spawned") {
+    supervised_ = true;
+    if (Process* one = process(name, at); one != nullptr && one->absences == 0)
+      change(name, Standing::Starting, "starting", 0);  // nor was it up before
+  } else if (event == "up") {
+    change(name, Standing::Up, "", at);
+    mark_unusable(at);
+  } else if (event == "health") {
+    take_health(line, at);
+  } else if (event == "down") {
+    if (!only_waits(name, text_of(line, "why"))) leave(name, text_of(line, "why"), at);
+  } else if (event == "exited") {
+    // No `down` is written for a process that was not ready when it ended.
+    if (const Process* known = process(name, at);
+        known != nullptr && (known->standing == Standing::Up || known->unusable))
+      leave(name, "exited", at);
+    Process* one = process(name, at);
+    if (one == nullptr || line.value("asked", true)) return;
+    ++one->unasked_exits;
+    one->faulted = false;
+    if (Absence* absence = changed_absence(*one)) absence->planned = false;
+  }
+}
+
+void RunPicture::take_fault(std::string_view line, const std::string& name, std::int64_t at) {
+  const std::string_view moment = text_field(line, "moment"), point = text_field(line, "point");
+  if (moment == "sent" && injected_.size() < kMaxFaultsFollowed)
+    injected_.insert(number_field(line, "fault_id"));
+  if (!supervised_) {
+    if (name.starts_with('(')) return;  // "(chain)" or "(client)": no process is down
+    // A tap holds or drops one message at its point, and stays up.
+    if (point.starts_with(name + ".") && !point.ends_with(".at_time")) return;
+    if (moment == "sent" || moment == "reaped" || moment == "stopped")
+      change(name, Standing::Away, "fault injected", at);
+    if (moment == "ready" || moment == "continued") change(name, Standing::Up, "", at);
+  }
+  const auto found = processes_.find(name);
+  if (found == processes_.end()) return;
+  Process& one = found->second;
+  if (moment == "ready" || moment == "continued" || moment == "token_back") one.faulted = false;
+  if (moment != "sent" && moment != "hit") return;
+  if (one.standing == Standing::Up) one.faulted = moment == "sent";  // `down` may follow
+  if (one.standing != Standing::Away || at - one.since_us > kDownBeforeFault.us) return;
+  if (Absence* absence = changed_absence(one)) absence->planned = true;
+}
+
+void RunPicture::take_health(const json& line, std::int64_t at) {
+  const auto count = [&](const char* name) {
+    return static_cast<std::uint32_t>(unsigned_member(line, name));
+  };
+  ++version_;
+  health_.push_back(
+      {at, text_of(line, "state"), text_of(line, "why"), count("threshold"), count("signers")});
+  if (health_.size() > kMaxHealthChanges) health_.pop_front();
+  unusable_.clear();
+  if (const auto found = line.find("unusable"); found != line.end() && found->is_object())
+    for (auto one = found->begin(); one != found->end(); ++one)
+      if (processes_.contains(one.key())) unusable_[one.key()] = text_of(*found, one.key().c_str());
+  mark_unusable(at);
+}
+
+void RunPicture::enter_phase(const std::string& name, std::int64_t at) {
+  ++version_;
+  if (name == kUndisturbed) load_begin_us_ = at;
+  if (phases_.size() < kMaxPhases) phases_.push_back({name, at});
+}
+
+// ---- who is up ----
+
+Process* RunPicture::process(const std::string& name, std::int64_t at) {
+  const auto found = processes_.find(name);
+  if (found != processes_.end()) return &found->second;
+  if (name.empty() || processes_.size() >= kMaxProcesses) return nullptr;
+  Process& made = processes_[name];
+  made.since_us = at;
+  return &made;
+}
+
+void RunPicture::change(const std::string& name, Standing standing, const std::string& why,
+                        std::int64_t at) {
+  Process* one = process(name, at);
+  if (one == nullptr) return;
+  one->unusable = false;
+  if (one->standing == standing && (standing == Standing::Up || one->open_absence)) return;
+  ++version_;
+  if (Absence* absence = changed_absence(*one)) absence->to_us = at;
+  one->open_absence.reset();
+  const bool planned = std::exchange(one->faulted, false) && standing == Standing::Away;
+  one->standing = standing;
+  one->since_us = at;
+  one->why = why;
+  if (standing == Standing::Up) return;
+  if (standing == Standing::Away) ++one->absences;
+  one->open_absence = next_absence_++;
+  absences_.push_back(
+      {*one->open_absence, name, why, standing, at, std::nullopt, version_, planned});
+  if (absences_.size() <= kMaxAbsences) return;
+  absences_.pop_front();
+  ++absences_left_out_;
+}
+
+void RunPicture::leave(const std::string& name, const std::string& why, std::int64_t at) {
+  const bool over =
+      !phases_.empty() && (phases_.back().name == "settle" || phases_.back().name == "export");
+  change(name, over ? Standing::Ended : Standing::Away, why, at);
+}
+
+// A process is up only if the supervisor says so and the last probes did not find it unusable.
+void RunPicture::mark_unusable(std::int64_t at) {
+  for (auto& [name, one] : processes_) {
+    const auto found = unusable_.find(name);
+    if (found == unusable_.end()) {
+      if (one.unusable) change(name, Standing::Up, "", at);
+    } else if (one.standing == Standing::Up) {
+      change(name, Standing::Away, found->second, at);
+      one.unusable = true;
+    }
+  }
+}
+
+// Its open absence, which the caller changes; null if there is none, or it is no longer kept.
+Absence* RunPicture::changed_absence(const Process& one) {
+  if (!one.open_absence || absences_.empty() || *one.open_absence < absences_.front().id)
+    return nullptr;
+  Absence& absence = absences_[static_cast<std::size_t>(*one.open_absence - absences_.front().id)];
+  absence.changed = ++version_;
+  return &absence;
+}
+
+// ---- payments: the clients' word ----
+
+void RunPicture::take_client_record(std::string_view line) {
+  const std::string_view type = text_field(line, "type");
+  if (type.empty() || type == "client") return;
+  const std::int64_t at = since_begin(line);
+  heard_.clients = at;
+  if (type == "key") {
+    count(Step::Asked, at);
+    if (const auto given_up = text_field(line, "replaces"); !given_up.empty())
+      asked_.erase(name_of(given_up));
+    if (asked_.size() < kMaxOpenPayments)
+      asked_[name_of(text_field(line, "key"))] = {at, at};
+    else
+      ++given_up_;
+  } else if (type == "invoke" && asks_for_payment(text_field(line, "intent"))) {
+    const std::uint64_t key = name_of(text_field(line, "key"));
+    const auto found = asked_.find(key);
+    if (found == asked_.end()) return;
+    found->second.intended_us = number_field(line, "intended_us") - begin_us_;
+    if (creates_.size() < 2 * kMaxOpenPayments)
+      creates_[static_cast<std::uint64_t>(number_field(line, "op"))] = key;
+  } else if (type == "answer" || type == "no_answer") {
+    take_answer(line, at);
+  }
+}
+
+void RunPicture::take_answer(std::string_view line, std::int64_t at) {
+  const std::int64_t status = number_field(line, "status");  // 0: no answer came
+  const std::string_view told = text_field(line, "told");    // where the status does not say it
+  const bool unknown = told.empty() ? status == 0 || status >= 500 : told == "unknown";
+  note_outcome(at, unknown);
+  const auto create = creates_.find(static_cast<std::uint64_t>(number_field(line, "op")));
+  if (create == creates_.end()) return;
+  const std::uint64_t key = create->second;
+  creates_.erase(create);
+  const auto asked = asked_.find(key);
+  if (asked == asked_.end()) return;  // a duplicate's answer
+  if (unknown) return count(status == 0 ? Step::NoAnswer : Step::TurnedAway, at);
+  if (told.empty() ? status < 300 : told == "accepted")
+    return accepted(key, text_field(line, "id"), at);
+  count(Step::Refused, at);
+  asked_.erase(asked);
+}
+
+void RunPicture::accepted(std::uint64_t key, std::string_view id, std::int64_t at) {
+  const std::int64_t took = at - asked_.at(key).intended_us;
+  asked_.erase(key);
+  count(Step::Accepted, at);
+  last_accepted_us_ = std::max(last_accepted_us_, at);
+  series_.at(at).latencies.add(took);
+  if (Bucket* second = recent_.at(at)) second->latencies.add(took);
+  const std::string phase = phases_.empty() ? "" : phases_.back().name;
+  if (phase == kUndisturbed) undisturbed_.add(took);
+  if (phase == "disturbed") disturbed_.add(took);
+  newest_ms_.push_back(static_cast<double>(took) / 1000.0);
+  if (newest_ms_.size() > kLatencyWindow) newest_ms_.pop_front();
+  if (id.empty()) return;  // no later step can be matched to it
+  const std::uint64_t payment = name_of(id);
+  const auto early = early_.find(payment);
+  const Early seen = early == early_.end() ? Early() : early->second;
+  early_.erase(payment);
+  if (seen.is_signed) count(Step::Signed, at);
+  if (seen.sent) {
+    last_sent_us_ = std::max(last_sent_us_, seen.at_us);
+    count(Step::Sent, at);
+  } else if (accepted_.size() < kMaxOpenPayments) {
+    accepted_[payment] = {at, seen.is_signed};
+  } else {
+    ++given_up_;
+  }
+}
+
+void RunPicture::note_outcome(std::int64_t at, bool error) {
+  outcomes_.emplace_back(at, error);
+  while (outcomes_.front().first + 1'000'000 < at || outcomes_.size() > kMaxOpenPayments)
+    outcomes_.pop_front();
+}
+
+// ---- payments: the coordinators' and the ledger's word ----
+
+void RunPicture::take_step(std::string_view line, std::int64_t at, bool sent) {
+  const std::uint64_t payment = name_of(text_field(line, "withdrawal_id"));
+  const auto found = accepted_.find(payment);
+  if (found == accepted_.end()) return remember_early(payment, at, sent);
+  if (!found->second.is_signed) count(Step::Signed, at);
+  found->second.is_signed = true;
+  if (!sent) return;
+  count(Step::Sent, at);
+  last_sent_us_ = std::max(last_sent_us_, at);
+  accepted_.erase(found);
+}
+
+// Its client does not know yet that it was accepted; or it is sent once more, and counts no more.
+void RunPicture::remember_early(std::uint64_t payment, std::int64_t at, bool sent) {
+  const auto [seen, made] = early_.try_emplace(payment, Early{at, false, false});
+  if (!with_clients_ && !seen->second.is_signed) count(Step::Signed, at);
+  if (!with_clients_ && sent && !seen->second.sent) {
+    count(Step::Sent, at);
+    last_sent_us_ = std::max(last_sent_us_, at);
+  }
+  seen->second.is_signed = true;
+  if (sent) seen->second.sent = true;
+  if (made) early_order_.emplace_back(at, payment);
+  while (!early_order_.empty() && (early_order_.front().first + kEarlySendKept.us < at ||
+                                   early_order_.size() > kMaxEarlySends)) {
+    early_.erase(early_order_.front().second);
+    early_order_.pop_front();
+  }
+}
+
+// Every replica tells of it, and again after a reorganisation: what stood that high is replaced.
+void RunPicture::take_block(std::string_view line, std::int64_t at) {
+  const std::int64_t index = number_field(line, "index");
+  const auto height = static_cast<std::uint32_t>(number_field(line, "height"));
+  const bool next_in_entry = index == last_block_index_ && height > this->height();
+  if (index <= last_block_index_ && !next_in_entry) return;
+  last_block_index_ = index;
+  const auto payments = static_cast<std::uint32_t>(number_field(line, "payments"));
+  while (!blocks_.empty() && blocks_.back().height >= height) blocks_.pop_back();
+  blocks_.push_back({height, payments});
+  count(Step::Confirmed, at, payments);
+  if (blocks_.size() <= kMaxBlocksKept) return;
+  buried_ += blocks_.front().payments;
+  blocks_.pop_front();
+}
+
+// ---- what waits, and the stop rules' figures ----
+
+RunPicture::Waiting RunPicture::unanswered() const {
+  Waiting out{asked_.size(), 0};
+  for (const auto& [key, asked] : asked_)
+    if (out.oldest_us == 0 || asked.asked_us < out.oldest_us) out.oldest_us = asked.asked_us;
+  return out;
+}
+
+RunPicture::Waiting RunPicture::unsent() const {
+  Waiting out{accepted_.size(), 0};
+  for (const auto& [id, accepted] : accepted_)
+    if (out.oldest_us == 0 || accepted.accepted_us < out.oldest_us)
+      out.oldest_us = accepted.accepted_us;
+  return out;
+}
+
+double RunPicture::error_rate() const {
+  if (outcomes_.empty()) return 0;
+  const auto errors =
+      std::count_if(outcomes_.begin(), outcomes_.end(), [](const auto& one) { return one.second; });
+  return static_cast<double>(errors) / static_cast<double>(outcomes_.size());
+}
+
+double RunPicture::p99_ms() const {
+  return stats::quantile(std::vector(newest_ms_.begin(), newest_ms_.end()), 0.99,
+                         stats::Tie::Upper);
+}
+
+}  // namespace roulette::chaos::view::serve

@@ -1,0 +1,52 @@
+// The runs that somebody looks at: read while he does, and told to him as they change.
+//
+// Invariant: a run nobody looks at costs nothing; one is read once for all its viewers. Whoever
+// reads too slowly is cut off by the server and begins anew with the whole picture. A death is told
+// at the next look (kLookInterval), all else every kNewsInterval.
+#pragma once
+
+#include <filesystem>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/view/serve/watched_run.h"
+#include "common/runtime/event_loop.h"
+#include "common/runtime/http_server.h"
+
+namespace roulette::chaos::view::serve {
+
+class Viewers {
+ public:
+  explicit Viewers(runtime::EventLoop& loop);
+
+  // The picture as far as it is read; nothing while all places are taken by others' runs.
+  [[nodiscard]] std::optional<nlohmann::ordered_json> picture(const std::filesystem::path& run_dir);
+  // False while there is no place for one more viewer.
+  [[nodiscard]] bool has_room(const std::filesystem::path& run_dir);
+  void watch(const std::filesystem::path& run_dir, std::unique_ptr<runtime::LongAnswer> viewer);
+
+ private:
+  struct Watched {
+    explicit Watched(const std::filesystem::path& dir) : run(dir) {}
+    WatchedRun run;
+    std::vector<std::unique_ptr<runtime::LongAnswer>> viewers;
+    Instant asked, told, told_whole;
+    Seen told_of;
+  };
+  Watched* watched(const std::filesystem::path& run_dir);
+  bool make_room();
+  void look();
+  void tell(Watched& one);
+  [[nodiscard]] std::size_t viewers() const;
+
+  runtime::EventLoop& loop_;
+  runtime::Timer timer_;
+  std::map<std::string, std::unique_ptr<Watched>> runs_;  // by folder
+};
+
+}  // namespace roulette::chaos::view::serve

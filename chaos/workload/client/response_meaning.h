@@ -1,0 +1,35 @@
+// What the HTTP response of a user's service means.
+//
+// Invariant: a test of the body in the experiment file decides. Where the file names only an HTTP
+// status, a body that reports an error makes the outcome unknown: as an acceptance it would give a
+// false `lost`, and as a refusal it could hide a payment.
+#pragma once
+
+#include <cstddef>
+#include <string>
+
+#include <nlohmann/json_fwd.hpp>
+
+#include "chaos/experiment/client_plan.h"
+#include "chaos/workload/operation.h"
+#include "common/runtime/http_message.h"
+
+namespace roulette::chaos::workload {
+
+// `body`: the parsed body, discarded if it is not JSON. Accepted means that this step succeeded,
+// or, if its `until` does not hold yet, that it should be polled again. `polled`: this is
+// not the step's first response.
+[[nodiscard]] Told response_meaning(const experiment::ClientPlan& plan, std::size_t step,
+                                    const runtime::HttpResponse& response,
+                                    const nlohmann::json& body, bool polled = false);
+
+// Null where the body has nothing at this JSON pointer.
+[[nodiscard]] const nlohmann::json* value_at(const nlohmann::json& body,
+                                             const std::string& pointer);
+[[nodiscard]] bool is_present(const nlohmann::json& body, const std::string& pointer);  // not null
+// False where there are no tests.
+[[nodiscard]] bool all_hold(const experiment::JsonTests& tests, const nlohmann::json& body);
+// In one of the usual forms: {"error": "..."}, {"ok": false}, a JSON-RPC error.
+[[nodiscard]] bool reports_error(const nlohmann::json& body);
+
+}  // namespace roulette::chaos::workload

@@ -1,0 +1,98 @@
+// See payer.h.
+#include "chaos/workload/payer.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "common/base/assert.h"
+#include "common/bitcoin/address.h"
+#include "common/bitcoin/script.h"
+#include "common/crypto/hash.h"
+#include "common/crypto/schnorr.h"
+
+namespace roulette::chaos::workload {
+namespace {
+
+constexpr std::uint64_t kConflictAddresses = std::uint64_t{1} << 40;  // apart from those of keys
+constexpr std::array<std::string_view, 6> kPaymentStates{"requested", "planned",   "signed",
+                                                         "broadcast", "confirmed", "settled"};
+
+RecordFields payload_of(const Order& order) {
+  return {{"account", order.account}, {"address", order.address}, {"amount_sat", order.amount_sat}};
+}
+
+}  // namespace
+
+Order order_of(const Operation& operation) {
+  const RecordFields& payload = operation.payload;
+  return {operation.key, std::get<std::string>(payload.at("account")),
+          std::get<std::string>(payload.at("address")),
+          std::get<std::int64_t>(payload.at("amount_sat"))};
+}
+
+Answer payment_answer(int status, const std::string& txid) {
+  return {Told::Unknown, status, "", "", "", {{"txid", txid}}};
+}
+
+PaymentGenerator::PaymentGenerator(const experiment::WorkloadPlan& plan, std::uint64_t seed,
+                                   std::vector<std::string> accounts)
+    : plan_(plan), seed_(seed), accounts_(std::move(accounts)) {}
+
+// Nobody holds a key to these: the chain only has to show that they were paid, once.
+std::string PaymentGenerator::fresh_address(std::uint64_t number) const {
+  const std::string text =
+      "roulette/address/" + std::to_string(seed_) + "/" + std::to_string(number);
+  const Hash32 digest = crypto::sha256(as_bytes(text));
+  Bytes script;
+  if (number % 3 == 0) {
+    ByteArray<20> half{};
+    std::copy_n(digest.begin(), half.size(), half.begin());
+    script = bitcoin::p2wpkh_script(half);
+  } else if (crypto::is_xonly_point(digest)) {
+    script = bitcoin::p2tr_script(digest);
+  } else {  // half of all digests: no key, and stricter wallets than a node refuse its address
+    script = bitcoin::p2wsh_script(digest);
+  }
+  const Result<std::string> address = bitcoin::address_from_script(script);
+  ROULETTE_ASSERT(address.ok());
+  return *address;
+}
+
+RecordFields PaymentGenerator::next(std::uint64_t number, experiment::Prng& prng) {
+  const std::string& account = accounts_[prng.below(accounts_.size())];
+  const std::int64_t amount_sat = prng.between(plan_.min_amount_sat, plan_.max_amount_sat);
+  return payload_of({"", account, fresh_address(number), amount_sat});
+}
+
+RecordFields PaymentGenerator::repeated(std::uint64_t number, const RecordFields& payload) {
+  Order order = order_of({"", payload});
+  order.address = fresh_address(number);
+  return payload_of(order);
+}
+
+// It differs in one field, each field in its turn: a digest that forgets one would let it through.
+RecordFields PaymentGenerator::conflicting(const RecordFields& payload) {
+  Order other = order_of({"", payload});
+  const std::string own_account = other.account;
+  switch (conflicts_++ % 3) {
+    case 0:
+      other.amount_sat += 1;
+      break;
+    case 1:
+      other.address = fresh_address(kConflictAddresses + conflicts_);
+      break;
+    default:
+      for (const std::string& account : accounts_) {
+        if (account != own_account) other.account = account;
+      }
+      if (other.account == own_account) other.amount_sat += 1;  // a wallet of one customer
+  }
+  return payload_of(other);
+}
+
+std::span<const std::string_view> PaymentGenerator::states() const {
+  return kPaymentStates;
+}
+
+}  // namespace roulette::chaos::workload

@@ -1,0 +1,50 @@
+// Payments as operations: their generator, and what their clients share.
+//
+// Invariant: every order pays a fresh address, so the chain alone shows how often it was paid.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "chaos/experiment/experiment.h"
+#include "chaos/workload/workload.h"
+
+namespace roulette::chaos::workload {
+
+inline constexpr WorkloadLabels kPaymentLabels{
+    "waiting until every accepted withdrawal is settled",
+    "not every accepted withdrawal settled within the heal bound",
+    "the quorum is gone for good: what was signed settles, the rest stays"};
+
+struct Order {
+  std::string key;  // the client's own: whoever asks again asks for the same payment
+  std::string account;
+  std::string address;
+  std::int64_t amount_sat = 0;
+};
+
+[[nodiscard]] Order order_of(const Operation& operation);
+// The history has a `txid` in every answer.
+[[nodiscard]] Answer payment_answer(int status, const std::string& txid = "");
+
+class PaymentGenerator final : public Generator {
+ public:
+  // `accounts`: whom payments can be charged to; at least one.
+  PaymentGenerator(const experiment::WorkloadPlan& plan, std::uint64_t seed,
+                   std::vector<std::string> accounts);
+  [[nodiscard]] RecordFields next(std::uint64_t number, experiment::Prng& prng) override;
+  [[nodiscard]] RecordFields repeated(std::uint64_t number, const RecordFields& payload) override;
+  [[nodiscard]] RecordFields conflicting(const RecordFields& payload) override;
+  [[nodiscard]] std::span<const std::string_view> states() const override;
+
+ private:
+  [[nodiscard]] std::string fresh_address(std::uint64_t number) const;
+
+  experiment::WorkloadPlan plan_;
+  std::uint64_t seed_;
+  std::vector<std::string> accounts_;
+  std::uint64_t conflicts_ = 0;
+};
+
+}  // namespace roulette::chaos::workload

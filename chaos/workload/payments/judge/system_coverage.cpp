@@ -1,0 +1,171 @@
+// What a run on a user's system covered, and whether that is enough for a pass: points, holds, the
+// time watched, and how long each fault interrupted the service. See system_records.h.
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "chaos/fault/chain_control.h"
+#include "chaos/judge/fault_proof.h"
+#include "chaos/judge/own_system.h"
+#include "chaos/judge/time_search.h"
+#include "chaos/workload/payments/judge/system_records.h"
+
+namespace roulette::chaos::workload::payments {
+namespace {
+
+constexpr std::int64_t kClockSlackUs = 250'000;  // between two records of one moment
+
+// Gives the time of the first acceptance of a request that was sent at a given time or later.
+judge::FirstSuccess first_acceptances(const Payments& payments) {
+  std::vector<judge::Interval> accepted;
+  for (const Attempt& attempt : payments.attempts) {
+    if (attempt.outcome == Outcome::Accepted)
+      accepted.push_back({attempt.sent_us, attempt.ended_us});
+  }
+  std::ranges::sort(accepted, {}, &judge::Interval::from);
+  for (std::size_t i = accepted.size(); i-- > 1;)
+    accepted[i - 1].to = std::min(accepted[i - 1].to, accepted[i].to);
+  return [sorted = std::move(accepted)](std::int64_t sent_from_us) {
+    const auto next = std::ranges::lower_bound(sorted, sent_from_us, {}, &judge::Interval::from);
+    return next == sorted.end() ? std::nullopt : std::optional(next->to);
+  };
+}
+
+// Each time in which a client waited and no order was accepted.
+std::vector<judge::Interval> stalls_of(const Payments& payments) {
+  std::map<std::string, judge::Interval> orders;
+  std::vector<std::int64_t> accepted_us;
+  for (const Attempt& attempt : payments.attempts) {
+    judge::Interval& order =
+        orders.emplace(attempt.order, judge::Interval{judge::kForever, judge::kForever})
+            .first->second;
+    order.from = std::min(order.from, attempt.sent_us);
+    if (attempt.outcome == Outcome::Accepted) accepted_us.push_back(attempt.ended_us);
+    if (attempt.outcome == Outcome::Accepted || attempt.outcome == Outcome::Refused)
+      order.to = std::min(order.to, attempt.ended_us);
+  }
+  std::vector<judge::Interval> waiting;
+  for (const auto& [id, order] : orders)
+    waiting.push_back({order.from, order.to == judge::kForever ? payments.end_us : order.to});
+  return judge::stalls_between(waiting, accepted_us);
+}
+
+// The longest stall between the fault and the first order that was accepted after its recovery.
+std::int64_t outage_us(const judge::FaultRecord& fault, const Payments& payments,
+                       const std::vector<judge::Interval>& stalls,
+                       const judge::FirstSuccess& first_acceptance) {
+  const std::int64_t until_us =
+      first_acceptance(fault.ready_us.value_or(payments.end_us)).value_or(payments.end_us);
+  std::int64_t longest = 0;
+  for (const judge::Interval& stall : judge::ending_from(stalls, fault.sent_us)) {
+    if (stall.from >= until_us) break;
+    longest = std::max(longest, stall.to - std::max(stall.from, fault.sent_us));
+  }
+  return longest;
+}
+
+void describe_outages(const SystemHistory& history, const Payments& payments,
+                      judge::Verdict& verdict) {
+  const std::vector<judge::Interval> stalls = stalls_of(payments);
+  const judge::FirstSuccess first_acceptance = first_acceptances(payments);
+  std::set<std::string> unproven;
+  for (const judge::FaultRecord& fault : history.faults) {
+    if (!fault.fired) continue;
+    judge::Outage outage{fault.fault_id, fault.victim, std::nullopt,
+                         fault.ready_us && judge::return_is_proven(history, fault),
+                         outage_us(fault, payments, stalls, first_acceptance) / 1000};
+    if (fault.ready_us) outage.returned_ms = (*fault.ready_us - fault.sent_us) / 1000;
+    if (fault.ready_us && !outage.return_proven) unproven.insert(fault.victim);
+    verdict.outages.push_back(std::move(outage));
+  }
+  if (unproven.empty()) return;
+  const std::vector<std::string> parts(unproven.begin(), unproven.end());
+  verdict.coverage.limits.push_back(judge::Finding("readiness-unproven", {{"parts", parts}}));
+}
+
+// Older releases held no blocks, whatever the default of the file's reader is today.
+std::uint32_t hold_blocks_s(const SystemHistory& history) {
+  return history.recorded_under == judge::kFirstRules ? 0 : history.plan().chain.hold_blocks_s;
+}
+
+// A reorganisation needs a longer branch. Its proof shows that this branch confirms no payment.
+std::int64_t blocks_added_by_faults(const SystemHistory& history, const Hold& hold) {
+  return std::ranges::count_if(history.faults, [&](const judge::FaultRecord& fault) {
+    return fault.counts() && hold.from_us <= fault.sent_us && fault.sent_us <= hold.until_us &&
+           fault::adds_a_block(fault.signal);
+  });
+}
+
+void weigh_holds(const SystemHistory& history, const Payments& payments,
+                 std::vector<judge::Finding>& doubts) {
+  const std::vector<Hold>& holds = payments.chain.holds;
+  std::int64_t mined = 0;
+  for (const Hold& hold : holds)
+    mined += std::abs(hold.until_height - hold.from_height - blocks_added_by_faults(history, hold));
+  if (mined > 0) doubts.push_back(judge::Finding("mined-during-hold", {{"count", mined}}));
+  const std::int64_t after_us = std::int64_t{hold_blocks_s(history)} * 1'000'000;
+  for (const judge::FaultRecord& fault : history.faults) {
+    if (after_us == 0 || !fault.fired || !fault.ready_us) continue;
+    const std::int64_t due_us = *fault.ready_us + after_us - kClockSlackUs;
+    if (std::ranges::any_of(holds, [&](const Hold& hold) {
+          return hold.from_us <= fault.sent_us + kClockSlackUs && hold.until_us >= due_us;
+        }))
+      continue;
+    doubts.push_back(judge::Finding(
+        "hold-missing", {{"fault", fault.fault_id}, {"hold_blocks_s", hold_blocks_s(history)}}));
+    if (history.experiment.sequence) return;  // its faults share their holds
+  }
+}
+
+void weigh_watch(const SystemHistory& history, const Payments& payments,
+                 std::vector<judge::Finding>& doubts) {
+  const auto& within_s = history.plan().payment.paid_within_s;
+  std::optional<std::int64_t> recovered_us;
+  for (const judge::FaultRecord& fault : history.faults) {
+    if (fault.fired && (fault.ready_us || judge::stays_down(fault)))
+      recovered_us = std::max(recovered_us.value_or(0), fault.ready_us.value_or(fault.sent_us));
+  }
+  if (!within_s || !recovered_us) return;
+  const std::int64_t watched_us =
+      payments.end_us - *recovered_us -
+      held_between(payments.chain.holds, *recovered_us, payments.end_us);
+  const std::int64_t within_ms = std::int64_t{*within_s} * 1000;
+  if (watched_us + kClockSlackUs >= within_ms * 1000) return;
+  doubts.push_back(judge::Finding(
+      "watch-too-short", {{"watched_ms", watched_us / 1000}, {"paid_within_ms", within_ms}}));
+}
+
+}  // namespace
+
+void describe_coverage(const SystemHistory& history, judge::Verdict& verdict) {
+  const Payments& payments = history.payments;
+  const experiment::SystemPlan& plan = history.plan();
+  judge::Coverage& coverage = verdict.coverage;
+  coverage.points_observed = judge::observed_points(history);
+  const std::vector<Hold>& holds = payments.chain.holds;
+  coverage.chain = {plan.chain.mine_every_ms, plan.chain.confirmations, holds.size(),
+                    held_between(holds, 0, payments.end_us) / 1000, hold_blocks_s(history)};
+  const bool at_message = std::ranges::any_of(history.faults, [](const judge::FaultRecord& fault) {
+    return fault.fired && fault.has_hit && !judge::hits_message(fault);
+  });
+  if (!plan.payment.status) coverage.limits.emplace_back("retries-not-observed");
+  if (verdict.faults_fired > 0 && holds.empty()) coverage.limits.emplace_back("blocks-not-held");
+  if (at_message && history.recorded_under == judge::kFirstRules)
+    coverage.limits.emplace_back("sender-not-recorded");
+  describe_outages(history, payments, verdict);
+}
+
+std::vector<judge::Finding> coverage_doubts(const SystemHistory& history) {
+  const Payments& payments = history.payments;
+  std::vector<judge::Finding> doubts;
+  if (history.rules == judge::kFirstRules || !payments.defects.empty()) return doubts;
+  doubts = judge::point_doubts(history);
+  weigh_holds(history, payments, doubts);
+  weigh_watch(history, payments, doubts);
+  const auto accepted = first_acceptances(payments);
+  for (judge::Finding& doubt : judge::return_doubts(history, accepted))
+    doubts.push_back(std::move(doubt));
+  return doubts;
+}
+
+}  // namespace roulette::chaos::workload::payments

@@ -1,0 +1,126 @@
+// What displays show of a user's own service: its labels and details. See system_records.h.
+//
+// Invariant: requests and headers are not among it. Of a payment request there is only where it
+// goes, and which answers mean what.
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/judge/fault_proof.h"
+#include "chaos/judge/own_system.h"
+#include "chaos/workload/payments/judge/system_records.h"
+#include "common/base/json_text.h"
+#include "common/base/strings.h"
+
+namespace roulette::chaos::workload::payments {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+// Whatever follows may name a customer, or be a token.
+std::string without_query(const std::string& url) {
+  return url.substr(0, url.find('?'));
+}
+
+Json system_plan_json(const experiment::SystemPlan& plan) {
+  const Json described = judge::parts_and_taps_json(plan);
+  const PaymentPlan& payment = plan.payment;
+  return {{"chain",
+           {{"rpc", plan.chain.rpc},
+            {"mine_every_ms", plan.chain.mine_every_ms},
+            {"confirmations", plan.chain.confirmations}}},
+          {"parts", described.at("parts")},
+          {"taps", described.at("taps")},
+          {"payment",
+           {{"method", payment.request.method},
+            {"url", without_query(payment.request.url)},
+            {"accepted", payment.accepted},
+            {"refused", payment.refused},
+            {"tells_status", payment.status.has_value()},
+            {"paid_within_s", payment.paid_within_s ? Json(*payment.paid_within_s) : Json(nullptr)},
+            {"fee_from_amount_sat", payment.fee_from_amount_sat}}}};
+}
+
+std::string status_list(const std::set<int>& statuses) {
+  std::string out;
+  for (const int status : statuses) out += (out.empty() ? "HTTP " : ", ") + std::to_string(status);
+  return out.empty() ? "No status" : out;
+}
+
+std::string answers_in_words(const PaymentPlan& payment) {
+  if (payment.driver) return "The driver says whether a payment was accepted or refused.";
+  return (payment.accepted.empty() ? "Any 2xx status" : status_list(payment.accepted)) +
+         " means accepted. " + status_list(payment.refused) +
+         " means refused. The body can override both, if it reports an error or the experiment "
+         "file tests it.";
+}
+
+Json system_words(const experiment::SystemPlan& plan) {
+  const PaymentPlan& payment = plan.payment;
+  Json out = judge::payment_words();
+  out["subject"] = "A payout service (" + experiment::client_in_words(payment) + ")";
+  out["description"] =
+      answers_in_words(payment) + " The chain is regtest at " + plan.chain.rpc + "." +
+      (payment.paid_within_s
+           ? " A payment is lost when it is in no block " + std::to_string(*payment.paid_within_s) +
+                 " s after it was accepted."
+           : "");
+  out["tables"] = judge::part_and_tap_tables(plan);
+  out["completed"] = "payments in blocks";
+  out["done"] = "accepted";
+  out["done_noun"] = "acceptance";
+  out["members"] = {{"what", "parts that serve"}, {"all", plan.parts.size()}};
+  out["preflight"] =
+      "No fault is injected before a first payment has reached the chain through every tap.";
+  out["fault_proof"] = judge::kOwnSystemFaultProof;
+  out["not_claimed"].push_back(
+      "The verdict covers what reached this run's addresses on one chain, and what the service "
+      "reported to its clients. It says nothing about the service's keys, database or other "
+      "customers.");
+  out["not_claimed"].push_back(
+      "A kill happens at a message of the service, or at a given time, not at every instruction.");
+  out["invariants"] = {
+      {"no-duplicate-payment", "No payment was made more than once."},
+      {"no-lost-withdrawal", "Every payment that was accepted was made in time."},
+      {"answers-match-payments", "No payment that was refused, or reported as failed, was made."},
+      {"exact-amounts", "Every payment arrived with the amount that was requested."},
+      {"parts-return", "Every part that was killed served again in time."},
+      {"nonce-unique", "No two signatures in its transactions share a nonce."}};
+  return out;
+}
+
+}  // namespace
+
+judge::Labels system_labels(const experiment::SystemPlan& plan) {
+  judge::Labels out = judge::own_system_labels(plan, {{"confirmations", plan.chain.confirmations}});
+  out.operation = "payment";
+  out.operation_latency = "request to acceptance";
+  out.plan_json = json_line(Json{{"system", system_plan_json(plan)}});
+  out.report_json = json_line(system_words(plan));
+  return out;
+}
+
+void describe_system(const SystemHistory& history, judge::Details& details) {
+  judge::describe_payments(history, service_progress(history), details);
+  std::vector<const judge::ClientRequest*> accepted;
+  for (const judge::Operation& op : history.operations) {
+    if (!op.get() && outcome_of(op, history.plan().payment) == Outcome::Accepted)
+      accepted.push_back(&op);
+  }
+  judge::describe_lanes(history, "promise", accepted, details);
+  details.outages = judge::recoveries(history);
+  std::vector<std::pair<std::int64_t, int>> changes{
+      {0, static_cast<int>(history.plan().parts.size())}};
+  for (const judge::FaultRecord& fault : history.faults) {
+    if (!fault.fired || judge::takes_nothing_down(fault)) continue;
+    changes.emplace_back(fault.sent_us, -1);
+    if (fault.ready_us) changes.emplace_back(*fault.ready_us, 1);
+  }
+  std::ranges::sort(changes);
+  int up = 0;
+  for (const auto& [t_us, change] : changes) details.members_up.emplace_back(t_us, up += change);
+}
+
+}  // namespace roulette::chaos::workload::payments

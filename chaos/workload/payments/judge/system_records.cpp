@@ -1,0 +1,161 @@
+// Payments of a system under test from its records: see system_records.h.
+#include "chaos/workload/payments/judge/system_records.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "chaos/judge/own_system.h"
+#include "chaos/judge/record_reader.h"
+#include "chaos/record/system_files.h"
+#include "common/bitcoin/transaction.h"
+
+namespace roulette::chaos::workload::payments {
+namespace {
+
+std::optional<Told> told_of(const std::string& name) {
+  for (const Told told : kTolds) {
+    if (name == told_name(told)) return told;
+  }
+  return std::nullopt;
+}
+
+void read_hold(judge::Fields& fields, std::vector<Hold>& holds) {
+  const Hold hold{fields.integer("from_us"), fields.integer("until_us"),
+                  fields.integer("from_height"), fields.integer("until_height")};
+  if (hold.from_us < (holds.empty() ? 0 : holds.back().until_us) || hold.until_us < hold.from_us ||
+      hold.from_height < 0 || hold.until_height < 0)
+    return fields.fail("holds are not in the order of time");
+  holds.push_back(hold);
+}
+
+void read_blocks(const std::string& run_dir, SystemHistory& history, Payments& out) {
+  int starts = 0, tips = 0;
+  const auto point = [](judge::Fields& fields) {
+    const auto hash = bitcoin::txid_from_hex(fields.hex("hash", 32));
+    return ChainPoint{fields.integer("height"), hash.value_or(Hash32{})};
+  };
+  judge::read_counted_file(
+      run_dir, record::kBlocksRecord, history,
+      [&](judge::Fields& fields, const std::string& record, std::int64_t t_us) {
+        const bool in_order = record == "start" ? starts == 0 : starts == 1 && tips == 0;
+        if (!in_order) return fields.fail("'" + record + "' may not stand here");
+        if (record == "start") {
+          ++starts;
+          out.chain.start = point(fields);
+        } else if (record == "block") {
+          history.blocks.push_back(fields.at());
+          out.chain.blocks.push_back(from_hex(fields.any_hex("hex")).value_or(Bytes{}));
+        } else if (record == "unmined") {
+          out.chain.unmined.push_back(fields.hex("txid", 32));
+        } else if (record == "hold" && history.recorded_under > judge::kFirstRules) {
+          read_hold(fields, out.chain.holds);
+        } else if (record == "tip") {
+          ++tips;
+          out.chain.tip = point(fields);
+          out.end_us = t_us;
+        } else {
+          fields.fail("unknown record '" + record + "'");
+        }
+      });
+  judge::Source& source = history.sources.back();
+  if (source.whole() && (starts != 1 || tips != 1))
+    judge::note_defect(source, 0, "not one start and tip");
+}
+
+void read_statuses(const std::string& run_dir, SystemHistory& history, Payments& out) {
+  judge::read_counted_file(
+      run_dir, record::kStatusesRecord, history,
+      [&](judge::Fields& fields, const std::string& record, std::int64_t t_us) {
+        const std::string key = fields.text("key");
+        const auto told = told_of(fields.text("told"));
+        if (record != "status" || !told) return fields.fail("no state of a payment");
+        out.statuses.push_back({key, *told, t_us});
+      });
+}
+
+void take_operations(const SystemHistory& history, Payments& out) {
+  scratch::Index<scratch::Text, const judge::ClientKey*> orders;
+  for (const judge::ClientKey& key : history.keys) {
+    out.orders.push_back({key.key, key.address, key.amount_sat});
+    orders.emplace(key.key, &key);
+  }
+  for (const judge::Operation& op : history.operations) {
+    if (op.get()) {
+      if (const auto told = told_of(op.state))
+        out.statuses.push_back({op.key, *told, op.answered_us});
+      else if (!op.state.empty())
+        out.defects.push_back(judge::Finding("state-unknown", {{"at", history.ref(op.answer_at)}}));
+      continue;
+    }
+    const judge::ClientKey& order = *orders.at(op.key);  // a record that has none is refused
+    if (op.address != order.address || op.amount_sat != order.amount_sat)
+      out.defects.push_back(judge::Finding("request-differs", {{"at", history.ref(op.at)}}));
+    out.attempts.push_back({op.key, outcome_of(op, history.plan().payment), op.invoked_us,
+                            op.answered_us, op.answered ? op.problem : op.error});
+  }
+}
+
+std::optional<judge::Finding> why_not(const judge::FaultRecord& fault) {
+  std::optional<judge::Finding> cause = judge::Finding("reason-recorded", {{"why", fault.why_not}});
+  if (fault.why_not.empty()) cause = judge::Finding("reason-not-recorded");
+  if (fault.fired) cause = fault.defect;
+  if (!cause) return std::nullopt;
+  return judge::about(fault, "fault-did-not-happen").because(*cause);
+}
+
+}  // namespace
+
+void read_system(const std::string& run_dir, SystemHistory& history) {
+  Payments& out = history.payments;
+  const std::vector<std::string> endpoints = experiment::endpoint_names(history.plan().payment);
+  judge::read_client(run_dir, {endpoints.begin(), endpoints.end()}, history);
+  judge::read_faults(run_dir, history);
+  judge::read_events(run_dir, history, history.events);
+  read_blocks(run_dir, history, out);
+  read_statuses(run_dir, history, out);
+  judge::read_taps(run_dir, history);
+  judge::read_part_records(run_dir, history);
+  take_operations(history, out);
+  std::ranges::stable_sort(out.statuses, {}, &StatusAnswer::at_us);
+  for (const judge::Source& source : history.sources) {
+    if (!source.present) out.defects.push_back(source.first_defect());
+    out.defects.insert(out.defects.end(), source.defects.begin(), source.defects.end());
+  }
+}
+
+void take_faults(SystemHistory& history) {
+  for (const judge::FaultRecord& fault : history.faults) {
+    if (!judge::is_waived(history, fault))
+      history.payments.faults.push_back({why_not(fault), fault.sent_us});
+  }
+  history.payments.absences = judge::absences_of(history);
+}
+
+Outcome outcome_of(const judge::Operation& op, const PaymentPlan& plan) {
+  if (op.not_sent) return Outcome::NotSent;
+  if (!op.answered) return Outcome::Unanswered;
+  // The body is not recorded, only what the client made of it.
+  if (op.told == "accepted") return Outcome::Accepted;
+  if (!op.told.empty()) return op.told == "refused" ? Outcome::Refused : Outcome::Unanswered;
+  if (plan.accepted.contains(op.status)) return Outcome::Accepted;
+  return plan.refused.contains(op.status) ? Outcome::Refused : Outcome::Unanswered;
+}
+
+judge::Progress service_progress(const SystemHistory& history) {
+  judge::Progress out;
+  out.reply = [&history](const judge::Operation& op) {
+    const Outcome outcome = outcome_of(op, history.plan().payment);
+    const bool accepted = outcome == Outcome::Accepted, refused = outcome == Outcome::Refused;
+    // A 2xx may carry an error, which the first rules did not see.
+    return judge::Reply{history.rules == judge::kFirstRules ? op.ok() : accepted, refused,
+                        !accepted && !refused, "promised"};
+  };
+  for (const judge::Operation& op : history.operations) {
+    if (op.get() || outcome_of(op, history.plan().payment) != Outcome::Accepted) continue;
+    const auto known = out.done_us.emplace(op.key, op.answered_us).first;
+    known->second = std::min(known->second, op.answered_us);
+  }
+  return out;
+}
+
+}  // namespace roulette::chaos::workload::payments

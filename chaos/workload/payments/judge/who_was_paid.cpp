@@ -1,0 +1,327 @@
+// The rules of who was paid: see who_was_paid.h.
+#include "chaos/workload/payments/judge/who_was_paid.h"
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "common/bitcoin/address.h"
+#include "common/bitcoin/chain_facts.h"
+
+namespace roulette::chaos::workload::payments {
+namespace {
+
+using bitcoin::txid_to_hex;
+using Doubt = judge::Finding;
+
+struct Blocks {
+  std::map<Bytes, std::vector<Arrival>> by_script;
+  std::optional<Doubt> defect;  // why these are not one whole chain
+};
+
+// Outputs of another branch would count as second payments, so a chain with one bad link counts for
+// nothing.
+Blocks read_chain(const Chain& chain, const std::set<Bytes>& wanted) {
+  Blocks out;
+  Hash32 last = chain.start.hash;
+  std::int64_t height = chain.start.height;
+  for (const Bytes& raw : chain.blocks) {
+    ++height;
+    const Result<bitcoin::Block> block = bitcoin::parse_block(raw);
+    if (!block) {
+      return {
+          {},
+          Doubt("exported-block-damaged", {{"height", height}}).with_detail(block.error().message)};
+    }
+    if (block->prev != last) return {{}, Doubt("exported-block-unlinked", {{"height", height}})};
+    last = block->hash;
+    for (std::size_t i = 0; i < block->transactions.size(); ++i) {
+      const auto& outputs = block->transactions[i].outputs;
+      for (std::size_t n = 0; n < outputs.size(); ++n) {
+        if (!wanted.contains(outputs[n].script)) continue;
+        out.by_script[outputs[n].script].push_back(
+            {txid_to_hex(block->txids[i]), txid_to_hex(block->hash), static_cast<std::uint32_t>(n),
+             outputs[n].amount_sat, height});
+      }
+    }
+  }
+  if (height != chain.tip.height || last != chain.tip.hash)
+    return {{}, Doubt("exported-chain-short", {{"height", chain.tip.height}})};
+  return out;
+}
+
+// All that was said about one order.
+struct Word {
+  std::uint64_t attempts = 0, refused = 0;
+  std::optional<std::int64_t> accepted_us, first_sent_us;
+  std::optional<Told> last_status;
+  bool ever_failed = false;  // whoever heard that pays by other means
+  std::int64_t status_us = 0;
+  std::string last_error;
+
+  [[nodiscard]] bool only_refused() const { return attempts > 0 && refused == attempts; }
+  [[nodiscard]] bool told_failed() const { return last_status == Told::Failed; }
+  [[nodiscard]] bool told_paid() const { return last_status == Told::Paid; }
+  [[nodiscard]] bool told_either() const { return told_paid() || told_failed(); }
+  // Since when somebody relies on the payment.
+  [[nodiscard]] std::optional<std::int64_t> promised_us() const {
+    if (accepted_us) return accepted_us;
+    return told_paid() ? std::optional(status_us) : std::nullopt;
+  }
+};
+
+class Judge {
+ public:
+  Judge(const Payments& payments, const Terms& terms) : payments_(payments), terms_(terms) {}
+
+  Judgement judge() {
+    out_.orders = payments_.orders.size();
+    out_.doubts = payments_.defects;
+    collect_orders();
+    collect_words();
+    // Findings about half a record would be guesses: an attempt that is missing may have been
+    // accepted.
+    if (out_.doubts.empty()) weigh();
+    const bool failed = !out_.findings.empty();
+    out_.ruling = failed                 ? Ruling::Fail
+                  : !out_.doubts.empty() ? Ruling::Inconclusive
+                                         : Ruling::Pass;
+    return std::move(out_);
+  }
+
+ private:
+  void doubt(const char* code, std::initializer_list<judge::Argument> arguments = {}) {
+    out_.doubts.emplace_back(code, arguments);
+  }
+
+  void collect_orders() {
+    std::set<std::string> ids;
+    for (const Order& order : payments_.orders) {
+      const Result<Bytes> script = bitcoin::script_from_address(order.address);
+      if (!script) {
+        out_.doubts.push_back(Doubt("order-address-invalid", {{"order", order.id}})
+                                  .with_detail(script.error().message));
+        continue;
+      }
+      if (!ids.insert(order.id).second) doubt("order-recorded-twice", {{"order", order.id}});
+      if (!scripts_.insert(*script).second)
+        doubt("order-shares-address", {{"order", order.id}, {"address", order.address}});
+      if (order.amount_sat <= 2 * terms_.fee_from_amount_sat) {
+        doubt("order-too-small", {{"order", order.id},
+                                  {"asked_sat", order.amount_sat},
+                                  {"fee_sat", terms_.fee_from_amount_sat}});
+      }
+      words_[order.id];
+    }
+    if (payments_.orders.empty()) doubt("no-order");
+  }
+
+  Word* word_of(const std::string& order, const std::string& record) {
+    const auto found = words_.find(order);
+    if (found != words_.end()) return &found->second;
+    doubt("order-not-recorded", {{"record", record}, {"order", order}});
+    return nullptr;
+  }
+
+  void collect_words() {
+    for (const Attempt& attempt : payments_.attempts) {
+      Word* word = word_of(attempt.order, "request");
+      if (word == nullptr || attempt.outcome == Outcome::NotSent) continue;
+      ++word->attempts;
+      if (!attempt.error.empty()) word->last_error = attempt.error;
+      if (attempt.outcome == Outcome::Refused) ++word->refused;
+      if (attempt.outcome == Outcome::Accepted)
+        word->accepted_us =
+            std::min(word->accepted_us.value_or(attempt.ended_us), attempt.ended_us);
+      word->first_sent_us =
+          std::min(word->first_sent_us.value_or(attempt.sent_us), attempt.sent_us);
+    }
+    for (const StatusAnswer& answer : payments_.statuses) {
+      Word* word = word_of(answer.order, "status");
+      if (word == nullptr) continue;
+      word->ever_failed = word->ever_failed || answer.told == Told::Failed;
+      if (word->last_status && answer.at_us < word->status_us) continue;
+      word->last_status = answer.told;  // in the order of time
+      word->status_us = answer.at_us;
+    }
+  }
+
+  void weigh() {
+    const Blocks blocks = read_chain(payments_.chain, scripts_);
+    if (blocks.defect) return out_.doubts.push_back(*blocks.defect);
+    weigh_faults();
+    weigh_absences();
+    for (const Order& order : payments_.orders) {
+      const auto found = blocks.by_script.find(*bitcoin::script_from_address(order.address));
+      weigh_order(order, words_[order.id],
+                  found == blocks.by_script.end() ? std::vector<Arrival>{} : found->second);
+    }
+    const std::vector<std::string>& unmined = payments_.chain.unmined;
+    if (!unmined.empty())
+      doubt("transactions-unmined", {{"count", unmined.size()}, {"txid", unmined.front()}});
+    if (out_.paid == 0) doubt("nothing-paid");
+    if (terms_.asks_status && out_.paid > 0 && !status_speaks_)
+      doubt("status-never-final", {{"count", out_.paid}});
+    else if (terms_.rules > judge::kFirstRules && !open_.empty())
+      doubt("orders-still-open", {{"count", open_.size()}, {"order", open_.front()}});
+    if (!payments_.faults.empty() && out_.paid_after_faults < terms_.paid_after_faults) {
+      doubt("nothing-paid-after-fault",
+            {{"count", out_.paid_after_faults}, {"wanted", terms_.paid_after_faults}});
+    }
+  }
+
+  void weigh_faults() {
+    for (const Fault& fault : payments_.faults) {
+      if (fault.unproven) out_.doubts.push_back(*fault.unproven);
+      last_fault_us_ = std::max(last_fault_us_, fault.at_us);
+    }
+  }
+
+  void weigh_absences() {
+    for (const Absence& absence : payments_.absences) {
+      const std::int64_t away = absence.back_us.value_or(payments_.end_us) - absence.gone_us;
+      last_return_us_ = std::max(last_return_us_, absence.back_us.value_or(payments_.end_us));
+      if (const auto stated = overdue(absence, payments_.end_us)) {
+        out_.findings.push_back({Wrong::NotBackInTime, {}, {}, absence.part, 0, 0, {}, *stated});
+      } else if (!absence.back_us) {
+        doubt("part-not-back", {{"part", absence.part}, {"away_ms", away / 1000}});
+      }
+    }
+  }
+
+  void found(Wrong rule, const Order& order, const std::vector<Arrival>& arrivals,
+             std::initializer_list<judge::Argument> arguments = {}) {
+    judge::Finding stated(wrong_name(rule), arguments);
+    std::int64_t paid_sat = 0;
+    for (const Arrival& arrival : arrivals) {
+      paid_sat += arrival.amount_sat;
+      stated.causes.push_back(judge::Finding("output", {{"sat", arrival.amount_sat},
+                                                        {"txid", arrival.txid},
+                                                        {"vout", arrival.vout},
+                                                        {"height", arrival.height},
+                                                        {"block", arrival.block}}));
+    }
+    stated.arguments["order"] = order.id;
+    stated.arguments["address"] = order.address;
+    stated.arguments["asked_sat"] = order.amount_sat;
+    stated.arguments["paid_sat"] = paid_sat;
+    out_.findings.push_back(
+        {rule, order.id, order.address, {}, order.amount_sat, paid_sat, arrivals, stated});
+  }
+
+  void weigh_order(const Order& order, const Word& word, const std::vector<Arrival>& arrivals) {
+    if (arrivals.empty()) return weigh_unpaid(order, word);
+    std::int64_t sum = 0, newest = 0;
+    for (const Arrival& arrival : arrivals) {
+      sum += arrival.amount_sat;
+      newest = std::max(newest, arrival.height);
+    }
+    const std::int64_t least = order.amount_sat - terms_.fee_from_amount_sat;
+    const std::int64_t times = sum / least;
+    if (times >= 2) {
+      found(Wrong::PaidTwice, order, arrivals, {{"times", times}});
+    } else if (sum < least || sum > order.amount_sat) {
+      found(Wrong::OtherAmount, order, arrivals);
+    }
+    if (word.only_refused()) found(Wrong::RefusedAndPaid, order, arrivals);
+    if (word.ever_failed) found(Wrong::PaidButToldFailed, order, arrivals);
+    if (word.refused > 0 && !word.only_refused() && !word.promised_us())
+      doubt("paid-after-refusal", {{"order", order.id}});
+    if (word.attempts == 0) doubt("paid-without-request", {{"order", order.id}});
+    if (terms_.asks_status && !word.told_either()) open_.push_back(order.id);
+    const std::int64_t depth = payments_.chain.tip.height - newest + 1;
+    if (depth < terms_.confirmations) {
+      return doubt("too-few-confirmations",
+                   {{"order", order.id}, {"depth", depth}, {"wanted", terms_.confirmations}});
+    }
+    ++out_.paid;
+    if (word.first_sent_us) out_.paid_requested_us.insert(*word.first_sent_us);
+    status_speaks_ = status_speaks_ || word.told_either();
+    if (word.first_sent_us && *word.first_sent_us > last_fault_us_) ++out_.paid_after_faults;
+  }
+
+  void weigh_unpaid(const Order& order, const Word& word) {
+    if (word.attempts == 0) return;  // the run ended before it was asked for
+    if (word.told_failed()) {
+      ++out_.failed;
+      return;
+    }
+    const std::optional<std::int64_t> promised = word.promised_us();
+    if (!promised && word.only_refused()) {
+      if (word.last_status == Told::Open) open_.push_back(order.id);
+      ++out_.refused;
+      return;
+    }
+    if (!promised && word.refused > 0)
+      return unresolved("refused-after-no-answer", {{"order", order.id}});
+    if (!promised)
+      return unresolved("never-answered", {{"order", order.id}, {"error", word.last_error}});
+    if (!terms_.paid_within_us) return unresolved("unpaid-without-deadline", {{"order", order.id}});
+    const std::int64_t from = std::max(*promised, last_return_us_);
+    const std::int64_t due =
+        from + *terms_.paid_within_us + held_between(payments_.chain.holds, from, payments_.end_us);
+    if (payments_.end_us < due) {
+      return unresolved("unpaid-before-deadline",
+                        {{"order", order.id}, {"left_ms", (due - payments_.end_us) / 1000}});
+    }
+    found(Wrong::Lost, order, {},
+          {{"promise", std::string(word.accepted_us ? "accepted" : "paid")}});
+  }
+
+  void unresolved(const char* code, std::initializer_list<judge::Argument> arguments) {
+    ++out_.unresolved;
+    doubt(code, arguments);
+  }
+
+  const Payments& payments_;
+  const Terms& terms_;
+  std::set<Bytes> scripts_;
+  std::map<std::string, Word> words_;
+  std::int64_t last_fault_us_ = -1, last_return_us_ = 0;
+  std::vector<std::string> open_;  // by their status, though the chain or a refusal settles them
+  bool status_speaks_ = false;     // of payments that were made
+  Judgement out_;
+};
+
+}  // namespace
+
+std::optional<judge::Finding> overdue(const Absence& absence, std::int64_t end_us) {
+  const std::int64_t away = absence.back_us.value_or(end_us) - absence.gone_us;
+  const bool late = absence.returns_within_us && away > *absence.returns_within_us;
+  if (!late && (absence.back_us || absence.stays_away.empty())) return std::nullopt;
+  judge::Finding stated(
+      wrong_name(Wrong::NotBackInTime),
+      {{"part", absence.part}, {absence.back_us ? "back_ms" : "away_ms", away / 1000}});
+  if (late) stated.arguments["objective_ms"] = *absence.returns_within_us / 1000;
+  if (!absence.stays_away.empty()) stated.arguments["stays_away"] = absence.stays_away;
+  return stated;
+}
+
+std::int64_t held_between(const std::vector<Hold>& holds, std::int64_t from_us,
+                          std::int64_t until_us) {
+  std::int64_t sum = 0;
+  for (const Hold& hold : holds) {
+    sum += std::max<std::int64_t>(
+        0, std::min(hold.until_us, until_us) - std::max(hold.from_us, from_us));
+  }
+  return sum;
+}
+
+const char* told_name(Told told) {
+  constexpr std::array kNames{"paid", "failed", "open"};
+  return kNames.at(static_cast<std::size_t>(told));
+}
+
+const char* wrong_name(Wrong rule) {
+  constexpr std::array kNames{"paid-twice",           "lost",         "refused-and-paid",
+                              "paid-but-told-failed", "other-amount", "not-back-in-time"};
+  return kNames.at(static_cast<std::size_t>(rule));
+}
+
+Judgement judge_payments(const Payments& payments, const Terms& terms) {
+  return Judge(payments, terms).judge();
+}
+
+}  // namespace roulette::chaos::workload::payments

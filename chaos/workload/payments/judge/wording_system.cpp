@@ -1,0 +1,182 @@
+// Templates for the findings about a user's own system. See wording.h.
+#include "chaos/judge/wording.h"
+
+namespace roulette::chaos::workload::payments {
+
+std::span<const judge::Wording> system_wording() {
+  static constexpr judge::Wording kTable[] = {
+      // ---- violations
+      {"paid-twice",
+       "paid-twice: order {order}, {asked_sat} sat to {address}, was paid {times} times: {causes}",
+       "Store the signed transaction under the order's id before you broadcast it, and look up "
+       "that id before you pay. A retry then gets the same transaction."},
+      {"lost",
+       "lost: order {order}, {asked_sat} sat to {address}, was reported as {promise}, but was "
+       "never paid",
+       "Accept an order only after it is stored, and after each start continue every stored order "
+       "that is not in a block yet."},
+      {"refused-and-paid",
+       "refused-and-paid: order {order}, {asked_sat} sat to {address}, was refused but paid: "
+       "{causes}",
+       "Refuse an order only if it can never be paid. While a transaction may be in flight, return "
+       "a 5xx status, so that the client retries."},
+      {"paid-but-told-failed",
+       "paid-but-told-failed: order {order}, {asked_sat} sat to {address}, was paid, but its "
+       "status was reported as failed: {causes}",
+       "Report an order as failed only when its transaction can never reach a block. Otherwise the "
+       "customer retries and is paid twice. After an error, first ask the node for the "
+       "transaction."},
+      {"other-amount",
+       "other-amount: order {order}, {asked_sat} sat to {address}, was paid {paid_sat} sat: "
+       "{causes}",
+       "Pay the amount that was ordered. If the fee is taken from it, set "
+       "payment.fee_from_amount_sat."},
+      {"not-back-in-time",
+       "not-back-in-time: {part}[ recovered after {back_ms} ms][ had not recovered after {away_ms} "
+       "ms][; its objective is {objective_ms} ms][; {stays_away}]",
+       "Restart it automatically (systemd: Restart=always; a container: --restart always), read "
+       "its log to see what delays its start, or set a longer returns_within_ms."},
+      {"output", "{sat} sat in {txid}:{vout} (block {height}, {block})"},
+
+      // ---- orders
+      {"no-order", "no payment was requested"},
+      {"order-address-invalid", "order {order}: {detail}"},
+      {"order-recorded-twice", "order {order} is recorded twice"},
+      {"order-shares-address", "order {order} has the same address as another order: {address}"},
+      {"order-too-small",
+       "order {order} is too small to distinguish one payment from two: up to {fee_sat} of its "
+       "{asked_sat} sat may be deducted as a fee",
+       "Use larger amounts, or a smaller payment.fee_from_amount_sat."},
+      {"order-not-recorded", "a {record} names order {order}, which is not recorded"},
+      {"request-differs", "the request does not match its order"},
+      {"state-unknown", "not a valid payment state"},
+      {"paid-after-refusal", "order {order} was paid, but its only response was a rejection",
+       "If that HTTP status means that the payment already exists, remove it from `refused`."},
+      {"paid-without-request", "order {order} was paid, but no request is recorded"},
+      {"too-few-confirmations", "order {order} has {depth} of {wanted} confirmations",
+       "Check that blocks are being mined, or lower chain.confirmations."},
+      {"refused-after-no-answer",
+       "order {order} was refused and is not paid, but an earlier request got no response and may "
+       "still be paid",
+       "Add `status`, so that the tool can ask the service for the order's final state."},
+      {"never-answered",
+       "order {order} got no definite response and is not paid; it may still be paid[; last error: "
+       "{error}]",
+       "Add `status`, or the HTTP statuses that are missing from `accepted` and `refused`."},
+      {"unpaid-without-deadline",
+       "order {order} was accepted and is not paid; without paid_within_s, it may still be paid",
+       "Set a deadline for payments in the experiment file: `payment: {paid_within_s: 30}`."},
+      {"unpaid-before-deadline",
+       "order {order} was accepted and is not paid, but the run ended {left_ms} ms before its "
+       "deadline",
+       "Run the experiment again and let it finish."},
+      {"orders-still-open",
+       "`status` reported {count#order} as neither paid nor failed when the run ended, including "
+       "{order}. The service may still pay such an order, or pay it again",
+       "Raise payment.wait_for_open_s, or add the missing final state to `status.paid` or "
+       "`status.failed`."},
+      {"status-never-final",
+       "`status` never reported paid or failed for the {count#payment} in blocks",
+       "Check the url, headers and JSON pointers under `status`."},
+      {"nothing-accepted", "the service accepted no request: {causes}",
+       "Check the request in the experiment file, and that `accepted` lists the service's success "
+       "statuses."},
+      {"answers-with-status", "HTTP {status}, {count#time}[: \"{error}\"]"},
+      {"no-answers", "no response, {count#time}[: {error}]"},
+      {"nothing-paid", "no payment reached this chain",
+       "Check that the service pays through the node at chain.rpc and that its wallet has coins."},
+      {"nothing-paid-after-fault",
+       "{count#payment} requested and made after the last fault, at least {wanted} required",
+       "Read the service's log to see why it does not pay after the fault, or use a longer "
+       "`duration_s`."},
+      {"floor-paid", "floor: {count#payment} in blocks, at least {wanted} required",
+       "Use a longer load (`duration_s`, --duration) or a higher `rate_per_s`."},
+
+      // ---- the chain
+      {"exported-block-damaged", "block {height} is damaged: {detail}"},
+      {"exported-block-unlinked", "block {height} does not follow the one before it"},
+      {"exported-chain-short", "the blocks do not reach the tip, block {height}"},
+      {"transactions-unmined",
+       "{count#transaction} still waited for a block at the end, including {txid}, so a second "
+       "payment cannot be ruled out",
+       "Check that blocks are being mined and that the transaction's fee is high enough."},
+      {"hold-missing",
+       "blocks were not held from fault {fault} until {hold_blocks_s} s after its recovery"},
+      {"mined-during-hold",
+       "the chain grew by {count#block} during a hold: another program mines on this node",
+       "Stop the other miner, or set chain.hold_blocks_s to 0."},
+      {"watch-too-short",
+       "the run watched for {watched_ms} ms after the last recovery, but a payment may take "
+       "{paid_within_ms} ms (paid_within_s)",
+       "Run the experiment again and let it finish."},
+
+      // ---- faults and parts
+      {"no-fault-injected", "no fault was injected",
+       "Add a fault under `faults` in the experiment file."},
+      {"fault-did-not-happen", "{signal} to {victim} at {point} did not happen: {causes}"},
+      {"reason-recorded", "{why}"},
+      {"reason-not-recorded", "no reason is recorded"},
+      {"point-never-occurred", "{point} never occurred[; these points did: {observed}]",
+       "Use one of the points that occurred, or point the service at the tap's `listen` address."},
+      {"point-too-rare",
+       "{point} occurred {count#time} in the run; fault {fault} waited for occurrence "
+       "{occurrence}, counted from its start",
+       "Use a longer `duration_s` or a smaller `occurrence`."},
+      {"cell-not-separated",
+       "no new operation succeeded between the end of fault {fault} and the next fault or the end "
+       "of the run",
+       "Read the service's log to see why it did not work after that fault."},
+      {"victim-not-paused", "its target did not pause and resume"},
+      {"victim-not-gone", "its target was not seen to exit"},
+      {"victim-gone-before", "its target exited before the signal was sent"},
+      {"moment-not-logged", "the tool's log does not show that it was {moment} at that time"},
+      {"loss-not-recorded", "its tap has no record of the loss"},
+      {"message-not-recorded", "no tap recorded the message that triggered it"},
+      {"hit-other-instance",
+       "the message came from another instance of the same program[, {sender}], which was not hit",
+       "Write `target: sender`, or `other_instance: true` if this is intended."},
+      {"sender-unknown", "it is not known whether the target sent the message",
+       "List every instance of the service under `parts`, and write `target: sender`."},
+      {"part-not-back", "the fault on {part} was not over after {away_ms} ms",
+       "A part did not recover, or a message was still delayed when the run ended. Read the part's "
+       "log; set returns_within_ms to make a slow recovery a failure."},
+      {"return-not-shown",
+       "{part} has no `http` or `command` readiness probe, and no request succeeded within its "
+       "objective of {objective_ms} ms[; the first one succeeded after {accepted_ms} ms]",
+       "Give the part `ready: {http: URL}` or `ready: {command: [...]}`."},
+
+      // ---- the run
+      {"run-not-ended", "events.ndjson ends before the run did"},
+      {"schedule-not-recorded", "no record says which schedule was followed"},
+      {"terms-differ", "the terms in {file} do not match the experiment"},
+      {"part-not-described", "{file} does not identify the process of {part}"},
+      {"tap-not-described", "{file} lacks the addresses of the tap {tap}"},
+
+      // ---- limits of a verdict
+      {"faults-not-injected", "these optional faults were not injected: {faults}",
+       "`why_not` in faults.ndjson has the reason for each."},
+      {"connections-not-affected",
+       "a network fault did not affect its victims' connections with {addresses}, because no "
+       "part runs there"},
+      {"crash-not-tested",
+       "the pods of {parts} were stopped gracefully and never crashed: use `signal: SIGKILL` to "
+       "test a crash"},
+      {"retries-not-observed",
+       "later retries were not observed: without `status` the run cannot tell whether the service "
+       "still has open orders",
+       "Add `status` under `payment`."},
+      {"blocks-not-held",
+       "blocks were not held around faults, so recovery with unconfirmed transactions was not "
+       "tested",
+       "Set chain.hold_blocks_s above 0."},
+      {"readiness-unproven",
+       "the recovery of {parts} is unproven: an open port or a running process does not show that "
+       "a part works",
+       "Give the part `ready: {http: URL}` or `ready: {command: [...]}`."},
+      {"sender-not-recorded",
+       "these records do not say which part sent the message that triggered a fault"},
+  };
+  return kTable;
+}
+
+}  // namespace roulette::chaos::workload::payments

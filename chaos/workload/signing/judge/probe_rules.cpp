@@ -1,0 +1,302 @@
+// The two invariants that need members to be absent: see signing_rules.h.
+//
+// Invariant: only a fresh digest is evidence, one that was first sent after the absences were
+// proven. The members could have worked on any earlier one before they went.
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+
+#include "chaos/base/stats/quantile.h"
+#include "chaos/judge/fault_proof.h"
+#include "chaos/workload/signing/judge/signing_rules.h"
+#include "common/base/strings.h"
+
+namespace roulette::chaos::workload::signing {
+namespace {
+
+std::vector<std::string> absent_until(const Stretch& stretch, std::int64_t t_us) {
+  std::vector<std::string> out;
+  for (const auto& [member, until_us] : stretch.absent) {
+    if (until_us >= t_us) out.push_back(member);
+  }
+  return out;
+}
+
+bool any_in(const Probe& probe, const std::vector<std::int64_t>& sorted_us) {
+  const auto next = std::ranges::lower_bound(sorted_us, probe.time.from);
+  return next != sorted_us.end() && *next <= probe.time.to;
+}
+
+// Each declared probe must have yielded evidence, at one of these times. A probe of all members has
+// several steps; one that had nothing to show (`idle_us`) is accepted if another step had evidence.
+void require_evidence(const std::vector<Probe>& probes,
+                      const std::vector<std::int64_t>& evidence_us,
+                      const std::vector<std::int64_t>& idle_us, const judge::Finding& why,
+                      judge::Findings& findings) {
+  for (const Probe& probe : probes) {
+    const bool rule_showed = std::ranges::any_of(probes, [&](const Probe& step) {
+      return step.rule == probe.rule && any_in(step, evidence_us);
+    });
+    if (findings.failed() || any_in(probe, evidence_us) || (rule_showed && any_in(probe, idle_us)))
+      continue;
+    findings.inconclusive(
+        judge::Finding("probe-without-evidence", {{"fault", probe.fault_id}}).because(why));
+  }
+}
+
+// ---- threshold-enforced ----
+
+// Until when the same n-t+1 members stay absent; nothing if there are fewer. Members that are
+// absent one after the other could each contribute a share.
+std::optional<std::int64_t> below_threshold_until(const SigningHistory& history,
+                                                  const Stretch& stretch) {
+  const QuorumPlan& quorum = history.plan().quorum;
+  const std::size_t spare = quorum.parts.size() - quorum.threshold;
+  if (stretch.absent.size() <= spare) return std::nullopt;
+  std::vector<std::int64_t> ends_us;
+  for (const auto& [member, until_us] : stretch.absent) ends_us.push_back(until_us);
+  std::ranges::sort(ends_us, std::greater{});
+  return std::min(ends_us[spare], history.end_us);
+}
+
+// A gateway's 502 or 504 and a driver's `unknown` may only mean that the member they asked is dead.
+bool is_own_answer(const SignRequest& request) {
+  return request.told == "refused" ||
+         (request.status != 0 && request.status != 502 && request.status != 504);
+}
+
+// The endpoints at which the signer had its chance: it answered, or had enough time to.
+std::set<std::string> declined_at(const SigningJudgement& judged, const Digest& digest,
+                                  std::int64_t until_us, std::int64_t enough_us) {
+  std::set<std::string> out;
+  for (const std::size_t number : digest.requests) {
+    const SignRequest& request = judged.history.requests[number];
+    if (!reached_signer(judged, request, until_us)) continue;
+    if ((is_own_answer(request) && request.answered_us < until_us) ||
+        std::min(request.answered_us, until_us) - request.invoked_us >= enough_us)
+      out.insert(request.coordinator);
+  }
+  return out;
+}
+
+void report_below_threshold(SigningJudgement& judged, judge::Findings& findings,
+                            const Digest& digest, const std::vector<std::string>& absent) {
+  const SigningHistory& history = judged.history;
+  const QuorumPlan& quorum = history.plan().quorum;
+  const judge::Finding found("signed-below-threshold",
+                             {{"digest", digest.hex},
+                              {"absent", absent},
+                              {"left", quorum.parts.size() - absent.size()},
+                              {"threshold", quorum.threshold},
+                              {"at", history.ref(history.requests[*digest.signed_by].answer_at)}});
+  judged.violated(findings, {found,
+                             "threshold",
+                             "signed without " + joined(absent, ", "),
+                             digest.requests,
+                             {digest.sent_us, digest.until_us}});
+}
+
+// ---- member-rejoins ----
+
+// Exactly t members are up, and the others are proven absent: a signature needs each of them.
+bool needs_everyone(const QuorumPlan& quorum, const Stretch& stretch) {
+  return stretch.others_down.empty() && stretch.absent.size() == stretch.down.size() &&
+         quorum.parts.size() - stretch.down.size() == quorum.threshold;
+}
+
+bool member_returned(const SigningHistory& history, const judge::FaultRecord& fault) {
+  return fault.counts() && takes_part_down(fault) && fault.ready_us &&
+         is_member(history.plan().quorum, history.part_of(fault.victim));
+}
+
+// The faults from which the members that are up have returned, since each was last started.
+std::vector<const judge::FaultRecord*> returns_before(const SigningHistory& history,
+                                                      const Stretch& stretch) {
+  std::vector<const judge::FaultRecord*> out;
+  std::map<std::string, std::int64_t> killed_us;
+  for (const judge::FaultRecord& fault : history.faults) {
+    if (!member_returned(history, fault) || stretch.down.contains(history.part_of(fault.victim)) ||
+        *fault.ready_us > stretch.time.from)
+      continue;
+    out.push_back(&fault);
+    std::int64_t& last_us = killed_us[history.part_of(fault.victim)];
+    if (!judge::keeps_running(fault)) last_us = std::max(last_us, fault.sent_us);
+  }
+  std::erase_if(out, [&](const judge::FaultRecord* one) {
+    return one->sent_us < killed_us[history.part_of(one->victim)];
+  });
+  return out;
+}
+
+// How long fresh digests waited within the stretch, from the first request that reached anybody.
+judge::Interval waited_in(const SigningJudgement& judged, const judge::Interval& time) {
+  const SigningHistory& history = judged.history;
+  judge::Interval out{time.to, time.from};
+  for (const Digest* digest : history.first_sent_in(time)) {
+    for (const std::size_t number : digest->requests) {
+      const SignRequest& request = history.requests[number];
+      if (!reached_signer(judged, request, time.to)) continue;
+      out.from = std::min(out.from, request.invoked_us);
+      out.to = std::max(out.to, std::min(request.answered_us, time.to));
+    }
+  }
+  return out;
+}
+
+// Returns whether the stretch showed that a member did not rejoin. In a probe, such a member then
+// counts as down, so that the outage which the probe provoked is reported once.
+bool blame(SigningJudgement& judged, judge::Findings& findings, Stretch& stretch,
+           const std::vector<const judge::FaultRecord*>& returned) {
+  const SigningHistory& history = judged.history;
+  const judge::Interval waited = waited_in(judged, stretch.time);
+  const std::int64_t waited_us = waited.to - waited.from - paused_us(history.events, waited);
+  std::vector<std::string> suspects;
+  std::int64_t since_us = judge::kForever;
+  for (const judge::FaultRecord* fault : returned) {
+    if (judged.rejoined_us.contains(fault)) continue;
+    if (std::ranges::count(suspects, history.part_of(fault->victim)) == 0)
+      suspects.push_back(history.part_of(fault->victim));
+    since_us = std::min(since_us, fault->sent_us);
+  }
+  if (suspects.empty() || waited_us <= history.outage_limit_us()) return false;
+  if (const std::optional<judge::Finding> doubt = outage_doubt(history, waited, waited_us)) {
+    findings.inconclusive(*doubt);
+    return false;
+  }
+  const Digest& first = *history.first_sent_in(stretch.time).front();
+  findings.checked();
+  judged.violated(findings,
+                  {judge::Finding("member-did-not-rejoin", {{"members", suspects},
+                                                            {"absent", absent_until(stretch, 0)},
+                                                            {"waited_ms", waited_us / 1000},
+                                                            {"at", history.ref(first.at)}}),
+                   joined(suspects, ", "),
+                   "ready again, but no signature when it was needed",
+                   first.requests,
+                   {since_us, stretch.time.to - 1}});
+  for (const Probe& probe : fired_probes(history, "member-rejoins")) {
+    if (probe.time.contains(stretch.time.from, stretch.time.to))
+      stretch.down.insert(suspects.begin(), suspects.end());
+  }
+  return true;
+}
+
+void report_unproven_returns(const SigningJudgement& judged) {
+  std::set<std::string> members;
+  for (const judge::FaultRecord& fault : judged.history.faults) {
+    if (member_returned(judged.history, fault) && !judged.rejoined_us.contains(&fault))
+      members.insert(judged.history.part_of(fault.victim));
+  }
+  if (members.empty()) return;
+  judged.limit(judge::Finding(
+      "rejoin-not-shown", {{"members", std::vector<std::string>(members.begin(), members.end())}}));
+}
+
+}  // namespace
+
+bool reached_signer(const SigningJudgement& judged, const SignRequest& request,
+                    std::int64_t until_us) {
+  if (request.not_sent || request.get() || request.invoked_us >= until_us) return false;
+  const auto members = judged.history.endpoint_members.find(request.coordinator);
+  const auto stretch = std::ranges::partition_point(
+      judged.timeline, [&](const Stretch& one) { return one.time.to <= request.invoked_us; });
+  if (members == judged.history.endpoint_members.end() || stretch == judged.timeline.end())
+    return true;
+  return std::ranges::none_of(
+      members->second, [&](const std::string& member) { return stretch->down.contains(member); });
+}
+
+std::int64_t time_to_sign_us(const SigningHistory& history) {
+  std::vector<std::int64_t> times_us;
+  for (const SignRequest& request : history.requests) {
+    if (request.valid) times_us.push_back(request.answered_us - request.invoked_us);
+  }
+  return times_us.empty() ? judge::kForever : 2 * stats::quantile(times_us, 0.5);
+}
+
+std::vector<Probe> fired_probes(const judge::RunRecords& records, const std::string& name) {
+  std::vector<Probe> out;
+  for (const judge::FaultRecord& fault : records.faults) {
+    if (!fault.fired || fault.probe != name) continue;
+    const judge::Interval time{fault.sent_us, fault.ready_us.value_or(judge::kForever)};
+    const auto known = std::ranges::find(out, fault.fault_id, &Probe::fault_id);
+    if (known == out.end())
+      out.push_back({fault.fault_id, fault.rule, time});
+    else
+      known->time = {std::min(known->time.from, time.from), std::max(known->time.to, time.to)};
+  }
+  return out;
+}
+
+void threshold_enforced(SigningJudgement& judged, judge::Findings& findings) {
+  const SigningHistory& history = judged.history;
+  const std::int64_t enough_us = time_to_sign_us(history);
+  std::vector<std::int64_t> evidence_us, at_member_us;
+  std::int64_t longest_us = 0;
+  const std::vector<std::string>& members = history.plan().quorum.parts;
+  std::vector<std::string> never_left = members;
+  const auto is_members = [&](const std::string& endpoint) {
+    return history.endpoint_members.contains(endpoint);
+  };
+  for (const Stretch& stretch : judged.timeline) {
+    const auto until_us = below_threshold_until(history, stretch);
+    if (!until_us) continue;
+    for (const Digest* digest : history.first_sent_in(stretch.time)) {
+      const std::set<std::string> endpoints = declined_at(judged, *digest, *until_us, enough_us);
+      if (digest->signed_by && digest->until_us < *until_us)
+        report_below_threshold(judged, findings, *digest, absent_until(stretch, *until_us));
+      else if (endpoints.empty() || !stretch.others_down.empty() ||  // a relay may be the reason
+               stretch.down.size() == members.size())
+        continue;
+      std::erase_if(never_left,
+                    [&](const std::string& one) { return !stretch.down.contains(one); });
+      if (std::ranges::any_of(endpoints, is_members)) at_member_us.push_back(digest->sent_us);
+      findings.checked();
+      evidence_us.push_back(digest->sent_us);
+      longest_us = std::max(longest_us, *until_us - digest->sent_us);
+    }
+  }
+  const std::vector<Probe> probes = fired_probes(history, "threshold-enforced");
+  require_evidence(probes, evidence_us, {}, judge::Finding("nothing-fresh-reached-signer"),
+                   findings);
+  if (!findings.failed()) check_signed_with_quorum(judged, findings);
+  if (evidence_us.empty()) return findings.not_exercised({"never-below-threshold"});
+  judged.limit(judge::Finding("threshold-watched", {{"watched_ms", longest_us / 1000}}));
+  if (!findings.failed() && !never_left.empty())
+    judged.limit(judge::Finding("threshold-members-untested", {{"members", never_left}}));
+  const auto asked_member = [&](const Probe& probe) { return any_in(probe, at_member_us); };
+  if (!findings.failed() && (at_member_us.empty() || !std::ranges::all_of(probes, asked_member)))
+    judged.limit(judge::Finding("threshold-endpoint-unknown"));
+}
+
+void member_rejoins(SigningJudgement& judged, judge::Findings& findings) {
+  const SigningHistory& history = judged.history;
+  std::vector<std::int64_t> evidence_us, idle_us;
+  for (Stretch& stretch : judged.timeline) {
+    if (!needs_everyone(history.plan().quorum, stretch)) continue;
+    const auto returned = returns_before(history, stretch);
+    // A member that was only paused need not have connected again, but it can be blamed.
+    const bool restarted = std::ranges::any_of(
+        returned, [](const judge::FaultRecord* fault) { return !judge::pauses_victim(*fault); });
+    const std::int64_t signed_us =
+        history.next_signature_us(stretch.time.from).value_or(judge::kForever);
+    bool shown = restarted;
+    if (signed_us < stretch.time.to) {
+      for (const judge::FaultRecord* fault : returned) {
+        if (judged.rejoined_us.emplace(fault, signed_us).second) findings.checked();
+      }
+    } else {
+      shown = blame(judged, findings, stretch, returned);
+    }
+    if (shown) evidence_us.push_back(stretch.time.from);
+    if (!restarted) idle_us.push_back(stretch.time.from);
+  }
+  require_evidence(fired_probes(history, "member-rejoins"), evidence_us, idle_us,
+                   judge::Finding("no-returned-member-needed"), findings);
+  if (evidence_us.empty()) findings.not_exercised({"rejoin-not-probed"});
+  report_unproven_returns(judged);
+}
+
+}  // namespace roulette::chaos::workload::signing

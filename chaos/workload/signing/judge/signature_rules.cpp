@@ -1,0 +1,198 @@
+// What the signatures themselves must satisfy: see signing_rules.h.
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "chaos/judge/fault_proof.h"
+#include "chaos/judge/verdict_summary.h"
+#include "chaos/workload/signing/judge/signing_rules.h"
+
+namespace roulette::chaos::workload::signing {
+namespace {
+
+constexpr std::size_t kScalarDigits = 64, kPointDigits = 66;
+
+judge::Interval between(const SignRequest& first, const SignRequest& second) {
+  return {std::min(first.invoked_us, second.invoked_us),
+          std::max(first.answered_us, second.answered_us)};
+}
+
+// R and -R come from the nonces k and -k, and are one nonce. BIP 340 and ECDSA give only x. Ed25519
+// gives y, and the sign of x in the highest bit (RFC 8032, 5.1.2).
+std::string nonce_of(const SigningPlan& plan, const std::string& signature) {
+  Bytes nonce = from_hex(signature.substr(0, kScalarDigits)).value_or(Bytes(1));
+  if (plan.scheme == "ed25519") nonce.back() &= 0x7fU;
+  return to_hex(nonce);
+}
+
+// One or two compressed points, likewise without their signs. Anything else is compared as it is.
+std::set<std::string> nonces_in(const std::vector<std::string>& commitments) {
+  std::set<std::string> out;
+  for (const std::string& text : commitments) {
+    if (text.size() != kPointDigits && text.size() != 2 * kPointDigits) {
+      out.insert(text);
+      continue;
+    }
+    for (std::size_t at = 0; at < text.size(); at += kPointDigits)
+      out.insert(text.substr(at + 2, kScalarDigits));
+  }
+  return out;
+}
+
+// The same digest and R is a retry, also with -s instead of s (ECDSA).
+bool same_signing(const SignRequest& a, const SignRequest& b) {
+  return a.digest == b.digest &&
+         a.signature.compare(0, kScalarDigits, b.signature, 0, kScalarDigits) == 0;
+}
+
+// In FROST and MuSig2, R depends on the message, so a member's reused nonce gives a new R.
+bool signatures_show_nonces(const SigningPlan& plan) {
+  if (plan.protocol.empty()) return plan.quorum.parts.size() == 1;
+  return plan.protocol == "single" || plan.protocol == "threshold-ecdsa";
+}
+
+class NonceUses {
+ public:
+  NonceUses(SigningJudgement& judged, judge::Findings& findings)
+      : judged_(judged), findings_(findings) {}
+
+  // True if it is a violation.
+  bool note(const std::string& nonce, std::size_t number, const char* code) {
+    const SigningHistory& history = judged_.history;
+    const std::size_t earlier = first_.emplace(nonce, number).first->second;
+    const SignRequest &first = history.requests[earlier], &again = history.requests[number];
+    if (same_signing(first, again)) return false;
+    const judge::Finding found(code, {{"nonce", nonce},
+                                      {"digest", history.digests[again.digest].hex},
+                                      {"first_digest", history.digests[first.digest].hex},
+                                      {"first", history.ref(first.answer_at)},
+                                      {"at", history.ref(again.answer_at)}});
+    judged_.violated(findings_, {found,
+                                 "nonce " + judge::short_hash(nonce),
+                                 "used for two different signatures",
+                                 {earlier, number},
+                                 between(first, again)});
+    return true;
+  }
+
+ private:
+  SigningJudgement& judged_;
+  judge::Findings& findings_;
+  std::map<std::string, std::size_t> first_;  // the request that it was first seen in
+};
+
+bool kills_member(const SigningHistory& history, const judge::FaultRecord& fault) {
+  return fault.counts() && takes_part_down(fault) && !judge::keeps_running(fault) &&
+         is_member(history.plan().quorum, fault.victim);
+}
+
+bool refused_after_kill(const SigningHistory& history, const Digest& signed_first,
+                        const SignRequest& refusal) {
+  return std::ranges::any_of(history.faults, [&](const judge::FaultRecord& fault) {
+    return kills_member(history, fault) && signed_first.sent_us <= fault.sent_us &&
+           refusal.answered_us >= fault.reaped_us.value_or(judge::kForever);
+  });
+}
+
+}  // namespace
+
+void signature_valid(SigningJudgement& judged, judge::Findings& findings) {
+  const SigningHistory& history = judged.history;
+  std::map<std::string, const SignRequest*> valid;  // by signature
+  for (const SignRequest& request : history.requests) {
+    if (request.valid) valid.emplace(request.signature, &request);
+  }
+  for (std::size_t number = 0; number < history.requests.size(); ++number) {
+    const SignRequest& request = history.requests[number];
+    const bool success = request.told == "accepted" && !request.get();
+    if (!success && request.signature.empty() && request.undecodable.empty()) continue;
+    findings.checked();
+    if (request.valid) continue;
+    const std::string& digest = history.digests[request.digest].hex;
+    const bool missing = request.signature.empty();
+    judge::Finding found = missing
+                               ? judge::Finding("signature-missing",
+                                                {{"digest", digest}, {"text", request.undecodable}})
+                               : judge::Finding("signature-does-not-verify", {{"digest", digest}});
+    found.records["at"] = history.ref(request.answer_at);
+    if (const auto other = valid.find(request.signature); other != valid.end())
+      found.records["other"] = history.ref(other->second->answer_at);
+    judged.violated(findings, {found,
+                               "digest " + judge::short_hash(digest),
+                               missing ? "a success without a signature" : "an invalid signature",
+                               {number},
+                               between(request, request)});
+  }
+}
+
+void nonce_unique(SigningJudgement& judged, judge::Findings& findings) {
+  const SigningHistory& history = judged.history;
+  const SigningPlan& plan = history.plan();
+  NonceUses in_signatures(judged, findings), in_commitments(judged, findings);
+  std::set<std::size_t> digests;
+  bool all_committed = true;
+  for (std::size_t number = 0; number < history.requests.size(); ++number) {
+    const SignRequest& request = history.requests[number];
+    // An invalid signature reveals nothing, and an aborted round may offer its commitments again.
+    if (!request.valid) continue;
+    digests.insert(request.digest);
+    all_committed = all_committed && !request.commitments.empty();
+    bool reused =
+        in_signatures.note(nonce_of(plan, request.signature), number, "signing-nonce-reused");
+    for (const std::string& nonce : nonces_in(request.commitments))
+      reused = reused || in_commitments.note(nonce, number, "commitment-reused");
+    findings.checked();
+  }
+  if (digests.size() < 2) return findings.inconclusive({"too-few-signatures"});
+  if (all_committed) return judged.limit(judge::Finding("commitments-trusted"));
+  if (!signatures_show_nonces(plan)) {
+    findings.not_exercised({"nonces-not-observable", {{"protocol", plan.protocol}}});
+    return judged.limit(judge::Finding("member-nonces-unseen"));
+  }
+  if (plan.protocol == "threshold-ecdsa") judged.limit(judge::Finding("member-nonces-unseen"));
+}
+
+void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings) {
+  const SigningHistory& history = judged.history;
+  std::map<std::int64_t, const Digest*> first_signed;
+  for (const Digest* digest : history.wanted) {
+    if (!digest->slot || !digest->signed_by) continue;
+    const Digest* first = first_signed.emplace(*digest->slot, digest).first->second;
+    if (first == digest) continue;
+    const SignRequest &one = history.requests[*first->signed_by],
+                      &other = history.requests[*digest->signed_by];
+    findings.checked();
+    judged.violated(findings,
+                    {judge::Finding("slot-signed-twice", {{"slot", *digest->slot},
+                                                          {"digest", digest->hex},
+                                                          {"first_digest", first->hex},
+                                                          {"first", history.ref(one.answer_at)},
+                                                          {"at", history.ref(other.answer_at)}}),
+                     "slot " + std::to_string(*digest->slot),
+                     "signed for two different digests",
+                     {*first->signed_by, *digest->signed_by},
+                     between(one, other)});
+  }
+  if (!history.plan().conflicting_slots) return findings.not_exercised({"slots-not-contested"});
+  bool contested = false, across_kill = false;
+  for (const SignRequest& request : history.requests) {
+    const Digest& digest = history.digests[request.digest];
+    if (request.told != "refused" || !digest.refused || !digest.slot) continue;
+    const auto first = first_signed.find(*digest.slot);
+    if (first == first_signed.end()) continue;
+    findings.checked();
+    contested = true;
+    across_kill = across_kill || refused_after_kill(history, *first->second, request);
+  }
+  const bool killed = std::ranges::any_of(history.faults, [&](const judge::FaultRecord& fault) {
+    return kills_member(history, fault);
+  });
+  if (findings.failed()) return;
+  if (!contested) return findings.inconclusive({"no-conflict-refused"});
+  if (killed && history.plan().quorum.parts.size() > 1)
+    judged.limit(judge::Finding("slot-memory-shared"));
+  if (killed && !across_kill) findings.inconclusive({"no-conflict-across-kill"});
+}
+
+}  // namespace roulette::chaos::workload::signing

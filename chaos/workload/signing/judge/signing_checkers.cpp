@@ -1,0 +1,187 @@
+// The list of checkers for a user's own signer: see signing_records.h and signing_rules.h.
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include "chaos/judge/client_proof.h"
+#include "chaos/judge/own_system.h"
+#include "chaos/workload/signing/judge/signing_rules.h"
+#include "common/base/strings.h"
+
+namespace roulette::chaos::workload::signing {
+namespace {
+
+void parts_return(SigningJudgement& judged, judge::Findings& findings) {
+  const SigningHistory& history = judged.history;
+  for (const payments::Absence& absence : judge::absences_of(history)) {
+    findings.checked();
+    const std::int64_t back_us = absence.back_us.value_or(history.end_us);
+    if (const auto late = payments::overdue(absence, history.end_us)) {
+      judged.violated(findings,
+                      {*late, absence.part, "not back in time", {}, {absence.gone_us, back_us}});
+    } else if (!absence.back_us) {
+      findings.inconclusive(
+          {"part-not-back",
+           {{"part", absence.part}, {"away_ms", (back_us - absence.gone_us) / 1000}}});
+    }
+  }
+  const auto signed_from = [&](std::int64_t t_us) { return history.next_signature_us(t_us); };
+  for (const judge::Finding& doubt : judge::return_doubts(history, signed_from))
+    findings.inconclusive(doubt);
+  if (judge::absences_of(history).empty()) findings.not_exercised({"no-part-restarted"});
+  judge::note_return_objectives(history, judged.out.verdict);
+}
+
+struct Rule {
+  const char* id;
+  void (*check)(SigningJudgement&, judge::Findings&);
+  const char* harm;  // what a violation means, for the summary
+};
+// member-rejoins precedes quorum-continuity, which needs to know who did not rejoin.
+constexpr Rule kRules[] = {
+    {"signature-valid", signature_valid, "reported success without a valid signature"},
+    {"nonce-unique", nonce_unique, "used a nonce twice, which can reveal its key"},
+    {"threshold-enforced", threshold_enforced, "signed with fewer members than its threshold"},
+    {"member-rejoins", member_rejoins, "could not sign with a member that had returned"},
+    {"quorum-continuity", quorum_continuity, "stopped signing although a quorum was up"},
+    {"one-signature-per-slot", one_signature_per_slot, "signed two digests for one slot"},
+    {"parts-return", parts_return, "had a part that was not back in time"}};
+
+// Those that must pass. Any other may go unexercised, but a doubt about it still prevents a pass.
+std::vector<std::string> required_invariants(const experiment::Experiment& experiment) {
+  std::vector<std::string> out{"signature-valid", "quorum-continuity"};
+  // An optional probe that was injected and yielded no evidence is such a doubt.
+  const bool optional = experiment.sequence && experiment.sequence->optional;
+  for (const experiment::FaultRule& rule : experiment.faults) {
+    if (!optional && !rule.probe.empty() && std::ranges::count(out, rule.probe) == 0)
+      out.push_back(rule.probe);
+  }
+  if (experiment.system->signing->conflicting_slots) out.emplace_back("one-signature-per-slot");
+  return out;
+}
+
+void apply_rules(SigningJudgement& judged) {
+  const SigningHistory& history = judged.history;
+  judge::Verdict& verdict = judged.out.verdict;
+  const std::vector<std::string> required = required_invariants(history.experiment);
+  std::vector<std::string> harms;
+  for (const Rule& rule : kRules) {
+    judge::Findings findings(history, rule.id);
+    rule.check(judged, findings);
+    const judge::InvariantResult& result = verdict.invariants.emplace_back(findings.result());
+    if (result.status == judge::InvariantStatus::Fail) harms.emplace_back(rule.harm);
+    if (result.status != judge::InvariantStatus::Inconclusive ||
+        std::ranges::count(required, rule.id) > 0)
+      continue;
+    judge::Finding open("required-inconclusive");
+    open.invariant = rule.id;
+    open.causes = result.notes;
+    judged.out.doubt(judge::Topic::Invariants, std::move(open));
+  }
+  if (!harms.empty()) verdict.harm = "The signer " + joined(harms, "; it ");
+}
+
+// Where nothing was ever signed, that is what to look at first.
+judge::Finding nothing_signed(const SigningHistory& history) {
+  std::vector<const judge::ClientRequest*> requests;
+  for (const SignRequest& request : history.requests) requests.push_back(&request);
+  judge::Finding out("nothing-signed");
+  out.causes = judge::answers_by_status(requests);
+  return out;
+}
+
+void count_digests(const SigningJudgement& judged) {
+  judge::Verdict& verdict = judged.out.verdict;
+  for (const Digest* digest : judged.history.wanted) {
+    if (digest->purpose == "conflict" || digest->replaced) continue;
+    ++verdict.load_requested;
+    if (digest->signed_by)
+      ++verdict.load_settled;
+    else
+      ++(digest->refused ? verdict.load_rejected : verdict.load_indeterminate);
+  }
+  verdict.load_acknowledged = verdict.load_settled;
+  const std::uint64_t left = verdict.load_requested - verdict.load_settled;
+  judged.out.outcome = counted(verdict.load_requested, "signing request") + ": " +
+                       std::to_string(verdict.load_settled) + " signed and verified";
+  if (left > 0) {
+    judged.out.outcome += ", " + std::to_string(left) + " not signed";
+    judged.limit(
+        judge::Finding("digests-unsigned", {{"count", left}, {"of", verdict.load_requested}}));
+  }
+  if (verdict.load_settled == 0)
+    judged.out.doubt(judge::Topic::Invariants, nothing_signed(judged.history));
+}
+
+// A part that came back after the last fresh digest may have broken the group unseen.
+void note_unwatched_return(const SigningJudgement& judged) {
+  const SigningHistory& history = judged.history;
+  for (const judge::FaultRecord& fault : history.faults) {
+    if (!takes_part_down(fault) || !fault.ready_us || history.next_signature_us(*fault.ready_us))
+      continue;
+    return judged.limit(
+        judge::Finding("return-not-watched", {{"part", fault.victim}, {"fault", fault.fault_id}}));
+  }
+}
+
+// A line that is missing or damaged could have said anything, so nothing is concluded.
+void leave_open(const SigningHistory& history, const judge::Source& damaged,
+                judge::Assessment& out) {
+  for (const Rule& rule : kRules) {
+    judge::Findings findings(history, rule.id);
+    findings.inconclusive(damaged.first_defect());
+    out.verdict.invariants.push_back(findings.result());
+  }
+  out.outcome = "the records are incomplete";
+}
+
+void check_signing(const SigningHistory& history, judge::Assessment& out) {
+  judge::Verdict& verdict = out.verdict;
+  verdict.coverage.chain.used = false;
+  verdict.coverage.points_observed = judge::observed_points(history);
+  out.recovery_measured = true;
+  const auto damaged = std::ranges::find(history.sources, false, &judge::Source::whole);
+  if (damaged != history.sources.end()) return leave_open(history, *damaged, out);
+  SigningJudgement judged{history, out, quorum_timeline(history), signing_outages(history)};
+  count_digests(judged);
+  apply_rules(judged);
+  for (const judge::Finding& doubt : judge::point_doubts(history))
+    out.doubt(judge::Topic::Faults, doubt);
+  const auto signed_from = [&](std::int64_t t_us) { return history.next_signature_us(t_us); };
+  if (const auto doubt = judge::separation_doubt(history, signed_from))
+    out.doubt(judge::Topic::Faults, *doubt);
+  check_latency_objective(judged);
+  check_load(judged);
+  note_unwatched_return(judged);
+  measure_signing(judged);
+  verdict.stories = signing_stories(judged);
+  out.watched_until_us = history.end_us;
+}
+
+}  // namespace
+
+void SigningJudgement::violated(judge::Findings& findings, Incident incident) {
+  findings.violation(incident.finding);
+  const auto same = [&](const Incident& one) { return one.finding.code == incident.finding.code; };
+  constexpr std::ptrdiff_t kTimelinesPerCode = 3;
+  if (std::ranges::count_if(incidents, same) < kTimelinesPerCode)
+    incidents.push_back(std::move(incident));
+}
+
+judge::CheckerList signing_checkers(const experiment::Experiment& experiment) {
+  const auto history = std::make_shared<SigningHistory>();
+  history->experiment = experiment;
+  judge::CheckerList list = judge::own_system_list(
+      history, {[history](const std::string& run_dir) { read_signing_run(run_dir, *history); },
+                [history](judge::Assessment& out) { check_signing(*history, out); },
+                [history](judge::Details& details) { describe_signing(*history, details); }});
+  judge::prove_client_faults(list, history->requests);
+  list.required = required_invariants(experiment);
+  list.format = {.floor_code = "floor-signed"};
+  list.labels = signing_labels(*experiment.system);
+  return list;
+}
+
+}  // namespace roulette::chaos::workload::signing

@@ -1,0 +1,175 @@
+// Reads a signing run and verifies its signatures: see signing_records.h.
+#include "chaos/workload/signing/judge/signing_records.h"
+
+#include <algorithm>
+#include <set>
+#include <sstream>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/base/signature/public_key.h"
+#include "chaos/base/signature/test_digest.h"
+#include "chaos/judge/own_system.h"
+#include "chaos/judge/record_reader.h"
+#include "common/base/assert.h"
+#include "common/base/strings.h"
+
+namespace roulette::chaos::workload::signing {
+namespace {
+
+class SigningReader final : public judge::ClientReader {
+ public:
+  explicit SigningReader(SigningHistory& history) : history_(history) {}
+
+ private:
+  void take_key(judge::Fields& fields, const std::string& key) override {
+    Digest digest;
+    digest.at = fields.at();
+    digest.hex = fields.hex("digest", 32);
+    digest.purpose = fields.text_or_empty("purpose");
+    digest.slot = fields.maybe_integer("slot");
+    const std::string preimage = fields.text("preimage");
+    const std::string replaces = fields.text_or_empty("replaces");
+    if (!fields.good()) return;
+    static const std::set<std::string> kPurposes{"", "first", "heartbeat", "conflict"};
+    if (!kPurposes.contains(digest.purpose))
+      return fields.fail("unknown purpose '" + digest.purpose + "'");
+    if (to_hex(signature::test_digest(preimage)) != digest.hex)
+      return fields.fail("the digest is not the tagged hash of its preimage");
+    if (!replaces.empty() && !by_key_.contains(replaces))
+      return fields.fail("key " + key + " replaces an unknown key");
+    // Otherwise a stored signature could pass for a new one.
+    if (!used_.insert(digest.hex).second) return fields.fail("the digest was used before");
+    if (!replaces.empty()) history_.digests[by_key_.at(replaces)].replaced = true;
+    by_key_.emplace(key, history_.digests.size());
+    history_.digests.push_back(std::move(digest));
+  }
+
+  void take_request(judge::Fields& fields, const judge::ClientRequest& sent) override {
+    SignRequest out;
+    static_cast<judge::ClientRequest&>(out) = sent;
+    out.digest = by_key_.at(sent.key);
+    Digest& digest = history_.digests[out.digest];
+    if (!sent.get() &&
+        (fields.text("digest") != digest.hex || fields.maybe_integer("slot") != digest.slot))
+      fields.fail("the request has another digest or slot than its key");
+    if (!history_.requests.empty() && sent.invoked_us < history_.requests.back().invoked_us)
+      fields.fail("the requests are not in the order of time");
+    if (!fields.good()) return;
+    digest.requests.push_back(history_.requests.size());
+    history_.requests.push_back(std::move(out));
+  }
+
+  judge::ClientRequest& request(std::size_t number) override { return history_.requests[number]; }
+
+  void take_result(judge::Fields& fields, std::size_t number) override {
+    SignRequest& out = history_.requests[number];
+    if (out.told != "accepted" && out.told != "refused" && out.told != "unknown")
+      fields.fail("field 'told' is not accepted, refused or unknown");
+    if (fields.integer("t_us") < out.invoked_us) fields.fail("the answer precedes its request");
+    out.signature = fields.hex_or_empty("signature", 64);
+    out.undecodable = fields.text_or_empty("undecodable");
+    std::istringstream list(lower_case(fields.text_or_empty("commitments")));
+    for (std::string one; std::getline(list, one, ',');) {
+      if (!one.empty()) out.commitments.push_back(one);
+    }
+  }
+
+  bool take_other(judge::Fields& fields, const std::string& type) override {
+    if (type == "skipped") take_skipped(fields);
+    if (type != "behind") return type == "skipped";
+    const LateTurns late{fields.integer("t_us"), fields.integer("longest_us"),
+                         fields.count("turns")};
+    // The other cause is the limit of requests in flight, which a slow signer uses up.
+    if (fields.text("cause") == "generator") judge::keep(fields, history_.late, late);
+    return true;
+  }
+
+  void take_skipped(judge::Fields& fields) {
+    const std::uint64_t turns = fields.count("turns");
+    const auto first = static_cast<std::int64_t>(fields.count("first_intended_us"));
+    const auto last = static_cast<std::int64_t>(fields.count("last_intended_us"));
+    if (turns > kMaxSkippedTurns - history_.skipped_us.size() || first < 0 || last < first)
+      fields.fail("too many skipped turns, or their times are not in order");
+    if (!fields.good()) return;
+    const auto count = static_cast<std::int64_t>(turns);
+    const std::int64_t step = (last - first) / std::max<std::int64_t>(1, count - 1);
+    for (std::int64_t i = 0; i < count; ++i) history_.skipped_us.push_back(first + i * step);
+  }
+
+  SigningHistory& history_;
+  scratch::Index<scratch::Text, std::size_t> by_key_;
+  scratch::Set<scratch::Text> used_;
+};
+
+void verify_signatures(SigningHistory& history) {
+  const SigningPlan& plan = history.plan();
+  const auto scheme = signature::scheme_named(plan.scheme);
+  ROULETTE_ASSERT(scheme.has_value());
+  const Result<signature::PublicKey> key = signature::PublicKey::parse(*scheme, plan.test_key);
+  ROULETTE_ASSERT(key.ok());  // the experiment was refused otherwise
+  for (SignRequest& request : history.requests) {
+    if (!request.answered) continue;
+    const auto digest = array_from_hex<32>(history.digests[request.digest].hex);
+    const auto given = array_from_hex<64>(request.signature);
+    request.valid = digest && given && key->verifies(*digest, *given);
+  }
+}
+
+void sum_up(const scratch::Stored<SignRequest>& requests, Digest& digest) {
+  digest.intended_us = requests[digest.requests.front()].intended_us;
+  digest.until_us = digest.sent_us = requests[digest.requests.front()].invoked_us;
+  for (const std::size_t number : digest.requests) {
+    const SignRequest& request = requests[number];
+    if (request.valid && (!digest.signed_by || request.answered_us < digest.until_us)) {
+      digest.signed_by = number;
+      digest.until_us = request.answered_us;
+      digest.refused = false;
+    } else if (!digest.signed_by && !request.get()) {
+      digest.until_us = std::max(digest.until_us, request.answered_us);
+      digest.refused = digest.refused || request.told == "refused";
+    }
+  }
+}
+
+}  // namespace
+
+std::span<const Digest* const> SigningHistory::first_sent_in(const judge::Interval& time) const {
+  const auto first = std::ranges::lower_bound(wanted, time.from, {}, &Digest::sent_us);
+  return {first, std::ranges::lower_bound(first, wanted.end(), time.to, {}, &Digest::sent_us)};
+}
+
+std::optional<std::int64_t> SigningHistory::next_signature_us(std::int64_t from_us) const {
+  std::optional<std::int64_t> out;
+  auto next = std::ranges::lower_bound(wanted, from_us, {}, &Digest::sent_us);
+  for (; next != wanted.end() && (*next)->sent_us < out.value_or(judge::kForever); ++next) {
+    if ((*next)->signed_by) out = std::min(out.value_or(judge::kForever), (*next)->until_us);
+  }
+  return out;
+}
+
+void read_signing_run(const std::string& run_dir, SigningHistory& history) {
+  SigningReader(history).read(run_dir, history);
+  judge::read_faults(run_dir, history);
+  judge::read_events(run_dir, history, history.events);
+  judge::read_taps(run_dir, history);
+  judge::read_part_records(run_dir, history);
+  verify_signatures(history);
+  const auto terms = nlohmann::json::parse(experiment::terms_json(*history.experiment.system));
+  history.endpoint_members = terms.value("endpoint_members", history.endpoint_members);
+  history.tap_members = terms.value("tap_members", history.tap_members);
+  history.replicated = terms.value("replicated", history.replicated);
+  std::int64_t last_us = 0;
+  for (Digest& digest : history.digests) {
+    if (digest.requests.empty()) continue;
+    sum_up(history.requests, digest);
+    last_us = std::max(last_us, digest.until_us);
+    if (digest.purpose != "conflict" || digest.signed_by) history.wanted.push_back(&digest);
+  }
+  std::ranges::stable_sort(history.wanted, {}, &Digest::sent_us);
+  // From `settle` on, the run restores every part, also one that was to stay down.
+  history.end_us = judge::phases_of(history.events).settle.value_or(last_us);
+}
+
+}  // namespace roulette::chaos::workload::signing

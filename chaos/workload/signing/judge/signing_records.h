@@ -1,0 +1,88 @@
+// The records of a run that asks a user's own signer for signatures, and its list of checkers.
+//
+// Invariant: a signature counts only if the judge itself verified it for its digest under the test
+// key. What the client or a driver made of an answer never makes a digest signed.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "chaos/experiment/system_plan.h"
+#include "chaos/judge/checker.h"
+#include "chaos/judge/client_record.h"
+#include "chaos/judge/wording.h"
+#include "chaos/workload/signing/signing_plan.h"
+
+namespace roulette::chaos::workload::signing {
+
+inline constexpr std::uint64_t kMaxSkippedTurns = 20'000'000;  // of one run
+
+struct SignRequest : judge::ClientRequest {
+  std::size_t digest = 0;                // index into SigningHistory::digests
+  std::string signature;                 // 64 bytes in hex; empty where the answer has none
+  std::string undecodable;               // what a success had instead
+  std::vector<std::string> commitments;  // to the members' nonces, where a driver reports them
+  bool valid = false;
+};
+
+// One digest, over all requests for it.
+struct Digest {
+  judge::At at;
+  std::string hex;
+  std::string purpose;  // empty for the load; "first", "heartbeat" or "conflict"
+  std::optional<std::int64_t> slot;
+  bool replaced = false;              // its slot was overtaken, and another digest took its place
+  std::vector<std::size_t> requests;  // indexes into SigningHistory::requests
+  // The rest is set if there is a request.
+  std::int64_t intended_us = 0, sent_us = 0;  // of the first request
+  std::int64_t until_us = 0;             // of the first valid signature, else of the last outcome
+  std::optional<std::size_t> signed_by;  // the request that got that signature
+  bool refused = false;                  // and never signed
+};
+
+// Turns of the load that the tool itself sent late.
+struct LateTurns {
+  std::int64_t t_us = 0, longest_us = 0;
+  std::uint64_t turns = 0;
+};
+
+struct SigningHistory : judge::RunRecords {
+  judge::Events events;
+  scratch::Stored<Digest> digests;
+  scratch::Stored<SignRequest> requests;  // in the order in which they were sent
+  // The digests that the signer was to sign, in the order of `sent_us`. A conflicting request for a
+  // slot is among them only if it was signed.
+  std::vector<const Digest*> wanted;
+  // The members that an endpoint is known to lead to. A proxy or a driver has no entry.
+  std::map<std::string, std::vector<std::string>> endpoint_members;
+  // A tap that carries the traffic of one member counts as that member.
+  std::map<std::string, std::string> tap_members;
+  [[nodiscard]] std::string part_of(const std::string& victim) const {
+    return tap_members.contains(victim) ? tap_members.at(victim) : victim;
+  }
+  std::vector<std::string> replicated;  // parts whose other pods have to take over
+  std::vector<LateTurns> late;
+  std::vector<std::int64_t> skipped_us;  // when the turns were due that were never sent
+  std::int64_t end_us = 0;               // when the run stopped watching
+
+  [[nodiscard]] const judge::Events& log() const override { return events; }
+  [[nodiscard]] const SigningPlan& plan() const { return *experiment.system->signing; }
+  [[nodiscard]] std::int64_t outage_limit_us() const {
+    return std::int64_t{plan().objectives.outage_ms} * 1000;
+  }
+  [[nodiscard]] std::span<const Digest* const> first_sent_in(const judge::Interval& time) const;
+  // When the first valid signature came for a digest that was first sent at `from_us` or later.
+  [[nodiscard]] std::optional<std::int64_t> next_signature_us(std::int64_t from_us) const;
+};
+
+void read_signing_run(const std::string& run_dir, SigningHistory& history);
+[[nodiscard]] judge::CheckerList signing_checkers(const experiment::Experiment& experiment);
+
+[[nodiscard]] std::span<const judge::Wording> signing_wording();
+
+}  // namespace roulette::chaos::workload::signing

@@ -1,0 +1,105 @@
+// The rules of a signing run (docs/SIGNING_INVARIANTS.md), and what they share.
+//
+// Invariant: they are applied only to complete records. tools/verify_bundle.py derives each status
+// again, so a change here needs the same change there, and a new version of the rules.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "chaos/workload/signing/judge/quorum_timeline.h"
+#include "chaos/workload/signing/judge/signing_records.h"
+
+namespace roulette::chaos::workload::signing {
+
+// A violation, with what its timeline is made of.
+struct Incident {
+  judge::Finding finding;
+  std::string subject, title;
+  std::vector<std::size_t> requests;  // indexes into SigningHistory::requests
+  judge::Interval faults;             // those that lasted into this time belong to it
+};
+
+// A time in which digests were requested, and none of them or of any later one was signed. An
+// answer for an earlier digest does not end it.
+struct SigningOutage {
+  judge::Interval time;
+  const Digest* first = nullptr;
+  bool open = false;  // no signature followed
+};
+
+struct SigningJudgement {
+  const SigningHistory& history;
+  judge::Assessment& out;
+  std::vector<Stretch> timeline;
+  std::vector<SigningOutage> outages;  // in the order of time; none lies within another
+  std::vector<Incident> incidents = {};
+  std::map<const judge::FaultRecord*, std::int64_t> rejoined_us =
+      {};  // when its victim was needed, and signed
+
+  // Includes every outage that ends after this time, and few others.
+  [[nodiscard]] std::span<const SigningOutage> outages_after(std::int64_t t_us) const;
+  void violated(judge::Findings& findings, Incident incident);
+  void limit(judge::Finding finding) const {
+    out.verdict.coverage.limits.push_back(std::move(finding));
+  }
+};
+
+// A declared probe, from its first signal until its last victim was ready again.
+struct Probe {
+  std::uint64_t fault_id = 0, rule = 0;
+  judge::Interval time;
+};
+
+// ---- signature_rules.cpp ----
+void signature_valid(SigningJudgement& judged, judge::Findings& findings);
+void nonce_unique(SigningJudgement& judged, judge::Findings& findings);
+void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings);
+
+// ---- continuity_rule.cpp ----
+[[nodiscard]] std::vector<SigningOutage> signing_outages(const SigningHistory& history);
+// Why an outage that is longer than the objective may be the tool's own doing; else nothing.
+[[nodiscard]] std::optional<judge::Finding> outage_doubt(const SigningHistory& history,
+                                                         const judge::Interval& time,
+                                                         std::int64_t length_us);
+void quorum_continuity(SigningJudgement& judged, judge::Findings& findings);
+
+// ---- cut_rules.cpp ----
+// A doubt if a digest was signed where the cuts had left fewer than t members.
+void check_signed_with_quorum(const SigningJudgement& judged, judge::Findings& findings);
+// A doubt if a cut excuses an outage although a quorum may have been reachable.
+void check_cuts_are_clear(const SigningJudgement& judged, judge::Findings& findings);
+
+// ---- probe_rules.cpp ----
+[[nodiscard]] std::vector<Probe> fired_probes(const judge::RunRecords& records,
+                                              const std::string& name);
+// Whether the request can have reached a running signer before `until_us`. A paused member, and a
+// tap in front of a dead one, accept connections too.
+[[nodiscard]] bool reached_signer(const SigningJudgement& judged, const SignRequest& request,
+                                  std::int64_t until_us);
+// Twice the median time of a successful request.
+[[nodiscard]] std::int64_t time_to_sign_us(const SigningHistory& history);
+void threshold_enforced(SigningJudgement& judged, judge::Findings& findings);
+void member_rejoins(SigningJudgement& judged, judge::Findings& findings);
+
+// ---- signing_figures.cpp ----
+// Each digest of the load from its intended start. One that was never signed counts until the end.
+[[nodiscard]] std::vector<judge::Wait> signing_waits(const SigningHistory& history);
+// 1 for each of them that was signed within a second, else 0.
+[[nodiscard]] std::vector<judge::Sample> prompt_signatures(const std::vector<judge::Wait>& waits);
+void measure_signing(const SigningJudgement& judged);
+void check_latency_objective(const SigningJudgement& judged);
+// Whether the load was dense and punctual enough to show an outage.
+void check_load(const SigningJudgement& judged);
+
+// ---- signing_display.cpp ----
+[[nodiscard]] judge::Labels signing_labels(const experiment::SystemPlan& system);
+[[nodiscard]] std::vector<judge::PaymentStory> signing_stories(const SigningJudgement& judged);
+void describe_signing(const SigningHistory& history, judge::Details& details);
+
+}  // namespace roulette::chaos::workload::signing

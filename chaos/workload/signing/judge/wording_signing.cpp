@@ -1,0 +1,209 @@
+// Templates for the findings about signatures and signers. See wording.h.
+#include "chaos/judge/wording.h"
+
+namespace roulette::chaos::workload::signing {
+
+std::span<const judge::Wording> signing_wording() {
+  static constexpr judge::Wording kTable[] = {
+      // ---- violations
+      {"signature-does-not-verify",
+       "the signature for digest {digest} does not verify under the test key[; it is the valid "
+       "signature of another request ({other})]",
+       "Verify each signature against the requested digest before returning it, and never take a "
+       "stored result for another request."},
+      {"signature-missing",
+       "the signer reported success for digest {digest}, but returned no signature[: {text}]",
+       "Report success only together with a signature. If this response means an error, say so "
+       "with `accepted` or `unknown` in the experiment file."},
+      {"signing-nonce-reused",
+       "nonce {nonce} signed digest {digest}, and also digest {first_digest} ({first}). The two "
+       "signatures reveal the private key",
+       "Never restore nonces or the state of a random generator from disk. Keep nonces in memory "
+       "only, or let a single signer derive each one from its key and the message."},
+      {"commitment-reused",
+       "the nonce commitment {nonce} was used for a signature of digest {digest}, and for a "
+       "different signature of digest {first_digest} ({first}). This can reveal the member's share",
+       "Keep secret nonces in memory only, delete each one before its share is released, and never "
+       "restore them from disk."},
+      {"transaction-nonce-reused",
+       "input {input} and input {first_input} ({first}) have different signatures with the same "
+       "nonce {nonce}. Under one key, or related keys, that reveals the private key",
+       "Replace the wallet's keys. Never restore nonces or the state of a random generator from "
+       "disk; derive each nonce from the key and the message (RFC 6979, BIP 340)."},
+      {"signing-outage",
+       "no new digest was signed for {outage_ms} ms although a quorum was up; the objective is "
+       "{objective_ms} ms",
+       "Do not wait for a member that has failed: start another round with other members after a "
+       "short timeout, and reconnect to peers that restart."},
+      {"signing-never-resumed",
+       "signing stopped and never resumed: no new digest was signed in the last {outage_ms} ms "
+       "although a quorum was up; the objective is {objective_ms} ms",
+       "Reconnect to peers and relays that restart, and discard the sessions and nonces that you "
+       "hold for a member's earlier process. Report ready only when signing works."},
+      {"signed-below-threshold",
+       "digest {digest} was requested and signed while {absent} could not run. Members left: "
+       "{left}; threshold: {threshold}",
+       "Make sure that no process holds more than its own share, and remove any fallback to a full "
+       "key. Check also that `quorum` in the experiment file is correct."},
+      {"member-did-not-rejoin",
+       "nothing was signed for {waited_ms} ms when the quorum needed {members}, which had returned "
+       "and reported ready[, because {absent} could not run]",
+       "Make a restarted member reconnect and exchange new nonces, and make its peers discard what "
+       "they hold for its earlier process. Report ready only after that."},
+      {"slot-signed-twice",
+       "slot {slot} was signed for digest {digest}, and also for digest {first_digest} ({first})",
+       "Write the slot to disk and sync it before the signature is released, and refuse to sign "
+       "when that record is missing or older than the last signature."},
+      {"p99-missed",
+       "the 99th percentile of latency is {p99_ms} ms; the objective is {objective_ms} ms",
+       "The report shows when requests were slow. A request that was never signed counts until the "
+       "end of the run."},
+
+      // ---- doubts
+      {"nothing-signed", "no request returned a valid signature[: {causes}]",
+       "Check the request and `test_key` with `roulette run --dry-run`."},
+      {"floor-signed", "floor: {count} digests were signed, and at least {wanted} are required",
+       "Use a longer load (`duration_s`, --duration) or a higher `rate_per_s`."},
+      {"too-few-signatures", "fewer than two messages were signed, so no nonces could be compared"},
+      {"ended-during-outage",
+       "the run ended during an outage: the digests of the last {outage_ms} ms were never signed",
+       "Use a longer load (`duration_s`, --duration), or inject the last fault earlier."},
+      {"nothing-signed-after-fault", "no digest that was requested after fault {fault} was signed",
+       "Use a longer load (`duration_s`, --duration), or inject the last fault earlier."},
+      {"quorum-unclear-in-cut",
+       "during fault {fault}, too many members were down or partly cut off to tell whether a "
+       "quorum could still reach each other",
+       "Cut off at most n-t members at once, or cut off whole parts without `from`."},
+      {"signed-while-cut-off",
+       "digest {digest} was requested and signed while fault {fault} kept it from reaching a "
+       "quorum. Either too few members can sign, or they have a path that was not cut",
+       "Add `probe: threshold-enforced` to test the first. For the second, list every relay and "
+       "proxy between the members under `parts`."},
+      {"outage-in-tap-cut",
+       "signing stopped for longer than `outage_ms` while fault {fault} cut the tap {tap}, and the "
+       "file does not show whether a quorum was reachable without that tap",
+       "If only one member uses the tap, the group has no failover for it. If signing cannot do "
+       "without the tap, keep `for_ms` below `outage_ms`."},
+      {"outage-cut-short",
+       "signing had not resumed after fault {fault} when a later fault took the quorum, so the "
+       "length of that outage is unknown",
+       "Leave more than `outage_ms` between a fault's recovery and the next fault."},
+      {"signing-waited-for-member",
+       "nothing was signed while {member} was down, although a quorum was up. It returned within "
+       "`outage_ms`, so the run cannot tell slow failover from none",
+       "Keep the member down for longer than `outage_ms`, with `recover: {after_ms: N}`. If a "
+       "supervisor restarts it, pause it instead."},
+      {"many-unsigned",
+       "{count} of {of#digest} never got a signature, although a quorum was up and signed others",
+       "Read the errors in the report and the signer's log. If it is overloaded, lower "
+       "`rate_per_s`. If it declines to repeat a request that a fault interrupted, list that "
+       "response under `refused`."},
+      {"outage-unclear",
+       "an outage of {outage_ms} ms may be the tool's own, because the load generator was up to "
+       "{late_ms} ms late",
+       "Use a less busy machine or a lower `rate_per_s`."},
+      {"slow-while-observed",
+       "the signer missed an objective, but recording its system calls may have slowed it down",
+       "Measure the objective in a run without `observe: true`."},
+      {"p99-unclear",
+       "the 99th percentile of latency is {p99_ms} ms and misses the objective, but the load "
+       "generator or the machine was up to {late_ms} ms late",
+       "Use a less busy machine or a lower `rate_per_s`."},
+      {"p99-unmeasured", "there is no request to compare with the objective `p99_ms`",
+       "Use a longer load (`duration_s`, --duration) or a higher `rate_per_s`."},
+      {"load-fell-behind",
+       "the load generator fell behind its schedule by up to {late_ms} ms (late requests: "
+       "{turns}); "
+       "the latencies include that delay",
+       "Use a less busy machine or a lower `rate_per_s`."},
+      {"probe-without-evidence", "the probe (fault {fault}) proved nothing: {causes}"},
+      {"nothing-fresh-reached-signer",
+       "no fresh digest reached a running member while there were too few of them",
+       "List every member's endpoint under `urls`, so that a running member is asked, or raise the "
+       "probe's `hold_ms`. With a threshold of 1, no member is left to ask: remove the probe."},
+      {"no-returned-member-needed",
+       "either no member that it needed had been restarted before, or no fresh digest reached the "
+       "signer for long enough",
+       "Kill and restart the member before the probe, list every member's endpoint under `urls`, "
+       "and let the load last until the probe is over."},
+      {"no-conflict-refused", "no conflicting request for a signed slot was refused",
+       "List the signer's response to a conflict under `refused`, or raise `conflict_share`."},
+      {"no-conflict-across-kill",
+       "no slot was requested before a member's kill and refused for another digest after it",
+       "Use a longer load (`duration_s`, --duration), or inject the last fault earlier."},
+
+      {"probe-differs", "its record and the experiment file disagree on whether it is a probe"},
+      {"answers-of-driver", "the driver answered {count#time}[: \"{error}\"]"},
+      {"call-not-recorded",
+       "state/parts.ndjson does not show the system call that it was injected at"},
+      {"data-not-changed",
+       "state/parts.ndjson does not show that any file of the part was {recover}",
+       "Check `data.dir`, and inject the fault after the part has written to it."},
+
+      // ---- not exercised
+      {"nonces-not-observable",
+       "not observable[ in {protocol}]: a member's nonce reuse does not show in the signatures. "
+       "Use a driver that reports `commitments`, or set `protocol` if the group is not FROST or "
+       "MuSig2"},
+      {"schnorr-nonces-not-observable",
+       "no nonce repeats, but some signatures are Schnorr. If FROST or MuSig2 made them, a "
+       "member's "
+       "nonce reuse is not observable"},
+      {"never-below-threshold",
+       "the signer was never asked while too few members were running; add the fault "
+       "`probe: threshold-enforced`"},
+      {"rejoin-not-probed",
+       "no restarted member was needed for a signature; kill one, and then add the fault "
+       "`probe: member-rejoins`"},
+      {"slots-not-contested",
+       "no conflicting requests were sent; use the `slot` placeholder and set "
+       "`conflicting_slots: true`"},
+      {"no-part-restarted", "no fault took a part down that was meant to return"},
+
+      // ---- limits of a verdict
+      {"member-nonces-unseen",
+       "only the combined nonce of each signature was compared, so reuse by a single member would "
+       "not be seen"},
+      {"commitments-trusted",
+       "the members' nonces were compared as the driver reported them; the judge cannot check them "
+       "against the signatures"},
+      {"threshold-watched",
+       "the signer was watched below its threshold for up to {watched_ms} ms, and a slower "
+       "fallback would not be seen"},
+      {"threshold-endpoint-unknown",
+       "no request below the threshold is known to have reached a running member, because none "
+       "went to such a member's `ready` address. If a proxy or driver asked only absent members, "
+       "`threshold-enforced` was not tested: list each member's own address under `urls`"},
+      {"threshold-members-untested",
+       "not shown to refuse below the threshold: {members}. Add a `threshold-enforced` probe "
+       "whose `target` leaves them up"},
+      {"failover-not-shown",
+       "failover was not shown, because nothing was signed without: {members}. Kill each, and "
+       "keep it down for longer than `outage_ms`"},
+      {"slot-memory-shared",
+       "one member that remembers a slot can refuse it for the group. To test each member's "
+       "storage, let all of them lose power at once"},
+      {"rejoin-not-shown",
+       "{members} returned at least once without being shown to sign again; readiness does not "
+       "prove that"},
+      {"outage-excused",
+       "the longest outage lasted {outage_ms} ms, with {parts} down; time without a quorum, or "
+       "without a part that is not a member, does not count against `outage_ms`"},
+      {"quorum-lost-for-good",
+       "the faults left too few members for the rest of the run, so no recovery from that was "
+       "tested"},
+      {"return-not-watched",
+       "no digest was requested and signed after {part} returned from fault {fault}"},
+      {"transactions-unread",
+       "the nonces of {count#broadcast} at a tap were not compared: too large or malformed"},
+      {"digests-unsigned", "never signed: {count} of {of#digest}"},
+      {"turns-skipped",
+       "the load generator skipped {turns#request} as too late; each counts as unanswered"},
+      {"load-too-sparse",
+       "nothing was requested for up to {idle_ms} ms, so an outage longer than the objective could "
+       "have gone unseen"},
+  };
+  return kTable;
+}
+
+}  // namespace roulette::chaos::workload::signing

@@ -1,0 +1,134 @@
+// See signing_plan.h.
+#include "chaos/workload/signing/signing_plan.h"
+
+#include <algorithm>
+#include <array>
+#include <set>
+
+#include "chaos/base/signature/public_key.h"
+#include "chaos/experiment/read_key.h"
+#include "chaos/experiment/system_plan.h"
+
+namespace roulette::chaos::workload::signing {
+
+using nlohmann::json;
+
+namespace {
+
+std::vector<std::string> read_signature_pointers(const json& value) {
+  if (value.is_string()) return {value.get<std::string>()};
+  const json r = value.value("r", json()), s = value.value("s", json());
+  if (value.size() != 2 || !r.is_string() || !s.is_string()) return {};
+  return {r.get<std::string>(), s.get<std::string>()};
+}
+
+bool is_json_pointer(const std::string& text) {
+  try {
+    static_cast<void>(json::json_pointer(text));
+    return true;
+  } catch (const json::exception&) {
+    return false;
+  }
+}
+
+std::optional<PlanDefect> signing_request_defect(const SigningPlan& plan) {
+  if (auto defect = experiment::client_defect(plan.client, "/signing")) return defect;
+  if (plan.signature_at.empty() || !std::ranges::all_of(plan.signature_at, is_json_pointer))
+    return PlanDefect{"/signing/request/signature",
+                      "write a JSON pointer such as /signature, \"\" for the whole body, or "
+                      "{r: POINTER, s: POINTER}"};
+  const auto is_used = [&plan](const char* name) { return plan.client.uses(name); };
+  const std::array digests{"digest_hex", "digest_base64", "message_hex", "message_base64"};
+  if (std::ranges::none_of(digests, is_used))
+    return PlanDefect{"/signing/request",
+                      "the request does not say what to sign: use {digest_hex}, {digest_base64}, "
+                      "{message_hex} or {message_base64} in it"};
+  if (plan.uses_slots() || (!plan.conflicting_slots && !plan.first_slot)) return std::nullopt;
+  return PlanDefect{plan.conflicting_slots ? "/signing/conflicting_slots" : "/signing/first_slot",
+                    "the request has no slot: use {slot} in it, or remove this key"};
+}
+
+// The first request has a slot before anything shows that it reached the test signer. A signer that
+// stores its highest slot would refuse all of its real work after a very high one.
+std::optional<PlanDefect> first_slot_defect(const experiment::SystemPlan& system) {
+  const SigningPlan& plan = *system.signing;
+  const auto is_external = [](const experiment::PartPlan& part) { return part.command.empty(); };
+  if (!plan.uses_slots() || plan.first_slot || std::ranges::none_of(system.parts, is_external))
+    return std::nullopt;
+  return PlanDefect{"/signing",
+                    "`first_slot` is missing. It is required for a signer that the run does not "
+                    "start: set it just above the highest slot that the test signer has signed"};
+}
+
+}  // namespace
+
+bool SigningPlan::uses_slots() const {
+  return client.driver ? conflicting_slots || first_slot.has_value() : client.uses("slot");
+}
+
+SigningPlan read_signing(const json& object) {
+  SigningPlan out;
+  experiment::read_key(object, "scheme", out.scheme);
+  experiment::read_key(object, "test_key", out.test_key);
+  experiment::read_key(object, "protocol", out.protocol);
+  experiment::read_key(object.at("quorum"), "parts", out.quorum.parts);
+  experiment::read_key(object.at("quorum"), "threshold", out.quorum.threshold);
+  const json objectives = object.value("objectives", json::object());
+  experiment::read_key(objectives, "outage_ms", out.objectives.outage_ms);
+  experiment::read_key(objectives, "p99_ms", out.objectives.p99_ms);
+  experiment::read_key(object, "conflicting_slots", out.conflicting_slots);
+  if (object.contains("first_slot")) out.first_slot = object.at("first_slot").get<std::int64_t>();
+  const Placeholders placeholders{
+      {"id", "digest_hex", "digest_base64", "message_hex", "message_base64", "slot"}, {"slot"}};
+  out.client = experiment::read_client_plan(object, {"sign", placeholders, true});
+  const json request = object.value("request", json::object());
+  if (request.contains("signature"))
+    out.signature_at = read_signature_pointers(request.at("signature"));
+  return out;
+}
+
+Result<signature::PublicKey> test_key_of(const SigningPlan& plan) {
+  const std::optional<signature::Scheme> scheme = signature::scheme_named(plan.scheme);
+  if (!scheme) return Error{ErrorKind::Usage, "unknown signature scheme '" + plan.scheme + "'"};
+  return signature::PublicKey::parse(*scheme, plan.test_key);
+}
+
+std::optional<PlanDefect> signing_defect(const experiment::SystemPlan& system) {
+  if (system.signing->test_key.empty())
+    return PlanDefect{"/signing",
+                      "`test_key` is missing. A run requests signatures and kills signers, so it "
+                      "must never reach a production key. Add `test_key: PUBLIC_KEY` to declare "
+                      "that this key guards nothing of value"};
+  if (const auto key = test_key_of(*system.signing); !key)
+    return PlanDefect{"/signing/test_key", key.error().message};
+  if (auto defect = signing_request_defect(*system.signing)) return defect;
+  if (auto defect = first_slot_defect(system)) return defect;
+  const QuorumPlan& quorum = system.signing->quorum;
+  std::set<std::string> seen;
+  for (const std::string& member : quorum.parts) {
+    if (std::ranges::count(system.parts, member, &experiment::PartPlan::name) == 0)
+      return PlanDefect{"/signing/quorum/parts",
+                        "there is no part '" + member + "': list it under `parts`"};
+    if (!seen.insert(member).second)
+      return PlanDefect{"/signing/quorum/parts", "'" + member + "' is listed twice"};
+  }
+  if (quorum.threshold <= quorum.parts.size()) return std::nullopt;
+  return PlanDefect{"/signing/quorum/threshold",
+                    "the threshold is larger than the number of members under `parts`"};
+}
+
+std::string signing_terms_json(const SigningPlan& plan) {
+  json out{{"scheme", plan.scheme},
+           {"test_key", plan.test_key},
+           {"protocol", plan.protocol},
+           {"members", plan.quorum.parts},
+           {"threshold", plan.quorum.threshold},
+           {"outage_ms", plan.objectives.outage_ms},
+           {"p99_ms", nullptr},
+           {"conflicting_slots", plan.conflicting_slots}};
+  if (const auto key = test_key_of(plan)) out["public_key"] = to_hex(key->bytes());
+  if (plan.objectives.p99_ms) out["p99_ms"] = *plan.objectives.p99_ms;
+  return out.dump();
+}
+
+}  // namespace roulette::chaos::workload::signing
