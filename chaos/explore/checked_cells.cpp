@@ -4,13 +4,12 @@
 #include <algorithm>
 #include <span>
 #include <string>
-#include <variant>
 
 #include <nlohmann/json.hpp>
 
 #include "chaos/experiment/schedule.h"
 #include "chaos/experiment/system_faults.h"
-#include "chaos/fault/fault_kind.h"
+#include "chaos/explore/kind_table.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::explore {
@@ -24,26 +23,24 @@ std::string reason_of(const experiment::Experiment& explored, const Error& error
   return end == std::string::npos ? error.message : error.message.substr(end + 2);
 }
 
-std::string sentence_of(const Observation& observation, const experiment::FaultInstance& one,
-                        const experiment::FaultRule& written) {
-  if (!written.probe.empty()) return "Probe " + written.probe;
-  std::string out = experiment::fault_action(one);
-  if (!written.target.tap.empty()) out = "Inject " + written.fault.text();
-  if (written.recover.how == targets::RecoverHow::RolledBack) out += " and roll its data back";
-  if (written.recover.how == targets::RecoverHow::Wiped) out += " and wipe its data";
-  const auto* trigger = std::get_if<experiment::PointTrigger>(&written.trigger);
-  if (trigger != nullptr) {
+// `action`: what the fault does to its victims.
+std::string sentence_of(const WorkloadCells& workload, const Observation& observation,
+                        const CellRule& rule, const std::string& action) {
+  if (rule.form == RuleForm::Probe) return "Probe " + rule.kind;
+  std::string out = action;
+  if (const ExploredKind* kind = find_kind(workload, kind_of(rule))) out += kind->sentence_end;
+  const std::optional<CellTrigger>& trigger = rule.trigger;
+  if (trigger) {
     out += " at " + trigger->point;
     if (trigger->occurrence > 1) out += ", pass " + std::to_string(trigger->occurrence);
     if (!trigger->after.empty()) out += ", after " + trigger->after;
   }
-  if (written.during_recovery) return out + ", during the recovery";
-  if (trigger == nullptr || !experiment::is_found_late(written.target.part)) return out;
-  const bool is_sender = written.target.part == experiment::kSender;
+  if (rule.during_recovery) return out + ", during the recovery";
+  const bool is_sender = rule.target.kind == TargetKind::Sender;
+  if (!trigger || (!is_sender && rule.target.kind != TargetKind::Receiver)) return out;
   for (const std::vector<Step>* steps : {&observation.steps, &observation.background}) {
     for (const Step& step : *steps) {
-      if (step.point == trigger->point && step.after == trigger->after &&
-          step.occurrence == trigger->occurrence)
+      if (trigger_of(step) == *trigger)
         return out + (is_sender ? "; the observed sender was " : "; the observed receiver was ") +
                joined(is_sender ? step.senders : step.receivers, " or ");
     }
@@ -52,25 +49,28 @@ std::string sentence_of(const Observation& observation, const experiment::FaultI
 }
 
 // Gives each cell its sentence, unless the file refuses one of them.
-Status describe(const experiment::Experiment& explored, const Observation& observation,
-                std::span<Cell> cells) {
-  json faults = json::array();
+Status describe(const experiment::Experiment& explored, const WorkloadCells& workload,
+                const Observation& observation, std::span<Cell> cells) {
+  CellRules rules;
   std::vector<Cell*> owners;
   for (Cell& cell : cells) {
-    for (const json& one : json::parse(cell.faults)) {
-      faults.push_back(one);
+    for (const CellRule& rule : cell.rules) {
+      rules.push_back(rule);
       owners.push_back(&cell);
     }
   }
   const Result<experiment::Experiment> derived = experiment::derived_experiment(
-      explored, {{"faults", faults},
+      explored, {{"faults", rules_json(rules)},
                  {"sequence", json::object()},
                  {"workload", {{"duration_s", 86'400}, {"undisturbed_s", 1}}}});
   if (!derived) return derived.error();
   for (const experiment::FaultInstance& one : experiment::draw_schedule(*derived).instances) {
+    const CellRule& rule = rules.at(one.rule);
+    const std::string action = rule.target.kind == TargetKind::Tap
+                                   ? "Inject " + derived->faults[one.rule].fault.text()
+                                   : experiment::fault_action(one);
     std::string& sentence = owners.at(one.rule)->sentence;
-    sentence +=
-        (sentence.empty() ? "" : ". ") + sentence_of(observation, one, derived->faults[one.rule]);
+    sentence += (sentence.empty() ? "" : ". ") + sentence_of(workload, observation, rule, action);
   }
   return {};
 }
@@ -78,7 +78,8 @@ Status describe(const experiment::Experiment& explored, const Observation& obser
 }  // namespace
 
 std::vector<Cell> checked_cells(const experiment::Experiment& explored,
-                                const Observation& observation, std::vector<Cell> cells) {
+                                const WorkloadCells& workload, const Observation& observation,
+                                std::vector<Cell> cells) {
   std::vector<Cell> out;
   if (cells.size() > kMostCells / 2) {
     std::ranges::stable_sort(cells, std::ranges::greater{}, &Cell::danger);
@@ -91,7 +92,7 @@ std::vector<Cell> checked_cells(const experiment::Experiment& explored,
   while (!pending.empty()) {
     const std::span<Cell> some = pending.back();
     pending.pop_back();
-    const Status valid = describe(explored, observation, some);
+    const Status valid = describe(explored, workload, observation, some);
     if (valid) {
       out.insert(out.end(), some.begin(), some.end());
     } else if (some.size() == 1) {

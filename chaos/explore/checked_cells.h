@@ -10,6 +10,7 @@
 namespace roulette::chaos::explore {
 
 [[nodiscard]] std::vector<Cell> checked_cells(const experiment::Experiment& explored,
+                                              const WorkloadCells& workload,
                                               const Observation& observation,
                                               std::vector<Cell> cells);
 

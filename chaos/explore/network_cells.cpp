@@ -2,84 +2,72 @@
 #include "chaos/explore/network_cells.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
-#include "chaos/workload/signing/signing_plan.h"
+#include "chaos/explore/kind_table.h"
+#include "chaos/explore/places.h"
+#include "chaos/explore/workload_cells.h"
 
 namespace roulette::chaos::explore {
 namespace {
 
-using nlohmann::json;
-
-constexpr std::uint32_t kResetForMs = 200;      // long enough to meet the first reconnection
-constexpr std::uint32_t kBeyondOutageMs = 500;  // as for a member that is killed
-
 class NetworkPlanner {
  public:
-  NetworkPlanner(const experiment::SystemPlan& system, const experiment::ExploreScope& scope,
-                 const std::vector<Place>& places)
-      : system_(system), scope_(scope), places_(places) {
+  NetworkPlanner(const PlanContext& context, const std::vector<Place>& places,
+                 std::vector<std::string>& not_planned)
+      : scope_(context.scope),
+        workload_(context.workload),
+        topology_(context.topology),
+        places_(places),
+        not_planned_(not_planned) {
     for (const Place& place : places) {
       if (place.is_effect) effect_ = &place;
     }
   }
 
-  std::vector<NetworkCell> all(std::vector<std::string>& not_planned) {
-    for (const experiment::TapPlan& tap : system_.taps) {
-      if (!carries_calls_of_run(tap))
-        cut_tap(tap.name, not_planned);
-      else if (scope_.allows("partition"))
-        not_planned.push_back("network faults of " + tap.name + ": `chain.rpc` leads through it");
+  std::vector<Situation> all() {
+    for (const ExploredTap& tap : topology_.taps) {
+      const auto own = workload_.own_taps.find(tap.name);
+      if (own == workload_.own_taps.end())
+        cut_tap(tap.name);
+      else
+        note("network faults of " + tap.name + ": `" + own->second + "` leads through it");
     }
     cut_sender();
-    for (const experiment::PartPlan& part : system_.parts) {
-      if (!scope_.hits(part.name) || is_the_node(system_, part)) continue;
-      if (can_be_cut(part.name)) cut_part(part.name);
-      if (!part.pods) continue;
-      for (const char* kind : {"evict-pod", "delete-pod"})
-        out_.push_back({"", part.name, {{"target", {{"part", part.name}}}, {"do", kind}}, false});
+    for (const ExploredPart& part : topology_.parts) {
+      if (!part.in_scope || part.is_dependency) continue;
+      if (topology_.can_be_cut_off(part.name)) cut_part(part.name);
+      if (part.in_pods) add(Site::Pods, {}, {TargetKind::Part, part.name}, 0);
     }
-    for (const experiment::HostPlan& host : system_.hosts) {
-      if (is_shared(host.name) && scope_.allows("partition"))
-        cut_shared_host(host.name, not_planned);
+    for (const std::string& host : topology_.hosts) {
+      if (topology_.has_several_parts(host)) cut_shared_host(host);
     }
     return std::move(out_);
   }
 
  private:
-  [[nodiscard]] bool carries_calls_of_run(const experiment::TapPlan& tap) const {
-    return !system_.signing && !tap.listen.empty() &&
-           experiment::same_address(tap.listen, experiment::address_of_url(system_.chain.rpc));
+  // A cut that the scope does not allow is not missed.
+  void note(const std::string& sentence) {
+    const auto cuts = [this](const ExploredKind* kind) {
+      return std::ranges::count(kind->sites, Site::Cut) > 0 && scope_.allows(kind->name);
+    };
+    if (std::ranges::any_of(explored_kinds(workload_), cuts)) not_planned_.push_back(sentence);
   }
 
-  [[nodiscard]] bool is_shared(const std::string& host) const {
-    return !host.empty() &&
-           std::ranges::count(system_.parts, host, &experiment::PartPlan::host) > 1;
-  }
-
-  // The member that the judge takes this tap for; empty if there is none.
+  // Empty if there is none.
   [[nodiscard]] std::string member_behind(const std::string& tap) const {
-    experiment::SystemPlan cutting = system_;
-    cutting.cuts_taps = true;
-    const json terms = json::parse(experiment::terms_json(cutting));
-    return terms.value("tap_members", json::object()).value(tap, "");
+    if (!workload_.quorum) return "";
+    const auto found = workload_.quorum->member_of_tap.find(tap);
+    return found == workload_.quorum->member_of_tap.end() ? "" : found->second;
   }
 
-  [[nodiscard]] bool can_be_cut(const std::string& name) const {
-    const experiment::PartPlan& part =
-        *std::ranges::find(system_.parts, name, &experiment::PartPlan::name);
-    return scope_.hits(name) && part.is_remote() && !lacks_agent(system_, part) &&
-           !is_the_node(system_, part) && !is_shared(part.host);
-  }
-
-  // A cut that the other members cannot make up for counts as an outage of a signer.
+  // A cut that the other members cannot make up for counts as an outage of a quorum.
   [[nodiscard]] std::uint32_t length_ms(const std::string& part = "") const {
-    if (!system_.signing) return scope_.pause_ms;
-    const workload::signing::QuorumPlan& quorum = system_.signing->quorum;
-    const std::uint32_t outage_ms = system_.signing->objectives.outage_ms;
-    if (std::ranges::count(quorum.parts, part) > 0 && quorum.parts.size() > quorum.threshold)
-      return outage_ms + kBeyondOutageMs;
-    return std::clamp(outage_ms / 2, 1U, scope_.pause_ms);
+    const std::optional<Quorum>& quorum = workload_.quorum;
+    if (!quorum) return scope_.pause_ms;
+    if (quorum->can_spare(part)) return quorum->away_ms();
+    return std::clamp(quorum->outage_ms / 2, 1U, scope_.pause_ms);
   }
 
   // Of the messages that fit: the last effect, else the next one, else the last one before it.
@@ -96,88 +84,85 @@ class NetworkPlanner {
     return out;
   }
 
-  void add(const Place& place, const std::string& victims, json rule, const char* kind,
-           std::uint32_t for_ms) {
-    rule.update({{"trigger", trigger_of(*place.step)}, {"do", kind}, {"for_ms", for_ms}});
-    const std::string part = victims.empty() ? member_behind(place.step->via) : victims;
-    out_.push_back({place.row, victims, std::move(rule), place.is_effect, {part}});
+  void add(Site site, const Place& place, const CellTarget& target, std::uint32_t for_ms,
+           std::vector<std::string> cut_off = {}) {
+    Situation& at = out_.emplace_back(situation_at(place, target));
+    at.site = site;
+    at.length_ms = for_ms;
+    at.cut_off = std::move(cut_off);
   }
 
-  void cut_tap(const std::string& tap, std::vector<std::string>& not_planned) {
+  void cut_tap(const std::string& tap) {
     const auto passes = [&tap](const Step& step) { return step.via == tap; };
     const Place* request = nearest_message(StepKind::Request, passes);
     const Place* answer = nearest_message(StepKind::Answer, passes);
-    const json keys = {{"target", {{"tap", tap}}}};
+    const CellTarget target{TargetKind::Tap, tap};
+    const std::string member = member_behind(tap);
     if (answer != nullptr && answer->is_effect)
-      add(*answer, "", keys, "connection-reset", std::min(kResetForMs, length_ms()));
-    if (request == nullptr && scope_.allows("partition"))
-      not_planned.push_back("partitions of " + tap + ": not every operation sends it a request");
-    if (request == nullptr) return;
-    if (!request->is_effect || system_.signing)
-      return add(*request, "", keys, "partition", length_ms(member_behind(tap)));
-    add(*request, "", keys, "inbound-partition", length_ms());  // it is carried out, unanswered
-    add(*request, "", keys, "black-hole", length_ms());
+      add(Site::EffectAnswer, *answer, target, length_ms(), {member});
+    if (request == nullptr)
+      note("partitions of " + tap + ": not every operation sends it a request");
+    else if (request->is_effect && workload_.operation.effect == Effect::LaterCall)
+      add(Site::EffectRequest, *request, target, length_ms(), {member});
+    else
+      add(Site::Cut, *request, target, length_ms(member), {member});
   }
 
-  // It has paid, and can neither record that nor renew its lease.
+  // It has carried the operation out, and can neither record that nor renew its lease.
   void cut_sender() {
-    if (system_.signing) return;
-    const Place* answer = nearest_message(StepKind::Answer, [this](const Step& step) {
-      return std::ranges::any_of(step.senders, [this](auto& part) { return can_be_cut(part); });
+    if (workload_.operation.effect != Effect::LaterCall) return;
+    const auto can_be_cut = [this](const std::string& part) {
+      return topology_.can_be_cut_off(part);
+    };
+    const Place* answer = nearest_message(StepKind::Answer, [&](const Step& step) {
+      return std::ranges::any_of(step.senders, can_be_cut);
     });
     if (answer == nullptr || !answer->is_effect) return;
-    std::vector<std::string> among = scope_.parts;
-    std::erase_if(among, [this](const std::string& part) { return !can_be_cut(part); });
-    add(*answer, "sender", {{"target", "sender"}, {"among", among}}, "partition", length_ms());
+    add(Site::Cut, *answer, {TargetKind::Sender}, length_ms());
+    std::ranges::copy_if(scope_.parts, std::back_inserter(out_.back().aim.among), can_be_cut);
     senders_ = answer->step->senders;
   }
 
   void cut_part(const std::string& part) {
-    if (std::ranges::count(senders_, part) > 0) return;
+    if (lists(senders_, part)) return;
     const Place* request = nearest_message(StepKind::Request, [&part](const Step& step) {
-      return std::ranges::count(step.senders, part) + std::ranges::count(step.receivers, part) > 0;
+      return lists(step.senders, part) || lists(step.receivers, part);
     });
-    json keys = {{"target", {{"part", part}}}};
-    if (request != nullptr) {
-      keys["other_instance"] = true;
-      return add(*request, part, std::move(keys), "partition", length_ms(part));
-    }
-    keys.update({{"do", "partition"}, {"for_ms", length_ms(part)}});
-    out_.push_back({"", part, std::move(keys), false, {part}});
+    add(Site::Cut, request == nullptr ? Place{} : *request, {TargetKind::Part, part},
+        length_ms(part), {part});
   }
 
   // Several parts can only be cut off together, and not at a message.
-  void cut_shared_host(const std::string& host, std::vector<std::string>& not_planned) {
-    NetworkCell cell{"", "host " + host, {{"target", {{"host", host}}}, {"do", "partition"}}};
+  void cut_shared_host(const std::string& host) {
+    std::vector<std::string> parts;
     std::uint32_t for_ms = 0;
-    for (const experiment::PartPlan& part : system_.parts) {
+    for (const ExploredPart& part : topology_.parts) {
       if (part.host != host) continue;
-      if (!scope_.hits(part.name) || is_the_node(system_, part))
-        return not_planned.push_back("partitions of host " + host + ": they would cut off " +
-                                     part.name + " too");
-      cell.cut_off.push_back(part.name);
+      if (!part.in_scope || part.is_dependency)
+        return note("partitions of host " + host + ": they would cut off " + part.name + " too");
+      parts.push_back(part.name);
       for_ms = std::max(for_ms, length_ms(part.name));
     }
-    cell.rule["for_ms"] = for_ms;
-    out_.push_back(std::move(cell));
-    not_planned.push_back("partitions of host " + host + " at a message: it has several parts");
+    add(Site::Cut, {}, {TargetKind::Host, host}, for_ms, std::move(parts));
+    note("partitions of host " + host + " at a message: it has several parts");
   }
 
-  const experiment::SystemPlan& system_;
   const experiment::ExploreScope& scope_;
+  const WorkloadCells& workload_;
+  const Topology& topology_;
   const std::vector<Place>& places_;
+  std::vector<std::string>& not_planned_;
   const Place* effect_ = nullptr;     // the last one
   std::vector<std::string> senders_;  // that cut_sender() has covered
-  std::vector<NetworkCell> out_;
+  std::vector<Situation> out_;
 };
 
 }  // namespace
 
-std::vector<NetworkCell> network_cells(const experiment::SystemPlan& system,
-                                       const experiment::ExploreScope& scope,
-                                       const std::vector<Place>& places,
-                                       std::vector<std::string>& not_planned) {
-  return NetworkPlanner(system, scope, places).all(not_planned);
+std::vector<Situation> network_situations(const PlanContext& context,
+                                          const std::vector<Place>& places,
+                                          std::vector<std::string>& not_planned) {
+  return NetworkPlanner(context, places, not_planned).all();
 }
 
 }  // namespace roulette::chaos::explore

@@ -4,12 +4,12 @@
 // pass would need, becomes a cell that cannot be held.
 #pragma once
 
-#include "chaos/experiment/system_plan.h"
+#include <vector>
+
 #include "chaos/explore/plan.h"
 
 namespace roulette::chaos::explore {
 
-void note_omissions(const experiment::SystemPlan& system, const experiment::ExploreScope& scope,
-                    const Observation& observation, Plan& plan);
+void note_omissions(const PlanContext& context, const std::vector<Place>& places, Plan& plan);
 
 }  // namespace roulette::chaos::explore

@@ -5,11 +5,11 @@
 #include <functional>
 #include <map>
 #include <set>
-#include <string_view>
 
 #include <nlohmann/json.hpp>
 
 #include "chaos/base/files/record_file.h"
+#include "chaos/explore/doubts.h"
 #include "chaos/judge/wording.h"
 #include "chaos/record/system_files.h"
 
@@ -19,7 +19,7 @@ namespace {
 using nlohmann::json;
 
 constexpr std::int64_t kNever = INT64_MAX / 2;
-constexpr std::int64_t kCloseUs = 300'000;  // an operation goes on for a moment after its broadcast
+constexpr std::int64_t kCloseUs = 300'000;  // an operation goes on for a moment after its effect
 constexpr std::int64_t kRelatedUs = 1'500'000;
 
 // The judge has read the same file, so a line that is not a record is already among its reasons.
@@ -47,8 +47,18 @@ std::optional<std::int64_t> time_in(const json& record, const char* key) {
 struct Window {
   std::int64_t from_us = kNever, to_us = 0;
   std::set<std::uint64_t> fault_ids;
-  std::string proofs;  // those of chain and client faults name the payments that they acted on
+  // The texts in its proofs. Those of the workload's faults name what they acted on.
+  std::set<std::string> named;
 };
+
+void collect_texts(const json& value, std::set<std::string>& out) {
+  if (value.is_string()) out.insert(value.get<std::string>());
+  if (!value.is_structured()) return;
+  for (auto item = value.begin(); item != value.end(); ++item) {
+    if (value.is_object()) out.insert(item.key());
+    collect_texts(*item, out);
+  }
+}
 
 void take_fault(const json& line, CellOutcome& cell, Window& window) {
   const bool is_first = window.fault_ids.empty();
@@ -59,7 +69,7 @@ void take_fault(const json& line, CellOutcome& cell, Window& window) {
     const std::int64_t sent_us = time_in(line.value("proof", json()), "sent_us").value_or(0);
     window.from_us = std::min(window.from_us, sent_us);
     window.to_us = std::max(window.to_us, time_in(line, "ready_us").value_or(sent_us));
-    window.proofs += line.value("proof", json()).dump();
+    collect_texts(line.value("proof", json()), window.named);
     cell.struck.push_back(line.value("victim", ""));
   } else {
     injection = line.value("had_turn", true) ? Injection::NotReached : Injection::NotTried;
@@ -73,31 +83,33 @@ void take_fault(const json& line, CellOutcome& cell, Window& window) {
 }
 
 // When the operation of a finding was at work: from its first request until it took effect, and
-// when it was last requested or paid.
+// when it was last requested or carried out.
 struct Activity {
   std::int64_t from_us = kNever, to_us = kNever, last_us = 0;
 };
 
 // A finding, or the first of its causes, that says which fault or operation it is about.
-const judge::Finding* located(const judge::Finding& finding) {
+const judge::Finding* located(const WorkloadCells& workload, const judge::Finding& finding) {
   const auto at = finding.records.find("at");
-  if (finding.arguments.contains("order") || finding.arguments.contains("fault") ||
-      finding.arguments.contains("part") || (at != finding.records.end() && at->second.line > 0))
+  if (finding.arguments.contains(workload.operation_argument) ||
+      finding.arguments.contains("fault") || finding.arguments.contains("part") ||
+      (at != finding.records.end() && at->second.line > 0))
     return &finding;
   for (const judge::Finding& cause : finding.causes) {
-    if (const judge::Finding* found = located(cause)) return found;
+    if (const judge::Finding* found = located(workload, cause)) return found;
   }
   return nullptr;
 }
 
 class Blame {
  public:
-  Blame(std::string run_dir, RunOutcome& out, const std::vector<Window>& windows)
-      : run_dir_(std::move(run_dir)), out_(out), windows_(windows) {}
+  Blame(const WorkloadCells& workload, std::string run_dir, RunOutcome& out,
+        const std::vector<Window>& windows)
+      : workload_(workload), run_dir_(std::move(run_dir)), out_(out), windows_(windows) {}
 
   Status weigh(const std::vector<judge::Finding>& findings) {
     for (const judge::Finding& reason : findings) {
-      if (const judge::Finding* finding = located(reason)) locate(*finding);
+      if (const judge::Finding* finding = located(workload_, reason)) locate(*finding);
     }
     suspect_by_proof();
     if (Status read = read_times(); !read) return read;
@@ -121,7 +133,7 @@ class Blame {
   }
 
   void locate(const judge::Finding& finding) {
-    const std::string order = finding.text_argument("order");
+    const std::string operation = finding.text_argument(workload_.operation_argument);
     const auto at = finding.records.find("at");
     const auto fault = finding.arguments.find("fault");
     const auto* id =
@@ -132,25 +144,23 @@ class Blame {
     }
     if (const std::string part = finding.text_argument("part"); !part.empty())
       suspect_slowest_return(part);
-    if (!order.empty()) activities_[order];
-    for (const judge::Finding& output : finding.causes) {
-      if (const std::string txid = output.text_argument("txid"); !txid.empty() && !order.empty())
-        payers_[txid].push_back(order);
+    if (!operation.empty()) activities_[operation];
+    for (const judge::Finding& cause : finding.causes) {
+      const std::string effect = cause.text_argument(workload_.effect_argument);
+      if (!effect.empty() && !operation.empty()) effects_[effect].push_back(operation);
     }
-    if (order.empty() && at != finding.records.end() && at->second.file == "history.ndjson")
+    if (operation.empty() && at != finding.records.end() && at->second.file == "history.ndjson")
       lines_.insert(at->second.line);
   }
 
-  // The cell that acted on the most payments that went wrong; of equal ones, the last.
+  // The cell that acted on the most operations that went wrong; of equal ones, the last.
   void suspect_by_proof() {
     std::size_t most = 0;
     std::size_t cell = 0;
     for (std::size_t i = 0; i < windows_.size(); ++i) {
-      const auto is_named = [&](const auto& one) {
-        return windows_[i].proofs.find('"' + one.first + '"') != std::string::npos;
-      };
+      const auto is_named = [&](const auto& one) { return windows_[i].named.contains(one.first); };
       const auto count = static_cast<std::size_t>(std::ranges::count_if(activities_, is_named) +
-                                                  std::ranges::count_if(payers_, is_named));
+                                                  std::ranges::count_if(effects_, is_named));
       if (count >= most) cell = i;
       most = std::max(most, count);
     }
@@ -180,11 +190,11 @@ class Blame {
     });
     if (!read) return read;
     return each_record(run_dir_ + "/" + record::kTapsRecord.path, [this](const json& record, auto) {
-      const auto first_seen = payers_.extract(record.value("txid", ""));
+      const auto first_seen = effects_.extract(record.value(workload_.effect_argument, ""));
       if (!first_seen) return;
       const std::int64_t at_us = time_in(record, "t_us").value_or(0);
-      for (const std::string& order : first_seen.mapped()) {
-        Activity& activity = activities_[order];
+      for (const std::string& operation : first_seen.mapped()) {
+        Activity& activity = activities_[operation];
         activity.to_us = std::min(activity.to_us, at_us);
         activity.last_us = std::max(activity.last_us, at_us);
       }
@@ -204,8 +214,8 @@ class Blame {
         windows_, [&](const Window& window) { return distance(window, activity) <= kCloseUs; });
   }
 
-  // The harm is done either to an operation in progress, or later to an old one: by a retry, by the
-  // chain, or by a disk that forgets.
+  // The harm is done either to an operation in progress, or later to an old one: by a retry, by a
+  // fault of the workload, or by a disk that forgets.
   void suspect_near(const Activity& activity) {
     std::vector<std::size_t> nearest;
     std::optional<std::size_t> latest;
@@ -221,66 +231,26 @@ class Blame {
     for (const std::size_t i : nearest) suspect(i);
   }
 
+  const WorkloadCells& workload_;
   std::string run_dir_;
   RunOutcome& out_;
   const std::vector<Window>& windows_;
-  std::map<std::string, Activity> activities_;              // by order
-  std::map<std::string, std::vector<std::string>> payers_;  // txid -> the orders that it pays
-  std::set<std::uint32_t> lines_;                           // of history.ndjson
+  std::map<std::string, Activity> activities_;               // by operation
+  std::map<std::string, std::vector<std::string>> effects_;  // the operations of each
+  std::set<std::uint32_t> lines_;                            // of history.ndjson
 };
 
-// These say that a run tested too little, and nothing about what the system did. A run that proves
-// the same faults and passes makes up for them.
-constexpr std::string_view kHarmlessDoubts[] = {"fault-did-not-happen",
-                                                "fault-not-fired",
-                                                "fault-not-proven",
-                                                "floor-faults",
-                                                "floor-paid",
-                                                "floor-points",
-                                                "floor-signed",
-                                                "hit-other-instance",
-                                                "hold-missing",
-                                                "interrupted",
-                                                "load-fell-behind",
-                                                "mined-during-hold",
-                                                "no-conflict-across-kill",
-                                                "no-conflict-refused",
-                                                "no-fault-injected",
-                                                "no-fault-tested",
-                                                "no-returned-member-needed",
-                                                "nothing-fresh-reached-signer",
-                                                "p99-unmeasured",
-                                                "point-never-occurred",
-                                                "point-too-rare",
-                                                "required-not-exercised",
-                                                "sender-unknown",
-                                                "slow-while-observed",
-                                                "too-few-signatures",
-                                                "watch-too-short"};
-
-// The first doubt that another run cannot take away, such as an unpaid order or a stall.
-const judge::Finding* lasting_doubt(const std::vector<judge::Finding>& doubts) {
-  for (const judge::Finding& doubt : doubts) {
-    const bool only_wraps = doubt.code == "required-inconclusive" && !doubt.causes.empty();
-    if (const judge::Finding* cause = only_wraps ? lasting_doubt(doubt.causes) : nullptr)
-      return cause;
-    if (!only_wraps && std::ranges::count(kHarmlessDoubts, doubt.code) == 0) return &doubt;
-  }
-  return nullptr;
-}
-
-void summarise(const judge::Verdict& verdict, RunOutcome& out) {
+void summarise(const WorkloadCells& workload, const judge::Verdict& verdict, RunOutcome& out) {
   out.verdict = verdict.verdict;
   out.summary = verdict.reasons.empty() ? verdict.summary : verdict.reasons.front();
-  out.held_ms = static_cast<std::uint32_t>(verdict.coverage.chain.held_ms);
-  if (const judge::Finding* doubt = lasting_doubt(verdict.findings.inconclusive)) {
+  if (workload.hold) out.held_ms = workload.hold->held_ms(verdict);
+  if (const judge::Finding* doubt = lasting_doubt(workload, verdict)) {
     out.has_lasting_doubt = true;
     out.summary = judge::text_of(*doubt);
   }
-  for (const judge::Finding& doubt : verdict.findings.inconclusive) {
-    if (doubt.code != "interrupted") continue;
+  if (const std::optional<std::string> why = interruption_of(verdict)) {
     out.interrupted = true;
-    out.summary = doubt.text_argument("why");
+    out.summary = *why;
   }
   if (verdict.findings.fail.empty()) return;
   const judge::Finding& first = verdict.findings.fail.front();
@@ -295,15 +265,16 @@ void summarise(const judge::Verdict& verdict, RunOutcome& out) {
 
 }  // namespace
 
-Result<RunOutcome> read_outcome(const std::string& run_dir, const judge::Verdict& verdict,
+Result<RunOutcome> read_outcome(const WorkloadCells& workload, const std::string& run_dir,
+                                const judge::Verdict& verdict,
                                 const std::vector<const Cell*>& cells) {
   RunOutcome out;
-  summarise(verdict, out);
+  summarise(workload, verdict, out);
   out.cells.resize(cells.size());
   std::vector<std::size_t> owners;  // of each rule
   for (std::size_t i = 0; i < cells.size(); ++i) {
     out.cells[i].rule = static_cast<std::uint32_t>(owners.size());
-    owners.resize(owners.size() + json::parse(cells[i]->faults).size(), i);
+    owners.resize(owners.size() + cells[i]->rules.size(), i);
   }
   std::vector<Window> windows(cells.size());
   Status read = each_record(run_dir + "/faults.ndjson", [&](const json& line, std::uint32_t) {
@@ -312,7 +283,7 @@ Result<RunOutcome> read_outcome(const std::string& run_dir, const judge::Verdict
   });
   const judge::Reasons& reasons = verdict.findings;
   if (read && verdict.verdict != judge::VerdictKind::Pass)
-    read = Blame(run_dir, out, windows)
+    read = Blame(workload, run_dir, out, windows)
                .weigh(reasons.fail.empty() ? reasons.inconclusive : reasons.fail);
   if (!read) return read.error();
   return out;

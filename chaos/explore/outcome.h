@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/explore/record/exploration.h"
+#include "chaos/explore/workload_cells.h"
 
 namespace roulette::chaos::explore {
 
@@ -35,13 +35,14 @@ struct RunOutcome {
   std::vector<CellOutcome> cells;             // in the run's order
   std::vector<std::size_t> suspects;          // positions in `cells`, the likeliest first
   bool harm_without_fault = false;  // an operation went wrong that no fault was injected into
-  bool has_lasting_doubt = false;   // about the system, such as an unpaid order or a stall
+  bool has_lasting_doubt = false;   // about the system, such as a stall (doubts.h)
   bool stopped_by_rule = false;     // for what the system did, not by an operator
-  std::uint32_t held_ms = 0;        // how long no block was mined
+  std::uint32_t held_ms = 0;        // see Hold
 };
 
 // `cells` are those of the run, in its order. Does not set `folder` and `stopped_by_rule`.
-[[nodiscard]] Result<RunOutcome> read_outcome(const std::string& run_dir,
+[[nodiscard]] Result<RunOutcome> read_outcome(const WorkloadCells& workload,
+                                              const std::string& run_dir,
                                               const judge::Verdict& verdict,
                                               const std::vector<const Cell*>& cells);
 

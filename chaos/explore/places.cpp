@@ -7,9 +7,8 @@
 #include <set>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/experiment/part_plan.h"
+#include "chaos/explore/record/cell_labels.h"
 
 namespace roulette::chaos::explore {
 namespace {
@@ -55,12 +54,12 @@ class Places {
     for (const Step& step : observation_.background) {
       const bool idle = !step.irreversible && !step.some_operations;
       if (idle && is_after_sync(step)) continue;
-      add(step.some_operations ? " (at times)" : " (background)",
+      add(step.some_operations ? kAtTimes : kInTheBackground,
           {"", &step, step.irreversible ? 0U : kUnknownDistance, idle, false});
     }
     std::map<std::string, std::size_t> seen;
     for (Place& place : out_) {
-      if (rows_[place.row] > 1) place.row += " #" + std::to_string(++seen[place.row]);
+      if (rows_[place.row] > 1) place.row += kRowNumber + std::to_string(++seen[place.row]);
     }
     return std::move(out_);
   }
@@ -130,9 +129,9 @@ class Places {
 
 }  // namespace
 
-// Most messages of a signing round are irreversible, so there the last one stands for all. Steps of
-// only some operations count if every operation has none.
-std::vector<Place> places_of(const experiment::SystemPlan& system, const Observation& observation) {
+// Many messages that lead to a response are irreversible, so there the last one stands for all.
+// Steps of only some operations count if every operation has none.
+std::vector<Place> places_of(const OperationShape& shape, const Observation& observation) {
   std::vector<Place> places = Places(observation).all();
   const bool in_every_operation = std::ranges::any_of(observation.steps, &Step::irreversible);
   Place* last = nullptr;
@@ -140,12 +139,19 @@ std::vector<Place> places_of(const experiment::SystemPlan& system, const Observa
     if (!place.step->irreversible) continue;
     place.distance = 1;
     if (place.step->some_operations && in_every_operation) continue;
-    if (system.signing && last != nullptr) last->is_effect = false;
+    if (shape.effect == Effect::Response && last != nullptr) last->is_effect = false;
     place.is_effect = true;
     last = &place;
   }
-  for (Place& place : places) {
-    if (place.is_effect) place.distance = 0;
+  std::optional<std::uint32_t> waits;
+  for (auto place = places.rbegin(); place != places.rend(); ++place) {
+    if (place->is_effect) {
+      place->distance = 0;
+      waits = 0;
+    } else if (waits && is_wait(*place->step) && !place->polled && !place->background) {
+      ++*waits;
+    }
+    place->waits_to_effect = waits;
   }
   return places;
 }
@@ -160,26 +166,13 @@ std::vector<const Place*> first_and_last_effect(const std::vector<Place>& places
   return out;
 }
 
-nlohmann::json trigger_of(const Step& step) {
-  nlohmann::json out = {{"point", step.point}};
-  if (!step.after.empty()) out["after"] = step.after;
-  if (step.occurrence > 1) out["occurrence"] = step.occurrence;
-  return out;
-}
-
-bool lacks_agent(const experiment::SystemPlan& system, const experiment::PartPlan& part) {
-  return part.pods && (!system.kubernetes || system.kubernetes->agent_image.empty());
-}
-
-bool is_the_node(const experiment::SystemPlan& system, const experiment::PartPlan& part) {
-  if (system.signing) return false;
-  std::string node = experiment::address_of_url(system.chain.rpc);
-  for (const experiment::TapPlan& tap : system.taps) {
-    if (experiment::same_address(tap.listen, node)) node = tap.to;
-  }
-  const std::string program = part.command.empty() ? part.executable : part.command.front();
-  return ("/" + program).ends_with("/bitcoind") ||
-         (!part.ready.empty() && experiment::same_address(part.ready, node));
+Situation situation_at(const Place& place, const CellTarget& target) {
+  Situation at{.place = place, .aim = {.target = target}};
+  if (target.kind != TargetKind::Tap && target.kind != TargetKind::Workload) at.victim = target;
+  if (place.step == nullptr) return at;
+  at.aim.trigger = trigger_of(*place.step);
+  at.aim.other_instance = target.kind == TargetKind::Part;
+  return at;
 }
 
 }  // namespace roulette::chaos::explore

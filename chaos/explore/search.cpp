@@ -6,9 +6,8 @@
 #include <tuple>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/experiment/prng.h"
+#include "chaos/explore/kind_table.h"
 
 namespace roulette::chaos::explore {
 namespace {
@@ -26,30 +25,27 @@ bool is_injected(const CellOutcome& cell) {
   return cell.injection == Injection::Proven || !cell.struck.empty();
 }
 
-bool is_hold(const Cell& cell) {
-  return cell.result.blow == "hold-blocks";
-}
-
 // Whether `other` kills too, at the same point, and does more: to a disk, or with a second fault.
-bool is_plain_kill_for(const Cell& cell, const Cell& other) {
-  const bool does_more = other.changes_disk || nlohmann::json::parse(other.faults).size() > 1;
-  return does_more && cell.result.blow == "SIGKILL" && cell.result.point == other.result.point &&
-         (cell.result.victims == other.result.victims || cell.result.victims == "sender");
+bool is_plain_crash_for(const WorkloadCells& workload, const Cell& cell, const Cell& other) {
+  const bool does_more = other.changes_disk || other.rules.size() > 1;
+  return does_more && is_plain_crash(workload, cell) && cell.result.point == other.result.point &&
+         (cell.victim == other.victim || cell.victim.kind == TargetKind::Sender);
 }
 
-// Before a restart, a sequence waits for the orders of other kinds of cells, which may take the
+// Before a restart, a sequence waits for the operations of other kinds of cells, which may take the
 // rest of a hold. So among cells that share a hold, those that restart the same part stay together.
-// A late retry repeats orders from around every earlier fault, and therefore comes last.
-void arrange(const std::vector<Cell>& cells, CellList& batch) {
+// A late retry repeats operations from around every earlier fault, and therefore comes last.
+void arrange(const WorkloadCells& workload, const std::vector<Cell>& cells, CellList& batch) {
   const auto group = [&](std::size_t i) {
     const Cell& cell = cells[i];
-    const bool restarts = cell.result.blow.starts_with("SIGKILL") || cell.result.blow == "SIGTERM";
-    const int rank = cell.changes_disk                  ? 0
-                     : is_hold(cell)                    ? 1
-                     : restarts                         ? 2
-                     : cell.result.blow == "late-retry" ? 4
-                                                        : 3;
-    return std::tuple(rank, restarts && cell.result.victims != "sender",
+    const KindRole role = role_of(workload, cell);
+    const bool restarts = role == KindRole::Crash || role == KindRole::Stop;
+    const int rank = cell.changes_disk             ? 0
+                     : role == KindRole::Hold      ? 1
+                     : restarts                    ? 2
+                     : role == KindRole::LateRetry ? 4
+                                                   : 3;
+    return std::tuple(rank, restarts && cell.victim.kind != TargetKind::Sender,
                       restarts ? cell.result.victims : "");
   };
   for (std::size_t from = 0; from < batch.size(); from += kCellsInHold) {
@@ -86,6 +82,10 @@ bool is_open(const Cell& cell) {
   const bool undecided = status == CellStatus::NotRun || status == CellStatus::Unreachable ||
                          status == CellStatus::Unproven;
   return undecided && cell.attempts < kMostAttempts;
+}
+
+bool Search::is_hold(const Cell& cell) const {
+  return role_of(workload_, cell) == KindRole::Hold;
 }
 
 void Search::add(const Plan& plan) {
@@ -144,7 +144,7 @@ CellList Search::batch(double load_s) const {
     take(i);
   }
   if (out.empty() && !open.empty()) take(std::get<3>(open.front()));
-  arrange(cells, out);
+  arrange(workload_, cells, out);
   return out;
 }
 
@@ -223,7 +223,7 @@ void Search::resume(const Trial& trial, const RunOutcome& first) {
   suspect(trial, first);
 }
 
-// The likeliest cells, alone and as a pair; then slow blocks alone, since the cells of a run share
+// The likeliest cells, alone and as a pair; then the hold alone, since the cells of a run share
 // one long hold; then all that were injected. A hold does not explain harm to an operation that a
 // fault has hit.
 void Search::suspect(const Trial& trial, const RunOutcome& outcome) {
@@ -260,17 +260,14 @@ void Search::suspect(const Trial& trial, const RunOutcome& outcome) {
 // Adds the cell if the plan has only a shorter hold. Nothing if it has none at all.
 std::optional<std::size_t> Search::hold_of_at_least(std::uint32_t for_ms) {
   std::vector<Cell>& cells = exploration_.cells;
-  const auto planned = std::ranges::find_if(cells, is_hold);
-  if (planned == cells.end()) return std::nullopt;
-  for_ms = std::min(for_ms, kMostChainMs);
+  const auto planned =
+      std::ranges::find_if(cells, [this](const Cell& cell) { return is_hold(cell); });
+  if (!workload_.hold || planned == cells.end()) return std::nullopt;
+  for_ms = std::min(for_ms, workload_.hold->most_ms);
   for (std::size_t i = 0; i < cells.size(); ++i) {
     if (is_hold(cells[i]) && cells[i].cost_ms >= for_ms) return i;
   }
-  Cell longer = hold_cell(for_ms);
-  longer.result.id += "/" + std::to_string(for_ms) + "ms";
-  longer.sentence = "Mine no block for " + std::to_string(for_ms / 1000) + " s";
-  longer.danger = 0;
-  cells.push_back(std::move(longer));
+  cells.push_back(longer_hold(*workload_.hold, *planned, for_ms));
   return cells.size() - 1;
 }
 
@@ -307,14 +304,14 @@ void Search::take_repetition(const Trial& trial, const RunOutcome& outcome) {
   if (tried_.size() >= kMostRunsForFinding) candidates_.clear();
   std::vector<Cell>& cells = exploration_.cells;
   if (cells.empty()) return;  // the observing run has failed
-  const CellList longer_hold{cells.size() - 1};
-  if (!investigates() && cells.back().danger == 0 && std::ranges::count(tried_, longer_hold) == 0 &&
+  const CellList newest{cells.size() - 1};
+  if (!investigates() && cells.back().danger == 0 && std::ranges::count(tried_, newest) == 0 &&
       cells.back().result.status == CellStatus::NotRun && cells.back().attempts == 0)
     cells.pop_back();  // it was added for this finding, and not needed
 }
 
-// Without some of the cells; or with a weaker fault, or only the retry after it; or with slow
-// blocks alone, if the harm came to an operation that no fault had touched.
+// Without some of the cells; or with a weaker fault, or only the retry after it; or with the hold
+// alone, if the harm came to an operation that no fault had touched.
 void Search::shrink(const CellList& failing, const RunOutcome& outcome) {
   const std::vector<Cell>& cells = exploration_.cells;
   candidates_ = smaller_lists(failing);
@@ -322,11 +319,11 @@ void Search::shrink(const CellList& failing, const RunOutcome& outcome) {
   const Cell& cell = cells[failing.front()];
   const bool retried =
       cell.result.struck.size() > 1 && cell.result.struck.back() == experiment::kClient;
-  const bool hits_part = cell.faults.find("\"signal\"") != std::string::npos;
+  const bool hits_part = std::ranges::count(cell.rules, RuleForm::Signal, &CellRule::form) > 0;
   for (std::size_t i = 0; i < cells.size(); ++i) {
     const bool only_holds = is_hold(cells[i]) && cells[i].danger > 0;
-    const bool only_retries = retried && cells[i].result.blow == "late-retry";
-    if (is_open(cells[i]) && (is_plain_kill_for(cells[i], cell) || only_retries ||
+    const bool only_retries = retried && role_of(workload_, cells[i]) == KindRole::LateRetry;
+    if (is_open(cells[i]) && (is_plain_crash_for(workload_, cells[i], cell) || only_retries ||
                               (only_holds && hits_part && outcome.harm_without_fault)))
       candidates_.push_back({i});
   }

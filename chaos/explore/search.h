@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "chaos/explore/outcome.h"
@@ -16,16 +17,10 @@
 
 namespace roulette::chaos::explore {
 
-using CellList = std::vector<std::size_t>;  // indices into Exploration::cells
-
-struct Trial {
-  Purpose purpose = Purpose::Cells;
-  CellList cells;
-};
-
 class Search {
  public:
-  explicit Search(Exploration& exploration) : exploration_(exploration) {}
+  Search(Exploration& exploration, WorkloadCells workload)
+      : exploration_(exploration), workload_(std::move(workload)) {}
 
   void add(const Plan& plan);
   // Nothing when no cell is left. `load_s`: about how long the cells may take; there is always one.
@@ -39,6 +34,7 @@ class Search {
   [[nodiscard]] bool investigates() const { return !candidates_.empty(); }
 
  private:
+  [[nodiscard]] bool is_hold(const Cell& cell) const;
   [[nodiscard]] CellList batch(double load_s) const;
   void take_pass(const Trial& trial, const RunOutcome& outcome);
   void take_doubt(const Trial& trial, const RunOutcome& outcome);
@@ -51,6 +47,7 @@ class Search {
               const RunOutcome& outcome, const CellOutcome& seen);
 
   Exploration& exploration_;
+  WorkloadCells workload_;
   std::deque<CellList> candidates_;    // to try next for the newest finding
   std::vector<CellList> tried_;        // for it so far
   CellList suspects_;                  // the cells that are marked for it

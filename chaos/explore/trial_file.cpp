@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/experiment/document_text.h"
+#include "chaos/experiment/explore_scope.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "common/base/strings.h"
 
@@ -37,34 +38,20 @@ Result<json> changes_for(const experiment::Experiment& explored, const Explorati
   json document;
   if (const auto read = experiment::parse_yaml(explored.text, explored.path, document); !read)
     return read.error();
-  json faults = json::array();
   double cost_s = 0;
-  for (const std::size_t i : cells) {
-    for (const json& rule : json::parse(exploration.cells[i].faults)) faults.push_back(rule);
-    cost_s += exploration.cells[i].cost_ms / 1000.0;
-  }
+  for (const std::size_t i : cells) cost_s += exploration.cells[i].cost_ms / 1000.0;
   json workload = document.at("extensions").at(0).at("workload");
   workload["undisturbed_s"] = kUndisturbedS;
   const double length_s = std::min(cells.empty() ? kWithoutFaultsS : 2 * cost_s + kSlackS, load_s);
   workload["duration_s"] = std::max(static_cast<std::uint32_t>(length_s), 2 * kUndisturbedS);
   json out = {{"workload", workload}};
   if (cells.empty()) return out;
-  out["faults"] = faults;
+  out["faults"] = rules_json(rules_of(exploration, cells));
   out["sequence"] = {{"wait_ms", wait_ms(exploration, cells)}};
   return out;
 }
 
 }  // namespace
-
-CellList cells_named(const Exploration& exploration, const std::vector<std::string>& ids) {
-  CellList out;
-  for (const std::string& id : ids) {
-    for (std::size_t i = 0; i < exploration.cells.size(); ++i) {
-      if (exploration.cells[i].result.id == id) out.push_back(i);
-    }
-  }
-  return out;
-}
 
 Result<experiment::Experiment> trial_experiment(const experiment::Experiment& explored,
                                                 const Exploration& exploration, const Trial& trial,

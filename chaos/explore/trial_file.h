@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "chaos/explore/search.h"
+#include "chaos/explore/record/exploration.h"
 
 namespace roulette::chaos::explore {
 
@@ -19,9 +19,5 @@ namespace roulette::chaos::explore {
 [[nodiscard]] Result<std::string> reproduction_text(const experiment::Experiment& explored,
                                                     const Exploration& exploration,
                                                     const Finding& finding);
-
-// Of cells that the exploration has; others are left out.
-[[nodiscard]] CellList cells_named(const Exploration& exploration,
-                                   const std::vector<std::string>& ids);
 
 }  // namespace roulette::chaos::explore

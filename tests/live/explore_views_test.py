@@ -19,7 +19,9 @@ def record(ending):
     cell = {"id": "kill", "point": "node.send.answer.before", "fault": "SIGKILL",
             "target": "sender", "sentence": "Kill <payout>", "status": "violated", "reason": "",
             "run": f"runs/{RUN}", "rule": 0, "fault_id": 1, "victims": [], "took_ms": 0,
-            "faults": [], "changes_disk": False, "danger": 1, "cost_ms": 1, "attempts": 1}
+            "faults": [{"signal": "SIGKILL", "target": "sender",
+                        "trigger": {"point": "node.send.answer.before"}}],
+            "changes_disk": False, "danger": 1, "cost_ms": 1, "attempts": 1}
     return {
         "format": "roulette-exploration", "version": 1, "verdict": "fail", "id": "01",
         "title": "payout", "experiment_sha256": "", "programs_sha256": "", "seed": 1, "used_s": 9,

@@ -12,6 +12,7 @@
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/checked_cells.h"
 #include "chaos/explore/programs.h"
+#include "chaos/explore/record/cell_labels.h"
 #include "chaos/explore/search.h"
 #include "common/runtime/environment.h"
 #include "tests/unit/runtime_fixture.h"
@@ -82,6 +83,7 @@ struct Service {
         chaos::experiment::parse_experiment(text, "service.yaml");
     if (!parsed) FAIL(parsed.error().message);
     file = *parsed;
+    workload = workload_cells(file);
     seen.operations = 4;
     for (const char* call : {"db.insert", "db.claim", "node.pay", "db.update"}) add(call);
     seen.accepted_ms = seen.steps.at(1).at_ms + 1;
@@ -93,14 +95,15 @@ struct Service {
     }
   }
   [[nodiscard]] Plan plan() const {
-    return plan_cells(file, chaos::experiment::explore_scope(file).value(), seen);
+    return plan_cells(file, chaos::experiment::explore_scope(file).value(), workload, seen);
   }
   [[nodiscard]] Plan second_faults(const Cell& first, const std::vector<Step>& recovery) const {
-    return plan_second_faults(file, chaos::experiment::explore_scope(file).value(), seen, first,
-                              recovery);
+    return plan_second_faults(file, chaos::experiment::explore_scope(file).value(), workload, seen,
+                              first, recovery);
   }
 
   chaos::experiment::Experiment file;
+  WorkloadCells workload;
   Observation seen;
 };
 
@@ -113,7 +116,7 @@ Cell cell_of(const Plan& plan, const std::string& id) {
 }
 
 json rules_of(const Plan& plan, const std::string& id) {
-  return json::parse(cell_of(plan, id).faults);
+  return rules_json(cell_of(plan, id).rules);
 }
 
 bool prevents_a_pass(const Cell& cell) {
@@ -131,8 +134,8 @@ TEST_CASE("a cell that the file does not allow prevents a pass") {
 
 TEST_CASE("cells that are cut from a plan that is too large prevent a pass") {
   const Service service;
-  const std::vector<Cell> cells(kMostCells / 2 + 1, hold_cell(1));
-  const std::vector<Cell> kept = checked_cells(service.file, service.seen, cells);
+  const std::vector<Cell> cells(kMostCells / 2 + 1, cell_of(service.plan(), "(chain)/hold-blocks"));
+  const std::vector<Cell> kept = checked_cells(service.file, service.workload, service.seen, cells);
   CHECK(kept.size() == cells.size());
   CHECK(std::ranges::count_if(kept, prevents_a_pass) == 1);
 }
@@ -158,14 +161,14 @@ TEST_CASE("a worker is paused at its claim, although its idle polls have the sam
 TEST_CASE("a lookup that only a recovery makes gets a second kill, and loses its answer") {
   const Service service;
   const Cell first = cell_of(service.plan(), kKillAtPayment);
-  REQUIRE(has_second_faults(first));
+  REQUIRE(has_second_faults(service.workload, first));
   const Plan plan = service.second_faults(first, {step_of("node.find", StepKind::Answer)});
   const bool lost = GENERATE(false, true);
   const json rules =
       rules_of(plan, std::string("node.pay.answer.before/SIGKILL") + (lost ? "+lose" : " twice") +
                          "/sender/node.find.answer.before");
   REQUIRE(rules.size() == 2);
-  CHECK(rules[0] == json::parse(first.faults).at(0));
+  CHECK(rules[0] == rules_json(first.rules).at(0));
   CHECK(rules[1].at(lost ? "do" : "signal") == (lost ? "lose-answer" : "SIGKILL"));
   CHECK(rules[1].at("trigger").at("point") == "node.find.answer.before");
   CHECK(rules[1].at("during_recovery") == true);
@@ -207,6 +210,56 @@ TEST_CASE("the second kill of a signer hits the member that is recovering") {
                "node.pay.answer.before/SIGKILL twice/sender/node.find.answer.before");
   REQUIRE(rules.size() == 2);
   for (const json& rule : rules) CHECK(rule.at("target") == json{{"part", "third"}});
+}
+
+TEST_CASE("a workload that provides nothing is explored at its taps, system calls and parts") {
+  Service service;
+  service.workload = {};
+  Step& sync = service.seen.steps.emplace_back();
+  sync.point = "api.fsync.before";
+  sync.kind = StepKind::BeforeCall;
+  sync.via = "api";
+  sync.senders = {"api"};
+  const Plan plan = service.plan();
+  CHECK(std::ranges::none_of(plan.cells, prevents_a_pass));
+  for (const char* id : {kKillAtPayment, "db.claim.request.before/lose",
+                         "api.fsync.before/SIGKILL/sender", "(any time)/SIGSTOP/store"})
+    CHECK_FALSE(cell_of(plan, id).sentence.empty());
+  // The scope allows the faults of the chain, but they are in no table now.
+  for (const Cell& cell : plan.cells) {
+    for (const CellRule& rule : cell.rules) CHECK(rule.target.kind != TargetKind::Workload);
+  }
+}
+
+TEST_CASE("a kind that a workload adds gets a cell at each of its sites") {
+  Service service;
+  const auto slow_answer = [](const PlanContext&, const Situation& at) {
+    CellRule rule = at.aim;
+    rule.parameters[kDelayMs] = 7;
+    return std::optional(CellDraft{{rule}, 3});
+  };
+  service.workload.kinds = {{"delay", {Site::Answer}, slow_answer}};
+  const Cell cell = cell_of(service.plan(), "db.claim.answer.before/delay");
+  CHECK(cell.danger == 3);
+  CHECK(cell.sentence == "Inject delay delay_ms=7 at db.claim.answer.before");
+}
+
+TEST_CASE("planned cells are read back from explore.json with the same rules and victims") {
+  const Service service(GENERATE(as<const char*>(), kPayouts, kSigners));
+  Exploration written;
+  Search search(written, service.workload);
+  search.add(service.plan());
+  Cell first = cell_of(service.plan(), kKillAtPayment);
+  first.result.struck = {"api"};
+  search.add(service.second_faults(first, {step_of("node.find", StepKind::Answer)}));
+  const Exploration read = parse_exploration(exploration_json(written), "explore.json").value();
+  REQUIRE(read.cells.size() == written.cells.size());
+  for (std::size_t i = 0; i < read.cells.size(); ++i) {
+    CAPTURE(written.cells[i].result.id);
+    CHECK(read.cells[i].rules == written.cells[i].rules);
+    CHECK(read.cells[i].victim == written.cells[i].victim);
+    CHECK(label_defect(read.cells[i]).empty());
+  }
 }
 
 TEST_CASE("a change to a program that is found on the PATH is noticed") {

@@ -39,7 +39,7 @@ struct RecordedRun {
     write("faults.ndjson", faults);
     write("history.ndjson", {});
     write("state/taps.ndjson", {});
-    cell.faults = "[{}]";
+    cell.rules.resize(1);
     verdict.verdict = VerdictKind::Inconclusive;
   }
 
@@ -49,7 +49,9 @@ struct RecordedRun {
   }
 
   [[nodiscard]] Result<RunOutcome> outcome(std::size_t cells) const {
-    return read_outcome(folder.path(), verdict, std::vector<const Cell*>(cells, &cell));
+    WorkloadCells workload;
+    workload.operation_argument = "order";
+    return read_outcome(workload, folder.path(), verdict, std::vector<const Cell*>(cells, &cell));
   }
 
   runtime::test::TemporaryFolder folder;
@@ -64,7 +66,7 @@ struct TwoCells {
       Cell& cell = state.cells.emplace_back();
       cell.result.id = id;
       cell.result.status = CellStatus::NotRun;
-      cell.faults = "[{}]";
+      cell.rules.resize(1);
       cell.danger = state.cells.size() == 1 ? 2 : 1;
     }
   }
@@ -93,7 +95,7 @@ struct TwoCells {
   }
 
   Exploration state;
-  Search search{state};
+  Search search{state, {}};
   Trial trial;
 };
 
@@ -107,7 +109,7 @@ TEST_CASE("a cell of two faults is proven only if both are") {
     faults[0].update(first);
     faults[1].update(second);
     RecordedRun run(faults);
-    run.cell.faults = "[{},{}]";
+    run.cell.rules.resize(2);
     return run.outcome(1).value().cells.at(0).injection;
   };
   const json proven = json::object(), unproven{{"proven", false}};
@@ -234,7 +236,7 @@ TEST_CASE("a failure that repeats does not violate a cell that its run never inj
 TEST_CASE("a later call repeats the finding that an earlier one had no time for") {
   TwoCells cells;
   const RunOutcome failed = cells.run(VerdictKind::Fail, kBothProven);
-  Search later(cells.state);
+  Search later(cells.state, {});
   CHECK_FALSE(later.investigates());
   later.resume(cells.trial, failed);
   const Trial next = later.next(60).value();

@@ -31,7 +31,9 @@ void add_held_cell(Exploration& to, const std::string& point, const std::string&
   cell.result.victims = target;
   cell.result.status = CellStatus::Exercised;
   cell.result.life = to.runs.back().folder;
-  cell.faults = R"([{"signal":"SIGKILL","target":"sender"}])";
+  roulette::chaos::explore::CellRule& rule = cell.rules.emplace_back();
+  rule.kind = fault;
+  if (point != "(chain)") rule.trigger = roulette::chaos::explore::CellTrigger{point};
   cell.sentence = fault + " at " + point;
   to.runs.back().cells.push_back(cell.result.id);
 }
@@ -111,7 +113,7 @@ TEST_CASE("explore.json is read back as it was written") {
   CHECK(exploration_json(*read) == text);
   CHECK(read->seed == written.seed);
   CHECK(read->observation == written.observation);
-  CHECK(read->cells[0].faults == written.cells[0].faults);
+  CHECK(read->cells[0].rules == written.cells[0].rules);
   CHECK(read->cells[0].result.status == CellStatus::Failed);
   CHECK(read->cells[2].changes_disk);
   CHECK(read->cells[2].attempts == 2);
@@ -138,6 +140,9 @@ TEST_CASE("a damaged explore.json is refused with the place of the damage") {
            {"/cells/0/status", "fine", "cells[0].status must be one of held,"},
            {"/cells/0/rule", 4294967296, "cells[0].rule must be a whole number"},
            {"/cells/0/faults", json::parse("[[[[[[[[[1]]]]]]]]]"), "must be a list of faults"},
+           {"/cells/0/faults/0/unknown", "key", "must be a list of faults"},
+           {"/cells/0/faults/0/for_ms", 4294967296, "must be a list of faults"},
+           {"/cells/0/faults/0/during_recovery", false, "must be a list of faults"},
            {"/cells/0/run", "runs/z", "cells[0].run is not the folder of a run"},
            {"/cells/1/id", intact["cells"][0]["id"], "cells[1].id is empty, or also"},
            {"/runs/0/folder", "../elsewhere", "runs[0].folder must be a relative path"},

@@ -17,6 +17,7 @@
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/yaml_tree.h"
+#include "chaos/explore/search.h"
 #include "chaos/explore/trial_file.h"
 #include "tests/unit/runtime_fixture.h"
 
@@ -91,7 +92,7 @@ struct MadeUpSystem {
   explicit MadeUpSystem(const std::string& more = "") : explored(payout_file(more).value()) {
     state.id = "1";
     state.observation = one_payment();
-    search.add(plan_cells(explored, chaos::experiment::explore_scope(explored).value(),
+    search.add(plan_cells(explored, chaos::experiment::explore_scope(explored).value(), workload,
                           state.observation));
   }
 
@@ -134,8 +135,9 @@ struct MadeUpSystem {
   }
 
   chaos::experiment::Experiment explored;
+  WorkloadCells workload = workload_cells(explored);
   Exploration state;
-  Search search{state};
+  Search search{state, workload};
   Ids unreachable;
   std::function<VerdictKind(const Ids&)> verdict = [](const Ids&) { return VerdictKind::Pass; };
 };
@@ -163,7 +165,7 @@ Plan plan_of(const chaos::experiment::Experiment& file,
   return plan_cells(file,
                     chaos::experiment::scope_of_version(
                         chaos::experiment::explore_scope(file).value(), file, version),
-                    one_payment());
+                    workload_cells(file), one_payment());
 }
 
 }  // namespace
@@ -211,9 +213,10 @@ TEST_CASE("a tap that gets no partition is named as not covered") {
   const chaos::experiment::Experiment file = payout_file().value();
   Observation seen = one_payment();
   for (Step& step : seen.steps) step.some_operations = true;
-  CHECK(std::ranges::count(
-            plan_cells(file, chaos::experiment::explore_scope(file).value(), seen).not_planned,
-            "partitions of db: not every operation sends it a request") == 1);
+  CHECK(std::ranges::count(plan_cells(file, chaos::experiment::explore_scope(file).value(),
+                                      workload_cells(file), seen)
+                               .not_planned,
+                           "partitions of db: not every operation sends it a request") == 1);
 }
 
 TEST_CASE("the parts of one host are cut off together, and only if all are in scope") {
@@ -257,7 +260,7 @@ extensions:
   Ids probed;
   for (const Cell& cell : plan.cells) {
     if (cell.result.blow == "partition" || cell.result.blow == "connection-reset")
-      probed.insert(json::parse(cell.faults).back().value("member", ""));
+      probed.insert(cell.rules.back().member);
   }
   CHECK(probed == Ids{"api", "store", "bitcoin"});
 }
@@ -304,7 +307,9 @@ TEST_CASE("only a doubt that is known to be harmless is forgotten") {
     chaos::judge::Verdict verdict;
     verdict.verdict = VerdictKind::Inconclusive;
     verdict.findings.inconclusive = {chaos::judge::Finding("no-fault-tested"), doubt};
-    return read_outcome(folder.path(), verdict, {}).value().has_lasting_doubt;
+    return read_outcome(workload_cells(payout_file().value()), folder.path(), verdict, {})
+        .value()
+        .has_lasting_doubt;
   };
   const chaos::judge::Finding stall("cell-not-separated", {{"fault", std::int64_t{1}}});
   CHECK(lasts(stall));
@@ -340,6 +345,21 @@ TEST_CASE("a finding is shrunk to the cells that cause it, even if others were s
   CHECK(file->faults.size() == causes.size());
   CHECK_FALSE(file->sequence.value().optional);
   CHECK(file->system->parts.at(0).command.back() == "exec ${API}");
+}
+
+TEST_CASE("a finding that no single cell repeats is tried with a hold as long as that of its run") {
+  MadeUpSystem system;
+  const Trial trial = system.search.next(60).value();
+  RunOutcome outcome = system.run(trial);
+  outcome.verdict = VerdictKind::Fail;
+  outcome.harm_without_fault = true;
+  outcome.held_ms = 90'000;
+  system.search.record(trial, outcome);
+  const Cell& hold = system.state.cells.back();
+  CHECK(hold.result.id == "(chain)/hold-blocks/40000ms");
+  CHECK(hold.sentence == "Mine no block for 40 s");
+  CHECK(rules_json(hold.rules).dump() ==
+        R"([{"do":"hold-blocks","for_ms":40000,"target":"chain"}])");
 }
 
 TEST_CASE("a cell is violated although the run stopped before its second fault") {
@@ -389,7 +409,8 @@ TEST_CASE("an exploration that cannot see the payment, its sender or a tap's tra
   if (missing == 2) std::erase_if(blind.steps, [](const Step& step) { return step.via == "db"; });
   system.state.cells.clear();
   system.search.add(plan_cells(system.explored,
-                               chaos::experiment::explore_scope(system.explored).value(), blind));
+                               chaos::experiment::explore_scope(system.explored).value(),
+                               system.workload, blind));
   system.explore();
   CHECK(system.with(CellStatus::Unproven).size() == 1);
   CHECK(verdict_of(system.state) == VerdictKind::Inconclusive);
@@ -468,8 +489,10 @@ TEST_CASE("the first suspect of a double payment is the fault that hit its order
           .because(chaos::judge::Finding("output", {{"txid", std::string("1")}}))
           .because(chaos::judge::Finding("output", {{"txid", std::string("2")}}))};
   Cell cell;
-  cell.faults = "[{}]";
-  const RunOutcome outcome = read_outcome(folder.path(), verdict, {&cell, &cell, &cell}).value();
+  cell.rules.resize(1);
+  const RunOutcome outcome = read_outcome(workload_cells(payout_file().value()), folder.path(),
+                                          verdict, {&cell, &cell, &cell})
+                                 .value();
   CHECK(outcome.suspects == std::vector<std::size_t>{1, 2, 0});
   CHECK_FALSE(outcome.harm_without_fault);
 }

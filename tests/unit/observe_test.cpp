@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <fstream>
 #include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,6 +14,7 @@
 #include "chaos/base/text/words.h"
 #include "chaos/explore/observe/diagram.h"
 #include "chaos/explore/observe/point_names.h"
+#include "chaos/explore/workload_cells.h"
 #include "tests/unit/runtime_fixture.h"
 
 namespace roulette::chaos::explore {
@@ -109,7 +111,8 @@ class ObservedRun {
     add("end", json::object());
     lines_.insert(lines_.begin(), R"({"format":"roulette-observed","version":1})");
     write("state/observed.ndjson", lines_);
-    return read_observation(folder_.path(), experiment::parse_experiment(kFile, "file").value());
+    const experiment::Experiment file = experiment::parse_experiment(kFile, "file").value();
+    return read_observation(folder_.path(), file, shape.value_or(workload_cells(file).operation));
   }
   void write(const std::string& name, const Lines& lines) const {
     std::ofstream file(folder_ / name);
@@ -117,6 +120,7 @@ class ObservedRun {
   }
   [[nodiscard]] std::string path() const { return folder_.path(); }
 
+  std::optional<OperationShape> shape;  // instead of that of payments
   std::int64_t now_us = 1'000'000;
   json marks = json::object();  // of the present period
 
@@ -345,6 +349,23 @@ TEST_CASE("a recording that was cut short, or is malformed, gives no observation
   const auto seen = malformed.observe([&](int) { malformed.add("message", json::object()); });
   REQUIRE_FALSE(seen);
   CHECK_THAT(seen.error().message, Contains("observed.ndjson:3"));
+}
+
+TEST_CASE(
+    "where the workload knows nothing else, the last messages before a response are its effect") {
+  ObservedRun run;
+  run.shape.emplace();
+  const auto seen = run.observe([&](int) {
+    run.exchange("db", "read");
+    run.exchange("db", "write");
+    run.marks["answered_us"] = run.now_us;
+    run.exchange("db", "tidy");
+  });
+  Lines irreversible;
+  for (const Step& step : seen.value().steps) {
+    if (step.irreversible) irreversible.push_back(step.point);
+  }
+  CHECK(irreversible == Lines{"db.write.request.before", "db.write.answer.before"});
 }
 
 TEST_CASE("a recovery has each point once, from the restart to the next new operation") {

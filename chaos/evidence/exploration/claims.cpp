@@ -10,7 +10,6 @@
 
 #include "chaos/evidence/exploration/contents.h"
 #include "chaos/explore/plan.h"
-#include "chaos/explore/trial_file.h"
 
 namespace roulette::chaos::evidence {
 namespace {
@@ -40,7 +39,7 @@ bool is_derived(const experiment::Experiment& explored, const json& file) {
 
 // Why the run does not show that the cell held; empty if it does.
 std::string hold_defect(const Cell& cell, const json& rules, const Verification& run) {
-  const json own = json::parse(cell.faults);
+  const json own = explore::rules_json(cell.rules);
   if (own.empty()) return "it has no faults";
   for (std::size_t i = 0; i < own.size(); ++i) {
     const std::size_t rule = cell.rule + i;
@@ -57,9 +56,8 @@ bool is_violation(const explore::Finding& finding, const judge::Verdict& verdict
 }
 
 bool is_same_plan(const Cell& a, const Cell& b) {
-  return json::parse(a.faults) == json::parse(b.faults) && a.result.point == b.result.point &&
-         a.result.blow == b.result.blow && a.result.victims == b.result.victims &&
-         a.danger == b.danger;
+  return a.rules == b.rules && a.result.point == b.result.point && a.result.blow == b.result.blow &&
+         a.result.victims == b.result.victims && a.danger == b.danger;
 }
 
 // Of several planned cells with one id, an exploration keeps the first.
@@ -78,35 +76,29 @@ void require_cells(const explore::Plan& plan, const Exploration& exploration, Se
 }
 
 void check_plan(const Claims& claims, const std::filesystem::path& records, Sentences& out) {
-  const auto seen = explore::read_observation(records.string(), claims.explored);
+  const explore::WorkloadCells workload = explore::workload_cells(claims.explored);
+  const auto seen =
+      explore::read_observation(records.string(), claims.explored, workload.operation);
   if (!seen ||
       explore::observation_json(*seen) != explore::observation_json(claims.exploration.observation))
     out.emplace_back("the observation does not match the run's records");
   else
-    require_cells(explore::plan_cells(claims.explored, claims.scope, *seen), claims.exploration,
-                  out);
+    require_cells(explore::plan_cells(claims.explored, claims.scope, workload, *seen),
+                  claims.exploration, out);
 }
 
 // The cells with a second fault follow from the recovery in the run that held the first.
 void check_second_faults(const Claims& claims, const Cell& first,
                          const std::filesystem::path& records, Sentences& out) {
-  if (!explore::has_second_faults(first)) return;
+  const explore::WorkloadCells workload = explore::workload_cells(claims.explored);
+  if (!explore::has_second_faults(workload, first)) return;
   const auto recovery = explore::read_recovery(records.string(), first.rule);
   if (!recovery)
     out.push_back("the recovery from cell " + first.result.id + " cannot be read");
   else
-    require_cells(explore::plan_second_faults(claims.explored, claims.scope,
+    require_cells(explore::plan_second_faults(claims.explored, claims.scope, workload,
                                               claims.exploration.observation, first, *recovery),
                   claims.exploration, out);
-}
-
-// The `faults` that the run must have. parse_exploration() has resolved the ids.
-json rules_of(const Exploration& exploration, const explore::RunEntry& run) {
-  json out = json::array();
-  for (const std::size_t cell : explore::cells_named(exploration, run.cells)) {
-    for (const json& rule : json::parse(exploration.cells[cell].faults)) out.push_back(rule);
-  }
-  return out;
 }
 
 }  // namespace
@@ -151,7 +143,7 @@ Sentences Claims::check_run(std::size_t index, const Verification& run,
       verdict != entry.verdict)
     out.push_back("the run is listed as " + entry.verdict + ", but its records give " + verdict);
   const json rules = file.at("extensions").at(0).value("faults", json::array());
-  if (rules != rules_of(exploration, entry))
+  if (rules != explore::rules_json(rules_of(exploration, cells_named(exploration, entry.cells))))
     out.emplace_back("the run's faults are not those of its cells");
   for (const Cell& cell : exploration.cells) {
     if (cell.result.status != CellStatus::Exercised || cell.result.life != entry.folder) continue;

@@ -1,7 +1,6 @@
 // Finds the passes of each operation whose effect cannot be taken back.
 //
-// Invariant: it knows a broadcast by the transaction that a tap saw, or by the time at which the
-// node had it. Where that leaves a choice, every candidate is marked.
+// Invariant: where the records leave a choice, every candidate is marked.
 #pragma once
 
 #include "chaos/explore/observe/passes.h"
@@ -9,6 +8,6 @@
 namespace roulette::chaos::explore {
 
 // Sets Pass::irreversible. The passes have their names.
-void mark_irreversible(Recording& recording, const experiment::SystemPlan& plan);
+void mark_irreversible(Recording& recording, const OperationShape& shape);
 
 }  // namespace roulette::chaos::explore

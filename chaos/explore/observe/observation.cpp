@@ -103,8 +103,8 @@ void note_unknown_senders(Observation& observation) {
 
 class Reader {
  public:
-  Reader(const Recording& recording, bool signing)
-      : recording_(recording), traffic_(sort_traffic(recording)), signing_(signing) {
+  Reader(const Recording& recording, Effect effect)
+      : recording_(recording), traffic_(sort_traffic(recording)), effect_(effect) {
     std::vector<std::int64_t> responses;
     for (std::size_t index = 0; index < recording.periods.size(); ++index) {
       const Period& period = recording.periods[index];
@@ -204,8 +204,8 @@ class Reader {
     return std::ranges::count(passes, false, &Indexes::empty) < std::ptrdiff_t{out_.operations};
   }
 
-  // A broadcast is the same call in every operation that shows one. The last messages of a
-  // signature race with each other.
+  // A later call is the same in every operation that shows one. The last messages before a
+  // response race with each other.
   [[nodiscard]] bool is_irreversible(const Indexes& passes) const {
     std::size_t marked = 0;
     std::size_t with_marks = 0;
@@ -219,7 +219,7 @@ class Reader {
         break;
       }
     }
-    return marked > 0 && (signing_ ? 2 * marked : marked) >= with_marks;
+    return marked > 0 && (effect_ == Effect::Response ? 2 * marked : marked) >= with_marks;
   }
 
   void note_times(const Indexes& passes, bool by_all) {
@@ -262,7 +262,7 @@ class Reader {
 
   const Recording& recording_;
   const std::map<std::string, PointTraffic> traffic_;
-  bool signing_;
+  Effect effect_;
   Indexes operations_;            // their periods
   std::uint32_t most_apart_ = 0;  // operations from one pass of a step of only some to the next
   Observation out_;
@@ -271,11 +271,21 @@ class Reader {
 
 }  // namespace
 
+bool has_point(const std::vector<Step>& steps, const std::string& point) {
+  return std::ranges::find(steps, point, &Step::point) != steps.end();
+}
+
+bool has_rare_point(const Observation& observation, const std::string& tap) {
+  return std::ranges::any_of(
+      observation.rare, [&](const std::string& point) { return point.starts_with(tap + "."); });
+}
+
 Result<Observation> read_observation(const std::string& run_dir,
-                                     const experiment::Experiment& experiment) {
+                                     const experiment::Experiment& experiment,
+                                     const OperationShape& shape) {
   if (!experiment.system) return Error{ErrorKind::Usage, "only a file with `system` is observed"};
   const experiment::SystemPlan& plan = *experiment.system;
-  Result<Recording> recording = read_recording(run_dir, plan);
+  Result<Recording> recording = read_recording(run_dir, shape);
   if (!recording) return recording.error();
   const auto operations =
       static_cast<std::size_t>(std::ranges::count(recording->periods, false, &Period::idle));
@@ -284,8 +294,8 @@ Result<Observation> read_observation(const std::string& run_dir,
                                            counted(operations, "operation") +
                                            ", which is too few: see its verdict"};
   name_passes(recording->passes, plan.taps);
-  mark_irreversible(*recording, plan);
-  Observation observation = Reader(*recording, plan.signing != nullptr).read();
+  mark_irreversible(*recording, shape);
+  Observation observation = Reader(*recording, shape.effect).read();
   note_unknown_senders(observation);
   for (const experiment::PartPlan& part : plan.parts) {
     if (part.command.empty())

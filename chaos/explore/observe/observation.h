@@ -2,10 +2,12 @@
 // calls of parts, in their order.
 //
 // Invariant: it follows from the run's records alone, and knows no method of any service by name.
+// `verify` reads it again, so a change of the result needs a new version of explore.json.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -33,7 +35,7 @@ struct Step {
   // point `after`, or after the operation's start if that is empty.
   std::string after;
   std::uint32_t occurrence = 1;
-  // Its call has an effect that cannot be taken back: a broadcast, or the release of a signature.
+  // Its call has an effect that cannot be taken back.
   bool irreversible = false;
   std::uint32_t at_ms = 0;  // typical time since the operation was requested
   // The run's own client is at the other end: it uses the tap, or receives what the part sends.
@@ -61,13 +63,41 @@ struct Observation {
   bool operator==(const Observation&) const = default;
 };
 
+[[nodiscard]] inline bool is_message(const Step& step) {
+  return step.kind == StepKind::Request || step.kind == StepKind::Answer;
+}
+// Whether the result of a call is due there.
+[[nodiscard]] inline bool is_wait(const Step& step) {
+  return step.kind == StepKind::Answer || step.kind == StepKind::AfterCall;
+}
+[[nodiscard]] bool has_point(const std::vector<Step>& steps, const std::string& point);
+[[nodiscard]] bool has_rare_point(const Observation& observation, const std::string& tap);
+
+// How an operation takes effect.
+enum class Effect : std::uint8_t {
+  Response,   // with its response; the last messages that lead to it race with each other
+  LaterCall,  // the service accepts it, and carries it out with a call to another system
+};
+
+struct Recording;
+
+// What the workload knows about its operations.
+struct OperationShape {
+  Effect effect = Effect::Response;
+  // Sets Pass::irreversible. Unset: the last messages before each response are.
+  std::function<void(Recording&)> mark_irreversible;
+  // The run's own messages at these taps are not requests for an operation, and are left out.
+  std::vector<std::string> taps_without_requests;
+};
+
 [[nodiscard]] nlohmann::json observation_json(const Observation& observation);
 // ErrorKind::Usage, with the key, for anything that observation_json() cannot have returned.
 [[nodiscard]] Result<Observation> parse_observation(const nlohmann::json& object);
 
 // Of a run of an experiment with `observe: true` that ObservingScript drove.
 [[nodiscard]] Result<Observation> read_observation(const std::string& run_dir,
-                                                   const experiment::Experiment& experiment);
+                                                   const experiment::Experiment& experiment,
+                                                   const OperationShape& shape);
 
 // Of any run: the messages at taps from the restart of a fault's victim until a new operation has
 // succeeded after its return, each point once. `rule` is the fault's index in the file.

@@ -8,7 +8,6 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/base/files/record_file.h"
-#include "chaos/experiment/system_plan.h"
 #include "chaos/record/system_files.h"
 
 namespace roulette::chaos::explore {
@@ -58,14 +57,9 @@ Period period_of(const json& line) {
   return period;
 }
 
-// The tool mines and reads blocks through a tap if `chain.rpc` names one.
-bool is_question_to_node(const Pass& pass, const experiment::SystemPlan& plan) {
-  const auto tap = std::ranges::find(plan.taps, pass.via, &experiment::TapPlan::name);
-  if (pass.is_call() || !pass.client || plan.signing || tap == plan.taps.end()) return false;
-  const auto leads_to = [&](const std::string& url) {
-    return experiment::same_address(tap->listen, experiment::address_of_url(url));
-  };
-  return leads_to(plan.chain.rpc) && std::ranges::none_of(plan.payment.request.urls, leads_to);
+bool is_call_of_run(const Pass& pass, const OperationShape& shape) {
+  return !pass.is_call() && pass.client &&
+         std::ranges::count(shape.taps_without_requests, pass.via) > 0;
 }
 
 struct Lines {
@@ -100,7 +94,7 @@ struct Lines {
   }
 };
 
-void assign_periods(Lines& lines, const experiment::SystemPlan& plan) {
+void assign_periods(Lines& lines, const OperationShape& shape) {
   Recording& recording = lines.recording;
   std::vector<Pass> all = std::exchange(recording.passes, {});
   std::ranges::stable_sort(all, {}, &Pass::at_us);
@@ -109,7 +103,7 @@ void assign_periods(Lines& lines, const experiment::SystemPlan& plan) {
     Period& period = recording.periods[index];
     period.begin = recording.passes.size();
     for (; next != all.end() && next->at_us <= period.until_us; ++next) {
-      if (next->at_us < period.from_us || is_question_to_node(*next, plan)) continue;
+      if (next->at_us < period.from_us || is_call_of_run(*next, shape)) continue;
       next->period = index;
       next->in_status = std::ranges::any_of(lines.questions, [&](const Period& question) {
         return question.from_us < next->at_us && next->at_us <= question.until_us;
@@ -135,7 +129,7 @@ Status for_each_line(const std::string& path, const std::function<void(const jso
   return {};
 }
 
-Result<Recording> read_recording(const std::string& run_dir, const experiment::SystemPlan& plan) {
+Result<Recording> read_recording(const std::string& run_dir, const OperationShape& shape) {
   const std::string path = run_dir + "/" + record::kObservedRecord.path;
   Lines lines;
   if (const Status read = for_each_line(path, [&](const json& line) { lines.take(line); }); !read)
@@ -147,7 +141,7 @@ Result<Recording> read_recording(const std::string& run_dir, const experiment::S
     return Error{ErrorKind::Preflight,
                  "the system sent more messages and made more system calls than a run records "
                  "(docs/TAPS.md): make it poll less often, or stop its other clients"};
-  assign_periods(lines, plan);
+  assign_periods(lines, shape);
   return std::move(lines.recording);
 }
 

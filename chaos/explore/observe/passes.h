@@ -9,6 +9,7 @@
 #include <functional>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -25,7 +26,7 @@ struct Pass {
   std::string via, sender, receiver;
   bool client = false;
   std::size_t period = 0;  // index in Recording::periods
-  bool in_status = false;  // the tool was asking for a payment's status
+  bool in_status = false;  // the tool was asking for an operation's status
 
   // ---- a message
   std::vector<std::string> names, aliases;
@@ -57,7 +58,7 @@ struct Period {
   bool idle = false;
   std::int64_t from_us = 0, until_us = 0;
   std::int64_t answered_us = 0;
-  // When its transaction was last absent from the node's mempool, and first present; 0: unknown.
+  // When its effect was last absent, and first present (follower.h); 0: unknown.
   std::int64_t absent_us = 0, seen_us = 0;
   std::size_t begin = 0, end = 0;  // its passes
 };
@@ -66,11 +67,15 @@ struct Recording {
   std::vector<Pass> passes;  // only those within a period
   std::vector<Period> periods;
   std::vector<std::string> blind_spots, not_intercepted;
+
+  [[nodiscard]] std::span<Pass> passes_of(const Period& period) {
+    return std::span(passes).subspan(period.begin, period.end - period.begin);
+  }
 };
 
-// Of state/observed.ndjson. Messages of the tool to its node are left out.
+// Of state/observed.ndjson.
 [[nodiscard]] Result<Recording> read_recording(const std::string& run_dir,
-                                               const experiment::SystemPlan& plan);
+                                               const OperationShape& shape);
 
 // Calls `take` for each line of an NDJSON file. A line that `take` cannot read is an error.
 [[nodiscard]] Status for_each_line(const std::string& path,

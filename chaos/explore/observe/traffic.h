@@ -22,7 +22,7 @@ struct PointTraffic {
   PassLists named;          // the messages and calls that have this point as their own
   PassLists caused;         // those of `named` that belong to the operation
   bool background = false;  // it is also passed without an operation
-  bool in_status = false;   // it is also passed when the tool asks for a payment's status
+  bool in_status = false;   // it is also passed when the tool asks for an operation's status
   bool opaque = false;      // its name says nothing about what a message is for
 };
 

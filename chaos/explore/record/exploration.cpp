@@ -41,6 +41,25 @@ const char* purpose_name(Purpose purpose) {
   return kNames.at(static_cast<std::size_t>(purpose));
 }
 
+CellList cells_named(const Exploration& exploration, const std::vector<std::string>& ids) {
+  CellList out;
+  for (const std::string& id : ids) {
+    for (std::size_t i = 0; i < exploration.cells.size(); ++i) {
+      if (exploration.cells[i].result.id == id) out.push_back(i);
+    }
+  }
+  return out;
+}
+
+CellRules rules_of(const Exploration& exploration, const CellList& cells) {
+  CellRules out;
+  for (const std::size_t i : cells) {
+    const CellRules& own = exploration.cells[i].rules;
+    out.insert(out.end(), own.begin(), own.end());
+  }
+  return out;
+}
+
 bool is_exploration(const std::filesystem::path& folder) {
   std::error_code ignored;
   return std::filesystem::is_regular_file(folder / kExplorationFile, ignored);

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "chaos/explore/observe/observation.h"
+#include "chaos/explore/record/cell_rule.h"
 #include "chaos/judge/verdict.h"
 #include "chaos/record/cell_result.h"
 
@@ -21,14 +22,15 @@ inline constexpr std::size_t kMostCells = 5000;
 inline constexpr std::size_t kMostRuns = 10000;
 inline constexpr std::size_t kMostExplorationBytes = std::size_t{32} << 20;
 
-// In `result`: `point` is the row of the grid, and `blow` and `victims` are its column. `life` is
-// the `folder` of the run that decided it, and `took_ms` the time that it took there. A row that
-// is not a point is in parentheses: "(any time)".
+// In `result`: `point` is the row of the grid, and `blow` and `victims` are its column. These are
+// labels (cell_labels.h), and what the cell does is in `rules`. `life` is the `folder` of the run
+// that decided it, and `took_ms` the time that it took there.
 // Exercised is shown as "held", Failed as "violated", Suspected as "not repeated", Unreachable as
 // "not reached", Unproven as "not proven" and NotRun as "not tried".
 struct Cell {
   record::CellResult result;
-  std::string faults;         // a JSON array: its rules, as they stand under `faults` in a run
+  CellRules rules;            // none: it stands for something that is missing
+  CellTarget victim;          // of its column
   std::uint32_t rule = 0;     // the index of its first rule in that run
   std::string sentence;       // what it does, for people
   bool changes_disk = false;  // it must be the first cell of its run
@@ -38,6 +40,14 @@ struct Cell {
 };
 
 enum class Purpose : std::uint8_t { Observe, Cells, Repeat, Shrink };
+
+using CellList = std::vector<std::size_t>;  // indices into Exploration::cells
+
+// A run that is to be made.
+struct Trial {
+  Purpose purpose = Purpose::Cells;
+  CellList cells;
+};
 
 struct RunEntry {
   std::string folder;  // relative to the exploration's folder; empty if the run made none
@@ -74,12 +84,17 @@ struct Exploration {
   std::vector<Finding> findings;
   // Why the last call ended: "the budget of 5 minutes is used up". Empty during a call.
   std::string ending;
-  std::uint64_t version = kExplorationVersion;  // of the planner that it began with
+  std::uint64_t version = kExplorationVersion;  // of the format that it began with
 };
 
 [[nodiscard]] judge::VerdictKind verdict_of(const Exploration& exploration);
 [[nodiscard]] std::vector<record::CellResult> results_of(const Exploration& exploration);
 [[nodiscard]] const char* purpose_name(Purpose purpose);
+// Of cells that the exploration has; others are left out.
+[[nodiscard]] CellList cells_named(const Exploration& exploration,
+                                   const std::vector<std::string>& ids);
+// The `faults` of a run with these cells.
+[[nodiscard]] CellRules rules_of(const Exploration& exploration, const CellList& cells);
 
 [[nodiscard]] std::string exploration_json(const Exploration& exploration);
 // Corrupt, with `name` and the place, unless every key is known, every reference resolves, every

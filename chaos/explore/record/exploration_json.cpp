@@ -2,6 +2,7 @@
 //
 // Invariant: reading accepts no missing or unknown key, and no path that leaves the folder.
 #include <algorithm>
+#include <array>
 #include <limits>
 #include <set>
 #include <type_traits>
@@ -12,6 +13,7 @@
 #include "chaos/base/text/secret_text.h"
 #include "chaos/base/text/shallow_json.h"
 #include "chaos/base/text/words.h"
+#include "chaos/explore/record/cell_labels.h"
 #include "chaos/explore/record/exploration.h"
 #include "common/base/json_text.h"
 
@@ -20,16 +22,96 @@ namespace {
 
 constexpr char kExplorationFormat[] = "roulette-exploration";
 constexpr std::size_t kMostListItems = 20000;
-constexpr int kMostRuleDepth = 8;
 constexpr double kMostTime = 1e12;
 
-// ---- members ----
+// ---- rules ----
 
-// A string that holds a JSON array, and is stored as that array.
-template <class Text>
-struct JsonArray {
-  Text& text;
-};
+// In the order of RuleForm.
+constexpr std::array kFormKeys{"signal", "do", "probe"};
+// The targets that are written as {KEY: NAME}, and those that are one fixed word.
+constexpr std::array kTargetKeys{std::pair{TargetKind::Part, "part"},
+                                 std::pair{TargetKind::Tap, "tap"},
+                                 std::pair{TargetKind::Host, "host"}};
+constexpr std::array kTargetWords{std::pair{TargetKind::Sender, "sender"},
+                                  std::pair{TargetKind::Receiver, "receiver"}};
+
+nlohmann::json target_json(const CellTarget& target) {
+  for (const auto& [kind, key] : kTargetKeys) {
+    if (target.kind == kind) return {{key, target.name}};
+  }
+  for (const auto& [kind, word] : kTargetWords) {
+    if (target.kind == kind) return word;
+  }
+  return target.name;
+}
+
+nlohmann::json rule_json(const CellRule& rule) {
+  nlohmann::json out = rule.parameters;
+  out[kFormKeys.at(static_cast<std::size_t>(rule.form))] = rule.kind;
+  if (rule.target.kind != TargetKind::None) out["target"] = target_json(rule.target);
+  if (!rule.among.empty()) out["among"] = rule.among;
+  if (rule.other_instance) out["other_instance"] = true;
+  if (const std::optional<CellTrigger>& trigger = rule.trigger) {
+    out["trigger"] = {{"point", trigger->point}};
+    if (!trigger->after.empty()) out["trigger"]["after"] = trigger->after;
+    if (trigger->occurrence > 1) out["trigger"]["occurrence"] = trigger->occurrence;
+  }
+  if (const std::optional<CellRecovery>& recover = rule.recover)
+    out["recover"] = {{"how", targets::recover_name(recover->how)},
+                      {"after_ms", recover->after_ms}};
+  if (!rule.member.empty()) out["member"] = rule.member;
+  if (rule.during_recovery) out["during_recovery"] = true;
+  return out;
+}
+
+CellTarget target_in(const nlohmann::json& rule) {
+  if (!rule.contains("target")) return {};
+  const nlohmann::json& target = rule.at("target");
+  for (const auto& [kind, key] : kTargetKeys) {
+    if (target.contains(key)) return {kind, string_member(target, key)};
+  }
+  for (const auto& [kind, word] : kTargetWords) {
+    if (target == word) return {kind};
+  }
+  return {TargetKind::Workload, string_member(rule, "target")};
+}
+
+std::uint32_t count_in(const nlohmann::json& object, const char* key) {
+  return static_cast<std::uint32_t>(unsigned_member(object, key));
+}
+
+// Takes what it knows from any value. The caller checks that rule_json() gives that value back.
+CellRule rule_in(const nlohmann::json& from) {
+  CellRule out;
+  for (std::size_t form = 0; form < kFormKeys.size(); ++form) {
+    if (!from.contains(kFormKeys.at(form))) continue;
+    out.form = static_cast<RuleForm>(form);
+    out.kind = string_member(from, kFormKeys.at(form));
+  }
+  if (!from.is_object()) return out;
+  out.target = target_in(from);
+  for (const nlohmann::json& part : from.value("among", nlohmann::json::array())) {
+    if (part.is_string()) out.among.push_back(part.get<std::string>());
+  }
+  out.other_instance = from.contains("other_instance");
+  if (const auto at = from.find("trigger"); at != from.end())
+    out.trigger = CellTrigger{string_member(*at, "point"), string_member(*at, "after"),
+                              std::max(count_in(*at, "occurrence"), 1U)};
+  for (std::size_t how = 0; how < targets::kRecoverNames.size(); ++how) {
+    const auto recover = from.find("recover");
+    if (recover != from.end() && string_member(*recover, "how") == targets::kRecoverNames.at(how))
+      out.recover =
+          CellRecovery{static_cast<targets::RecoverHow>(how), count_in(*recover, "after_ms")};
+  }
+  for (auto item = from.begin(); item != from.end(); ++item) {
+    if (item->is_number_unsigned()) out.parameters[item.key()] = count_in(from, item.key().c_str());
+  }
+  out.member = string_member(from, "member");
+  out.during_recovery = from.contains("during_recovery");
+  return out;
+}
+
+// ---- members ----
 
 template <class T, class Plain>
 concept MaybeConst = std::is_same_v<std::remove_const_t<T>, Plain>;
@@ -47,8 +129,7 @@ void members(MaybeConst<Cell> auto& cell, auto& member) {
   member("fault_id", cell.result.fault_id);
   member("victims", cell.result.struck);
   member("took_ms", cell.result.took_ms);
-  JsonArray<std::remove_reference_t<decltype((cell.faults))>> faults{cell.faults};
-  member("faults", faults);
+  member("faults", cell.rules);
   member("changes_disk", cell.changes_disk);
   member("danger", cell.danger);
   member("cost_ms", cell.cost_ms);
@@ -117,10 +198,8 @@ nlohmann::ordered_json stored(const T& value) {
     return stored_names(value).at(static_cast<std::size_t>(value));
   } else if constexpr (std::is_arithmetic_v<T> || std::is_same_v<T, std::string>) {
     return value;
-  } else if constexpr (std::is_same_v<T, JsonArray<const std::string>>) {
-    Json rules = Json::parse(value.text, nullptr, false);
-    ROULETTE_ASSERT(rules.is_array());
-    return rules;
+  } else if constexpr (std::is_same_v<T, CellRule>) {
+    return Json::parse(json_line(rule_json(value)));
   } else if constexpr (std::is_same_v<T, Observation>) {
     return Json::parse(json_line(observation_json(value)));
   } else if constexpr (requires { value.size(); }) {
@@ -147,13 +226,6 @@ void require(bool holds, const std::string& where, const std::string& what) {
 
 std::string item_at(const std::string& list, std::size_t index) {
   return list + "[" + std::to_string(index) + "]";
-}
-
-bool is_shallow(const nlohmann::json& value, int depth) {
-  if (!value.is_structured()) return true;
-  return depth > 0 && std::all_of(value.begin(), value.end(), [&](const nlohmann::json& item) {
-           return is_shallow(item, depth - 1);
-         });
 }
 
 template <class T>
@@ -202,9 +274,11 @@ void load(const nlohmann::json& from, const std::string& where, T& value) {
   } else if constexpr (std::is_same_v<T, std::string>) {
     require(from.is_string(), where, "must be a string");
     value = from.get<std::string>();
-  } else if constexpr (std::is_same_v<T, JsonArray<std::string>>) {
-    require(from.is_array() && is_shallow(from, kMostRuleDepth), where, "must be a list of faults");
-    value.text = json_line(from);
+  } else if constexpr (std::is_same_v<T, CellRules>) {
+    if (from.is_array() && from.size() <= kMostListItems) {
+      for (const nlohmann::json& rule : from) value.push_back(rule_in(rule));
+    }
+    require(rules_json(value) == from, where, "must be a list of faults");
   } else if constexpr (std::is_same_v<T, Observation>) {
     Result<Observation> read = parse_observation(from);
     if (!read) throw Defect{where, "cannot be read: " + read.error().message};
@@ -293,6 +367,7 @@ Exploration load_exploration(const std::string& text) {
   Exploration out;
   load(read, "", out);
   out.version = version;
+  for (Cell& cell : out.cells) cell.victim = stored_victim(cell);
   check_references(out);
   const std::string derived = judge::verdict_name(verdict_of(out));
   require(stated == derived, "verdict", "must be " + derived + ", as the cells and runs show");
@@ -300,6 +375,12 @@ Exploration load_exploration(const std::string& text) {
 }
 
 }  // namespace
+
+nlohmann::json rules_json(const CellRules& rules) {
+  nlohmann::json out = nlohmann::json::array();
+  for (const CellRule& rule : rules) out.push_back(rule_json(rule));
+  return out;
+}
 
 std::string exploration_json(const Exploration& exploration) {
   nlohmann::ordered_json out{{"format", kExplorationFormat},

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "chaos/base/text/duration_text.h"
@@ -54,11 +55,15 @@ const Square* GridRow::at(const std::string& column) const {
 
 Grid grid_of(const Exploration& exploration) {
   Grid grid;
+  std::set<std::string> at_points;  // rows
+  for (const Cell& cell : exploration.cells) {
+    if (!cell.rules.empty() && cell.rules.front().trigger) at_points.insert(cell.result.point);
+  }
   std::map<std::string, std::vector<Square>> squares;  // by point
   for (const std::size_t i : by_column(exploration.cells)) {
     const record::CellResult& cell = exploration.cells[i].result;
     const std::string column = column_of(cell);
-    if (!cell.point.starts_with('(')) record::note_once(grid.columns, column);
+    if (at_points.contains(cell.point)) record::note_once(grid.columns, column);
     std::vector<Square>& row = squares[cell.point];
     auto square = std::ranges::find(row, column, &Square::column);
     if (square == row.end()) square = row.insert(row.end(), {column, cell.status, {}});
@@ -72,7 +77,7 @@ Grid grid_of(const Exploration& exploration) {
   for (const std::string& point : points) {
     auto row = squares.extract(point);
     if (row.empty()) continue;
-    (point.starts_with('(') ? grid.without_point : grid.rows)
+    (at_points.contains(point) ? grid.rows : grid.without_point)
         .push_back({point, std::move(row.mapped())});
   }
   return grid;

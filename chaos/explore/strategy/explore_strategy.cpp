@@ -9,8 +9,8 @@
 #include "chaos/base/text/shell_word.h"
 #include "chaos/engine/strategy/planned.h"
 #include "chaos/engine/strategy/strategy.h"
-#include "chaos/experiment/system_plan.h"
 #include "chaos/explore/observe/diagram.h"
+#include "chaos/explore/search.h"
 #include "chaos/explore/strategy/explore_folder.h"
 #include "chaos/explore/strategy/observing_script.h"
 #include "chaos/explore/trial_file.h"
@@ -32,7 +32,6 @@ constexpr double kShortRunLoadS = 60;  // while disk faults wait, each of which 
 // Costs are estimates, so a run gets more cells than should fit. Its `duration_s` ends it.
 constexpr double kSpareCells = 2;
 constexpr double kStartAndEndS = 8;
-constexpr double kLeastWatchS = 10;
 constexpr char kApprovalUsedUp[] = "the approved minutes are used up";
 
 class ExploreStrategy final : public engine::Strategy {
@@ -69,9 +68,10 @@ class ExploreStrategy final : public engine::Strategy {
   const ExploreOptions& options_;
   const experiment::Experiment explored_;
   const experiment::ExploreScope scope_;
+  const WorkloadCells workload_ = workload_cells(explored_);
   ExploreFolder folder_;
   Exploration& state_ = folder_.exploration;
-  Search search_{state_};
+  Search search_{state_, workload_};
   const double budget_s_ = options_.minutes.value_or(kDefaultExploreMinutes) * 60;
   const double began_s_ = runtime::monotonic_s();
   Trial trial_;  // in progress
@@ -95,10 +95,7 @@ Status ExploreStrategy::resume() {
 
 // What a run takes besides its cells.
 double ExploreStrategy::overhead_s() const {
-  const experiment::SystemPlan& system = *explored_.system;
-  if (system.signing) return kStartAndEndS;
-  return kStartAndEndS + system.chain.hold_blocks_s +
-         std::max<double>(kLeastWatchS, system.payment.paid_within_s.value_or(0));
+  return kStartAndEndS + workload_.watch_s;
 }
 
 double ExploreStrategy::run_load_s() const {
@@ -180,7 +177,7 @@ Result<std::optional<engine::PlannedRun>> ExploreStrategy::next() {
   if (!experiment) return experiment.error();
   engine::PlannedRun planned{std::move(experiment).value(), heading(trial_)};
   if (trial_.purpose == Purpose::Observe)
-    planned.script = &observer_.emplace(planned.experiment, options_);
+    planned.script = &observer_.emplace(planned.experiment, workload_, options_);
   RunEntry& entry = state_.runs.emplace_back();
   entry.purpose = trial_.purpose;
   for (const std::size_t i : trial_.cells) entry.cells.push_back(state_.cells[i].result.id);
@@ -196,7 +193,7 @@ Result<RunOutcome> ExploreStrategy::outcome_of(const std::string& run_dir,
                                                const judge::Verdict& verdict) const {
   std::vector<const Cell*> cells;
   for (const std::size_t i : trial_.cells) cells.push_back(&state_.cells[i]);
-  Result<RunOutcome> outcome = read_outcome(run_dir, verdict, cells);
+  Result<RunOutcome> outcome = read_outcome(workload_, run_dir, verdict, cells);
   if (outcome) outcome->folder = "runs" / fs::path(run_dir).filename();
   return outcome;
 }
@@ -233,7 +230,7 @@ Status ExploreStrategy::take(const engine::RunEnd& end, bool stopped_by_operator
 }
 
 Status ExploreStrategy::plan(const std::string& run_dir) {
-  Result<Observation> observation = read_observation(run_dir, explored_);
+  Result<Observation> observation = read_observation(run_dir, explored_, workload_.operation);
   if (!observation) return observation.error();
   if (observation->operations == 0)
     return Error{ErrorKind::Preflight,
@@ -241,7 +238,7 @@ Status ExploreStrategy::plan(const std::string& run_dir) {
                      shell_word(run_dir) + "` says why"};
   state_.observation = std::move(observation).value();
   state_.version = kExplorationVersion;
-  search_.add(plan_cells(explored_, scope_, state_.observation));
+  search_.add(plan_cells(explored_, scope_, workload_, state_.observation));
   double planned_s = 0;
   for (const Cell& cell : state_.cells) planned_s += cell.cost_ms / 1000.0;
   std::cerr << "\n"
@@ -257,8 +254,8 @@ Status ExploreStrategy::plan_second_faults(const RunOutcome& outcome) {
   Status failed;
   for (const std::size_t i : trial_.cells) {
     const Cell first = state_.cells[i];
-    if (!has_second_faults(first) || first.result.status != record::CellStatus::Exercised ||
-        first.result.life != outcome.folder)
+    if (!has_second_faults(workload_, first) ||
+        first.result.status != record::CellStatus::Exercised || first.result.life != outcome.folder)
       continue;
     const auto recovery = read_recovery(folder_.path / outcome.folder, first.rule);
     if (!recovery) {
@@ -268,8 +265,8 @@ Status ExploreStrategy::plan_second_faults(const RunOutcome& outcome) {
       failed = recovery.error();
       continue;
     }
-    search_.add(
-        explore::plan_second_faults(explored_, scope_, state_.observation, first, *recovery));
+    search_.add(explore::plan_second_faults(explored_, scope_, workload_, state_.observation, first,
+                                            *recovery));
   }
   return failed;
 }

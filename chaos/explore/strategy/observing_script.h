@@ -6,6 +6,7 @@
 #pragma once
 
 #include "chaos/engine/run.h"
+#include "chaos/explore/workload_cells.h"
 
 namespace roulette::chaos::targets {
 class SystemSubject;
@@ -16,14 +17,16 @@ namespace roulette::chaos::explore {
 class ObservingScript final : public engine::RunScript {
  public:
   // `experiment` has `observe: true` and no faults. Its `duplicate_share` and `conflict_share`
-  // should be 0; its clients, rate and duration are not used.
-  ObservingScript(experiment::Experiment experiment, const engine::RunSettings& settings);
+  // should be 0; its clients, rate and duration are not used. `cells` must outlive the script.
+  ObservingScript(experiment::Experiment experiment, const WorkloadCells& cells,
+                  const engine::RunSettings& settings);
 
   [[nodiscard]] Result<workload::UnderTest> make(engine::RunFolder& folder) override;
   [[nodiscard]] Status drive(const engine::StartedRun& run) override;
 
  private:
   experiment::Experiment experiment_;
+  const WorkloadCells& cells_;
   cluster::BinaryOptions binaries_;
   bool keep_;
   targets::SystemSubject* subject_ = nullptr;  // both belong to the run

@@ -1,0 +1,45 @@
+// See doubts.h.
+#include "chaos/explore/doubts.h"
+
+#include <algorithm>
+#include <string_view>
+#include <vector>
+
+namespace roulette::chaos::explore {
+namespace {
+
+// These say that a run tested too little, and nothing about what the system did. A run that proves
+// the same faults and passes makes up for them.
+constexpr std::string_view kHarmlessDoubts[] = {
+    "fault-did-not-happen", "fault-not-fired",      "fault-not-proven", "floor-faults",
+    "floor-points",         "hit-other-instance",   "interrupted",      "no-fault-injected",
+    "no-fault-tested",      "point-never-occurred", "point-too-rare",   "required-not-exercised",
+    "sender-unknown"};
+
+const judge::Finding* first_lasting(const WorkloadCells& workload,
+                                    const std::vector<judge::Finding>& doubts) {
+  for (const judge::Finding& doubt : doubts) {
+    if (doubt.code == "required-inconclusive" && !doubt.causes.empty()) {
+      if (const judge::Finding* cause = first_lasting(workload, doubt.causes)) return cause;
+    } else if (std::ranges::count(kHarmlessDoubts, doubt.code) == 0 &&
+               !lists(workload.harmless_doubts, doubt.code)) {
+      return &doubt;
+    }
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+const judge::Finding* lasting_doubt(const WorkloadCells& workload, const judge::Verdict& verdict) {
+  return first_lasting(workload, verdict.findings.inconclusive);
+}
+
+std::optional<std::string> interruption_of(const judge::Verdict& verdict) {
+  for (const judge::Finding& doubt : verdict.findings.inconclusive) {
+    if (doubt.code == "interrupted") return doubt.text_argument("why");
+  }
+  return std::nullopt;
+}
+
+}  // namespace roulette::chaos::explore

@@ -1,0 +1,21 @@
+// Which doubts about one run stay when later runs of the exploration pass.
+//
+// Invariant: a doubt is harmless only if its code is listed as such, here or by the workload.
+// `verify` asks too, so a code that a stored exploration may have must stay on its list.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "chaos/explore/workload_cells.h"
+
+namespace roulette::chaos::explore {
+
+// The first doubt that another run cannot take away, such as a stall. Null if there is none.
+[[nodiscard]] const judge::Finding* lasting_doubt(const WorkloadCells& workload,
+                                                  const judge::Verdict& verdict);
+
+// Why the run was stopped by a signal, a stop rule or the emergency stop, if it was.
+[[nodiscard]] std::optional<std::string> interruption_of(const judge::Verdict& verdict);
+
+}  // namespace roulette::chaos::explore

@@ -1,0 +1,124 @@
+// See cell_labels.h.
+#include "chaos/explore/record/cell_labels.h"
+
+#include <string_view>
+#include <utility>
+
+#include "chaos/fault/fault_kind.h"
+#include "common/base/strings.h"
+
+namespace roulette::chaos::explore {
+namespace {
+
+constexpr char kMissingRow[] = "(missing)";
+
+// The row already says whether a message is a request or an answer.
+std::string without_side(const std::string& kind) {
+  const fault::FaultKind* known = fault::find_fault(kind);
+  if (known == nullptr || known->message_side.empty()) return kind;
+  return kind.substr(0, kind.rfind("-" + known->message_side));
+}
+
+std::string fault_label(const CellRules& rules) {
+  const std::string first = without_side(kind_of(rules));
+  if (!rules.back().during_recovery) return first;
+  const std::string second = without_side(kind_of(rules.back()));
+  return first == second ? first + " twice" : first + "+" + second;
+}
+
+std::string row_without_point(const CellRule& rule) {
+  return rule.target.kind == TargetKind::Workload ? "(" + rule.target.name + ")" : "(any time)";
+}
+
+bool is_row_of(std::string_view row, const CellRule& rule) {
+  if (!rule.trigger) return row == row_without_point(rule);
+  const auto take = [&row](std::string_view start) {
+    const bool found = row.starts_with(start);
+    if (found) row.remove_prefix(start.size());
+    return found;
+  };
+  if (!take(rule.trigger->point)) return false;
+  if (!take(kAtTimes)) take(kInTheBackground);
+  return row.empty() || (take(kRowNumber) && consists_of(row, "0123456789"));
+}
+
+// A second fault is aimed at the part that was the sender when the first was tried alone.
+bool is_victim_of(const CellTarget& victim, const CellRules& rules) {
+  const CellRule& first = rules.front();
+  if (victim.kind == TargetKind::None) return victim_label(first.target).empty();
+  return hits(first, victim) ||
+         (victim.kind == TargetKind::Sender && first.target.kind == TargetKind::Part &&
+          first.trigger && rules.back().during_recovery);
+}
+
+}  // namespace
+
+Cell labelled_cell(const std::string& row, const CellTarget& victim, CellRules rules) {
+  Cell cell;
+  record::CellResult& labels = cell.result;
+  labels.point = row.empty() ? row_without_point(rules.front()) : row;
+  labels.blow = fault_label(rules);
+  labels.victims = victim_label(victim);
+  labels.id = labels.point + "/" + labels.blow;
+  if (!labels.victims.empty()) labels.id += "/" + labels.victims;
+  if (const CellRule& last = rules.back(); last.during_recovery && last.trigger)
+    labels.id += "/" + last.trigger->point;
+  cell.victim = victim;
+  cell.rules = std::move(rules);
+  return cell;
+}
+
+Cell labelled_gap(const std::string& name) {
+  Cell cell;
+  cell.result.point = kMissingRow;
+  cell.result.blow = name;
+  cell.result.id = cell.result.point + "/" + name;
+  return cell;
+}
+
+void add_duration_to_id(Cell& cell) {
+  cell.result.id += "/" + std::to_string(duration_ms(cell.rules.front())) + "ms";
+}
+
+std::string victim_label(const CellTarget& victim) {
+  switch (victim.kind) {
+    case TargetKind::Sender:
+      return "sender";
+    case TargetKind::Receiver:
+      return "receiver";
+    case TargetKind::Part:
+      return victim.name;
+    case TargetKind::Host:
+      return "host " + victim.name;
+    case TargetKind::None:
+    case TargetKind::Workload:
+    case TargetKind::Tap:
+      break;
+  }
+  return "";
+}
+
+// A part may be called "sender", so the rules decide where they can.
+CellTarget stored_victim(const Cell& cell) {
+  const std::string& label = cell.result.victims;
+  if (label.empty() || cell.rules.empty()) return {};
+  const CellRule& first = cell.rules.front();
+  const CellTarget part{TargetKind::Part, label}, sender{TargetKind::Sender};
+  if (cell.changes_disk && hits(first, part)) return part;
+  if (label == victim_label(first.target)) return first.target;
+  return label == victim_label(sender) ? sender : part;
+}
+
+std::string label_defect(const Cell& cell) {
+  const record::CellResult& stated = cell.result;
+  if (cell.rules.empty()) return stated.point == kMissingRow ? "" : "it has a point, but no faults";
+  if (cell.rules.front().during_recovery) return "it begins with the second fault of another cell";
+  if (!is_row_of(stated.point, cell.rules.front())) return "its faults are at another point";
+  if (!is_victim_of(cell.victim, cell.rules)) return "its faults have another target";
+  Cell due = labelled_cell(stated.point, cell.victim, cell.rules);
+  if (stated.blow != due.result.blow) return "its faults are of another kind";
+  if (stated.id != due.result.id) add_duration_to_id(due);
+  return stated.id == due.result.id ? "" : "its id is that of other faults";
+}
+
+}  // namespace roulette::chaos::explore

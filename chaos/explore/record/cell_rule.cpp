@@ -1,0 +1,44 @@
+// See cell_rule.h. rules_json() is in exploration_json.cpp.
+#include "chaos/explore/record/cell_rule.h"
+
+#include <algorithm>
+
+namespace roulette::chaos::explore {
+
+CellTrigger trigger_of(const Step& step) {
+  return {step.point, step.after, step.occurrence};
+}
+
+std::string kind_of(const CellRule& rule) {
+  if (rule.recover && targets::takes_records(rule.recover->how))
+    return targets::recover_name(rule.recover->how);
+  return rule.kind;
+}
+
+std::string kind_of(const CellRules& rules) {
+  if (rules.empty()) return "";
+  const bool prepares_probe =
+      rules.front().form == RuleForm::Signal && rules.back().form == RuleForm::Probe;
+  return kind_of(prepares_probe ? rules.back() : rules.front());
+}
+
+bool has_fault_in_recovery(const CellRules& rules) {
+  return std::ranges::any_of(rules, &CellRule::during_recovery);
+}
+
+bool hits(const CellRule& rule, const CellTarget& victim) {
+  return rule.target == victim ||
+         (victim.kind == TargetKind::Part && rule.target.kind == TargetKind::Sender &&
+          rule.among.size() == 1 && rule.among.front() == victim.name);
+}
+
+std::uint64_t duration_ms(const CellRule& rule) {
+  std::uint64_t out = rule.recover ? rule.recover->after_ms : 0;
+  for (const char* name : {kForMs, kDelayMs}) {
+    if (const auto found = rule.parameters.find(name); found != rule.parameters.end())
+      out += found->second;
+  }
+  return out;
+}
+
+}  // namespace roulette::chaos::explore

@@ -1,0 +1,85 @@
+// One fault of a cell: what a run's file has as one entry of `faults`.
+//
+// Invariant: rules_json() is the only place that spells these keys, and reading explore.json
+// accepts only what it writes.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <nlohmann/json_fwd.hpp>
+
+#include "chaos/explore/observe/observation.h"
+#include "chaos/targets/recovery.h"
+
+namespace roulette::chaos::explore {
+
+// Workload: something that the workload itself controls, such as its client.
+enum class TargetKind : std::uint8_t { None, Sender, Receiver, Workload, Part, Tap, Host };
+
+struct CellTarget {
+  TargetKind kind = TargetKind::None;
+  std::string name = {};  // empty for None, Sender and Receiver
+
+  bool operator==(const CellTarget&) const = default;
+};
+
+inline constexpr char kClientTarget[] = "client";
+
+// Selects a pass as a Step does.
+struct CellTrigger {
+  std::string point;
+  std::string after = {};
+  std::uint32_t occurrence = 1;
+
+  bool operator==(const CellTrigger&) const = default;
+};
+
+// The key under which a file names the rule's kind.
+enum class RuleForm : std::uint8_t { Signal, Do, Probe };
+
+struct CellRecovery {
+  targets::RecoverHow how = targets::RecoverHow::Restart;
+  std::uint32_t after_ms = 0;
+
+  bool operator==(const CellRecovery&) const = default;
+};
+
+struct CellRule {
+  RuleForm form = RuleForm::Do;
+  std::string kind = {};  // of the fault table, or a probe
+  CellTarget target = {};
+  std::vector<std::string> among = {};  // the parts that a sender or receiver may be; empty: all
+  bool other_instance = false;
+  std::optional<CellTrigger> trigger = {};  // nothing: any time
+  std::optional<CellRecovery> recover = {};
+  std::map<std::string, std::uint32_t> parameters = {};
+  std::string member = {};       // of a probe
+  bool during_recovery = false;  // from the rule before it
+
+  bool operator==(const CellRule&) const = default;
+};
+
+using CellRules = std::vector<CellRule>;
+
+inline constexpr char kForMs[] = "for_ms";
+inline constexpr char kDelayMs[] = "delay_ms";
+
+[[nodiscard]] CellTrigger trigger_of(const Step& step);
+
+// As ExploreScope names it: the recovery if that takes data from the victim, else the fault.
+[[nodiscard]] std::string kind_of(const CellRule& rule);
+// What a cell is about: its first rule, or the probe that follows a signal. Empty without rules.
+[[nodiscard]] std::string kind_of(const CellRules& rules);
+[[nodiscard]] bool has_fault_in_recovery(const CellRules& rules);
+// Whether the rule names this victim, or a sender that can only be this part.
+[[nodiscard]] bool hits(const CellRule& rule, const CellTarget& victim);
+// How long the fault lasts, or its victim stays down.
+[[nodiscard]] std::uint64_t duration_ms(const CellRule& rule);
+
+[[nodiscard]] nlohmann::json rules_json(const CellRules& rules);
+
+}  // namespace roulette::chaos::explore

@@ -1,0 +1,52 @@
+// See topology.h.
+#include "chaos/explore/topology.h"
+
+#include <algorithm>
+
+#include "chaos/experiment/system_plan.h"
+#include "chaos/explore/workload_cells.h"
+
+namespace roulette::chaos::explore {
+
+bool Topology::takes_signals(const std::string& part) const {
+  const auto found = std::ranges::find(parts, part, &ExploredPart::name);
+  return found != parts.end() && found->takes_signals();
+}
+
+bool Topology::is_dependency(const std::string& part) const {
+  const auto found = std::ranges::find(parts, part, &ExploredPart::name);
+  return found != parts.end() && found->is_dependency;
+}
+
+bool Topology::can_be_cut_off(const std::string& part) const {
+  const auto found = std::ranges::find(parts, part, &ExploredPart::name);
+  return found != parts.end() && found->takes_signals() && found->is_remote &&
+         !found->is_dependency && !has_several_parts(found->host);
+}
+
+bool Topology::has_several_parts(const std::string& host) const {
+  return !host.empty() && std::ranges::count(parts, host, &ExploredPart::host) > 1;
+}
+
+Topology topology_of(const experiment::Experiment& explored, const experiment::ExploreScope& scope,
+                     const WorkloadCells& workload) {
+  const experiment::SystemPlan& system = *explored.system;
+  const bool has_agent = system.kubernetes && !system.kubernetes->agent_image.empty();
+  Topology out;
+  for (const experiment::PartPlan& part : system.parts) {
+    out.parts.push_back({.name = part.name,
+                         .host = part.host,
+                         .in_scope = scope.hits(part.name),
+                         .is_dependency = lists(workload.dependencies, part.name),
+                         .is_remote = part.is_remote(),
+                         .in_pods = part.pods.has_value(),
+                         .lacks_agent = part.pods && !has_agent,
+                         .has_disposable_data = part.data.disposable});
+  }
+  for (const experiment::TapPlan& tap : system.taps)
+    out.taps.push_back({tap.name, tap.listen.empty() ? tap.to : tap.listen});
+  for (const experiment::HostPlan& host : system.hosts) out.hosts.push_back(host.name);
+  return out;
+}
+
+}  // namespace roulette::chaos::explore

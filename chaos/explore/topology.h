@@ -1,0 +1,51 @@
+// The parts, taps and hosts of an explored file, reduced to what decides which cells they can have.
+//
+// Invariant: it follows from the file alone, and keeps the file's order.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "chaos/experiment/explore_scope.h"
+
+namespace roulette::chaos::explore {
+
+struct WorkloadCells;
+
+struct ExploredPart {
+  std::string name;
+  std::string host;  // empty: this machine, or pods
+  bool in_scope = false;
+  bool is_dependency = false;  // see WorkloadCells::dependencies
+  bool is_remote = false, in_pods = false;
+  bool lacks_agent = false;  // its pods can only be evicted and deleted
+  bool has_disposable_data = false;
+
+  [[nodiscard]] bool takes_signals() const { return in_scope && !lacks_agent; }
+};
+
+struct ExploredTap {
+  std::string name;
+  std::string address;  // that its clients connect to
+};
+
+struct Topology {
+  std::vector<ExploredPart> parts;
+  std::vector<ExploredTap> taps;
+  std::vector<std::string> hosts;
+
+  // Each is false for a name that no part has.
+  [[nodiscard]] bool takes_signals(const std::string& part) const;
+  [[nodiscard]] bool is_dependency(const std::string& part) const;
+  // From the network, and without any other part.
+  [[nodiscard]] bool can_be_cut_off(const std::string& part) const;
+
+  [[nodiscard]] bool has_several_parts(const std::string& host) const;
+};
+
+// Of a file that explore_scope() accepted.
+[[nodiscard]] Topology topology_of(const experiment::Experiment& explored,
+                                   const experiment::ExploreScope& scope,
+                                   const WorkloadCells& workload);
+
+}  // namespace roulette::chaos::explore

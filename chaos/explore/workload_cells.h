@@ -1,0 +1,88 @@
+// All that an exploration knows about the workload.
+//
+// Invariant: no other file of chaos/explore asks which workload it has. With the default members, a
+// workload is explored at its taps, system calls and parts, and an operation takes effect with its
+// response.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chaos/explore/explored_kind.h"
+#include "chaos/explore/observe/follower.h"
+
+namespace roulette::chaos::explore {
+
+// Parts that serve together, and can do without some of each other.
+struct Quorum {
+  std::vector<std::string> members;
+  bool has_spare = false;                            // the others can do without one member
+  std::uint32_t outage_ms = 0;                       // the longest that the file allows
+  std::map<std::string, std::string> member_of_tap;  // where all its traffic is that member's
+  // A rule that shows that the member takes part again. Nothing if the scope allows none.
+  std::function<std::optional<CellRule>(const PlanContext&, const std::string& member)> probe;
+
+  // A spare member stays away for longer than the allowed outage, or a run could not tell a slow
+  // failover from none.
+  [[nodiscard]] std::uint32_t away_ms() const { return outage_ms + 500; }
+  [[nodiscard]] bool can_spare(const std::string& part) const {
+    return has_spare && lists(members, part);
+  }
+};
+
+// The workload keeps operations from completing while a fault lasts. That alone may do harm, so
+// one of its kinds (KindRole::Hold) does nothing else, for as long as its `for_ms` says.
+struct Hold {
+  std::uint32_t most_ms = 0;
+  std::function<std::uint32_t(const judge::Verdict&)> held_ms;  // in that run, in total
+  std::function<std::string(std::uint32_t for_ms)> sentence;
+};
+
+// A cell of one of the workload's own kinds without which `verify` accepts no exploration, unless
+// the scope leaves the kind out.
+struct RequiredKind {
+  std::string kind;
+  CellTarget victim = {};  // None: any
+};
+
+struct WorkloadCells {
+  // ---- the observing run
+  OperationShape operation;
+  // Unset: an operation is complete with its response.
+  std::function<std::unique_ptr<Follower>(ObservingRun&, runtime::EventLoop&)> follower;
+
+  // ---- the plan
+  std::vector<ExploredKind> kinds;  // of its own
+  // Parts that the service needs and that are not under test. They get fewer faults.
+  std::vector<std::string> dependencies;
+  // The taps that the run's own calls pass, each with the key of the file that leads through it.
+  std::map<std::string, std::string> own_taps;
+  bool recognises_repeats = false;  // the service can tell that a request is a repeated one
+  std::optional<Quorum> quorum;
+  std::string effect_words = "complete an operation";  // after "no message was seen to"
+  // Sentences: which of its own kinds are left out, and why. May be unset.
+  std::function<std::vector<std::string>(const PlanContext&)> not_planned;
+  std::vector<std::string> not_judged;  // sentences: objectives that no run is judged by
+
+  // ---- the runs
+  double watch_s = 0;  // about how long a run goes on after its last cell
+  std::optional<Hold> hold;
+  // The arguments by which its findings name an operation and an effect of it. The records of taps
+  // name the effect by the same key.
+  std::string operation_argument, effect_argument;
+  std::vector<std::string> harmless_doubts;  // codes of its findings: see doubts.h
+
+  // ---- `verify`. Stored explorations must keep meeting it, so it may only shrink. May be unset.
+  std::function<std::vector<RequiredKind>(const experiment::ExploreScope&, const Topology&)>
+      required;
+};
+
+// Of a file with `system`. The result does not refer to `explored`.
+[[nodiscard]] WorkloadCells workload_cells(const experiment::Experiment& explored);
+
+}  // namespace roulette::chaos::explore

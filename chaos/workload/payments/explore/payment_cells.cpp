@@ -1,0 +1,145 @@
+// See payment_cells.h.
+#include "chaos/workload/payments/explore/payment_cells.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "chaos/explore/kind_table.h"
+#include "chaos/workload/payments/explore/broadcasts.h"
+#include "chaos/workload/payments/explore/payment_follower.h"
+
+namespace roulette::chaos::workload::payments {
+namespace {
+
+using explore::CellDraft;
+using explore::CellRule;
+using explore::PlanContext;
+using explore::Site;
+using explore::Situation;
+using Draft = std::optional<CellDraft>;
+
+constexpr std::uint32_t kMostChainMs = 40'000;  // `for_ms` of a chain fault
+constexpr std::uint32_t kEvictionMs = 1500;     // a victim stays down while its payment is evicted
+constexpr double kLeastWatchS = 10;
+
+// ---- the faults of the chain ----
+
+CellRule chain_rule(const Situation& at) {
+  return {.kind = at.aim.kind, .target = {explore::TargetKind::Workload, "chain"}};
+}
+
+CellRule lasting_chain_rule(const PlanContext& context, const Situation& at) {
+  CellRule rule = chain_rule(at);
+  rule.parameters[explore::kForMs] = std::min(context.scope.pause_ms, kMostChainMs);
+  return rule;
+}
+
+// Every other fault holds blocks too, so what this alone causes is blamed on it first.
+Draft hold_cell(const PlanContext& context, const Situation& at) {
+  return CellDraft{{lasting_chain_rule(context, at)}, explore::kAtEffect + 1};
+}
+
+Draft evict_cell(const PlanContext& context, const Situation& at) {
+  CellRule evict = lasting_chain_rule(context, at);
+  if (at.site == Site::Workload) return CellDraft{{evict}, explore::kOnceEach};
+  // The service restarts, and the node has never heard of the payment that it had accepted.
+  const std::optional<CellRule> crash =
+      explore::crash_rule(context, at.aim, std::min(kEvictionMs, context.scope.pause_ms));
+  if (!crash) return std::nullopt;
+  evict.during_recovery = true;
+  return CellDraft{{*crash, evict}, explore::kOtherVictim};
+}
+
+Draft orphan_cell(const PlanContext& /*context*/, const Situation& at) {
+  CellRule rule = chain_rule(at);
+  rule.parameters["depth"] = 1;
+  return CellDraft{{rule}, explore::kOnceEach};
+}
+
+std::vector<explore::ExploredKind> chain_kinds(const experiment::ChainPlan& chain) {
+  const std::uint32_t depth = std::clamp(chain.confirmations, 2U, 10U);
+  const auto deep_cell = [depth](const PlanContext& context, const Situation& at) -> Draft {
+    CellRule rule = lasting_chain_rule(context, at);
+    rule.parameters["depth"] = depth;
+    return CellDraft{{rule}, explore::kOnceEach};
+  };
+  return {{"hold-blocks", {Site::Workload}, hold_cell, explore::KindRole::Hold},
+          {"evict", {Site::AfterEffect, Site::Workload}, evict_cell},
+          {"reorganise", {Site::Workload}, deep_cell},
+          {"lag", {Site::Workload}, deep_cell},
+          {"orphan", {Site::Workload}, orphan_cell}};
+}
+
+std::vector<explore::RequiredKind> required_chain_kinds(const experiment::ExploreScope& /*scope*/,
+                                                        const explore::Topology& /*topology*/) {
+  return {{"hold-blocks"}, {"evict"}, {"reorganise"}, {"lag"}, {"orphan"}};
+}
+
+explore::Hold block_hold() {
+  return {kMostChainMs,
+          [](const judge::Verdict& verdict) {
+            return static_cast<std::uint32_t>(verdict.coverage.chain.held_ms);
+          },
+          [](std::uint32_t for_ms) {
+            return "Mine no block for " + std::to_string(for_ms / 1000) + " s";
+          }};
+}
+
+// ---- the node ----
+
+bool is_the_node(const experiment::SystemPlan& system, const experiment::PartPlan& part) {
+  std::string node = experiment::address_of_url(system.chain.rpc);
+  for (const experiment::TapPlan& tap : system.taps) {
+    if (experiment::same_address(tap.listen, node)) node = tap.to;
+  }
+  const std::string program = part.command.empty() ? part.executable : part.command.front();
+  return ("/" + program).ends_with("/bitcoind") ||
+         (!part.ready.empty() && experiment::same_address(part.ready, node));
+}
+
+// The tool mines and reads blocks through a tap if `chain.rpc` names one.
+void note_taps_before_node(const experiment::SystemPlan& system, explore::WorkloadCells& out) {
+  for (const experiment::TapPlan& tap : system.taps) {
+    const auto leads_to_tap = [&](const std::string& url) {
+      return experiment::same_address(tap.listen, experiment::address_of_url(url));
+    };
+    if (!leads_to_tap(system.chain.rpc)) continue;
+    out.own_taps[tap.name] = "chain.rpc";
+    if (std::ranges::none_of(system.payment.request.urls, leads_to_tap))
+      out.operation.taps_without_requests.push_back(tap.name);
+  }
+}
+
+}  // namespace
+
+explore::WorkloadCells payment_cells(const experiment::Experiment& explored) {
+  const std::shared_ptr<const experiment::SystemPlan>& system = explored.system;
+  explore::WorkloadCells out;
+  note_taps_before_node(*system, out);
+  out.operation.effect = explore::Effect::LaterCall;
+  out.operation.mark_irreversible = [system](explore::Recording& recording) {
+    mark_broadcasts(recording, *system);
+  };
+  // Through a tap, the questions about the mempool would be recorded as steps.
+  out.follower = [system, watches_mempool = out.own_taps.empty()](explore::ObservingRun& run,
+                                                                  runtime::EventLoop& loop) {
+    return payment_follower(run, loop, *system, watches_mempool);
+  };
+  out.kinds = chain_kinds(system->chain);
+  for (const experiment::PartPlan& part : system->parts) {
+    if (is_the_node(*system, part)) out.dependencies.push_back(part.name);
+  }
+  out.recognises_repeats = system->payment.can_duplicate();
+  out.effect_words = "broadcast a payment or to make a signature";
+  out.watch_s = system->chain.hold_blocks_s +
+                std::max<double>(kLeastWatchS, system->payment.paid_within_s.value_or(0));
+  out.hold = block_hold();
+  out.operation_argument = "order";
+  out.effect_argument = "txid";
+  out.harmless_doubts = {"floor-paid", "hold-missing", "mined-during-hold", "too-few-signatures",
+                         "watch-too-short"};
+  out.required = required_chain_kinds;
+  return out;
+}
+
+}  // namespace roulette::chaos::workload::payments

@@ -1,0 +1,2 @@
+# What an exploration knows about signing.
+chaos_module(signing_cells.cpp)

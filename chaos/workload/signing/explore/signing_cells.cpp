@@ -1,0 +1,128 @@
+// See signing_cells.h.
+#include "chaos/workload/signing/explore/signing_cells.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/experiment/system_faults.h"
+#include "chaos/experiment/system_plan.h"
+#include "chaos/explore/kind_table.h"
+#include "chaos/workload/signing/signing_plan.h"
+
+namespace roulette::chaos::workload::signing {
+namespace {
+
+using experiment::ExploreScope;
+using experiment::kRejoinProbe;
+using experiment::kThresholdProbe;
+using explore::CellDraft;
+using explore::CellRule;
+using explore::PlanContext;
+using explore::Situation;
+using explore::Topology;
+
+// Probes take down other members than the one that they are about, so all must be in scope.
+bool can_probe(const QuorumPlan& quorum, const Topology& topology) {
+  return std::ranges::all_of(quorum.parts,
+                             [&](const std::string& part) { return topology.takes_signals(part); });
+}
+
+bool can_probe_rejoin(const QuorumPlan& quorum, const ExploreScope& scope,
+                      const Topology& topology) {
+  return quorum.parts.size() > quorum.threshold && scope.allows(kRejoinProbe) &&
+         explore::allows_crash(scope) && can_probe(quorum, topology);
+}
+
+bool can_probe_threshold(const QuorumPlan& quorum, const Topology& topology) {
+  return quorum.threshold > 1 && can_probe(quorum, topology);
+}
+
+// A member is killed in the middle of a round, where the others hold the most state about it.
+std::optional<CellDraft> rejoin_cell(const PlanContext& context, const Situation& at) {
+  const auto crash = explore::crash_rule(context, at.aim, at.length_ms);
+  const auto probe = context.workload.quorum->probe(context, at.victim.name);
+  if (!crash || !probe) return std::nullopt;
+  return CellDraft{{*crash, *probe}, explore::kOnceEach + 1, at.length_ms};
+}
+
+std::vector<explore::ExploredKind> probe_kinds(const SigningPlan& plan) {
+  const auto threshold_cell = [quorum = plan.quorum, outage_ms = plan.objectives.outage_ms](
+                                  const PlanContext& context,
+                                  const Situation& /*at*/) -> std::optional<CellDraft> {
+    if (!can_probe_threshold(quorum, context.topology)) return std::nullopt;
+    const CellRule probe{.form = explore::RuleForm::Probe, .kind = kThresholdProbe};
+    return CellDraft{{probe}, explore::kOnceEach, outage_ms + explore::kRestartEstimateMs};
+  };
+  return {{kRejoinProbe, {explore::Site::Member}, rejoin_cell},
+          {kThresholdProbe, {explore::Site::Workload}, threshold_cell}};
+}
+
+std::vector<std::string> probes_not_planned(const QuorumPlan& quorum, const PlanContext& context) {
+  const auto is_in_scope = [&](const std::string& part) { return context.scope.hits(part); };
+  if (!std::ranges::all_of(quorum.parts, is_in_scope))
+    return {"probes: `explore.parts` does not list every member"};
+  if (!can_probe(quorum, context.topology))
+    return {"probes: members in pods need `kubernetes.agent`"};
+  if (quorum.threshold == 1 || context.scope.allows(kThresholdProbe)) return {};
+  return {
+      "whether too few members can sign: this goes beyond the blast radius; allow it with "
+      "`explore: {also: [threshold-enforced]}`"};
+}
+
+std::vector<explore::RequiredKind> required_probes(const QuorumPlan& quorum,
+                                                   const ExploreScope& scope,
+                                                   const Topology& topology) {
+  std::vector<explore::RequiredKind> out;
+  if (can_probe_threshold(quorum, topology)) out.push_back({kThresholdProbe});
+  if (!can_probe_rejoin(quorum, scope, topology)) return out;
+  for (const std::string& member : quorum.parts)
+    out.push_back({kRejoinProbe, {explore::TargetKind::Part, member}});
+  return out;
+}
+
+// The member that the judge takes each tap for.
+std::map<std::string, std::string> members_of_taps(experiment::SystemPlan system) {
+  system.cuts_taps = true;
+  return nlohmann::json::parse(experiment::terms_json(system))
+      .at("tap_members")
+      .get<std::map<std::string, std::string>>();
+}
+
+explore::Quorum quorum_of(const experiment::SystemPlan& system) {
+  const QuorumPlan& quorum = system.signing->quorum;
+  const auto probe = [quorum](const PlanContext& context,
+                              const std::string& member) -> std::optional<CellRule> {
+    if (!can_probe_rejoin(quorum, context.scope, context.topology)) return std::nullopt;
+    return CellRule{.form = explore::RuleForm::Probe, .kind = kRejoinProbe, .member = member};
+  };
+  return {quorum.parts, quorum.parts.size() > quorum.threshold,
+          system.signing->objectives.outage_ms, members_of_taps(system), probe};
+}
+
+}  // namespace
+
+explore::WorkloadCells signing_cells(const experiment::Experiment& explored) {
+  const SigningPlan& plan = *explored.system->signing;
+  explore::WorkloadCells out;
+  out.kinds = probe_kinds(plan);
+  out.recognises_repeats = true;
+  out.quorum = quorum_of(*explored.system);
+  out.effect_words = "broadcast a payment or to make a signature";
+  out.not_planned = [quorum = plan.quorum](const PlanContext& context) {
+    return probes_not_planned(quorum, context);
+  };
+  if (plan.objectives.p99_ms)
+    out.not_judged = {"`objectives.p99_ms`: the runs consist almost only of faults"};
+  out.harmless_doubts = {
+      "floor-signed",        "load-fell-behind",          "no-conflict-across-kill",
+      "no-conflict-refused", "no-returned-member-needed", "nothing-fresh-reached-signer",
+      "p99-unmeasured",      "slow-while-observed",       "too-few-signatures"};
+  out.required = [quorum = plan.quorum](const ExploreScope& scope, const Topology& topology) {
+    return required_probes(quorum, scope, topology);
+  };
+  return out;
+}
+
+}  // namespace roulette::chaos::workload::signing
