@@ -6575,6 +6575,9 @@ class Exploration:
         report.unchecked += [
             "that the runs are of experiment.yaml (they are compared with each other)",
             "that the cells are all that the observing run calls for",
+            "that each cell's id, point, fault and target are those of its faults",
+            "that no inconclusive run left a doubt which prevents a pass",
+            "that no run was removed from the end of the list",
             "the sentences in explore.json, and what these files say: " + ", ".join(sorted(views))]
 
     def check_bundle(self, name: str, signer: Optional[str], governance: Optional[str],

@@ -171,6 +171,10 @@ void print_exploration(const evidence::ExplorationVerification& found) {
   if (counts.at("runs").contains("error"))
     std::cout << "a run with an error has no records here: only the signature says that it has no "
                  "verdict\n";
+  for (const std::string& what : found.caveats.not_covered)
+    std::cout << "not covered: " << what << "\n";
+  for (const std::string& what : found.caveats.not_checked)
+    std::cout << "not checked: " << what << "\n";
   for (const explore::Finding& finding : found.exploration->findings)
     std::cout << "finding: " << finding.code << "\n";
   std::cout << "verdict, derived again from the records: "
@@ -189,6 +193,8 @@ Result<int> verify_exploration(const VerifyOptions& options,
     if (found->exploration) {
       out["exploration"] = exploration_counts(*found->exploration);
       out["exploration"]["allowed_by"] = found->allowed_by;
+      out["exploration"]["not_covered"] = found->caveats.not_covered;
+      out["exploration"]["not_checked"] = found->caveats.not_checked;
       out["verdict"] = judge::verdict_name(explore::verdict_of(*found->exploration));
     }
     std::cout << out.dump(2) << "\n";

@@ -31,6 +31,8 @@ def sign(request):
 serve(int(sys.argv[2]), {"/sign": sign, "/health": lambda _: {}})
 """
 KILL, PAUSE = "(any time)/SIGKILL/signer", "(any time)/SIGSTOP/signer"
+NEVER_POINT = "signer.rename(never).before"
+NEVER = NEVER_POINT + "/SIGKILL/signer"
 PKCS8_START = bytes.fromhex("302e020100300506032b657004220420")
 
 
@@ -103,7 +105,7 @@ class Explorations(unittest.TestCase):
         stated = json.loads((folder / "explore.json").read_text())
         kill, = [cell for cell in stated["cells"] if cell["id"] == KILL]
         file = json.loads((folder / kill["run"] / "experiment.yaml").read_text())
-        never = {**kill["faults"][0], "trigger": {"point": "signer.rename(never).before"}}
+        never = {**kill["faults"][0], "trigger": {"point": NEVER_POINT}}
         file["tags"][1] = "explore-run:%d" % (len(stated["runs"]) + 1)
         file["extensions"][0]["faults"] = [*kill["faults"], never]
         file["extensions"][0]["sequence"]["wait_ms"] = 1000
@@ -111,9 +113,9 @@ class Explorations(unittest.TestCase):
         cls.expect(0, "run", "extra.yaml", "--runs", "extra")
         shutil.move(run_folder(cls.folder / "extra"), folder / "runs/extra")
         stated["runs"].append({**stated["runs"][-1], "folder": "runs/extra", "verdict": "pass",
-                               "cells": [KILL, "never"]})
-        stated["cells"].append({**kill, "id": "never", "faults": [never], "run": "runs/extra",
-                                "rule": 1, "status": "not-reached"})
+                               "cells": [KILL, NEVER]})
+        stated["cells"].append({**kill, "id": NEVER, "point": NEVER_POINT, "faults": [never],
+                                "run": "runs/extra", "rule": 1, "status": "not-reached"})
         (folder / "explore.json").write_text(json.dumps({**stated, "verdict": "inconclusive"}))
         cls.bundle("unreached")
 
@@ -179,19 +181,20 @@ class Explorations(unittest.TestCase):
 
     def test_a_dropped_cell(self):
         forger = self.forger("unreached")
-        forger.drop_cell("never")
+        forger.drop_cell(NEVER)
         self.refused(forger.signed("pass"), "the run's faults are not those of its cells")
         forger = self.forger("correct")
         forger.drop_cell(PAUSE)
-        self.refused(forger.signed("pass"), "the planned cell %s is missing" % PAUSE, python=False)
+        self.refused(forger.signed("pass"), "no cell has SIGSTOP for signer at any time",
+                     python=False)
 
     def test_a_changed_status(self):
         forger = self.forger("unreached")
-        forger.cells["never"]["status"] = "held"
+        forger.cells[NEVER]["status"] = "held"
         self.refused(forger.signed("pass"), "does not prove each of its faults")
-        forger.cells["never"]["rule"] = 0
+        forger.cells[NEVER]["rule"] = 0
         self.refused(forger.signed("pass"), "but the run has other faults")
-        forger.cells["never"]["status"] = "violated"
+        forger.cells[NEVER]["status"] = "violated"
         self.refused(forger.signed("fail"), "does not name a run with the verdict fail")
 
     def test_a_hidden_failure(self):

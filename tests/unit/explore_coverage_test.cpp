@@ -1,19 +1,24 @@
-// Cells that an exploration must plan. Without any one of them, a service with a bug passes.
+// Cells that an exploration must plan. Without any one of them, a service with a bug passes. And
+// what `verify` notices if cells are removed from a plan.
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <set>
 #include <string>
 #include <vector>
 
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
+#include "chaos/evidence/exploration/claims.h"
+#include "chaos/experiment/prng.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/checked_cells.h"
 #include "chaos/explore/programs.h"
 #include "chaos/explore/record/cell_labels.h"
 #include "chaos/explore/search.h"
+#include "common/base/strings.h"
 #include "common/runtime/environment.h"
 #include "tests/unit/runtime_fixture.h"
 
@@ -121,6 +126,69 @@ json rules_of(const Plan& plan, const std::string& id) {
 
 bool prevents_a_pass(const Cell& cell) {
   return cell.result.status == chaos::record::CellStatus::Unproven && !is_open(cell);
+}
+
+using Sentences = std::vector<std::string>;
+
+// An exploration in which every planned cell has held, as `verify` sees it.
+struct Planned {
+  explicit Planned(Service planned) : service(std::move(planned)) {
+    state.observation = service.seen;
+    state.runs.push_back({"runs/1", Purpose::Cells, {}, "pass", "", 0, 0});
+    add(service.plan());
+  }
+  void add(const Plan& plan) {
+    Search(state, service.workload).add(plan);
+    for (Cell& cell : state.cells) {
+      if (!is_open(cell)) continue;
+      cell.result.status = chaos::record::CellStatus::Exercised;
+      cell.result.life = state.runs.back().folder;
+      state.runs.back().cells.push_back(cell.result.id);
+    }
+  }
+  [[nodiscard]] Exploration without(const std::string& id) const {
+    Exploration out = state;
+    REQUIRE(std::erase_if(out.cells, [&](const Cell& cell) { return cell.result.id == id; }) == 1);
+    return out;
+  }
+  [[nodiscard]] chaos::evidence::Claims claims(const Exploration& of) const {
+    return {of, service.file, scope};
+  }
+
+  Service service;
+  chaos::experiment::ExploreScope scope = chaos::experiment::explore_scope(service.file).value();
+  Exploration state;
+};
+
+// Any steps in any order, and so some that no system has.
+Observation random_observation(std::uint64_t seed) {
+  chaos::experiment::Prng prng(seed);
+  const auto one_in = [&](std::uint64_t n) { return prng.next() % n == 0; };
+  const std::vector<std::string> calls{"db.insert", "db.claim",  "node.pay",   "node.find",
+                                       "api.fsync", "api.fsync", "store.fsync"};
+  Observation out;
+  out.accepted_ms = static_cast<std::uint32_t>(prng.next() % 100);
+  for (std::uint32_t i = 0; i < 10; ++i) {
+    const std::string& call = calls.at(prng.next() % calls.size());
+    const bool in_background = one_in(3), some = in_background && one_in(2);
+    const bool irreversible = (some || !in_background) && one_in(4), untraced = one_in(8);
+    for (const bool second : {false, true}) {
+      Step step = step_of(call, second ? StepKind::Answer : StepKind::Request);
+      if (call.ends_with("fsync")) {
+        step.point = call + (second ? ".after" : ".before");
+        step.kind = second ? StepKind::AfterCall : StepKind::BeforeCall;
+        step.senders = {step.via};
+      } else if (untraced) {
+        step.senders.clear();
+      }
+      step.occurrence = i + 1;
+      step.at_ms = 10 * i;
+      step.irreversible = irreversible;
+      step.some_operations = some;
+      (in_background ? out.background : out.steps).push_back(step);
+    }
+  }
+  return out;
 }
 
 }  // namespace
@@ -259,6 +327,89 @@ TEST_CASE("planned cells are read back from explore.json with the same rules and
     CHECK(read.cells[i].rules == written.cells[i].rules);
     CHECK(read.cells[i].victim == written.cells[i].victim);
     CHECK(label_defect(read.cells[i]).empty());
+  }
+}
+
+TEST_CASE("every plan has the cells that verify requires, with true labels") {
+  Service service(GENERATE(as<const char*>(), kPayouts, kSigners));
+  const std::uint64_t seed = GENERATE(range(1U, 25U));
+  CAPTURE(seed);
+  service.seen = random_observation(seed);
+  const Planned planned(service);
+  const std::string false_claims = joined(planned.claims(planned.state).check_cells(), "\n");
+  CAPTURE(false_claims);
+  CHECK(false_claims.empty());
+}
+
+TEST_CASE("verify notices the removal of any cell but a few that the manual names") {
+  const bool signs = GENERATE(false, true);
+  const Planned planned(Service(signs ? kSigners : kPayouts));
+  REQUIRE(verdict_of(planned.state) == chaos::judge::VerdictKind::Pass);
+  std::set<std::string> unnoticed, named;
+  for (const Cell& cell : planned.state.cells) {
+    const Exploration doctored = planned.without(cell.result.id);
+    if (planned.claims(doctored).check_cells().empty()) unnoticed.insert(cell.result.id);
+  }
+  if (!signs)
+    named = {"node.pay.answer.before/SIGKILL+evict/sender", "node.pay.answer.before/SIGKILL/store"};
+  CHECK(unnoticed == named);
+}
+
+TEST_CASE("verify requires the second faults at each point of a recovery") {
+  Planned planned{Service()};
+  const Cell first = cell_of(planned.service.plan(), kKillAtPayment);
+  std::vector<Step> recovery{step_of("db.claim", StepKind::Answer)};
+  const int lookups = GENERATE(1, 12);
+  for (int i = 0; i < lookups; ++i)
+    recovery.push_back(step_of("node.find" + std::to_string(i), StepKind::Answer));
+  const Plan second = planned.service.second_faults(first, recovery);
+  REQUIRE(second.cells.size() == (lookups == 1 ? 3 : 16));
+  planned.add(second);
+  const auto lacking = [&](const Exploration& exploration) {
+    const chaos::evidence::RequiredCells required(exploration, planned.service.file, planned.scope,
+                                                  planned.service.workload);
+    REQUIRE(required.needs_second_faults(first));
+    return required.lacking_in(recovery, first);
+  };
+  CHECK(lacking(planned.state).empty());
+  for (const Cell& cell : second.cells)
+    CHECK_FALSE(lacking(planned.without(cell.result.id)).empty());
+}
+
+TEST_CASE("to remove what the observation could not see gives no pass") {
+  Service service;
+  std::erase_if(service.seen.steps, [](const Step& step) { return step.via == "db"; });
+  const Planned planned(service);
+  chaos::evidence::Claims honest = planned.claims(planned.state);
+  CHECK(honest.check_cells().empty());
+  CHECK(lists(honest.caveats().not_covered, "no message passed the tap db"));
+  const Exploration doctored = planned.without("(missing)/tap db");
+  REQUIRE(verdict_of(doctored) == chaos::judge::VerdictKind::Pass);
+  CHECK(planned.claims(doctored).check_cells() ==
+        Sentences{"something that a pass needs is left out: no message passed the tap db"});
+}
+
+TEST_CASE("to remove the cell that stands for a lasting doubt gives no pass") {
+  Planned planned{Service()};
+  chaos::judge::Verdict verdict;
+  verdict.verdict = chaos::judge::VerdictKind::Inconclusive;
+  verdict.findings.inconclusive = {chaos::judge::Finding("watch-too-short")};
+  CHECK(planned.claims(planned.state).check_doubts(1, verdict).empty());
+  verdict.findings.inconclusive.emplace_back("nothing-paid");
+  const std::string doubt = "run 2 left a doubt that no other run can remove: nothing-paid";
+  CHECK(planned.claims(planned.state).check_doubts(1, verdict) ==
+        Sentences{"it says pass, but " + doubt});
+  SECTION("with that cell, the doubt is listed") {
+    planned.add({{gap_cell("runs/2", "")}, {}});
+    chaos::evidence::Claims claims = planned.claims(planned.state);
+    CHECK(claims.check_doubts(1, verdict).empty());
+    CHECK(claims.caveats().not_covered == Sentences{doubt});
+  }
+  SECTION("who stopped a run is listed as not checked") {
+    verdict.findings.inconclusive.push_back({"interrupted", {{"why", "a stop rule"}}});
+    chaos::evidence::Claims claims = planned.claims(planned.state);
+    CHECK(claims.check_doubts(1, verdict).empty());
+    CHECK_THAT(claims.caveats().not_checked.back(), Catch::EndsWith("says: a stop rule"));
   }
 }
 

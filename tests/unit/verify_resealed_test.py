@@ -6,6 +6,7 @@
 Invariant: every hash and signature is valid unless the test says otherwise, so only the check that
 the test is about can refuse the bundle.
 """
+import base64
 import json
 import lzma
 import pathlib
@@ -13,12 +14,14 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from typing import Any, Dict, List
 
-from verify_bundle_test import Forger, auditor
+from verify_bundle_test import FORGER_SEED, Forger, auditor, verified
 
 ROULETTE = ""
 RELEASED = pathlib.Path(__file__).resolve().parents[1] / "released/9151b64a"
 NOT_AUTHENTIC, IN_PART = 1, 2
+PKCS8_START = bytes.fromhex("302e020100300506032b657004220420")
 
 
 class Resealed(unittest.TestCase):
@@ -75,7 +78,7 @@ class Runs(Resealed):
             self.gives(self.run_bundle().remade(views=views), NOT_AUTHENTIC, "number of its views")
 
 
-class Explorations(Resealed):
+class ResealedExploration(Resealed):
     def exploration(self, name: str = "exploration-pass") -> Forger:
         """Its runs are signed with the forger's key, since all must have one signer."""
         forger = self.released(name)
@@ -97,6 +100,8 @@ class Explorations(Resealed):
     def refused(self, forger: Forger, words: str) -> None:
         self.gives(self.sealed(forger), NOT_AUTHENTIC, words)
 
+
+class Explorations(ResealedExploration):
     def test_signing_again_changes_nothing(self) -> None:
         for verdict in ("pass", "fail"):
             self.gives(self.sealed(self.exploration("exploration-" + verdict)), 0,
@@ -140,6 +145,145 @@ class Explorations(Resealed):
         forger = self.exploration()
         del forger.files["junit.xml"]
         self.refused(forger, "junit.xml is missing")
+
+
+class DoctoredCells(ResealedExploration):
+    """The operator edits explore.json. The runs stay as they were."""
+    KILL_BEFORE = "signer.send(28121).before/SIGKILL/sender"
+    PAUSE_AFTER = "signer.send(28121).after/SIGSTOP/sender"
+    NO_PAUSE = "no cell has SIGSTOP for the sender at signer.send(28121).after, pass 2 (500 ms)"
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.forger = self.exploration()
+        self.stated = json.loads(self.forger.files["explore.json"])
+        self.cells = {cell["id"]: cell for cell in self.stated["cells"]}
+
+    def doctored(self) -> Forger:
+        self.forger.files["explore.json"] = (json.dumps(self.stated, indent=2) + "\n").encode()
+        return self.forger
+
+    def before_its_cells_were_tried(self) -> None:
+        del self.forger.files["bundles/00002.tar"], self.stated["runs"][1]
+        self.stated["verdict"] = "inconclusive"
+        for cell in self.stated["cells"]:
+            cell.update(status="not-tried", run="", rule=0)
+
+    def change_scope(self, **keys: object) -> None:
+        file = json.loads(self.forger.files["experiment.yaml"])
+        file["extensions"][0]["explore"].update(keys)
+        self.forger.files["experiment.yaml"] = json.dumps(file).encode()
+        self.stated["experiment_sha256"] = self.forger.sha256("experiment.yaml")
+
+    def relabel(self, cell: Dict[str, Any], **labels: str) -> None:
+        old = cell["id"]
+        cell.update(labels)
+        cell["id"] = labels.get("id", "{point}/{fault}/{target}".format(**cell))
+        for run in self.stated["runs"]:
+            run["cells"] = [cell["id"] if name == old else name for name in run["cells"]]
+
+    def accepted(self, verdict: str) -> List[str]:
+        """Bundles the exploration with new views. Returns the lines of `roulette verify`."""
+        folder, key = self.path.with_name("exploration"), self.path.with_name("key.pem")
+        files = {name: self.doctored().files[name] for name in ("explore.json", "experiment.yaml")}
+        for number, run in enumerate(self.stated["runs"], 1):
+            records = self.opened(self.forger.files["bundles/%05d.tar" % number]).files
+            files.update({run["folder"] + "/" + name: text for name, text in records.items()})
+        for name, text in files.items():
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
+            (folder / name).write_bytes(text)
+        key.write_text("-----BEGIN {0}-----\n{1}\n-----END {0}-----\n".format(
+            "PRIVATE KEY", base64.b64encode(PKCS8_START + FORGER_SEED).decode()))
+        key.chmod(0o600)
+        for words in (("bundle", folder, "--key", key, "--out", self.path), ("verify", self.path)):
+            done = subprocess.run([ROULETTE, *map(str, words)], capture_output=True, text=True,
+                                  timeout=120, check=False)
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertIn("derived again from the records: " + verdict, done.stdout)
+        code, said = verified(self.path)
+        self.assertEqual(code, 0, said)
+        self.assertIn("not checked here: that each cell's id, point, fault and target", said)
+        return done.stdout.splitlines()
+
+    def test_cells_in_another_order_and_rank_than_the_planner_gives(self) -> None:
+        self.stated["cells"].reverse()
+        self.stated["rows"].reverse()
+        for rank, cell in enumerate(self.stated["cells"], 1):
+            cell.update(danger=rank, cost_ms=rank)
+        self.accepted("pass")
+
+    def test_cells_that_the_planner_does_not_make(self) -> None:
+        self.before_its_cells_were_tried()
+        self.cells[self.KILL_BEFORE]["faults"][0]["recover"]["after_ms"] = 700
+        added = json.loads(json.dumps(self.cells[self.PAUSE_AFTER]))
+        added["faults"][0]["trigger"] = {"point": "signer.send(28121).before"}
+        self.relabel(added, point="signer.send(28121).before")
+        self.stated["cells"].append(added)
+        self.accepted("inconclusive")
+
+    def test_what_is_not_covered_is_derived_and_what_is_not_checked_is_listed(self) -> None:
+        self.stated["not_planned"] = []
+        lines = self.accepted("pass")
+        self.assertIn("not covered: faults of the kinds duplicate, late-retry: listed under "
+                      "`explore.skip`", lines)
+        self.assertIn("not checked: that no untried cell was removed, apart from those that every "
+                      "exploration must have", lines)
+
+    def test_a_point_without_a_cell(self) -> None:
+        self.before_its_cells_were_tried()
+        self.stated["cells"].remove(self.cells[self.KILL_BEFORE])
+        self.refused(self.doctored(),
+                     "no cell has SIGKILL for the sender at signer.send(28121).before")
+        del self.stated["observation"]["steps"][0]
+        self.refused(self.doctored(), "the observation does not match the run's records")
+
+    def test_one_kind_less_at_a_point_whatever_reason_is_stated(self) -> None:
+        self.before_its_cells_were_tried()
+        self.stated["cells"].remove(self.cells[self.PAUSE_AFTER])
+        self.refused(self.doctored(), self.NO_PAUSE)
+        self.stated["not_planned"].append("faults of the kinds SIGSTOP: listed under "
+                                          "`explore.skip`")
+        self.refused(self.doctored(), self.NO_PAUSE)
+
+    def test_a_scope_that_the_cells_contradict(self) -> None:
+        self.change_scope(pause_ms=60000)
+        self.refused(self.doctored(), "no cell has SIGSTOP for signer at any time (60000 ms)")
+        self.change_scope(skip=["duplicate", "late-retry", "SIGSTOP"])
+        self.refused(self.doctored(), "is not of the explored file: `explore.skip` lists SIGSTOP")
+
+    def test_a_violated_cell_that_is_removed(self) -> None:
+        self.forger = self.exploration("exploration-fail")
+        self.stated = json.loads(self.forger.files["explore.json"])
+        violated, = self.stated["findings"].pop()["cells"]
+        self.stated["cells"] = [cell for cell in self.stated["cells"] if cell["id"] != violated]
+        for run in self.stated["runs"]:
+            run["cells"] = [name for name in run["cells"] if name != violated]
+        self.refused(self.doctored(), "the run's faults are not those of its cells")
+
+    def test_labels_that_claim_other_faults_than_the_run_injected(self) -> None:
+        cell = self.cells[self.KILL_BEFORE]
+        true = {label: cell[label] for label in ("id", "point", "fault", "target")}
+        for label, claim, words in (("point", "signer.fsync.before", "are at another point"),
+                                    ("fault", "power-loss", "are of another kind"),
+                                    ("target", "receiver", "have another target"),
+                                    ("id", true["id"] + "/twice", "is that of other faults")):
+            self.relabel(cell, **{label: claim})
+            self.refused(self.doctored(), words)
+            self.relabel(cell, **true)
+
+    def test_one_fault_that_holds_two_cells(self) -> None:
+        held = self.cells[self.KILL_BEFORE]
+        self.stated["cells"].append({**held, "point": held["point"] + " #2",
+                                     "id": held["point"] + " #2/SIGKILL/sender"})
+        self.stated["runs"][1]["cells"].append(self.stated["cells"][-1]["id"])
+        self.refused(self.doctored(), "is listed as held, but the run has other faults")
+
+    def test_an_exploration_that_is_called_complete(self) -> None:
+        self.before_its_cells_were_tried()
+        self.stated.update(verdict="pass", ending="every cell was tried")
+        self.refused(self.doctored(), "verdict must be inconclusive")
+        self.stated["cells"] = []
+        self.refused(self.doctored(), "verdict must be inconclusive")
 
 
 if __name__ == "__main__":

@@ -4,12 +4,12 @@
 #include <algorithm>
 #include <map>
 #include <optional>
-#include <set>
 
 #include <nlohmann/json.hpp>
 
 #include "chaos/evidence/exploration/contents.h"
-#include "chaos/explore/plan.h"
+#include "chaos/explore/doubts.h"
+#include "chaos/explore/record/cell_labels.h"
 
 namespace roulette::chaos::evidence {
 namespace {
@@ -37,14 +37,33 @@ bool is_derived(const experiment::Experiment& explored, const json& file) {
   return derived && json::parse(derived->text) == file;
 }
 
-// Why the run does not show that the cell held; empty if it does.
-std::string hold_defect(const Cell& cell, const json& rules, const Verification& run) {
-  const json own = explore::rules_json(cell.rules);
-  if (own.empty()) return "it has no faults";
-  for (std::size_t i = 0; i < own.size(); ++i) {
-    const std::size_t rule = cell.rule + i;
-    if (rule >= rules.size() || rules[rule] != own[i]) return "the run has other faults";
-    if (!run.proven_rules.contains(rule)) return "the run does not prove each of its faults";
+// Why the run does not show that the cell held; empty if it does. The caller compares the
+// run's faults with those of all its cells.
+std::string hold_defect(const Exploration& exploration, const Cell& cell,
+                        const explore::RunEntry& entry, const Verification& run) {
+  if (cell.rules.empty()) return "it has no faults";
+  // Its own place among the run's faults, so that one fault cannot hold two cells.
+  const auto listed = std::ranges::find(entry.cells, cell.result.id);
+  const Sentences before(entry.cells.begin(), listed);
+  if (listed == entry.cells.end() ||
+      rules_of(exploration, cells_named(exploration, before)).size() != cell.rule)
+    return "the run has other faults";
+  for (std::size_t i = 0; i < cell.rules.size(); ++i) {
+    if (!run.proven_rules.contains(cell.rule + i))
+      return "the run does not prove each of its faults";
+  }
+  return "";
+}
+
+// No run records the scope. One that was narrowed afterwards shows if a cell is outside it.
+std::string scope_defect(const experiment::ExploreScope& scope, const explore::CellRule& rule) {
+  for (const std::string& kind : {rule.kind, kind_of(rule)}) {
+    if (explore::lists(scope.skipped, kind)) return "`explore.skip` lists " + kind;
+  }
+  Sentences parts = rule.among;
+  if (rule.target.kind == explore::TargetKind::Part) parts.push_back(rule.target.name);
+  for (const std::string& part : parts) {
+    if (!scope.hits(part)) return "`explore.parts` does not list " + part;
   }
   return "";
 }
@@ -55,111 +74,144 @@ bool is_violation(const explore::Finding& finding, const judge::Verdict& verdict
   });
 }
 
-bool is_same_plan(const Cell& a, const Cell& b) {
-  return a.rules == b.rules && a.result.point == b.result.point && a.result.blow == b.result.blow &&
-         a.result.victims == b.result.victims && a.danger == b.danger;
-}
-
-// Of several planned cells with one id, an exploration keeps the first.
-void require_cells(const explore::Plan& plan, const Exploration& exploration, Sentences& out) {
-  std::map<std::string, const Cell*> listed;
-  for (const Cell& cell : exploration.cells) listed.emplace(cell.result.id, &cell);
-  std::set<std::string> planned;
-  for (const Cell& cell : plan.cells) {
-    const std::string& id = cell.result.id;
-    if (!planned.insert(id).second) continue;
-    if (!listed.contains(id))
-      out.push_back("the planned cell " + id + " is missing");
-    else if (!is_same_plan(*listed.at(id), cell))
-      out.push_back("cell " + id + " differs from the planned one");
-  }
-}
-
-void check_plan(const Claims& claims, const std::filesystem::path& records, Sentences& out) {
-  const explore::WorkloadCells workload = explore::workload_cells(claims.explored);
-  const auto seen =
-      explore::read_observation(records.string(), claims.explored, workload.operation);
-  if (!seen ||
-      explore::observation_json(*seen) != explore::observation_json(claims.exploration.observation))
-    out.emplace_back("the observation does not match the run's records");
-  else
-    require_cells(explore::plan_cells(claims.explored, claims.scope, workload, *seen),
-                  claims.exploration, out);
-}
-
-// The cells with a second fault follow from the recovery in the run that held the first.
-void check_second_faults(const Claims& claims, const Cell& first,
-                         const std::filesystem::path& records, Sentences& out) {
-  const explore::WorkloadCells workload = explore::workload_cells(claims.explored);
-  if (!explore::has_second_faults(workload, first)) return;
-  const auto recovery = explore::read_recovery(records.string(), first.rule);
-  if (!recovery)
-    out.push_back("the recovery from cell " + first.result.id + " cannot be read");
-  else
-    require_cells(explore::plan_second_faults(claims.explored, claims.scope, workload,
-                                              claims.exploration.observation, first, *recovery),
-                  claims.exploration, out);
-}
-
 }  // namespace
+
+Claims::Claims(const Exploration& exploration, const experiment::Experiment& explored,
+               const experiment::ExploreScope& scope)
+    : exploration_(exploration), explored_(explored), scope_(scope) {
+  caveats_.not_checked = {
+      "that no untried cell was removed, apart from those that every exploration must have",
+      "that no run was removed from the end of the list",
+      "that `explore` in experiment.yaml is what the exploration began with: no run records it",
+      "the sentences, times and observed victims in explore.json, which its views repeat"};
+}
 
 Sentences Claims::check_references() const {
   Sentences out;
   const auto require_run = [&](const std::string& what, const std::string& folder,
                                const std::string& verdict) {
-    const auto run = std::ranges::find(exploration.runs, folder, &explore::RunEntry::folder);
-    if (folder.empty() || run == exploration.runs.end() || run->verdict != verdict)
+    const auto run = std::ranges::find(exploration_.runs, folder, &explore::RunEntry::folder);
+    if (folder.empty() || run == exploration_.runs.end() || run->verdict != verdict)
       out.push_back(what + " does not name a run with the verdict " + verdict);
   };
-  for (const Cell& cell : exploration.cells) {
+  for (const Cell& cell : exploration_.cells) {
     const record::CellResult& result = cell.result;
     if (result.status == CellStatus::Exercised)
       require_run("cell " + result.id, result.life, "pass");
     if (result.status == CellStatus::Failed || result.status == CellStatus::Suspected)
       require_run("cell " + result.id, result.life, "fail");
   }
-  for (const explore::Finding& finding : exploration.findings) {
+  for (const explore::Finding& finding : exploration_.findings) {
     require_run("the finding " + finding.code, finding.first_run, "fail");
     if (!finding.repeated_run.empty())
       require_run("the finding " + finding.code, finding.repeated_run, "fail");
   }
-  if (!exploration.cells.empty() && !observing_run(exploration))
+  if (!exploration_.cells.empty() && !observing_run(exploration_))
     out.emplace_back("it has cells, but no observing run");
   return out;
 }
 
+// A cell without faults is never held, so an exploration that has one admits that it cannot pass.
+// It may stand for cells that the file refused, or that did not fit.
+void Claims::take_lacking(const Sentences& lacking, Sentences& out) {
+  const bool admitted =
+      std::ranges::any_of(exploration_.cells, [](const Cell& cell) { return cell.rules.empty(); });
+  for (const std::string& what : lacking) {
+    if (admitted)
+      caveats_.not_covered.push_back(what);
+    else
+      out.push_back("something that a pass needs is left out: " + what);
+  }
+}
+
+Sentences Claims::check_cells() {
+  if (exploration_.cells.empty()) return {};  // it has no plan, and cannot pass
+  Sentences out;
+  std::map<std::string, std::optional<explore::CellTrigger>> rows;
+  for (const Cell& cell : exploration_.cells) {
+    const std::string name = "cell " + cell.result.id;
+    if (const std::string why = label_defect(cell); !why.empty())
+      out.push_back(name + " is mislabelled: " + why);
+    if (cell.rules.empty()) continue;
+    const std::optional<explore::CellTrigger>& trigger = cell.rules.front().trigger;
+    if (rows.emplace(cell.result.point, trigger).first->second != trigger)
+      out.push_back(name + " is mislabelled: its row has cells at another pass");
+    for (const explore::CellRule& rule : cell.rules) {
+      if (const std::string why = scope_defect(scope_, rule); !why.empty())
+        out.push_back(name + " is not of the explored file: " + why);
+    }
+  }
+  caveats_.not_covered = required_.not_covered();
+  take_lacking(required_.lacking(), out);
+  return out;
+}
+
+Sentences Claims::check_doubts(std::size_t index, const judge::Verdict& verdict) {
+  if (verdict.verdict != judge::VerdictKind::Inconclusive) return {};
+  const std::string run = "run " + std::to_string(index + 1);
+  // Later runs make up for one that the operator stopped, and only its sentence says who did.
+  if (const std::optional<std::string> why = explore::interruption_of(verdict)) {
+    caveats_.not_checked.push_back("that " + run +
+                                   " was stopped by the operator, and not for what "
+                                   "the system did; its record says: " +
+                                   *why);
+    return {};
+  }
+  const judge::Finding* doubt = lasting_doubt(workload_, verdict);
+  if (doubt == nullptr) return {};
+  const std::string what = run + " left a doubt that no other run can remove: " + doubt->code;
+  if (verdict_of(exploration_) == judge::VerdictKind::Pass) return {"it says pass, but " + what};
+  caveats_.not_covered.push_back(what);
+  return {};
+}
+
+void Claims::check_held(const Cell& cell, const explore::RunEntry& entry, const Verification& run,
+                        const std::filesystem::path& records, Sentences& out) {
+  if (const std::string why = hold_defect(exploration_, cell, entry, run); !why.empty())
+    return out.push_back("cell " + cell.result.id + " is listed as held, but " + why);
+  if (!required_.needs_second_faults(cell)) return;
+  const auto recovery = explore::read_recovery(records.string(), cell.rule);
+  if (recovery)
+    take_lacking(required_.lacking_in(*recovery, cell), out);
+  else
+    out.push_back("the recovery from cell " + cell.result.id + " cannot be read");
+}
+
 Sentences Claims::check_run(std::size_t index, const Verification& run,
-                            const std::filesystem::path& records) const {
-  const explore::RunEntry& entry = exploration.runs.at(index);
+                            const std::filesystem::path& records) {
+  const explore::RunEntry& entry = exploration_.runs.at(index);
   const auto experiment = experiment::load_experiment((records / kExploredFile).string());
   const json file = experiment ? json::parse(experiment->text, nullptr, false) : json();
-  if (!file.is_object() || !is_derived(explored, file))
+  if (!file.is_object() || !is_derived(explored_, file))
     return {"the run is not derived from the explored file"};
-  Sentences out;
-  const Sentences tags{"explore:" + exploration.id, "explore-run:" + std::to_string(index + 1)};
+  Sentences out = check_doubts(index, *run.verdict);
+  const Sentences tags{"explore:" + exploration_.id, "explore-run:" + std::to_string(index + 1)};
   if (experiment->tags != tags)
     out.push_back("the run does not have the tags " + tags[0] + " and " + tags[1]);
   if (const std::string verdict = judge::verdict_name(run.verdict->verdict);
       verdict != entry.verdict)
     out.push_back("the run is listed as " + entry.verdict + ", but its records give " + verdict);
-  const json rules = file.at("extensions").at(0).value("faults", json::array());
-  if (rules != explore::rules_json(rules_of(exploration, cells_named(exploration, entry.cells))))
+  if (file.at("extensions").at(0).value("faults", json::array()) !=
+      rules_json(rules_of(exploration_, cells_named(exploration_, entry.cells))))
     out.emplace_back("the run's faults are not those of its cells");
-  for (const Cell& cell : exploration.cells) {
-    if (cell.result.status != CellStatus::Exercised || cell.result.life != entry.folder) continue;
-    if (const std::string why = hold_defect(cell, rules, run); !why.empty())
-      out.push_back("cell " + cell.result.id + " is listed as held, but " + why);
-    else
-      check_second_faults(*this, cell, records, out);
+  for (const Cell& cell : exploration_.cells) {
+    if (cell.result.life != entry.folder) continue;
+    if (cell.result.status == CellStatus::Exercised)
+      check_held(cell, entry, run, records, out);
+    else if (!explore::lists(entry.cells, cell.result.id))
+      out.push_back("the run does not have the cell " + cell.result.id + ", which names it");
   }
-  for (const explore::Finding& finding : exploration.findings) {
+  for (const explore::Finding& finding : exploration_.findings) {
     const std::string& shown_by =
         finding.repeated_run.empty() ? finding.first_run : finding.repeated_run;
     if (shown_by == entry.folder && !is_violation(finding, *run.verdict))
       out.push_back("the run does not show the finding " + finding.code);
   }
-  if (!exploration.cells.empty() && index == observing_run(exploration))
-    check_plan(*this, records, out);
+  if (!exploration_.cells.empty() && index == observing_run(exploration_)) {
+    const auto seen = read_observation(records.string(), explored_, workload_.operation);
+    if (!seen || *seen != exploration_.observation)
+      out.emplace_back("the observation does not match the run's records");
+  }
   return out;
 }
 

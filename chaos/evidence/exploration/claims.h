@@ -1,7 +1,8 @@
-// Compares what explore.json claims with runs that were judged again.
+// Compares what explore.json claims with runs that were judged again. It does not plan.
 //
-// Invariant: if no function here reports anything for any run, every held cell was injected with
-// proof in a run of the explored file that passed, and no cell of the plan was left out.
+// Invariant: if no function here reports anything for any run, every held cell was injected as its
+// labels say, with proof, in a run of the explored file that passed. If the verdict is then `pass`,
+// no run left a lasting doubt, and no required cell (required_cells.h) was left out.
 #pragma once
 
 #include <cstddef>
@@ -10,22 +11,47 @@
 #include <vector>
 
 #include "chaos/evidence/bundle.h"
-#include "chaos/experiment/explore_scope.h"
-#include "chaos/explore/record/exploration.h"
+#include "chaos/evidence/exploration/exploration_bundle.h"
+#include "chaos/evidence/exploration/required_cells.h"
 
 namespace roulette::chaos::evidence {
 
-struct Claims {
-  const explore::Exploration& exploration;
-  const experiment::Experiment& explored;
-  const experiment::ExploreScope& scope;
+class Claims {
+ public:
+  // The arguments must outlive it.
+  Claims(const explore::Exploration& exploration, const experiment::Experiment& explored,
+         const experiment::ExploreScope& scope);
+  Claims(const Claims&) = delete;
+  Claims& operator=(const Claims&) = delete;
 
   // Each returns the claims that are false, as sentences.
-  // Those that need no run: a cell or a finding must name a run with the right verdict.
+  // A cell or a finding must name a run with the right verdict.
   [[nodiscard]] std::vector<std::string> check_references() const;
+  // Each cell must be within the scope and truly labelled, and none that is required may be
+  // missing.
+  [[nodiscard]] std::vector<std::string> check_cells();
   // `run` is the consistent result for runs[index], and `records` is its folder.
   [[nodiscard]] std::vector<std::string> check_run(std::size_t index, const Verification& run,
-                                                   const std::filesystem::path& records) const;
+                                                   const std::filesystem::path& records);
+  // Part of check_run(): other runs cannot make up for a lasting doubt.
+  [[nodiscard]] std::vector<std::string> check_doubts(std::size_t index,
+                                                      const judge::Verdict& verdict);
+
+  // Of the checks so far.
+  [[nodiscard]] const Caveats& caveats() const { return caveats_; }
+
+ private:
+  void take_lacking(const std::vector<std::string>& lacking, std::vector<std::string>& out);
+  void check_held(const explore::Cell& cell, const explore::RunEntry& entry,
+                  const Verification& run, const std::filesystem::path& records,
+                  std::vector<std::string>& out);
+
+  const explore::Exploration& exploration_;
+  const experiment::Experiment& explored_;
+  const experiment::ExploreScope& scope_;
+  const explore::WorkloadCells workload_ = explore::workload_cells(explored_);
+  const RequiredCells required_{exploration_, explored_, scope_, workload_};
+  Caveats caveats_;
 };
 
 }  // namespace roulette::chaos::evidence

@@ -9,16 +9,25 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "chaos/evidence/bundle.h"
 #include "chaos/explore/record/exploration.h"
 
 namespace roulette::chaos::evidence {
 
+// The limits of an exploration's verdict. They are derived from the records and the explored file,
+// and never taken from the sentences of explore.json.
+struct Caveats {
+  std::vector<std::string> not_covered;  // what has no cell, or no result
+  std::vector<std::string> not_checked;  // what only the signature vouches for
+};
+
 struct ExplorationVerification {
   Verification bundle;                              // without the members that describe one run
   std::optional<explore::Exploration> exploration;  // set if the bundle is consistent
   std::set<std::string> allowed_by;                 // audit_words() of its runs
+  Caveats caveats;
 };
 
 [[nodiscard]] bool is_exploration_bundle(const UnpackedRecords& bundle);

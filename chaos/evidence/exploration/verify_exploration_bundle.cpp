@@ -85,13 +85,15 @@ class ExplorationVerifier {
     check_views(exploration, *explored);
     const experiment::ExploreScope planned =
         experiment::scope_of_version(*scope, *explored, exploration.version);
-    const Claims claims{exploration, *explored, planned};
+    Claims claims(exploration, *explored, planned);
     for (const std::string& what : claims.check_references()) out_.find("explore.json: " + what);
+    for (const std::string& what : claims.check_cells()) out_.find("explore.json: " + what);
     for (std::size_t i = 0; i < exploration.runs.size(); ++i) {
       if (!has_verdict(exploration.runs[i])) continue;
       if (const Status looked = check_run(claims, i); !looked)
         return looked.error().with_context(run_bundle_name(i));
     }
+    result_.caveats = claims.caveats();
     for (const std::string& name : runs_)
       out_.find(name + ": explore.json lists no such run with a verdict");
     if (!required_.governance.empty() && result_.allowed_by.empty())
@@ -124,7 +126,7 @@ class ExplorationVerifier {
   }
 
   // Removes the run from `runs_`.
-  Status check_run(const Claims& claims, std::size_t index) {
+  Status check_run(Claims& claims, std::size_t index) {
     const std::string name = run_bundle_name(index);
     if (runs_.erase(name) == 0) {
       out_.find(name + " is missing, but explore.json lists that run");
