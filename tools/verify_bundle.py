@@ -333,7 +333,7 @@ CEREMONIES = "ceremonies.json"
 # What a verification found, counted and did not check.
 
 class LaterRules(Exception):
-    """The bundle has rules, or an explore.json, of a version that this file does not know."""
+    """The bundle has rules, a workload or an explore.json that this file does not know."""
 
 
 class TooLarge(Exception):
@@ -5726,8 +5726,11 @@ def check_own_system(archive: Archive, report: Report, verdict: Verdict) -> None
                            "not")
     if IDENTITY in archive.files:
         report.find(IDENTITY + ": unexpected: only runs on the built-in cluster have this file")
-    signs = "signing" in archive.json("environment.json")["terms"]
-    return (check_signer if signs else check_system)(archive, report, verdict)
+    terms = archive.json("environment.json")["terms"]
+    if "workload" in terms:  # the terms of payments and of signing have no name
+        raise LaterRules("this file does not have the workload `%s`: use the program that made the "
+                         "run" % terms["workload"])
+    return (check_signer if "signing" in terms else check_system)(archive, report, verdict)
 
 
 # ---- verifier/run_verdict.py ---------------------------------------------------------------------

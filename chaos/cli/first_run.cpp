@@ -1,6 +1,5 @@
 // `roulette run EXPERIMENT` by itself, which `tools/run` builds first: a new checkout has its
-// verdict before the other commands are compiled. Never installed, and for the tool's own cluster
-// only: what runs a system of the user's is not compiled for it.
+// verdict before the other commands are compiled. Never installed.
 #include <csignal>
 #include <cstdlib>
 #include <exception>
@@ -11,35 +10,7 @@
 
 #include "chaos/base/text/terminal_text.h"
 #include "chaos/engine/strategy/one_run.h"
-#include "chaos/workload/payments/system_payments.h"
-#include "chaos/workload/signing/system_signing.h"
 #include "common/runtime/environment.h"
-
-namespace roulette::chaos::workload::payments {
-
-Status describe_payment_system(const experiment::SystemPlan&, const targets::Say&) {
-  return Error{ErrorKind::Usage, "this file tests your own system (`system:`): use `roulette run`"};
-}
-
-Result<UnderTest> make_payment_system(runtime::EventLoop&, const experiment::Experiment&,
-                                      const std::string&) {
-  return describe_payment_system({}, {}).error();
-}
-
-}  // namespace roulette::chaos::workload::payments
-
-namespace roulette::chaos::workload::signing {
-
-Status describe_signing_system(const experiment::SystemPlan&, const targets::Say&) {
-  return payments::describe_payment_system({}, {});
-}
-
-Result<UnderTest> make_signing_system(runtime::EventLoop&, const experiment::Experiment&,
-                                      const std::string&) {
-  return describe_signing_system({}, {}).error();
-}
-
-}  // namespace roulette::chaos::workload::signing
 
 int main(int argc, char** argv) {
   roulette::chaos::filter_terminal_output();

@@ -41,7 +41,7 @@ bool wants_pair(const experiment::Experiment& experiment, const experiment::Faul
   const auto* point = std::get_if<experiment::PointTrigger>(&rule.trigger);
   const experiment::WorkloadPlan& load = experiment.workload;
   return point != nullptr && point->after.empty() && point->occurrence == 1 &&
-         (load.clients > 1 || load.rate_per_s > 0) && !experiment.system->signing;
+         (load.clients > 1 || load.rate_per_s > 0);
 }
 
 // How long the fault is meant to last.
@@ -164,7 +164,7 @@ void FaultSequence::await_injection(const workload::Outcomes& outcomes) {
       if (has_sent && !is_idle(outcomes, due_)) busy_ = now_;
       if (now_ - busy_ >= kIdleBeforeFault || now_ >= next_request_ + kLongestWaitForIdle)
         send_when_due(plentiful ? kFirstPause : kArmedPause);
-      if (!has_sent && next_request_ != due_ && index == first_ &&
+      if (!has_sent && next_request_ != due_ && index == first_ && !plentiful &&
           wants_pair(experiment_, rule_of(index)) && workload_.admit_extra())
         requests_.send();
       return;

@@ -3,8 +3,7 @@
 
 #include <algorithm>
 
-#include "chaos/experiment/system_plan.h"
-#include "chaos/workload/signing/signing_plan.h"
+#include "chaos/engine/workload_runner.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::engine {
@@ -29,9 +28,10 @@ RunAlarms::RunAlarms(const experiment::Experiment& experiment, RunFolder& folder
     for (const targets::Victim& process : subject.victims().all())
       files.push_back(run / "work" / process.name / "events.ndjson");
     records_.emplace(files, record::cluster_check());
-  } else if (const auto& signing = experiment.system->signing) {
-    records_.emplace(files,
-                     record::signing_check(workload::signing::test_key_of(*signing).value()));
+  } else if (const WorkloadRunner& runner = runner_of(*experiment.system); runner.history_check) {
+    records_.emplace(files, runner.history_check(*experiment.system));
+  } else {
+    violation_kind_ = runner.violation_alarm;
   }
   timer_.arm(folder.loop().now() + kAlarmInterval);
 }
@@ -41,7 +41,7 @@ void RunAlarms::look() {
   if (records_) {
     for (const auto& [kind, text] : records_->alarms()) report(kind, text);
   } else if (const std::string violation = workload_.outcomes().violation; !violation.empty()) {
-    report("wrong-payment", violation);
+    report(violation_kind_, violation);
   }
   for (const std::string& exit : subject_.facts().unasked_exits) report("unplanned-exit", exit);
   const Instant now = folder_.loop().now();

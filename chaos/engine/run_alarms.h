@@ -33,7 +33,8 @@ class RunAlarms {
   RunWatcher& watcher_;
   std::set<std::string> reported_;  // kinds
   std::vector<std::string> raised_;
-  std::optional<record::RecordWatch> records_;  // nothing: the workload follows the payments
+  std::optional<record::RecordWatch> records_;  // nothing: the workload reports a violation
+  std::string violation_kind_;                  // of the alarm for that
   runtime::Timer timer_;
 };
 

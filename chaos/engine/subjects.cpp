@@ -1,14 +1,51 @@
 // See subjects.h.
 #include "chaos/engine/subjects.h"
 
+#include <filesystem>
+#include <memory>
+#include <utility>
+
 #include "chaos/cluster/target/cluster_payments.h"
 #include "chaos/cluster/target/cluster_subject.h"
 #include "chaos/cluster/target/environment.h"
+#include "chaos/engine/workload_runner.h"
+#include "chaos/experiment/registry.h"
 #include "chaos/experiment/system_plan.h"
-#include "chaos/workload/payments/system_payments.h"
-#include "chaos/workload/signing/system_signing.h"
+#include "chaos/targets/system/system_subject.h"
+#include "chaos/workload/client/service_client.h"
 
 namespace roulette::chaos::engine {
+namespace {
+
+targets::Checked check_plan_client(runtime::EventLoop& /*loop*/,
+                                   const experiment::SystemPlan& plan) {
+  const experiment::ClientPlan& client = plan.workload->client_plan();
+  if (const Status usable = workload::check_client(client); !usable)
+    return targets::unless_started(plan, usable.error());
+  const Status open = workload::probe_client(client);
+  if (open || targets::unless_started(plan, open.error()))
+    return experiment::client_in_words(client);
+  return open.error();
+}
+
+}  // namespace
+
+const WorkloadRunner& runner_of(const experiment::SystemPlan& system) {
+  return experiment::registry().at<WorkloadRunner>(system.workload->key);
+}
+
+Result<workload::UnderTest> make_own_system(runtime::EventLoop& loop,
+                                            const experiment::Experiment& experiment,
+                                            const std::string& run_dir) {
+  std::error_code error;
+  const std::string program = std::filesystem::read_symlink("/proc/self/exe", error).string();
+  if (error) return Error{ErrorKind::Preflight, "/proc/self/exe: " + error.message()};
+  auto system = std::make_unique<targets::SystemSubject>(loop, with_part_signals(experiment),
+                                                         run_dir, program);
+  auto made = runner_of(*experiment.system).make({loop, *system, experiment, run_dir});
+  if (!made) return made.error();
+  return workload::UnderTest{std::move(system), std::move(made).value()};
+}
 
 Result<MakeUnderTest> find_subject(const experiment::Experiment& experiment,
                                    const cluster::BinaryOptions& binaries, bool keep) {
@@ -17,9 +54,7 @@ Result<MakeUnderTest> find_subject(const experiment::Experiment& experiment,
       return Error{ErrorKind::Usage,
                    "--signer applies only to the built-in cluster, and this file has `system:`"};
     return MakeUnderTest([experiment](RunFolder& folder) {
-      const auto make = experiment.system->signing ? workload::signing::make_signing_system
-                                                   : workload::payments::make_payment_system;
-      return make(folder.loop(), experiment, folder.path());
+      return make_own_system(folder.loop(), experiment, folder.path());
     });
   }
   const Result<cluster::Binaries> found = cluster::ClusterSubject::preflight(experiment, binaries);
@@ -31,13 +66,15 @@ Result<MakeUnderTest> find_subject(const experiment::Experiment& experiment,
 
 Status describe_subject(const experiment::Experiment& experiment, const targets::Say& say) {
   if (!experiment.system) return {};  // the run creates every process of its own cluster
-  const auto describe = experiment.system->signing ? workload::signing::describe_signing_system
-                                                   : workload::payments::describe_payment_system;
-  return describe(experiment::with_part_signals(experiment), say);
+  const experiment::SystemPlan plan = experiment::with_part_signals(experiment);
+  std::vector<targets::WorkloadCheck> checks = runner_of(plan).checks;
+  if (checks.empty()) checks.push_back({plan.workload->key.c_str(), check_plan_client});
+  return targets::check_system(plan, checks, say);
 }
 
 const char* first_operation_of(const experiment::Experiment& experiment) {
-  return experiment.system && experiment.system->signing ? "signature" : nullptr;
+  if (!experiment.system || !runner_of(*experiment.system).tries_first_operation) return nullptr;
+  return experiment.system->workload->kind.operation.c_str();
 }
 
 Status dry_check_subject(const experiment::Experiment& experiment,

@@ -1,5 +1,4 @@
-// Which system and which workload an experiment names: the one place where a new kind of either is
-// registered.
+// Makes the system and the workload that an experiment names.
 //
 // Invariant: whatever can be missing is found before anything is made (ErrorKind::Preflight).
 #pragma once
@@ -12,6 +11,11 @@
 #include "chaos/workload/workload.h"
 
 namespace roulette::chaos::engine {
+
+// Of an experiment with `system`. Creates the record files in `run_dir`; starts nothing.
+[[nodiscard]] Result<workload::UnderTest> make_own_system(runtime::EventLoop& loop,
+                                                          const experiment::Experiment& experiment,
+                                                          const std::string& run_dir);
 
 // Writes its files into the folder, which outlives it; starts nothing.
 using MakeUnderTest = std::function<Result<workload::UnderTest>(RunFolder&)>;

@@ -94,8 +94,9 @@ struct Verification {
 // a bundle without that log is not consistent.
 // `min_rules`: a verdict under older rules is a finding.
 // An Error only when nobody can look: this machine has no room for the records, the verdict names
-// rules of a later release, or the file is empty or packed by another program (no_archive() in
-// ustar.h says what to do). Usage for the bundle of an exploration (exploration/).
+// rules of a later release, this program lacks the run's workload, or the file is empty or packed
+// by another program (no_archive() in ustar.h says what to do). Usage for the bundle of an
+// exploration (exploration/).
 [[nodiscard]] Result<Verification> verify_bundle(
     std::string_view archive, const std::string& trusted, const std::string& authority = {},
     const std::string& governance = {}, judge::RulesVersion min_rules = judge::kFirstRules);

@@ -11,7 +11,10 @@
 #include "chaos/evidence/seal.h"
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/views.h"
+#include "chaos/experiment/registry.h"
+#include "chaos/experiment/workload_kind.h"
 #include "chaos/judge/stated_verdict.h"
+#include "common/base/json_text.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::evidence {
@@ -19,6 +22,13 @@ namespace {
 
 namespace fs = std::filesystem;
 using nlohmann::json;
+
+// The workload that a run's terms name, if this program does not have it; otherwise empty.
+std::string foreign_workload(std::string_view environment) {
+  const json read = parse_shallow<json>(environment);
+  const std::string key = read.contains("terms") ? string_member(read.at("terms"), "workload") : "";
+  return experiment::registry().find<experiment::WorkloadKind>(key) == nullptr ? key : "";
+}
 
 class Verifier {
  public:
@@ -44,7 +54,8 @@ class Verifier {
     if (rules && *rules < min_rules_)
       find("verdict.json: judged under rules " + std::to_string(*rules) +
            ", and --min-rules asks for " + std::to_string(min_rules_) + " or later");
-    if (const Status looked = later_rules ? Status{} : derive_again(); !looked)
+    const std::string workload = foreign_workload(files_->text("environment.json"));
+    if (const Status looked = later_rules || !workload.empty() ? Status{} : derive_again(); !looked)
       return looked.error();
     const auto results = out_.verdict ? std::optional(test_results(*out_.verdict)) : std::nullopt;
     check_signature(*files_, results, trusted_, authority_, out_);
@@ -53,6 +64,10 @@ class Verifier {
                    "not verified: its verdict names rules " + std::to_string(*rules) +
                        ", and this roulette knows rules up to " +
                        std::to_string(judge::kCurrentRules) + ": use a later one"};
+    if (!workload.empty() && out_.consistent())
+      return Error{ErrorKind::Preflight,
+                   "not verified: this roulette does not have the workload `" + workload +
+                       "`: use the program that made the run"};
     if (on_run && derived_ && out_.consistent()) on_run(bundle_, *derived_);
     return std::move(out_);
   }

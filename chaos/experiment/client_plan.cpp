@@ -117,7 +117,7 @@ std::optional<PlanDefect> ignored_key_defect(const json& object, const Operation
   const bool by_driver = object.contains("driver");
   const std::string at = by_driver ? "/driver" : "/request";
   const json& first = object.at(at.substr(1));
-  if (!operation.harmless_to_repeat && first.contains("signature"))
+  if (!operation.reads_signature && first.contains("signature"))
     return PlanDefect{at + "/signature", "only `signing` reads a signature: remove this key"};
   if (operation.harmless_to_repeat && first.value("status", false))
     return PlanDefect{at + "/status", "only a payment has a status: remove this key"};
@@ -126,8 +126,9 @@ std::optional<PlanDefect> ignored_key_defect(const json& object, const Operation
     const json& step = i == 0 ? first : then[i - 1];
     const std::string place = i == 0 ? at : at + "/then/" + std::to_string(i - 1);
     if (operation.harmless_to_repeat && !step.value("idempotent", true))
-      return PlanDefect{place + "/idempotent",
-                        "a signing request that fails is always sent again: remove this key"};
+      return PlanDefect{
+          place + "/idempotent",
+          "a " + operation.noun + " that fails is always sent again: remove this key"};
     if (step.contains("every_ms") && !step.contains("until"))
       return PlanDefect{place + "/every_ms",
                         "only a step with `until` is polled: add `until`, or remove `every_ms`"};

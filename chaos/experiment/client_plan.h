@@ -1,5 +1,5 @@
 // How a workload talks to a user's system: `request` or `driver`, `accepted`, `refused` and
-// `unknown`, under `system.payment` or `system.signing` (docs/REQUESTS.md, docs/DRIVERS.md).
+// `unknown`, under the workload's key in `system` (docs/REQUESTS.md, docs/DRIVERS.md).
 //
 // Invariant: a plan without a defect has either a request or a driver, and each placeholder in a
 // step is one of the workload's or was saved by an earlier step.
@@ -30,6 +30,8 @@ struct OperationKind {
   // True: every attempt starts at the first step, and anything may be sent again. False: a step
   // is sent again only if the service can recognise the repetition.
   bool harmless_to_repeat = false;
+  bool reads_signature = false;  // at the place that `request.signature` names
+  std::string noun = "request";  // in messages
 };
 
 // One entry of `accepted`, `refused` or `unknown`.
@@ -89,7 +91,7 @@ struct ClientPlan {
   [[nodiscard]] bool can_duplicate() const;
 };
 
-// `object`: `payment` or `signing`, as the schema accepted it.
+// `object`: the value of the workload's key, as the schema accepted it.
 [[nodiscard]] ClientPlan read_client_plan(const nlohmann::json& object, OperationKind operation);
 
 // `at`: the JSON pointer of that object, such as "/signing".

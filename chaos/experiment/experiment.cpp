@@ -198,14 +198,8 @@ void watch_for_power_loss(const FaultRule& rule, ClusterPlan& plan) {
 // What must hold before `system` and its faults can be read. The pointer starts at the extension.
 std::optional<PlanDefect> system_keys_defect(const json& extension) {
   if (!extension.contains("system")) return std::nullopt;
-  if (const auto defect = workload_keys_defect(extension.at("system")))
-    return PlanDefect{"/system" + defect->pointer, defect->what};
+  if (auto defect = workload_keys_defect(extension)) return defect;
   const SystemPlan system = read_system(extension.at("system"));
-  for (const char* key : {"min_amount_sat", "max_amount_sat"}) {
-    if (system.signing && extension.at("workload").contains(key))
-      return PlanDefect{std::string("/workload/") + key,
-                        "a signature has no amount: remove this key"};
-  }
   const json faults = extension.value("faults", json::array());
   for (std::size_t i = 0; i < faults.size(); ++i) {
     if (const auto defect = fault_keys_defect(faults[i], system, extension.contains("sequence")))
@@ -221,7 +215,7 @@ void read_extension(const json& object, Experiment& out) {
     out.system = system = std::make_shared<SystemPlan>(read_system(object.at("system")));
     out.cluster.client_signatures = false;
     out.workload.duplicate_share = out.workload.conflict_share = 0;
-    if (system->signing) out.workload.clients = 0;  // an open loop measures latency correctly
+    system->workload->set_load_defaults(out.workload);
     read_key(object.value("blast_radius", json::object()), "signers", system->most_members_down);
     read_key(object.value("blast_radius", json::object()), "pods", system->most_pods_down);
     read_key(object, "observe", system->observed);

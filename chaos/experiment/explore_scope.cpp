@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <string_view>
 
 #include <nlohmann/json.hpp>
 
@@ -12,7 +11,6 @@
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/fault/fault_kind.h"
-#include "chaos/workload/signing/signing_plan.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::experiment {
@@ -22,50 +20,33 @@ using nlohmann::json;
 using Names = std::vector<std::string>;
 
 constexpr char kExplore[] = "/extensions/0/explore";
-constexpr std::uint32_t kDefaultPauseMs = 10'000;
 
-// OnRequest: a correct system need not survive it, or it goes beyond the usual blast radius.
-enum class Use : std::uint8_t { Default, OnRequest, Never };
-struct Kind {
-  const char* name;
-  Use payments, signing;
-};
-constexpr Kind kKinds[] = {{"SIGKILL", Use::Default, Use::Default},
-                           {"SIGTERM", Use::OnRequest, Use::OnRequest},
-                           {"SIGSTOP", Use::Default, Use::Default},
-                           {"power-loss", Use::Default, Use::Default},
-                           {"rolled-back", Use::OnRequest, Use::Default},
-                           {"wiped", Use::OnRequest, Use::OnRequest},
-                           {"lose-request", Use::Default, Use::Default},
-                           {"lose-answer", Use::Default, Use::Default},
-                           {"delay", Use::Default, Use::Default},
-                           {"partition", Use::Default, Use::Default},
-                           {"inbound-partition", Use::Default, Use::Never},
-                           {"black-hole", Use::Default, Use::Never},
-                           {"connection-reset", Use::Default, Use::Default},
-                           {"evict-pod", Use::Default, Use::Default},
-                           {"delete-pod", Use::Default, Use::Default},
-                           {"duplicate", Use::Default, Use::Default},
-                           {"late-retry", Use::Default, Use::Default},
-                           {"hold-blocks", Use::Default, Use::Never},
-                           {"evict", Use::Default, Use::Never},
-                           {"reorganise", Use::Default, Use::Never},
-                           {"lag", Use::Default, Use::Never},
-                           {"orphan", Use::OnRequest, Use::Never},
-                           {"member-rejoins", Use::Never, Use::Default},
-                           {"threshold-enforced", Use::Never, Use::OnRequest}};
+// Those that any workload can have.
+ExploreKinds common_explore_kinds() {
+  using enum ExploreUse;
+  return {{"SIGKILL", Default},          {"SIGTERM", OnRequest},         {"SIGSTOP", Default},
+          {"power-loss", Default},       {"rolled-back", OnRequest},     {"wiped", OnRequest},
+          {"lose-request", Default},     {"lose-answer", Default},       {"delay", Default},
+          {"partition", Default},        {"inbound-partition", Default}, {"black-hole", Default},
+          {"connection-reset", Default}, {"evict-pod", Default},         {"delete-pod", Default},
+          {"duplicate", Default},        {"late-retry", Default}};
+}
 
-Use use_of(const Kind& kind, const SystemPlan& system) {
-  if (!system.signing) return kind.payments;
-  const workload::signing::QuorumPlan& quorum = system.signing->quorum;
-  const bool within_radius = system.most_members_down > quorum.parts.size() - quorum.threshold;
-  return within_radius && std::string_view(kind.name) == "threshold-enforced" ? Use::Default
-                                                                              : kind.signing;
+ExploreKinds explore_kinds(const ExploreTerms& terms) {
+  ExploreKinds out = common_explore_kinds();
+  for (const auto& own : terms.kinds) {
+    const auto common = std::ranges::find(out, own.first, &ExploreKinds::value_type::first);
+    if (common == out.end())
+      out.push_back(own);
+    else
+      *common = own;
+  }
+  return out;
 }
 
 // An approver is not asked for a kind that nothing in the system can have.
-bool has_target(const Kind& kind, const SystemPlan& system) {
-  const fault::FaultKind* fault = fault::find_fault(kind.name);
+bool has_target(const std::string& kind, const SystemPlan& system) {
+  const fault::FaultKind* fault = fault::find_fault(kind);
   if (fault == nullptr) return true;
   if (fault->removal)
     return std::ranges::any_of(system.parts, [](auto& part) { return part.pods.has_value(); });
@@ -87,30 +68,29 @@ std::optional<PlanDefect> names_defect(const json& object, const char* key, cons
   return std::nullopt;
 }
 
-std::optional<PlanDefect> read_scope(const json& object, const SystemPlan& system,
+std::optional<PlanDefect> read_scope(const json& object, const Experiment& experiment,
                                      ExploreScope& out) {
+  const SystemPlan& system = *experiment.system;
+  const ExploreTerms terms = system.workload->explore_terms(experiment);
   for (const PartPlan& part : system.parts) out.parts.push_back(part.name);
   if (auto defect = names_defect(object, "parts", out.parts)) return defect;
   read_key(object, "parts", out.parts);
   const Names skip = object.value("skip", Names{});
   const Names also = object.value("also", Names{});
   Names known;
-  for (const Kind& kind : kKinds) {
-    const Use use = use_of(kind, system);
-    if (use == Use::Never) continue;
-    known.emplace_back(kind.name);
-    if (lists(skip, kind.name) && lists(also, kind.name))
+  for (const auto& [kind, use] : explore_kinds(terms)) {
+    if (use == ExploreUse::Never) continue;
+    known.push_back(kind);
+    if (lists(skip, kind) && lists(also, kind))
       return PlanDefect{"/also", "'" + known.back() + "' is under `skip` too: remove one of them"};
     if (!has_target(kind, system)) continue;
-    if (use == Use::Default ? !lists(skip, kind.name) : lists(also, kind.name))
-      out.kinds.emplace_back(kind.name);
+    if (use == ExploreUse::Default ? !lists(skip, kind) : lists(also, kind))
+      out.kinds.push_back(kind);
   }
   if (auto defect = names_defect(object, "skip", known)) return defect;
   if (auto defect = names_defect(object, "also", known)) return defect;
   out.skipped = skip;
-  // The manual asks for a hold that is longer than any lease, so it is the best guess.
-  const std::uint32_t hold_ms = system.signing ? 0 : system.chain.hold_blocks_s * 1000;
-  out.pause_ms = object.value("pause_ms", hold_ms > 0 ? hold_ms : kDefaultPauseMs);
+  out.pause_ms = object.value("pause_ms", terms.pause_ms);
   return std::nullopt;
 }
 
@@ -133,8 +113,8 @@ Result<ExploreScope> explore_scope(const Experiment& experiment) {
   const Result<LineMap> lines = parse_yaml(experiment.text, experiment.path, document);
   if (!lines) return lines.error();
   ExploreScope scope;
-  const auto defect = read_scope(document.value(json::json_pointer(kExplore), json::object()),
-                                 *experiment.system, scope);
+  const auto defect =
+      read_scope(document.value(json::json_pointer(kExplore), json::object()), experiment, scope);
   if (!defect) return scope;
   const auto line = lines->find(kExplore + defect->pointer);
   return error_at(experiment.path, line == lines->end() ? 1 : line->second,
@@ -153,6 +133,14 @@ ExploreScope scope_of_version(ExploreScope scope, const Experiment& explored,
   return scope;
 }
 
+void drop_unexplored_keys(const Experiment& explored, json& system) {
+  const ExploreTerms terms = explored.system->workload->explore_terms(explored);
+  for (const std::string& key : terms.dropped_keys) {
+    const json::json_pointer place(key);
+    if (system.contains(place)) system.at(place.parent_pointer()).erase(place.back());
+  }
+}
+
 Result<Experiment> derived_experiment(const Experiment& explored, const json& changes) {
   json document;
   if (const auto lines = parse_yaml(explored.text, explored.path, document); !lines)
@@ -160,8 +148,7 @@ Result<Experiment> derived_experiment(const Experiment& explored, const json& ch
   json& extension = document.at("extensions").at(0);
   for (const char* key : {"explore", "faults", "sequence", "observe", "floor"})
     extension.erase(key);
-  if (json& system = extension.at("system"); system.contains("/signing/objectives"_json_pointer))
-    system["signing"]["objectives"].erase("p99_ms");
+  drop_unexplored_keys(explored, extension.at("system"));
   for (const char* key : {"title", "description", "tags"}) {
     if (changes.contains(key)) document[key] = changes.at(key);
   }

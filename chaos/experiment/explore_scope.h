@@ -33,9 +33,12 @@ struct ExploreScope {
 [[nodiscard]] ExploreScope scope_of_version(ExploreScope scope, const Experiment& explored,
                                             std::uint64_t version);
 
+// Removes ExploreTerms::dropped_keys from `system` of the file.
+void drop_unexplored_keys(const Experiment& explored, nlohmann::json& system);
+
 // One run of an exploration: the explored file with other values for `title`, `description` and
 // `tags`, and in its extension for `seed`, `workload`, `faults`, `sequence`, `observe` and `floor`.
-// `explore` is removed, and so is a signer's `p99_ms`, which many faults in a row would miss.
+// `explore` is removed, and so are the objectives that many faults in a row would miss.
 // `changes` has these keys side by side. The text is JSON.
 [[nodiscard]] Result<Experiment> derived_experiment(const Experiment& explored,
                                                     const nlohmann::json& changes);

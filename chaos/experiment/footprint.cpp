@@ -15,7 +15,6 @@
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/fault/fault_kind.h"
-#include "chaos/workload/signing/signing_plan.h"
 #include "common/base/json_text.h"
 #include "common/crypto/hash.h"
 
@@ -26,7 +25,6 @@ using nlohmann::json;
 using Durations = std::map<std::string, std::uint32_t>;  // in ms, by kind
 
 constexpr std::uint32_t kLongestWaitMs = 600'000;  // of a fault that takes nothing down
-constexpr std::uint32_t kOutageMarginMs = 5000;    // a member stays down beyond the allowed outage
 
 // The SHA-256 of the file without the keys that the runs of an exploration replace.
 std::string basis_of(const Experiment& experiment) {
@@ -36,8 +34,7 @@ std::string basis_of(const Experiment& experiment) {
   json& extension = document.at("extensions").at(0);
   for (const char* key : {"explore", "seed", "workload", "faults", "sequence", "observe", "floor"})
     extension.erase(key);
-  if (json& system = extension.at("system"); system.contains("/signing/objectives"_json_pointer))
-    system["signing"]["objectives"].erase("p99_ms");
+  drop_unexplored_keys(experiment, extension.at("system"));
   return to_hex(crypto::sha256(as_bytes(json_line(document))));
 }
 
@@ -51,7 +48,7 @@ json footprint(const Experiment& experiment, const std::set<std::string>& parts,
   const std::string basis = basis_of(experiment);
   if (basis.empty()) return nullptr;
   const WorkloadPlan& load = experiment.workload;
-  const std::int64_t amount_sat = experiment.system->signing ? 0 : load.max_amount_sat;
+  const ExploreTerms terms = experiment.system->workload->explore_terms(experiment);
   return {{"basis", basis},
           {"parts", parts},
           {"kinds", kinds},
@@ -60,7 +57,7 @@ json footprint(const Experiment& experiment, const std::set<std::string>& parts,
             {"think_ms", load.think_ms},
             {"rate_per_1000_s", thousandths(load.rate_per_s)},
             {"duplicates_per_1000", thousandths(load.duplicate_share)},
-            {"max_amount_sat", static_cast<std::uint64_t>(amount_sat)}}}};
+            {"max_amount_sat", terms.max_amount_sat}}}};
 }
 
 // The fault, a recovery other than its usual one, and the probe.
@@ -82,13 +79,12 @@ std::uint32_t duration_ms(const FaultRule& rule) {
   return longest;
 }
 
-std::uint32_t allowed_ms(const std::string& kind, const SystemPlan& system,
+std::uint32_t allowed_ms(const std::string& kind, const ExploreTerms& terms,
                          const ExploreScope& scope) {
   if (kind == "hold-blocks" || kind == "late-retry") return kLongestWaitMs;
   const fault::FaultKind* fault = fault::find_fault(kind);  // null for a recovery or a probe
   const bool takes_down = fault == nullptr || fault->applies_to(fault::FaultTarget::Part);
-  if (!system.signing || !takes_down) return scope.pause_ms;
-  return std::max(scope.pause_ms, system.signing->objectives.outage_ms + kOutageMarginMs);
+  return takes_down ? std::max(scope.pause_ms, terms.most_down_ms) : scope.pause_ms;
 }
 
 }  // namespace
@@ -106,9 +102,9 @@ json footprint_of(const Experiment& experiment) {
 }
 
 json footprint_of(const Experiment& explored, const ExploreScope& scope) {
+  const ExploreTerms terms = explored.system->workload->explore_terms(explored);
   Durations kinds;
-  for (const std::string& kind : scope.kinds)
-    kinds[kind] = allowed_ms(kind, *explored.system, scope);
+  for (const std::string& kind : scope.kinds) kinds[kind] = allowed_ms(kind, terms, scope);
   return footprint(explored, {scope.parts.begin(), scope.parts.end()}, kinds);
 }
 

@@ -4,10 +4,8 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "chaos/base/text/secret_text.h"
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
-#include "chaos/workload/signing/signing_plan.h"
 
 namespace roulette::chaos::experiment {
 namespace {
@@ -34,13 +32,14 @@ Outline outline_of_system(const SystemPlan& plan) {
     const std::string& from = tap.beside.empty() ? tap.listen : tap.beside;
     out.locations[tap.name] = "messages from " + from + " to " + tap.to;
   }
-  if (!plan.signing) out.locations[kChain] = "regtest node at " + without_secrets(plan.chain.rpc);
-  if (plan.signing) {
-    const workload::signing::QuorumPlan& quorum = plan.signing->quorum;
-    out.operation = "signature";
-    out.operations = "signatures";
-    out.groups = {{"signer", "signers", static_cast<std::uint32_t>(quorum.parts.size()),
-                   quorum.threshold, quorum.parts}};
+  const SystemWorkload& workload = *plan.workload;
+  out.locations.merge(workload.own_targets());
+  out.operation = workload.kind.operation;
+  out.operations = out.operation + "s";
+  if (const QuorumPlan* quorum = workload.quorum_plan()) {
+    out.groups = {{workload.kind.member, workload.kind.member + "s",
+                   static_cast<std::uint32_t>(quorum->parts.size()), quorum->threshold,
+                   quorum->parts}};
   }
   out.hosts = plan.hosts;
   out.kubernetes = plan.kubernetes;
@@ -53,6 +52,8 @@ Outline outline_of_system(const SystemPlan& plan) {
 
 Outline outline_of_cluster(const ClusterPlan& plan) {
   Outline out;
+  out.operation = "payment";
+  out.operations = "payments";
   out.steps = {"asked", "accepted", "signed", "sent", "confirmed"};
   out.periodic_events = {"usage", "health"};
   out.groups = {{"signer", "signers", plan.signers, plan.threshold},

@@ -26,7 +26,7 @@ struct TargetGroup {
 };
 
 struct Outline {
-  std::string operation = "payment", operations = "payments";
+  std::string operation = "operation", operations = "operations";
   std::vector<std::string> steps;            // of an operation that are recorded during the run
   std::vector<std::string> periodic_events;  // that the tool writes with or without load
   std::vector<TargetGroup> groups;

@@ -148,12 +148,6 @@ std::optional<CallPoint> call_anchor_of(const FaultRule& rule) {
   return trigger == nullptr ? std::nullopt : parse_call_point(trigger->after);
 }
 
-bool is_bitcoin_node(const SystemPlan& system, const PartPlan& part) {
-  if (system.signing || part.command.empty()) return false;
-  return (!part.ready.empty() && same_address(address_of_url(system.chain.rpc), part.ready)) ||
-         ("/" + part.command.front()).ends_with("/bitcoind");
-}
-
 std::vector<const PartPlan*> possible_victims(const SystemPlan& system, const FaultRule& rule) {
   const std::optional<CallPoint> point = call_point_of(rule);
   const bool is_caller = point && rule.target.part == kSender;
@@ -342,8 +336,8 @@ SystemPlan with_part_signals(const Experiment& experiment) {
   for (PartPlan& part : out.parts) {
     part.signals = {false, false, false};
     part.data.experiment_file = experiment.path;
-    part.needs.observed =
-        out.observed && !part.command.empty() && !part.is_remote() && !is_bitcoin_node(out, part);
+    part.needs.observed = out.observed && !part.command.empty() && !part.is_remote() &&
+                          !out.workload->is_witness(part);
     part.needs.taps = std::ranges::count(out.taps, part.name, &TapPlan::beside) > 0;
     part.needs.network =
         out.sites.longest_round_trip_ms() > 0 && !out.sites.site_of(part.name).empty();

@@ -9,7 +9,6 @@
 #include "chaos/experiment/place_plan.h"
 #include "chaos/experiment/read_key.h"
 #include "chaos/experiment/system_plan.h"
-#include "chaos/workload/signing/signing_plan.h"
 
 namespace roulette::chaos::experiment {
 namespace {
@@ -70,8 +69,7 @@ std::optional<PlanDefect> pod_part_defect(const SystemPlan& system, const PartPl
                                            ", and `blast_radius.pods` allows " +
                                            std::to_string(system.most_pods_down) +
                                            ": lower `victims`, or raise that limit"};
-  if (pods.victims > 1 && system.signing &&
-      std::ranges::count(system.signing->quorum.parts, part.name) > 0)
+  if (pods.victims > 1 && is_quorum_member(system, part.name))
     return PlanDefect{at + "/victims", "a quorum member is exactly one pod: remove `victims`"};
   if (pods.victims > (pods.pod.empty() ? pods.at_most : 1))
     return PlanDefect{at + "/victims", "the part cannot have that many pods: lower `victims`"};

@@ -8,7 +8,6 @@
 #include "chaos/base/text/secret_text.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/yaml_tree.h"
-#include "chaos/workload/signing/signing_plan.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::experiment {
@@ -25,8 +24,8 @@ int line_at(const LineMap& lines, std::string pointer) {
   return pointer.empty() ? 1 : lines.at(pointer);
 }
 
-// Of the node or of a stop rule. `object` has the request's `headers`, if there are any.
-Found other_sending_defect(const std::string& url, const json& object, const std::string& at) {
+// `object` has the request's `headers`, if there are any.
+Found stop_rule_sending_defect(const std::string& url, const json& object, const std::string& at) {
   RequestTemplate request = read_request(object);
   request.url = url;
   return sending_defect(request, at);
@@ -36,9 +35,9 @@ Found system_sending_defect(const SystemPlan& plan) {
   if (plan.leader && plan.leader->command.empty()) {
     if (Found defect = sending_defect(plan.leader->request, "/system/leader")) return defect;
   }
-  if (plan.signing) return client_sending_defect(plan.signing->client, "/system/signing");
-  if (Found defect = client_sending_defect(plan.payment, "/system/payment")) return defect;
-  return other_sending_defect(plan.chain.rpc, json::object(), "/system/chain/rpc");
+  if (Found defect = plan.workload->requests_defect())
+    return PlanDefect{"/system" + defect->pointer, defect->what};
+  return std::nullopt;
 }
 
 bool is_secret_header(const std::string& name, const json& value) {
@@ -103,7 +102,7 @@ Status check_requests(const Experiment& experiment) {
   const json stop = document.at(json::json_pointer(kOurExtension)).value("stop", json::array());
   for (std::size_t i = 0; i < stop.size() && !defect; ++i) {
     const std::string url = stop[i].value("http", stop[i].value("prometheus", ""));
-    defect = other_sending_defect(url, stop[i], "/stop/" + std::to_string(i));
+    defect = stop_rule_sending_defect(url, stop[i], "/stop/" + std::to_string(i));
   }
   if (!defect) return {};
   return error_at(experiment.path, line_at(*lines, kOurExtension + defect->pointer), defect->what);

@@ -120,9 +120,10 @@ Found step_defect(const ClientPlan& plan, std::size_t index, const std::string& 
                       "only a path, as in `url: /jobs/{job}`"};
   if (Found defect = save_defect(step, at + "/save", known)) return defect;
   if (!step.until.empty() && !plan.can_repeat(index))
-    return PlanDefect{at + "/until",
-                      "`until` repeats this step, which could pay twice: poll with GET, or write "
-                      "`idempotent: true` if the step only reads"};
+    return PlanDefect{
+        at + "/until",
+        "`until` repeats this step, which could " + plan.operation.name +
+            " twice: poll with GET, or write `idempotent: true` if the step only reads"};
   return tests_defect(step.until, at + "/until");
 }
 

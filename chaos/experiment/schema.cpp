@@ -12,8 +12,9 @@
 
 #include "chaos/base/text/nearest.h"
 #include "chaos/base/text/words.h"
-#include "chaos/experiment/schema_text.h"
+#include "chaos/experiment/experiment.schema.json.h"
 #include "chaos/experiment/variables.h"
+#include "chaos/experiment/workload_kind.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "common/base/assert.h"
 #include "common/base/strings.h"
@@ -245,7 +246,7 @@ SchemaViolation in_plain_words(const std::string& pointer, const std::string& de
 
 std::optional<SchemaViolation> check_experiment_schema(const json& document) {
   const bool system = document.contains(json::json_pointer("/extensions/0/system"));
-  const json schema_document = json::parse(system ? kSystemSchema : kExperimentSchema);
+  const json schema_document = system ? system_schema() : json::parse(embedded::kExperimentSchema);
   valijson::Schema schema;
   valijson::SchemaParser parser;
   parser.populateSchema(valijson::adapters::NlohmannJsonAdapter(schema_document), schema);

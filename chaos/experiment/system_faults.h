@@ -1,8 +1,7 @@
-// The targets that a rule under `faults` can have on a user's system, and the probes.
+// The targets that a rule under `faults` can have on a user's system.
 //
-// A probe is a fault that takes members of a signing quorum down so that an invariant can be
-// checked. Invariant: it is an ordinary rule with several victims, so schedules, approvals and
-// records show it like any other fault.
+// Invariant: a probe (workload_kind.h) is an ordinary rule with several victims, so schedules,
+// approvals and records show it like any other fault.
 #pragma once
 
 #include <cstdint>
@@ -18,9 +17,6 @@ namespace roulette::chaos::experiment {
 
 struct FaultInstance;
 
-inline constexpr char kThresholdProbe[] = "threshold-enforced";
-inline constexpr char kRejoinProbe[] = "member-rejoins";
-
 // Keys of a rule that are missing or exclude each other. The pointer starts at the rule.
 [[nodiscard]] std::optional<PlanDefect> fault_keys_defect(const nlohmann::json& object,
                                                           const SystemPlan& system,
@@ -31,15 +27,14 @@ void read_system_target(const nlohmann::json& object, const SystemPlan& system, 
 // The parts that a rule can hit.
 [[nodiscard]] std::vector<std::string> parts_hit_by(const FaultRule& rule,
                                                     const SystemPlan& system);
-// The victims of each fault of a rule with `Target::parts`. A rejoin probe that names no member
-// takes turns, until each member has once been needed for the quorum.
+// The victims of each fault of a rule with `Target::parts`. Only a probe can have several faults.
 [[nodiscard]] std::vector<std::vector<std::string>> victim_sets(const FaultRule& rule,
                                                                 const SystemPlan& system);
 
 // "Kill payout (SIGKILL)": the beginning of fault_sentence() in schedule.h.
 [[nodiscard]] std::string fault_action(const FaultInstance& instance);
 
-// The blast radius of a signing quorum. Without a quorum it has no members.
+// The blast radius of the workload's quorum. Without a quorum it has no members.
 struct MemberLimit {
   std::vector<std::string> members;
   std::uint32_t faults = 0;  // members that may be down when an ordinary fault has been injected

@@ -1,5 +1,5 @@
-// `system:` of an experiment file: the parts of a user's own system, its taps, and what it is asked
-// for, which is either payments or signatures.
+// `system:` of an experiment file: the parts of a user's own system, its taps, and the workload
+// that it is tested with.
 //
 // Invariant: a plan without a defect can be carried out as far as its text shows: its names refer
 // to something, and its templates can be filled. The run checks that the system exists
@@ -19,24 +19,10 @@
 #include "chaos/experiment/part_plan.h"
 #include "chaos/experiment/site_plan.h"
 #include "chaos/experiment/tap_plan.h"
-#include "chaos/workload/payments/payment_plan.h"
-
-namespace roulette::chaos::workload::signing {
-struct SigningPlan;
-}  // namespace roulette::chaos::workload::signing
+#include "chaos/experiment/workload_kind.h"
+#include "common/base/assert.h"
 
 namespace roulette::chaos::experiment {
-
-inline constexpr std::uint32_t kDefaultHoldBlocksS = 10;
-
-struct ChainPlan {
-  std::string rpc;     // "http://127.0.0.1:18443"
-  std::string cookie;  // path of a file that holds "user:password"; read for every call
-  TlsFiles tls;
-  std::uint32_t mine_every_ms = 500;
-  std::uint32_t confirmations = 1;
-  std::uint32_t hold_blocks_s = kDefaultHoldBlocksS;  // after recovery from a fault; 0: no holds
-};
 
 // `leader`: a program or a URL that says which part leads at the moment.
 struct LeaderPlan {
@@ -58,10 +44,7 @@ struct SystemPlan {
   std::vector<HostPlan> hosts;
   std::optional<KubernetesPlan> kubernetes;
   SitePlan sites;
-  std::shared_ptr<const workload::signing::SigningPlan>
-      signing;  // if set, `chain` and `payment` are unused
-  ChainPlan chain;
-  workload::payments::PaymentPlan payment;
+  std::shared_ptr<const SystemWorkload> workload = std::make_shared<SystemWorkload>();
   std::optional<LeaderPlan> leader;
   std::uint32_t most_members_down = 0;  // `blast_radius.signers`; 0: the default
   std::uint32_t most_pods_down = 1;     // `blast_radius.pods`: of one part, by one fault
@@ -71,8 +54,22 @@ struct SystemPlan {
   std::optional<SequenceTerms> sequence;
 };
 
-// Whether it has one workload, with the keys that this needs. The pointer starts at `system`.
-[[nodiscard]] std::optional<PlanDefect> workload_keys_defect(const nlohmann::json& object);
+// For a workload's own code: its plan, as the type that it has read.
+template <class Plan>
+[[nodiscard]] const Plan& workload_plan(const SystemPlan& system) {
+  const auto* plan = dynamic_cast<const Plan*>(system.workload.get());
+  ROULETTE_ASSERT(plan != nullptr);
+  return *plan;
+}
+template <class Plan>
+[[nodiscard]] const Plan& workload_plan(const Experiment& experiment) {
+  ROULETTE_ASSERT(experiment.system != nullptr);
+  return workload_plan<Plan>(*experiment.system);
+}
+
+// Whether the part is a member of the workload's quorum.
+[[nodiscard]] bool is_quorum_member(const SystemPlan& system, const std::string& part);
+
 // Of an object that the schema and workload_keys_defect() accepted.
 [[nodiscard]] SystemPlan read_system(const nlohmann::json& object);
 

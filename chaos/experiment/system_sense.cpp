@@ -5,10 +5,10 @@
 #include <set>
 
 #include "chaos/experiment/fault_rules.h"
+#include "chaos/experiment/registry.h"
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/fault/fault_kind.h"
-#include "chaos/workload/signing/signing_plan.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::experiment {
@@ -29,20 +29,19 @@ std::string listed(const std::vector<Named>& all) {
 }
 
 Found workload_defect(const Experiment& e) {
-  const WorkloadPlan& w = e.workload;
-  if (Found defect = load_defect(w)) return defect;
-  if (e.system->signing) return std::nullopt;
-  if (e.system->most_members_down > 0)
+  const SystemWorkload& workload = *e.system->workload;
+  if (Found defect = load_defect(e.workload)) return defect;
+  if (e.system->most_members_down > 0 && workload.quorum_plan() == nullptr)
     return PlanDefect{"/blast_radius", "it limits a signing quorum, and this file has none"};
-  if (w.duplicate_share > 0 && !e.system->payment.can_duplicate())
+  const ClientPlan& client = workload.client_plan();
+  if (e.workload.duplicate_share > 0 && !client.can_duplicate())
     return PlanDefect{"/workload/duplicate_share",
-                      "the service could not recognise a duplicate, and would rightly pay it: add "
-                      "{id} to the request or `idempotent: true` to the driver, or remove "
-                      "duplicate_share"};
-  if (w.min_amount_sat <= 2 * e.system->payment.fee_from_amount_sat)
-    return PlanDefect{"/workload/min_amount_sat",
-                      "it must be more than twice fee_from_amount_sat, or one payment cannot be "
-                      "distinguished from two"};
+                      "the service could not recognise a duplicate, and would rightly " +
+                          client.operation.name +
+                          " it: add {id} to the request or `idempotent: true` to the driver, or "
+                          "remove duplicate_share"};
+  if (Found defect = workload.load_defect(e.workload))
+    return PlanDefect{"/workload" + defect->pointer, defect->what};
   return std::nullopt;
 }
 
@@ -75,11 +74,13 @@ Found workload_target_defect(const FaultRule& rule, const SystemPlan& system) {
     return PlanDefect{"/trigger", name +
                                       " cannot wait for a point: write `at_ms` or `every_ms`, or "
                                       "no trigger in a `sequence`"};
-  if (rule.target.workload == kClient && !system.signing && !system.payment.can_duplicate())
+  const ClientPlan& client = system.workload->client_plan();
+  if (rule.target.workload == kClient && !client.can_duplicate())
     return PlanDefect{"/do",
-                      "the service could not recognise a repeated request, and would rightly pay "
-                      "it: add {id} to the request or `idempotent: true` to the driver, or remove "
-                      "this fault"};
+                      "the service could not recognise a repeated request, and would rightly " +
+                          client.operation.name +
+                          " it: add {id} to the request or `idempotent: true` to the driver, or "
+                          "remove this fault"};
   return kind_defect(rule);
 }
 
@@ -217,30 +218,8 @@ Found anchor_defect(const std::string& name, const SystemPlan& system) {
 }
 
 Found probe_defect(const FaultRule& rule, const SystemPlan& system) {
-  const workload::signing::QuorumPlan& quorum = system.signing->quorum;
-  const bool rejoin = rule.probe == kRejoinProbe;
-  const std::size_t needed = quorum.parts.size() - quorum.threshold + (rejoin ? 0 : 1);
-  if (needed == 0)
-    return PlanDefect{"/probe",
-                      "every signature needs all members, so each one shows that they have "
-                      "rejoined: remove this probe"};
-  if (!rejoin && quorum.threshold == 1)
-    return PlanDefect{"/probe",
-                      "with a threshold of 1, no member would be left to ask: remove this probe"};
-  for (const auto& victims : victim_sets(rule, system)) {
-    const bool are_members = std::ranges::all_of(
-        victims, [&](const std::string& one) { return std::ranges::count(quorum.parts, one) > 0; });
-    if (!are_members || victims.size() != needed)
-      return PlanDefect{"/target", "this probe must take down exactly " +
-                                       counted(needed, "member") + " of `quorum.parts`"};
-  }
-  if (rule.fault->effect != fault::FaultEffect::Kills &&
-      rule.fault->effect != fault::FaultEffect::Pauses)
-    return PlanDefect{"/signal", "a probe kills or pauses members: write SIGKILL or SIGSTOP"};
-  if (!rejoin || rule.recover.after_ms > system.signing->objectives.outage_ms) return std::nullopt;
-  return PlanDefect{"/hold_ms",
-                    "it must be longer than `objectives.outage_ms`, which is the time that the "
-                    "remaining members have to sign"};
+  if (rule.probe.empty()) return std::nullopt;
+  return registry().at<ProbeKind>(rule.probe).defect(rule, system);
 }
 
 // Whether the load leaves room for all faults of the rule.
@@ -287,7 +266,7 @@ Found fault_defect(const FaultRule& rule, const Experiment& e) {
   if (Found defect = trigger_defect(rule, system)) return defect;
   const bool takes_message = rule.fault->effect == fault::FaultEffect::Message;
   if (Found defect = takes_message ? message_defect(rule) : Found{}) return defect;
-  if (Found defect = rule.probe.empty() ? Found{} : probe_defect(rule, system)) return defect;
+  if (Found defect = probe_defect(rule, system)) return defect;
   if (Found defect = parts_defect(rule, e)) return defect;
   if (Found defect = part_fault_defect(system, rule)) return defect;
   if (Found defect = blast_radius_defect(rule, e)) return defect;

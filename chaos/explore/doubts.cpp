@@ -11,10 +11,10 @@ namespace {
 // These say that a run tested too little, and nothing about what the system did. A run that proves
 // the same faults and passes makes up for them.
 constexpr std::string_view kHarmlessDoubts[] = {
-    "fault-did-not-happen", "fault-not-fired",      "fault-not-proven", "floor-faults",
-    "floor-points",         "hit-other-instance",   "interrupted",      "no-fault-injected",
-    "no-fault-tested",      "point-never-occurred", "point-too-rare",   "required-not-exercised",
-    "sender-unknown"};
+    "fault-did-not-happen",   "fault-not-fired", "fault-not-proven",     "floor-completed",
+    "floor-faults",           "floor-points",    "hit-other-instance",   "interrupted",
+    "no-fault-injected",      "no-fault-tested", "point-never-occurred", "point-too-rare",
+    "required-not-exercised", "sender-unknown"};
 
 const judge::Finding* first_lasting(const WorkloadCells& workload,
                                     const std::vector<judge::Finding>& doubts) {

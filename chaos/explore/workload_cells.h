@@ -82,6 +82,11 @@ struct WorkloadCells {
       required;
 };
 
+// A workload's entry in the registry. Without one, it has the default WorkloadCells.
+struct WorkloadExplorer {
+  WorkloadCells (*cells)(const experiment::Experiment& explored) = nullptr;
+};
+
 // Of a file with `system`. The result does not refer to `explored`.
 [[nodiscard]] WorkloadCells workload_cells(const experiment::Experiment& explored);
 

@@ -104,7 +104,7 @@ struct CheckerList {
 // A finding about a fault, with the arguments `fault`, `signal`, `victim` and `point`.
 [[nodiscard]] Finding about(const FaultRecord& fault, const char* code);
 
-// The one place that chooses a list (registry.cpp).
+// The list that is registered for this experiment (run_judge.h).
 [[nodiscard]] CheckerList checkers_for(const experiment::Experiment& experiment);
 [[nodiscard]] Result<JudgedRun> judge(const std::string& run_dir, CheckerList list,
                                       const RunFacts& facts);

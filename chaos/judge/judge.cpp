@@ -9,8 +9,11 @@
 
 #include "chaos/base/files/record_file.h"
 #include "chaos/experiment/desktop_files.h"
+#include "chaos/experiment/registry.h"
+#include "chaos/experiment/system_plan.h"
 #include "chaos/judge/checker.h"
 #include "chaos/judge/record_reader.h"
+#include "chaos/judge/run_judge.h"
 #include "chaos/judge/sequence_rules.h"
 #include "common/base/strings.h"
 
@@ -198,6 +201,11 @@ Verdict assess(const std::string& run_dir, const CheckerList& list, const RunFac
 }
 
 }  // namespace
+
+CheckerList checkers_for(const experiment::Experiment& experiment) {
+  const std::string name = experiment.system ? experiment.system->workload->key : kClusterJudge;
+  return experiment::registry().at<RunJudge>(name).checkers(experiment);
+}
 
 Result<JudgedRun> judge(const std::string& run_dir, CheckerList list, const RunFacts& facts) try {
   if (const Status folder = check_folder(run_dir); !folder) return folder.error();

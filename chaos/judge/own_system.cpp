@@ -23,8 +23,8 @@ constexpr std::size_t kMaxPointsObserved = 1000;
 constexpr std::size_t kMaxPointsNamed = 24;
 
 // What ran, and the terms of the experiment, by which verify_bundle.py judges: it reads no YAML.
-std::optional<Finding> terms_defect(const std::string& run_dir,
-                                    const experiment::SystemPlan& plan) {
+std::optional<Finding> terms_defect(const std::string& run_dir, const experiment::SystemPlan& plan,
+                                    const std::vector<std::string>& environment_keys) {
   const std::string name = "environment.json";
   const json told = read_document(run_dir + "/" + name, "roulette-environment");
   if (told.is_null()) return Finding("file-reformatted", {{"file", name}});
@@ -41,8 +41,10 @@ std::optional<Finding> terms_defect(const std::string& run_dir,
     if (!taps.contains(tap.name))
       return Finding("tap-not-described", {{"file", name}, {"tap", tap.name}});
   }
-  if (plan.signing || told.contains("chain")) return std::nullopt;
-  return Finding("file-field-missing", {{"file", name}, {"field", std::string("chain")}});
+  for (const std::string& key : environment_keys) {
+    if (!told.contains(key)) return Finding("file-field-missing", {{"file", name}, {"field", key}});
+  }
+  return std::nullopt;
 }
 
 // Kubernetes lets a pod shut down before it is evicted or deleted, which shows nothing of a crash.
@@ -71,8 +73,9 @@ void note_spared_connections(const RunRecords& records, Verdict& verdict) {
 }
 
 // Whether it is the run that its file asks for, and came to its end.
-void check_run(const RunRecords& records, Assessment& out) {
-  if (const auto defect = terms_defect(out.run_dir, *records.experiment.system))
+void check_run(const RunRecords& records, const std::vector<std::string>& environment_keys,
+               Assessment& out) {
+  if (const auto defect = terms_defect(out.run_dir, *records.experiment.system, environment_keys))
     out.doubt(Topic::Invariants, *defect);
   for (const std::string& exit : out.facts.unasked_exits)
     out.doubt(Topic::Ending, {"unasked-exit", {{"exit", exit}}});
@@ -95,13 +98,16 @@ std::vector<std::string> points_to_name(const std::map<std::string, std::uint64_
 
 }  // namespace
 
-CheckerList own_system_list(const std::shared_ptr<RunRecords>& records, Checker workload) {
+CheckerList own_system_list(const std::shared_ptr<RunRecords>& records, Checker workload,
+                            const std::vector<std::string>& environment_keys) {
   CheckerList list;
   list.records = records;
-  list.checkers = {std::move(workload),
-                   {.check = [records](Assessment& out) { check_run(*records, out); }}};
+  list.checkers = {std::move(workload), {.check = [records, environment_keys](Assessment& out) {
+                     check_run(*records, environment_keys, out);
+                   }}};
   list.prove = [records](const FaultRecord& fault) { return observed_defect(*records, fault); };
   list.fault_noun = [](const FaultRecord& fault) { return fault::find_fault(fault.signal)->noun; };
+  list.format.floor_code = "floor-completed";
   return list;
 }
 
@@ -175,6 +181,23 @@ void read_part_records(const std::string& run_dir, RunRecords& records) {
   read_counted_file(run_dir, kFile, records, take);
 }
 
+void read_common_records(const std::string& run_dir, RunRecords& records, Events& events) {
+  read_faults(run_dir, records);
+  read_events(run_dir, records, events);
+  read_taps(run_dir, records);
+  read_part_records(run_dir, records);
+}
+
+FirstSuccess first_success_among(std::vector<Interval> successes) {
+  std::ranges::sort(successes, {}, &Interval::from);
+  for (std::size_t i = successes.size(); i-- > 1;)
+    successes[i - 1].to = std::min(successes[i - 1].to, successes[i].to);
+  return [sorted = std::move(successes)](std::int64_t sent_from_us) {
+    const auto next = std::ranges::lower_bound(sorted, sent_from_us, {}, &Interval::from);
+    return next == sorted.end() ? std::nullopt : std::optional(next->to);
+  };
+}
+
 const experiment::PartPlan* part_named(const RunRecords& records, const std::string& name) {
   const std::vector<experiment::PartPlan>& parts = records.experiment.system->parts;
   const auto found = std::ranges::find(parts, name, &experiment::PartPlan::name);
@@ -185,8 +208,8 @@ bool stays_down(const FaultRecord& fault) {
   return fault.recover == "none" && !takes_nothing_down(fault) && !fault.ready_us;
 }
 
-std::vector<workload::payments::Absence> absences_of(const RunRecords& records) {
-  std::vector<workload::payments::Absence> out;
+std::vector<Absence> absences_of(const RunRecords& records) {
+  std::vector<Absence> out;
   for (const FaultRecord& fault : records.faults) {
     if (!fault.fired || stays_down(fault)) continue;
     const experiment::PartPlan* part = part_named(records, fault.victim);
@@ -196,6 +219,17 @@ std::vector<workload::payments::Absence> absences_of(const RunRecords& records) 
     out.push_back({fault.victim, fault.sent_us, fault.ready_us, within_us, fault.stays_away});
   }
   return out;
+}
+
+std::optional<Finding> overdue(const Absence& absence, std::int64_t end_us) {
+  const std::int64_t away = absence.back_us.value_or(end_us) - absence.gone_us;
+  const bool late = absence.returns_within_us && away > *absence.returns_within_us;
+  if (!late && (absence.back_us || absence.stays_away.empty())) return std::nullopt;
+  Finding stated("not-back-in-time",
+                 {{"part", absence.part}, {absence.back_us ? "back_ms" : "away_ms", away / 1000}});
+  if (late) stated.arguments["objective_ms"] = *absence.returns_within_us / 1000;
+  if (!absence.stays_away.empty()) stated.arguments["stays_away"] = absence.stays_away;
+  return stated;
 }
 
 bool return_is_proven(const RunRecords& records, const FaultRecord& fault) {
@@ -224,7 +258,7 @@ std::vector<Finding> return_doubts(const RunRecords& records, const FirstSuccess
 }
 
 void note_return_objectives(const RunRecords& records, Verdict& verdict) {
-  for (const workload::payments::Absence& absence : absences_of(records)) {
+  for (const Absence& absence : absences_of(records)) {
     if (!absence.returns_within_us) continue;
     const std::int64_t away_us = absence.back_us.value_or(0) - absence.gone_us;
     const bool probed = part_named(records, absence.part)->proves_readiness();
@@ -234,6 +268,33 @@ void note_return_objectives(const RunRecords& records, Verdict& verdict) {
          absence.back_us ? std::to_string(away_us / 1000) + " ms" : "not back",
          absence.back_us && away_us <= *absence.returns_within_us});
   }
+}
+
+void check_returns(const RunRecords& records, std::int64_t end_us,
+                   const FirstSuccess& first_success,
+                   const std::function<void(const Absence&, const Finding&)>& on_late,
+                   Findings& findings) {
+  const std::vector<Absence> absences = absences_of(records);
+  for (const Absence& absence : absences) {
+    findings.checked();
+    if (const auto late = overdue(absence, end_us)) {
+      on_late(absence, *late);
+    } else if (!absence.back_us) {
+      findings.inconclusive(
+          {"part-not-back",
+           {{"part", absence.part}, {"away_ms", (end_us - absence.gone_us) / 1000}}});
+    }
+  }
+  for (const Finding& doubt : return_doubts(records, first_success)) findings.inconclusive(doubt);
+  if (absences.empty()) findings.not_exercised({"no-part-restarted"});
+}
+
+void doubt_if_inconclusive(const InvariantResult& result, Assessment& out) {
+  if (result.status != InvariantStatus::Inconclusive) return;
+  Finding open("required-inconclusive");
+  open.invariant = result.id;
+  open.causes = result.notes;
+  out.doubt(Topic::Invariants, std::move(open));
 }
 
 // A lost message is also recorded as held.
@@ -274,6 +335,12 @@ std::vector<Finding> point_doubts(const RunRecords& records) {
     }
   }
   return out;
+}
+
+void doubt_untested_faults(const RunRecords& records, const FirstSuccess& first_success,
+                           Assessment& out) {
+  for (const Finding& doubt : point_doubts(records)) out.doubt(Topic::Faults, doubt);
+  if (const auto doubt = separation_doubt(records, first_success)) out.doubt(Topic::Faults, *doubt);
 }
 
 std::vector<Finding> answers_by_status(const std::vector<const ClientRequest*>& requests) {

@@ -1,10 +1,13 @@
 // What displays show of the parts and taps of a user's own system: see own_system.h.
+#include <algorithm>
 #include <utility>
 
 #include <nlohmann/json.hpp>
 
 #include "chaos/base/text/shell_word.h"
+#include "chaos/judge/fault_proof.h"
 #include "chaos/judge/own_system.h"
+#include "common/base/json_text.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::judge {
@@ -35,6 +38,34 @@ Labels own_system_labels(const experiment::SystemPlan& plan, Json identity) {
   return out;
 }
 
+Labels plain_labels(const experiment::SystemPlan& plan, const ReportWords& words) {
+  const experiment::WorkloadKind& kind = plan.workload->kind;
+  Labels out = own_system_labels(plan, {{"workload", plan.workload->key}});
+  out.operation = kind.operation;
+  out.operation_latency = "request to acceptance";
+  out.plan_json = json_line(Json{{"system", parts_and_taps_json(plan)}});
+  Json report{
+      {"operations", kind.operation + "s"},
+      {"subject", "A " + kind.service},
+      {"description", words.description},
+      {"tables", part_and_tap_tables(plan)},
+      {"completed", kind.operation + "s that were accepted"},
+      {"done", "accepted"},
+      {"done_noun", "acceptance"},
+      {"members", {{"what", "parts that serve"}, {"all", plan.parts.size()}}},
+      {"preflight", "No fault is injected before a first " + kind.operation + " is accepted."},
+      {"fault_proof", kOwnSystemFaultProof},
+      {"not_claimed", words.not_claimed},
+      {"invariants", words.invariants}};
+  report["not_claimed"].push_back(
+      "A kill happens at a message, a system call or a given time, not at every instruction.");
+  report["not_claimed"].push_back(
+      "Latencies are those of this machine, which also ran the load generator.");
+  report["invariants"]["parts-return"] = "Every part that was killed was ready again in time.";
+  out.report_json = json_line(report);
+  return out;
+}
+
 Json parts_and_taps_json(const experiment::SystemPlan& plan) {
   Json parts = Json::array(), taps = Json::array();
   for (const experiment::PartPlan& part : plan.parts)
@@ -58,6 +89,20 @@ Json part_and_tap_tables(const experiment::SystemPlan& plan) {
           {"Taps: proxies that see and can hold the service's messages",
            {"tap", "listens on", "forwards to"},
            taps}};
+}
+
+std::vector<std::pair<std::int64_t, int>> parts_up(const RunRecords& records) {
+  std::vector<std::pair<std::int64_t, int>> changes{
+      {0, static_cast<int>(records.experiment.system->parts.size())}};
+  for (const FaultRecord& fault : records.faults) {
+    if (!fault.fired || takes_nothing_down(fault)) continue;
+    changes.emplace_back(fault.sent_us, -1);
+    if (fault.ready_us) changes.emplace_back(*fault.ready_us, 1);
+  }
+  std::ranges::sort(changes);
+  int up = 0;
+  for (auto& [t_us, count] : changes) count = up += count;
+  return changes;
 }
 
 void describe_lanes(const RunRecords& records, const std::string& success,

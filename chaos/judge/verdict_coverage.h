@@ -20,7 +20,7 @@ struct ChainConditions {
   std::uint64_t holds = 0;                        // periods in which no block was mined on purpose
   std::int64_t held_ms = 0;                       // their total
   std::uint32_t hold_blocks_s = 0;
-  bool used = true;  // false: the workload needs no chain
+  bool used = false;  // the workload needs a chain
 };
 
 struct Coverage {

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "chaos/experiment/registry.h"
+#include "chaos/judge/run_judge.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::judge {
@@ -66,6 +68,13 @@ std::string filled_template(std::string_view form, const Finding& finding) {
 }
 
 }  // namespace
+
+std::vector<std::span<const Wording>> wording_tables() {
+  std::vector out{run_wording(), own_system_wording()};
+  for (const auto& [name, entry] : experiment::registry().all<RunJudge>())
+    out.push_back(entry->wording);
+  return out;
+}
 
 std::string text_of(const RecordRef& record) {
   return record.line == 0 ? record.file : record.file + ":" + std::to_string(record.line);

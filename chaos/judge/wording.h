@@ -28,8 +28,10 @@ struct Wording {
 };
 
 // One table a file (wording_*.cpp).
-[[nodiscard]] std::span<const Wording> run_wording();  // records, faults, coverage: any run
-[[nodiscard]] std::vector<std::span<const Wording>> wording_tables();  // all of them
+[[nodiscard]] std::span<const Wording> run_wording();         // records, faults, coverage: any run
+[[nodiscard]] std::span<const Wording> own_system_wording();  // parts and taps: any workload
+// These two, and those of the registry (run_judge.h).
+[[nodiscard]] std::vector<std::span<const Wording>> wording_tables();
 
 [[nodiscard]] std::string text_of(const Finding& finding);
 [[nodiscard]] std::string text_of(const RecordRef& record);  // "events.ndjson:12"

@@ -7,8 +7,6 @@
 #include <string>
 #include <string_view>
 
-#include "chaos/base/signature/public_key.h"
-
 namespace roulette::chaos::record {
 
 // In the run folder. It is not a record, so the judge never reads it.
@@ -23,7 +21,5 @@ using LineCheck = std::function<void(std::string_view line, const Raise&)>;
 
 // Takes the client history and the daemons' event logs.
 [[nodiscard]] LineCheck cluster_check();
-// Takes the client history.
-[[nodiscard]] LineCheck signing_check(signature::PublicKey key);
 
 }  // namespace roulette::chaos::record

@@ -2,8 +2,8 @@
 //
 // Invariant: the engine calls start(), first_operation(), begin(), ask_complete(), last_questions()
 // and export_records() in this order, on the subject's loop. A workload's checkers and display
-// labels are in chaos/judge, because a finished run is judged from its folder alone. A workload is
-// registered in chaos/engine/subjects.cpp.
+// labels are registered apart from this (chaos/judge/run_judge.h), because a finished run is judged
+// from its folder alone. chaos/engine/workload_runner.h says how a workload is made.
 #pragma once
 
 #include <cstdint>
@@ -17,6 +17,18 @@
 #include "chaos/targets/subject.h"
 #include "chaos/workload/operation.h"
 #include "common/base/time.h"
+
+namespace roulette::runtime {
+class EventLoop;
+}  // namespace roulette::runtime
+
+namespace roulette::chaos::experiment {
+struct Experiment;
+}  // namespace roulette::chaos::experiment
+
+namespace roulette::chaos::targets {
+class SystemSubject;
+}  // namespace roulette::chaos::targets
 
 namespace roulette::chaos::workload {
 
@@ -119,6 +131,14 @@ class Workload {
 
  private:
   bool load_paused_ = false;
+};
+
+// What a workload on a user's own system is made with. Only the loop and the system outlive it.
+struct WorkloadContext {
+  runtime::EventLoop& loop;
+  targets::SystemSubject& system;
+  const experiment::Experiment& experiment;
+  const std::string& run_dir;
 };
 
 // The workload may refer to the subject, so it is destroyed first.

@@ -58,10 +58,12 @@ Verdict measured_on_cluster(RulesVersion rules) {
 Verdict measured_on_service(RulesVersion rules) {
   auto history = with_an_unanswered_request<workload::payments::SystemHistory>();
   history.rules = rules;
-  const auto plan = std::make_shared<experiment::SystemPlan>();
+  const auto plan = std::make_shared<workload::payments::PayoutPlan>();
   plan->payment.accepted = {202};
   plan->payment.refused = {409};
-  history.experiment.system = plan;
+  const auto system = std::make_shared<experiment::SystemPlan>();
+  system->workload = plan;
+  history.experiment.system = system;
   Verdict verdict;
   measure_payments(history, workload::payments::service_progress(history), verdict);
   return verdict;

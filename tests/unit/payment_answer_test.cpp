@@ -8,6 +8,7 @@
 #include "chaos/base/text/secret_text.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/workload/client/response_meaning.h"
+#include "chaos/workload/payments/payment_plan.h"
 #include "common/base/utf8.h"
 
 using namespace roulette;
@@ -27,7 +28,8 @@ chaos::experiment::SystemPlan plan_with(const std::string& more) {
 chaos::workload::Told outcome(const std::string& more, int status, const std::string& body) {
   const chaos::experiment::SystemPlan plan = plan_with(more);
   REQUIRE_FALSE(chaos::experiment::defect_of(plan).has_value());
-  return chaos::workload::response_meaning(plan.payment, 0, {.status = status, .body = body},
+  return chaos::workload::response_meaning(payout_plan(plan).payment, 0,
+                                           {.status = status, .body = body},
                                            json::parse(body, nullptr, false));
 }
 
@@ -125,9 +127,9 @@ TEST_CASE("a test of the body that cannot work is refused") {
 }
 
 TEST_CASE("a service's own state is read by its JSON pointers, all of which must hold") {
-  const PaymentPlan plan = plan_with(R"("status": {"url": "http://pay/{id}",
-    "paid": {"/state": "done", "/depth": 1}, "failed": {"/state": "failed"}})")
-                               .payment;
+  const chaos::experiment::SystemPlan system = plan_with(R"("status": {"url": "http://pay/{id}",
+    "paid": {"/state": "done", "/depth": 1}, "failed": {"/state": "failed"}})");
+  const PaymentPlan& plan = payout_plan(system).payment;
   const auto told = [&](int code, const std::string& body) {
     chaos::workload::Reply reply;
     reply.told = code == 200 ? chaos::workload::Told::Accepted : chaos::workload::Told::Unknown;

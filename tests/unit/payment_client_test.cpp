@@ -9,6 +9,7 @@
 #include "chaos/base/request/web_address.h"
 #include "chaos/experiment/request_checks.h"
 #include "chaos/workload/payments/node_rpc.h"
+#include "chaos/workload/payments/payment_plan.h"
 #include "chaos/workload/payments/service_payer.h"
 #include "chaos/workload/payments/which_node.h"
 #include "tests/unit/runtime_fixture.h"
@@ -34,11 +35,11 @@ Result<chaos::experiment::Experiment> experiment_with(
       "e.yaml");
 }
 
-chaos::experiment::SystemPlan plan_of(const Result<chaos::experiment::Experiment>& experiment) {
+PayoutPlan plan_of(const Result<chaos::experiment::Experiment>& experiment) {
   INFO((experiment ? "" : experiment.error().message));
   REQUIRE(experiment.ok());
   REQUIRE(chaos::experiment::check_requests(*experiment).ok());
-  return *experiment->system;
+  return payout_plan(*experiment->system);
 }
 
 chaos::CurlRequest filled_in(const std::string& request) {
@@ -90,7 +91,7 @@ TEST_CASE("URLs are read as RFC 3986 writes them") {
   CHECK(server("http://a:65536/").starts_with("the URL's port"));
   for (const char* url : {"http://", "http://[::1", "http://[::1]x/", "http://{id}/"})
     CHECK(server(url).starts_with("the URL's host"));
-  chaos::experiment::ChainPlan chain;
+  ChainPlan chain;
   chain.rpc = "https://LOCALHOST:18443/wallet/hot";
   CHECK(is_place_of(chain, "127.0.0.1:18443"));
   CHECK_FALSE(is_place_of(chain, "127.0.0.1:18444"));
@@ -216,7 +217,7 @@ TEST_CASE("a payment without {id} that may have left is not sent again") {
 TEST_CASE("the node's cookie is read as editors and bitcoind write it") {
   const runtime::test::TemporaryFolder folder;
   const ScriptedServer server(always(200, R"({"result":7,"error":null,"id":1})"));
-  chaos::experiment::ChainPlan chain;
+  ChainPlan chain;
   chain.rpc = server.url() + "/wallet/hot";
   chain.cookie = (folder / "cookie").string();
   runtime::EventLoop loop;
@@ -241,7 +242,7 @@ TEST_CASE("no error of the node or of a proxy before it is taken for a result") 
   const auto error = [&](int status, const std::string& body) {
     const ScriptedServer server(always(status, body));
     runtime::EventLoop loop;
-    chaos::experiment::ChainPlan chain;
+    ChainPlan chain;
     chain.rpc = server.url();
     chain.cookie = (folder / "cookie").string();
     const auto result = NodeRpc(loop, chain).ask("m", nlohmann::json::array());

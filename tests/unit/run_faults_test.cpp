@@ -354,7 +354,7 @@ struct Quorum : Faults {
     chaos::workload::signing::SigningPlan signing;
     signing.quorum = {{"a", "b", "c"}, 2};
     SystemPlan plan;
-    plan.signing = std::make_shared<chaos::workload::signing::SigningPlan>(signing);
+    plan.workload = std::make_shared<chaos::workload::signing::SigningPlan>(signing);
     Experiment out;
     out.system = std::make_shared<SystemPlan>(plan);
     out.faults.resize(rules);

@@ -340,33 +340,31 @@ TEST_CASE("sequence: an order succeeds by its payment, and 20 may be unconfirmed
   Instant now{};
   const Experiment file = file_with({kKillDb});
   chaos::workload::payments::OrderOutcomes outcomes(
-      *file.system, {[&] {
-    return now; }, [&]() -> const auto& { return orders;
-}
-, [&](const chaos::workload::payments::Order&) { return state; },
-    [&](Instant since) { return now - since; }
-});
-CHECK(outcomes.look().unfinished.size() == 1);
-CHECK_FALSE(outcomes.look().newest_success);
-SECTION("paid") {
-  state.offered_sat = 1000;
-  CHECK(outcomes.look().newest_success == Instant{5});
-  orders.resize(20, orders.front());
-  CHECK_FALSE(outcomes.look().admits_fault);
-  CHECK_FALSE(outcomes.has_room());
-  state.in_block = true;
-  CHECK(outcomes.look().admits_fault);
-  CHECK(outcomes.look().violation.empty());
-  state.offered_sat = 2000;
-  now = now + seconds(1);
-  CHECK(outcomes.look().violation == "order a was paid more than its amount");
-}
-SECTION("never paid") {
-  now = now + seconds(20);
-  CHECK(outcomes.look().violation.empty());
-  now = now + seconds(11);
-  CHECK(outcomes.look().violation == "order a was accepted, and not paid within paid_within_s");
-}
+      chaos::workload::payments::payout_plan(*file.system),
+      {[&] { return now; }, [&] { return std::cref(orders); },
+       [&](const chaos::workload::payments::Order&) { return state; },
+       [&](Instant since) { return now - since; }});
+  CHECK(outcomes.look().unfinished.size() == 1);
+  CHECK_FALSE(outcomes.look().newest_success);
+  SECTION("paid") {
+    state.offered_sat = 1000;
+    CHECK(outcomes.look().newest_success == Instant{5});
+    orders.resize(20, orders.front());
+    CHECK_FALSE(outcomes.look().admits_fault);
+    CHECK_FALSE(outcomes.has_room());
+    state.in_block = true;
+    CHECK(outcomes.look().admits_fault);
+    CHECK(outcomes.look().violation.empty());
+    state.offered_sat = 2000;
+    now = now + seconds(1);
+    CHECK(outcomes.look().violation == "order a was paid more than its amount");
+  }
+  SECTION("never paid") {
+    now = now + seconds(20);
+    CHECK(outcomes.look().violation.empty());
+    now = now + seconds(11);
+    CHECK(outcomes.look().violation == "order a was accepted, and not paid within paid_within_s");
+  }
 }
 
 TEST_CASE("sequence: the judge wants a success after each cell, and allows for a second kill") {

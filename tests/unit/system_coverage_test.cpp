@@ -64,10 +64,10 @@ TEST_CASE("a hold that does not cover its fault, or in which a block came, is no
 
 TEST_CASE("a run that watched for less than paid_within_s is no pass") {
   SystemRun run;
-  run.changed_plan().payment.paid_within_s = 41;
+  run.changed_payment().paid_within_s = 41;
   record_terms(run);
   CHECK(doubts_of(run).empty());
-  run.changed_plan().payment.paid_within_s = 42;  // the hold does not count
+  run.changed_payment().paid_within_s = 42;  // the hold does not count
   record_terms(run);
   CHECK(doubts_of(run) == Codes{"watch-too-short"});
 }

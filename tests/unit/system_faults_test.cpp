@@ -12,10 +12,13 @@
 #include "chaos/experiment/system_plan.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/targets/system/leader.h"
+#include "chaos/workload/signing/probes.h"
 #include "common/base/strings.h"
 
 using namespace roulette;
 using namespace roulette::chaos::experiment;
+using chaos::workload::signing::kRejoinProbe;
+using chaos::workload::signing::kThresholdProbe;
 using nlohmann::json;
 using Names = std::vector<std::string>;
 

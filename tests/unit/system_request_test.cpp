@@ -9,6 +9,7 @@
 
 #include "chaos/base/http/filled_request.h"
 #include "chaos/experiment/system_plan.h"
+#include "chaos/workload/payments/payment_plan.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
@@ -51,8 +52,9 @@ std::string defect(const std::function<void(json&)>& change) {
 }  // namespace
 
 TEST_CASE("a payment request is the file's template with this payment in it") {
-  const chaos::experiment::SystemPlan plan = chaos::experiment::read_system(file());
-  CHECK_FALSE(chaos::experiment::defect_of(plan).has_value());
+  const chaos::experiment::SystemPlan system = chaos::experiment::read_system(file());
+  CHECK_FALSE(chaos::experiment::defect_of(system).has_value());
+  const auto& plan = chaos::workload::payments::payout_plan(system);
   const auto filled = render(plan.payment.request, kOrder);
   REQUIRE(filled.ok());
   const CurlRequest* const call = &filled->request;
@@ -70,7 +72,7 @@ TEST_CASE("a payment request is the file's template with this payment in it") {
 TEST_CASE("secrets are read from the environment and from files when a request is made") {
   runtime::test::TemporaryFolder folder;
   const std::string path = (folder / "token").string();
-  RequestTemplate request = chaos::experiment::read_system(file()).payment.request;
+  RequestTemplate request = chaos::experiment::read_system(file()).workload->client_plan().request;
   request.headers = {{"Authorization", {HeaderValue::From::Environment, "SYSTEM_TEST_TOKEN"}},
                      {"X-Token", {HeaderValue::From::File, path}}};
   ::unsetenv("SYSTEM_TEST_TOKEN");

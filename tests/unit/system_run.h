@@ -16,6 +16,7 @@
 #include "chaos/experiment/system_plan.h"
 #include "chaos/judge/verdict.h"
 #include "chaos/workload/payments/judge/who_was_paid.h"
+#include "chaos/workload/payments/payment_plan.h"
 #include "tests/unit/system_chain.h"
 
 namespace roulette::test {
@@ -46,6 +47,12 @@ class SystemRun {
     const auto plan = std::make_shared<chaos::experiment::SystemPlan>(*experiment.system);
     experiment.system = plan;
     return *plan;
+  }
+  chaos::workload::payments::PaymentPlan& changed_payment() {
+    const auto plan = std::make_shared<chaos::workload::payments::PayoutPlan>(
+        chaos::workload::payments::payout_plan(*experiment.system));
+    changed_plan().workload = plan;
+    return plan->payment;
   }
 
   chaos::experiment::Experiment experiment;

@@ -17,8 +17,8 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
+#include "chaos/engine/subjects.h"
 #include "chaos/targets/system/left_parts.h"
-#include "chaos/workload/payments/system_payments.h"
 #include "chaos/workload/payments/which_node.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_server.h"
@@ -104,9 +104,7 @@ struct Stage {
   chaos::workload::UnderTest make() {
     chaos::experiment::Experiment experiment;
     experiment.system = std::make_shared<chaos::experiment::SystemPlan>(plan);
-    return chaos::workload::payments::make_payment_system(loop, experiment,
-                                                          (folder / "run").string())
-        .value();
+    return chaos::engine::make_own_system(loop, experiment, (folder / "run").string()).value();
   }
   bool alive() const { return ::waitpid(pid, nullptr, WNOHANG) == 0; }
 };
@@ -149,7 +147,7 @@ TEST_CASE("nobody is struck before a payment stood on the chain that is judged")
 }
 
 TEST_CASE("a node is known by its address in any spelling, and by its program behind a loader") {
-  chaos::experiment::ChainPlan chain;
+  chaos::workload::payments::ChainPlan chain;
   chain.rpc = GENERATE("http://127.0.0.1:8443", "http://127.0.0.1:8443/", "http://localhost:8443");
   CHECK(chaos::workload::payments::is_place_of(chain, "127.0.0.1:8443"));
   for (const char* other : {"127.0.0.1:18443", "127.0.0.2:8443", ""})

@@ -261,7 +261,7 @@ TEST_CASE("a system's run that was not as its file asks is no pass") {
   told([](SystemRun& run) { run.experiment.floor.settled = 4; }, {"floor-paid", {{"count", 3}}});
   told([](SystemRun& run) { run.experiment.floor.kills = 2; }, {"floor-faults", {{"count", 1}}});
   told([](SystemRun& run) { run.experiment.floor.points = 2; }, {"floor-points", {{"count", 1}}});
-  told([](SystemRun& run) { run.changed_plan().payment.accepted = {200, 202}; }, "terms-differ");
+  told([](SystemRun& run) { run.changed_payment().accepted = {200, 202}; }, "terms-differ");
   told([](SystemRun& run) { run.write("state/more.ndjson", "{}\n"); }, "record-of-no-process");
 }
 

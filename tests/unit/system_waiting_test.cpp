@@ -13,7 +13,7 @@ namespace {
 
 // One order, accepted and in a block.
 struct Waiting {
-  chaos::experiment::SystemPlan plan;
+  PayoutPlan plan;
   Instant now;
   Instant held_until;
   std::vector<Order> asked{{"a", "", 1}}, accepted = asked;

@@ -157,7 +157,7 @@ class ModelNode {
 // of the chain's thread.
 struct FaultyChain {
   FaultyChain() {
-    chaos::experiment::ChainPlan plan;
+    chaos::workload::payments::ChainPlan plan;
     plan.rpc = node.url();
     plan.cookie = (folder / "cookie").string();
     std::ofstream(plan.cookie) << "user:password";

@@ -3,6 +3,7 @@
 
 #include "chaos/record/line_check.h"
 #include "chaos/record/recent_values.h"
+#include "chaos/workload/signing/signing_watch.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/transaction.h"
 #include "common/crypto/ed25519.h"
@@ -94,7 +95,7 @@ TEST_CASE("two digests at one log index raise an alarm") {
 
 TEST_CASE("a signer raises an alarm for a bad signature, a used commitment or a used slot") {
   const auto key = crypto::Ed25519Key::from_seed({});
-  const LineCheck check = signing_check(
+  const LineCheck check = workload::signing::signing_check(
       signature::PublicKey::parse(signature::Scheme::Ed25519, to_hex(key->public_key())).value());
   const auto answer = [&](Hash32 asked, Hash32 signs, int slot, const char* commitments,
                           const char* told = "accepted") {

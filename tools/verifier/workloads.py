@@ -5,7 +5,7 @@ from .archive import Archive
 from .manifest import IDENTITY
 from .payout import check_system
 from .record_types import Verdict
-from .report import Report
+from .report import LaterRules, Report
 from .signing_verdict import check_signer
 
 
@@ -16,5 +16,8 @@ def check_own_system(archive: Archive, report: Report, verdict: Verdict) -> None
                            "not")
     if IDENTITY in archive.files:
         report.find(IDENTITY + ": unexpected: only runs on the built-in cluster have this file")
-    signs = "signing" in archive.json("environment.json")["terms"]
-    return (check_signer if signs else check_system)(archive, report, verdict)
+    terms = archive.json("environment.json")["terms"]
+    if "workload" in terms:  # the terms of payments and of signing have no name
+        raise LaterRules("this file does not have the workload `%s`: use the program that made the "
+                         "run" % terms["workload"])
+    return (check_signer if "signing" in terms else check_system)(archive, report, verdict)

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "chaos/cluster/judge/history.h"
+#include "chaos/experiment/registry.h"
 #include "chaos/judge/checker.h"
 #include "chaos/judge/wording.h"
 
@@ -77,5 +78,6 @@ struct Payment {
 void describe_cluster(const History& history, judge::Details& details);
 
 [[nodiscard]] std::span<const judge::Wording> cluster_wording();
+void register_cluster_judge(experiment::Registry& registry);
 
 }  // namespace roulette::chaos::cluster

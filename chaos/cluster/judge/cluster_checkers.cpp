@@ -16,6 +16,7 @@
 #include "chaos/cluster/judge/told.h"
 #include "chaos/experiment/cluster_shape.h"
 #include "chaos/judge/record_reader.h"
+#include "chaos/judge/run_judge.h"
 #include "chaos/judge/wording.h"
 #include "common/base/strings.h"
 
@@ -334,6 +335,7 @@ void sum_up(const History& history, judge::Assessment& out) {
     if (fault.has_hit && hits.insert(fault.fault_id).second)
       ++coverage.points_observed[fault.point];
   }
+  coverage.chain.used = true;
   coverage.chain.block_interval_ms = history.experiment.cluster.block_interval_ms;
   coverage.chain.confirmations = history.settle_depth();
   out.watched_until_us = judge::phases_of(history.events).settle;
@@ -373,6 +375,10 @@ judge::CheckerList cluster_checkers(const experiment::Experiment& experiment) {
   list.required = required_by(experiment);
   list.labels = cluster_labels(experiment.cluster);
   return list;
+}
+
+void register_cluster_judge(experiment::Registry& registry) {
+  registry.add(judge::kClusterJudge, judge::RunJudge{cluster_checkers, cluster_wording()});
 }
 
 }  // namespace roulette::chaos::cluster

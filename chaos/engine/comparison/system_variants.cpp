@@ -7,12 +7,11 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/experiment/document_text.h"
-#include "chaos/experiment/outline.h"
+#include "chaos/experiment/registry.h"
 #include "chaos/experiment/schedule.h"
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/yaml_tree.h"
-#include "chaos/workload/signing/signing_plan.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::engine {
@@ -61,11 +60,11 @@ class SystemDeriver {
 
  private:
   static void describe(const experiment::SystemPlan& system, Variant& out) {
-    out.scheme = system.signing ? system.signing->scheme : "payments";
+    out.scheme = system.workload->scheme_name();
     out.shape = counted(system.parts.size(), "part");
-    if (!system.signing) return;
-    const workload::signing::QuorumPlan& quorum = system.signing->quorum;
-    out.shape = std::to_string(quorum.threshold) + " of " + counted(quorum.parts.size(), "member");
+    if (const experiment::QuorumPlan* quorum = system.workload->quorum_plan())
+      out.shape =
+          std::to_string(quorum->threshold) + " of " + counted(quorum->parts.size(), "member");
   }
 
   [[nodiscard]] std::string counterpart(const std::string& part,
@@ -113,6 +112,15 @@ class SystemDeriver {
   const json& shared_;
 };
 
+// "signers with signers, and payout services with payout services"
+std::string comparable_services() {
+  auto kinds = experiment::registry().all<experiment::WorkloadKind>();
+  std::ranges::reverse(kinds);
+  return joined(kinds, ", and ", [](const auto& named) {
+    return named.second->service + "s with " + named.second->service + "s";
+  });
+}
+
 Status check_comparable(const std::vector<experiment::Experiment>& files) {
   if (files.size() > kMaxComparedFiles)
     return Error{ErrorKind::Usage,
@@ -123,10 +131,10 @@ Status check_comparable(const std::vector<experiment::Experiment>& files) {
                    file.path +
                        " tests the built-in cluster, whose variants are compared within "
                        "one file: name only that file, or only files with `system:`"};
-    if (experiment::outline_of(file).operation != experiment::outline_of(files.front()).operation)
+    if (file.system->workload->key != files.front().system->workload->key)
       return Error{ErrorKind::Usage, file.path + " and " + files.front().path +
-                                         " have different workloads: compare signers with "
-                                         "signers, and payout services with payout services"};
+                                         " have different workloads: compare " +
+                                         comparable_services()};
   }
   return {};
 }

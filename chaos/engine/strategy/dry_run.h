@@ -2,7 +2,7 @@
 //
 // Invariant: no fault is injected, and every check is made although an earlier one failed. The
 // checks start nothing and execute no command of the file. Only if all of them pass, and no
-// governance folder applies, does a signing experiment start its parts to make one signature.
+// governance folder applies, may a workload have the parts started for one harmless operation.
 #pragma once
 
 #include "chaos/engine/strategy/one_run.h"

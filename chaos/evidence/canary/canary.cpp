@@ -15,8 +15,9 @@
 #include "chaos/base/text/terminal_text.h"
 #include "chaos/evidence/canary/canary_folder.h"
 #include "chaos/evidence/canary/canary_metrics.h"
-#include "chaos/evidence/canary/late_payments.h"
+#include "chaos/evidence/canary/segment_check.h"
 #include "chaos/evidence/canary/webhook.h"
+#include "chaos/experiment/registry.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/process.h"
 
@@ -173,9 +174,11 @@ class Canary {
     metrics_.judged(verdict);
     segment.set_result(verdict.verdict.c_str(), verdict.reason);
     if (verdict.interruption && link.result != "fail") link.result = "interrupted";
-    const Status compared =
-        check_late_payments(root_, link.segment, run, link.result == "pass", alarms_of(segment));
-    if (!compared) segment.set_result("error", compared.error().message);
+    for (const auto& [name, check] : experiment::registry().all<SegmentCheck>()) {
+      const Status compared =
+          check->compare(root_, link.segment, run, link.result == "pass", alarms_of(segment));
+      if (!compared) segment.set_result("error", compared.error().message);
+    }
     if (const Status bundled = bundle(link, run); !bundled)
       segment.set_result(link.result == "interrupted" ? "interrupted" : "error",
                          bundled.error().message);

@@ -79,6 +79,7 @@ class ExplorationVerifier {
     const auto explored = experiment::parse_experiment(text, kExploredFile);
     const auto scope = explored ? experiment::explore_scope(*explored) : explored.error();
     if (!scope) {
+      if (Status known = check_first_run_is_known(); !known) return known;
       out_.find(scope.error().message);
       return {};
     }
@@ -99,6 +100,15 @@ class ExplorationVerifier {
     if (!required_.governance.empty() && result_.allowed_by.empty())
       out_.find("no run shows that the exploration was under governance");
     return {};
+  }
+
+  // The explored file has unknown keys for a program that lacks its workload. A run names that.
+  [[nodiscard]] Status check_first_run_is_known() const {
+    if (runs_.empty()) return {};
+    const std::string& name = *runs_.begin();
+    const auto run = verify_unpacked(bundle_.inner_bundle(name), {.trusted = out_.signer});
+    if (run || run.error().kind != ErrorKind::Preflight) return {};
+    return run.error().with_context(name);
   }
 
   void check_views(const explore::Exploration& exploration,

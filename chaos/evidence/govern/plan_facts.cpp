@@ -15,7 +15,8 @@
 #include "chaos/evidence/govern/search_plan.h"
 #include "chaos/experiment/footprint.h"
 #include "chaos/experiment/outline.h"
-#include "chaos/experiment/system_faults.h"
+#include "chaos/experiment/registry.h"
+#include "chaos/experiment/workload_kind.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
 #include "common/crypto/hash.h"
@@ -91,11 +92,12 @@ json run_facts(const experiment::Experiment& experiment, const experiment::Sched
 Result<json> exploration_facts(const experiment::Experiment& explored) {
   const Result<experiment::ExploreScope> scope = experiment::explore_scope(explored);
   if (!scope) return scope.error();
-  // The file's own faults are not run. Of those in the scope, only this probe widens a limit.
+  // The file's own faults are not run. Of those in the scope, only a probe can widen a limit.
   experiment::Experiment widest = explored;
   widest.faults.clear();
-  if (scope->allows(experiment::kThresholdProbe))
-    widest.faults.emplace_back().probe = experiment::kThresholdProbe;
+  for (const auto& [name, probe] : experiment::registry().all<experiment::ProbeKind>()) {
+    if (scope->allows(name)) widest.faults.emplace_back().probe = name;
+  }
   std::vector<targets::Victim> victims;
   for (const std::string& part : scope->parts) victims.emplace_back(part, part);
   json facts = facts_with(widest, {}, victims);

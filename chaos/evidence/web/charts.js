@@ -8,12 +8,13 @@
 const STEP_COLOURS = {
   answer: "#8c8c8c", session: "#56b4e9", share: "#0072b2", aggregate: "#009e73",
   broadcast: "#e69f00", checkpoint: "#cc79a7",
-  promise: "#009e73", message: "#56b4e9", held: "#e69f00", signature: "#009e73",
+  promise: "#009e73", message: "#56b4e9", held: "#e69f00", signature: "#009e73", success: "#009e73",
 };
 const STEP_WORDS = {
   answer: "client answered", session: "session opened", share: "share released",
   aggregate: "signature aggregated", broadcast: "transaction sent", checkpoint: "digest reported",
   promise: "payment accepted", message: "messages", held: "message held", signature: "valid signature",
+  success: "request accepted",
 };
 const SIGNAL_SHAPES = {
   SIGKILL: "path://M0,2 L2,0 L5,3 L8,0 L10,2 L7,5 L10,8 L8,10 L5,7 L2,10 L0,8 L3,5 Z",

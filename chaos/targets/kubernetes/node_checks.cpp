@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "chaos/targets/kubernetes/pod_facts.h"
-#include "chaos/workload/signing/signing_plan.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::targets {
@@ -46,8 +45,8 @@ Status check_node_blast_radius(const experiment::SystemPlan& plan,
       return node_refusal(names, "and with it more than " + counted(plan.most_pods_down, "pod") +
                                      " of " + part + ": spread them, or raise `blast_radius.pods`");
   }
-  if (!plan.signing) return {};
-  const workload::signing::QuorumPlan& quorum = plan.signing->quorum;
+  if (plan.workload->quorum_plan() == nullptr) return {};
+  const experiment::QuorumPlan& quorum = *plan.workload->quorum_plan();
   const std::size_t most = plan.most_members_down > 0
                                ? plan.most_members_down
                                : std::max<std::size_t>(quorum.parts.size() - quorum.threshold, 1);

@@ -5,7 +5,6 @@
 #include <set>
 #include <utility>
 
-#include "chaos/workload/signing/signing_plan.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
 
@@ -128,8 +127,7 @@ Status check_pods(const experiment::SystemPlan& system, const experiment::PartPl
   if (owners.size() > 1)
     return pods_refused("it matches pods of several owners (" + joined(owners, ", ") +
                         "): narrow the selector, or write `workload`");
-  if (pods.size() > 1 && system.signing &&
-      std::ranges::count(system.signing->quorum.parts, part.name) > 0)
+  if (pods.size() > 1 && experiment::is_quorum_member(system, part.name))
     return pods_refused(matches + ", but a quorum member is exactly one pod: write `pod: NAME`");
   for (const PodFacts& pod : pods) {
     if (Status safe = check_one_pod(part, pod); !safe) return safe;

@@ -28,13 +28,13 @@ class FaultObserver {
   [[nodiscard]] virtual std::string why_no_faults() const = 0;
 
   // Before every fault, of whatever kind.
-  virtual void before_fault() = 0;
+  virtual void before_fault() {}
   // After that, if the fault ends the witness.
   virtual void before_witness_ends(const std::string& /*part*/) {}
   // After every attempt to end a part, successful or not.
-  virtual void after_signal() = 0;
+  virtual void after_signal() {}
   // A part serves again, or a fault of a message is over.
-  virtual void recovered() = 0;
+  virtual void recovered() {}
 
   // Every message that a tap passed, held or lost.
   virtual void record(const record::TapMessage& message) = 0;

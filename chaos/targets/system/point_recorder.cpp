@@ -10,7 +10,6 @@
 
 #include "chaos/base/process/proc_files.h"
 #include "chaos/targets/system/call_watch.h"
-#include "chaos/workload/signing/signing_plan.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::targets {
@@ -43,7 +42,7 @@ void add_ports(const std::string& text, Ports& ports) {
 }
 
 Ports client_ports(const experiment::SystemPlan& plan) {
-  const experiment::ClientPlan& client = plan.signing ? plan.signing->client : plan.payment;
+  const experiment::ClientPlan& client = plan.workload->client_plan();
   Ports ports;
   for (std::size_t step = 0; step < client.steps(); ++step) {
     for (const std::string& url : client.step(step).urls) {
@@ -56,7 +55,7 @@ Ports client_ports(const experiment::SystemPlan& plan) {
 
 Ports named_ports(const experiment::SystemPlan& plan) {
   Ports ports = client_ports(plan);
-  add_ports(experiment::address_of_url(plan.chain.rpc), ports);
+  add_ports(experiment::address_of_url(plan.workload->witness_url()), ports);
   for (const experiment::TapPlan& tap : plan.taps) add_ports(tap.listen + " " + tap.to, ports);
   for (const experiment::PartPlan& part : plan.parts)
     add_ports(part.ready + " " + joined(part.command, " "), ports);

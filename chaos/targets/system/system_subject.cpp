@@ -12,7 +12,6 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/targets/system/left_parts.h"
-#include "chaos/workload/signing/signing_plan.h"
 #include "common/base/json_text.h"
 
 namespace roulette::chaos::targets {
@@ -62,12 +61,12 @@ void SystemSubject::allow_faults() {
 }
 
 Standing SystemSubject::standing() const {
-  if (const auto& signing = system_.plan.signing) {
-    const workload::signing::QuorumPlan& quorum = signing->quorum;
+  const experiment::SystemWorkload& workload = *system_.plan.workload;
+  if (const experiment::QuorumPlan* quorum = workload.quorum_plan()) {
     const auto members_up = std::ranges::count_if(
-        quorum.parts, [this](const std::string& name) { return parts_.members().at(name).up; });
-    return {"signers", static_cast<std::uint32_t>(members_up),
-            static_cast<std::uint32_t>(quorum.parts.size()), quorum.threshold};
+        quorum->parts, [this](const std::string& name) { return parts_.members().at(name).up; });
+    return {workload.kind.member + "s", static_cast<std::uint32_t>(members_up),
+            static_cast<std::uint32_t>(quorum->parts.size()), quorum->threshold};
   }
   const auto all = static_cast<std::uint32_t>(parts_.members().size());
   const auto up = std::ranges::count_if(parts_.members(), [](auto& one) { return one.second.up; });

@@ -25,7 +25,7 @@ constexpr Duration kTimeToBroadcast = milliseconds(200);  // for the orders that
 }  // namespace
 
 ChainFaultQueue::ChainFaultQueue(runtime::EventLoop& loop, RegtestChain& chain,
-                                 const experiment::SystemPlan& plan, View view)
+                                 const PayoutPlan& plan, View view)
     : loop_(loop),
       chain_(chain),
       view_(std::move(view)),

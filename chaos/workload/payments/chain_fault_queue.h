@@ -11,8 +11,8 @@
 #include <optional>
 #include <vector>
 
-#include "chaos/experiment/system_plan.h"
 #include "chaos/fault/chain_control.h"
+#include "chaos/workload/payments/payment_plan.h"
 #include "chaos/workload/payments/regtest_chain.h"
 #include "common/runtime/event_loop.h"
 
@@ -27,8 +27,7 @@ class ChainFaultQueue final : public fault::ChainControl {
     std::function<bool()> faults_allowed;  // a first payment is in a block
     std::function<void()> allow_order;     // one more, if blocks are held
   };
-  ChainFaultQueue(runtime::EventLoop& loop, RegtestChain& chain, const experiment::SystemPlan& plan,
-                  View view);
+  ChainFaultQueue(runtime::EventLoop& loop, RegtestChain& chain, const PayoutPlan& plan, View view);
 
   void inject(const fault::ChainFault& fault, fault::Injection& run) override;
   // True for a moment before the node is changed. A wallet that builds a transaction on coins that

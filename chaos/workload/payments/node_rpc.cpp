@@ -45,7 +45,7 @@ Result<json> result_of(const runtime::HttpResponse& response,
 
 }  // namespace
 
-NodeRpc::NodeRpc(runtime::EventLoop& loop, const experiment::ChainPlan& chain) : http_(loop) {
+NodeRpc::NodeRpc(runtime::EventLoop& loop, const ChainPlan& chain) : http_(loop) {
   request_.url = chain.rpc;
   request_.headers = {{"Authorization", {HeaderValue::From::Cookie, chain.cookie}}};
   request_.tls = chain.tls;

@@ -11,7 +11,7 @@
 #include <nlohmann/json_fwd.hpp>
 
 #include "chaos/base/http/curl_client.h"
-#include "chaos/experiment/system_plan.h"
+#include "chaos/workload/payments/payment_plan.h"
 #include "common/base/result.h"
 #include "common/runtime/event_loop.h"
 
@@ -19,7 +19,7 @@ namespace roulette::chaos::workload::payments {
 
 class NodeRpc {
  public:
-  NodeRpc(runtime::EventLoop& loop, const experiment::ChainPlan& chain);
+  NodeRpc(runtime::EventLoop& loop, const ChainPlan& chain);
   // Runs the loop until the answer is there. Refused: the node's own error, with its code.
   [[nodiscard]] Result<nlohmann::json> ask(const std::string& method, const nlohmann::json& params);
   // One request with an array of {"method", "params"}. The node makes these calls in order, also

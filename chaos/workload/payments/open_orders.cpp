@@ -22,7 +22,7 @@ std::string whole_seconds(Duration time) {
 
 }  // namespace
 
-OpenOrders::OpenOrders(const experiment::SystemPlan& plan, View view)
+OpenOrders::OpenOrders(const PayoutPlan& plan, View view)
     : view_(std::move(view)),
       has_status_(plan.payment.status.has_value()),
       wait_for_open_(seconds(plan.payment.wait_for_open_s)),

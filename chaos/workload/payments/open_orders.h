@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
-#include "chaos/experiment/system_plan.h"
 #include "chaos/workload/payments/judge/who_was_paid.h"
+#include "chaos/workload/payments/payment_plan.h"
 #include "common/base/time.h"
 
 namespace roulette::chaos::workload::payments {
@@ -27,7 +27,7 @@ class OpenOrders {
     std::function<const std::vector<Order>&()> asked, accepted;
     std::function<bool(const Order&)> in_block;
   };
-  OpenOrders(const experiment::SystemPlan& plan, View view);
+  OpenOrders(const PayoutPlan& plan, View view);
 
   // A part is back, or a message was lost.
   void recovered() { last_recovery_ = view_.now(); }

@@ -18,7 +18,7 @@ constexpr Duration kBeyondDeadline = seconds(10);
 
 }  // namespace
 
-OrderOutcomes::OrderOutcomes(const experiment::SystemPlan& plan, View view)
+OrderOutcomes::OrderOutcomes(const PayoutPlan& plan, View view)
     : view_(std::move(view)), has_status_(plan.payment.status.has_value()) {
   if (const auto& within_s = plan.payment.paid_within_s)
     lost_after_ = seconds(*within_s) + kBeyondDeadline;

@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "chaos/experiment/system_plan.h"
 #include "chaos/workload/payments/judge/who_was_paid.h"
+#include "chaos/workload/payments/payment_plan.h"
 #include "chaos/workload/workload.h"
 
 namespace roulette::chaos::workload::payments {
@@ -32,7 +32,7 @@ class OrderOutcomes {
     // How long the system has worked since then: not before its last recovery, and without holds.
     std::function<Duration(Instant)> undisturbed_since;
   };
-  OrderOutcomes(const experiment::SystemPlan& plan, View view);
+  OrderOutcomes(const PayoutPlan& plan, View view);
 
   [[nodiscard]] Outcomes look();
   // As of the last look(): whether a wallet with a single coin could pay one more order.

@@ -1,11 +1,127 @@
 // See payment_plan.h.
 #include "chaos/workload/payments/payment_plan.h"
 
+#include <memory>
+
+#include "chaos/base/text/secret_text.h"
 #include "chaos/experiment/read_key.h"
+#include "chaos/workload/payments/schema.json.h"
 
 namespace roulette::chaos::workload::payments {
+namespace {
 
-PaymentPlan read_payment(const nlohmann::json& object) {
+using nlohmann::json;
+using Found = std::optional<PlanDefect>;
+
+ChainPlan read_chain_plan(const json& object) {
+  ChainPlan out;
+  experiment::read_key(object, "rpc", out.rpc);
+  experiment::read_key(object, "cookie", out.cookie);
+  out.tls = read_tls(object);
+  experiment::read_key(object, "mine_every_ms", out.mine_every_ms);
+  experiment::read_key(object, "confirmations", out.confirmations);
+  experiment::read_key(object, "hold_blocks_s", out.hold_blocks_s);
+  return out;
+}
+
+std::shared_ptr<experiment::SystemWorkload> read_payout(const json& system) {
+  auto out = std::make_shared<PayoutPlan>();
+  out->chain = read_chain_plan(system.at("chain"));
+  out->payment = read_payment(system.at("payment"));
+  out->payment.node_cookie = out->chain.cookie;
+  return out;
+}
+
+Found missing_chain_defect(const json& extension) {
+  if (extension.at("system").contains("chain")) return std::nullopt;
+  return PlanDefect{"/system",
+                    "`chain` is missing: payments are judged from a regtest node's blocks"};
+}
+
+Found bitcoin_keys_defect(const json& extension, const experiment::SystemWorkload& other) {
+  if (extension.at("system").contains("chain"))
+    return PlanDefect{"/system/chain",
+                      "a " + other.key + " experiment uses no Bitcoin node: remove `chain`"};
+  for (const std::string amount : {"min_amount_sat", "max_amount_sat"}) {
+    if (extension.at("workload").contains(amount))
+      return PlanDefect{"/workload/" + amount,
+                        "a " + other.kind.operation + " has no amount: remove this key"};
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+experiment::WorkloadKind payment_kind() {
+  return {.service = "payout service",
+          .operation = "payment",
+          .schema = embedded::kPaymentSchema,
+          .read = read_payout,
+          .keys_defect = missing_chain_defect,
+          .foreign_keys_defect = bitcoin_keys_defect,
+          .named_in_terms = false};
+}
+
+bool PayoutPlan::is_witness(const experiment::PartPlan& part) const {
+  return (!part.ready.empty() &&
+          experiment::same_address(experiment::address_of_url(chain.rpc), part.ready)) ||
+         ("/" + part.command.front()).ends_with("/bitcoind");
+}
+
+std::map<std::string, std::string> PayoutPlan::own_targets() const {
+  return {{experiment::kChain, "regtest node at " + without_secrets(chain.rpc)}};
+}
+
+Found PayoutPlan::plan_defect(const experiment::SystemPlan& /*system*/) const {
+  const std::string node =
+      address_defect(chain.rpc, chain.tls, "put user:password in the file that `cookie` names");
+  if (!node.empty()) return PlanDefect{"/chain/rpc", node};
+  return payment_defect(payment);
+}
+
+Found PayoutPlan::load_defect(const experiment::WorkloadPlan& load) const {
+  if (load.min_amount_sat > 2 * payment.fee_from_amount_sat) return std::nullopt;
+  return PlanDefect{"/min_amount_sat",
+                    "it must be more than twice fee_from_amount_sat, or one payment cannot be "
+                    "distinguished from two"};
+}
+
+Found PayoutPlan::requests_defect() const {
+  if (Found defect = SystemWorkload::requests_defect()) return defect;
+  RequestTemplate to_node = read_request(json::object());
+  to_node.url = chain.rpc;
+  return sending_defect(to_node, "/chain/rpc");
+}
+
+std::string PayoutPlan::own_terms(const experiment::SystemPlan& /*system*/) const {
+  json out{{"accepted", payment.accepted},
+           {"refused", payment.refused},
+           {"confirmations", chain.confirmations},
+           {"fee_from_amount_sat", payment.fee_from_amount_sat},
+           {"paid_within_us", nullptr},
+           {"status", payment.status.has_value()}};
+  if (chain.hold_blocks_s != kDefaultHoldBlocksS)  // older records lack the key
+    out["hold_blocks_s"] = chain.hold_blocks_s;
+  if (payment.paid_within_s)
+    out["paid_within_us"] = std::int64_t{*payment.paid_within_s} * 1'000'000;
+  return out.dump();
+}
+
+experiment::ExploreTerms PayoutPlan::explore_terms(const experiment::Experiment& explored) const {
+  using enum experiment::ExploreUse;
+  experiment::ExploreTerms out;
+  out.kinds = {{"hold-blocks", Default},
+               {"evict", Default},
+               {"reorganise", Default},
+               {"lag", Default},
+               {"orphan", OnRequest}};
+  // The manual asks for a hold that is longer than any lease, so it is the best guess.
+  if (chain.hold_blocks_s > 0) out.pause_ms = chain.hold_blocks_s * 1000;
+  out.max_amount_sat = static_cast<std::uint64_t>(explored.workload.max_amount_sat);
+  return out;
+}
+
+PaymentPlan read_payment(const json& object) {
   const Placeholders placeholders{{"id", "address", "amount_btc", "amount_sat"},
                                   {"amount_sat", "amount_btc"}};
   PaymentPlan out;

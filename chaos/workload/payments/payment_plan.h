@@ -1,17 +1,30 @@
-// `system.payment` of an experiment file: how a service is asked for a payment and for its state.
+// `system.payment` and `system.chain` of an experiment file: how a service is asked for a payment
+// and for its state, and the node whose blocks show who was paid.
 //
 // Invariant: the templates of a plan without a defect can be filled for every payment.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "chaos/experiment/client_plan.h"
+#include "chaos/experiment/system_plan.h"
 
 namespace roulette::chaos::workload::payments {
+
+inline constexpr std::uint32_t kDefaultHoldBlocksS = 10;
+
+struct ChainPlan {
+  std::string rpc;     // "http://127.0.0.1:18443"
+  std::string cookie;  // path of a file that holds "user:password"; read for every call
+  TlsFiles tls;
+  std::uint32_t mine_every_ms = 500;
+  std::uint32_t confirmations = 1;
+  std::uint32_t hold_blocks_s = kDefaultHoldBlocksS;  // after recovery from a fault; 0: no holds
+};
 
 struct PaymentPlan : experiment::ClientPlan {
   std::string node_cookie;  // of ChainPlan: the service's errors can quote it
@@ -19,6 +32,28 @@ struct PaymentPlan : experiment::ClientPlan {
   std::uint32_t wait_for_open_s = 120;   // after the load, for orders that are still open
   std::int64_t fee_from_amount_sat = 0;  // most that the service may keep back
 };
+
+struct PayoutPlan final : experiment::SystemWorkload {
+  ChainPlan chain;
+  PaymentPlan payment;
+
+  const experiment::ClientPlan& client_plan() const override { return payment; }
+  std::string witness_url() const override { return chain.rpc; }
+  bool is_witness(const experiment::PartPlan& part) const override;
+  std::map<std::string, std::string> own_targets() const override;
+  std::optional<PlanDefect> plan_defect(const experiment::SystemPlan& system) const override;
+  std::optional<PlanDefect> load_defect(const experiment::WorkloadPlan& load) const override;
+  std::optional<PlanDefect> requests_defect() const override;
+  std::string own_terms(const experiment::SystemPlan& system) const override;
+  experiment::ExploreTerms explore_terms(const experiment::Experiment& explored) const override;
+};
+
+// Of a system with `payment`.
+[[nodiscard]] inline const PayoutPlan& payout_plan(const experiment::SystemPlan& system) {
+  return experiment::workload_plan<PayoutPlan>(system);
+}
+
+[[nodiscard]] experiment::WorkloadKind payment_kind();
 
 // Of an object that the schema accepted.
 [[nodiscard]] PaymentPlan read_payment(const nlohmann::json& object);

@@ -34,10 +34,10 @@ std::string miner_address() {
 }  // namespace
 
 struct RegtestChain::State {
-  explicit State(experiment::ChainPlan chain_plan) : plan(std::move(chain_plan)) {}
+  explicit State(ChainPlan chain_plan) : plan(std::move(chain_plan)) {}
 
   runtime::EventLoop loop;  // run by whoever asks: first the caller, then the thread, then again
-  experiment::ChainPlan plan;
+  ChainPlan plan;
   NodeRpc node{loop, plan};
   NodeControls controls{node};
   std::unique_ptr<KeptChain> kept;  // once the node has answered
@@ -200,8 +200,7 @@ struct RegtestChain::State {
 RegtestChain::RegtestChain(std::unique_ptr<State> state) : state_(std::move(state)) {}
 RegtestChain::~RegtestChain() = default;
 
-Result<std::unique_ptr<RegtestChain>> RegtestChain::open(const experiment::ChainPlan& plan,
-                                                         Duration limit) {
+Result<std::unique_ptr<RegtestChain>> RegtestChain::open(const ChainPlan& plan, Duration limit) {
   auto state = std::make_unique<State>(plan);
   const Instant deadline = state->loop.now() + limit;
   Result<json> info = state->ask("getblockchaininfo");

@@ -13,9 +13,9 @@
 #include <string>
 #include <vector>
 
-#include "chaos/experiment/system_plan.h"
 #include "chaos/fault/chain_control.h"
 #include "chaos/workload/payments/judge/who_was_paid.h"
+#include "chaos/workload/payments/payment_plan.h"
 #include "common/base/result.h"
 #include "common/base/time.h"
 
@@ -26,7 +26,7 @@ class NodeFault;
 class RegtestChain {
  public:
   // Waits up to `limit` for the node. Refused where it is on another network.
-  [[nodiscard]] static Result<std::unique_ptr<RegtestChain>> open(const experiment::ChainPlan& plan,
+  [[nodiscard]] static Result<std::unique_ptr<RegtestChain>> open(const ChainPlan& plan,
                                                                   Duration limit);
   ~RegtestChain();
   RegtestChain(const RegtestChain&) = delete;

@@ -2,7 +2,6 @@
 #include "chaos/workload/payments/system_payments.h"
 
 #include <algorithm>
-#include <filesystem>
 #include <map>
 #include <optional>
 #include <set>
@@ -11,7 +10,6 @@
 #include "chaos/base/text/quoted_output.h"
 #include "chaos/base/text/secret_text.h"
 #include "chaos/record/system_files.h"
-#include "chaos/targets/system/system_check.h"
 #include "chaos/targets/system/system_subject.h"
 #include "chaos/workload/payments/block_hold.h"
 #include "chaos/workload/payments/chain_fault_queue.h"
@@ -109,7 +107,7 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   runtime::EventLoop& loop_;
   targets::SystemSubject& system_;
   const experiment::Experiment experiment_;
-  const experiment::SystemPlan& plan_ = *experiment_.system;
+  const PayoutPlan& plan_ = payout_plan(*experiment_.system);
   const std::uint64_t seed_;
   const std::string driver_log_;
   const std::function<void()> renew_taps_ = [this] { system_.renew_taps(); };
@@ -337,18 +335,21 @@ Status SystemPayments::export_records(const targets::Say& say) {
   return recorder_->close(*chain, loop_.now().us);
 }
 
-targets::Checked check_payments(runtime::EventLoop& /*loop*/, const experiment::SystemPlan& plan) {
+targets::Checked check_payments(runtime::EventLoop& /*loop*/,
+                                const experiment::SystemPlan& system) {
+  const PayoutPlan& plan = payout_plan(system);
   // A secret may be written by a part at its start.
   if (const Status usable = check_client(plan.payment); !usable)
-    return plan.payment.driver ? usable.error() : targets::unless_started(plan, usable.error());
+    return plan.payment.driver ? usable.error() : targets::unless_started(system, usable.error());
   const Status open = probe_client(plan.payment);
-  if (!open && !targets::unless_started(plan, open.error())) return open.error();
+  if (!open && !targets::unless_started(system, open.error())) return open.error();
   return (plan.payment.driver ? "the run would start " : "requested with ") +
          experiment::client_in_words(plan.payment);
 }
 
-targets::Checked check_chain(runtime::EventLoop& /*loop*/, const experiment::SystemPlan& plan) {
-  if (targets::is_started_by_run(plan, experiment::address_of_url(plan.chain.rpc)))
+targets::Checked check_chain(runtime::EventLoop& /*loop*/, const experiment::SystemPlan& system) {
+  const PayoutPlan& plan = payout_plan(system);
+  if (targets::is_started_by_run(system, experiment::address_of_url(plan.chain.rpc)))
     return quoted_command({plan.chain.rpc}) + ", of a part that would be started";
   const auto chain = RegtestChain::open(plan.chain, {});
   if (!chain) return chain.error();
@@ -358,24 +359,17 @@ targets::Checked check_chain(runtime::EventLoop& /*loop*/, const experiment::Sys
 
 }  // namespace
 
-Result<UnderTest> make_payment_system(runtime::EventLoop& loop,
-                                      const experiment::Experiment& experiment,
-                                      const std::string& run_dir) {
-  std::error_code error;
-  const std::string program = std::filesystem::read_symlink("/proc/self/exe", error).string();
-  if (error) return Error{ErrorKind::Preflight, "/proc/self/exe: " + error.message()};
-  Result<std::unique_ptr<Recorder>> recorder = Recorder::create(run_dir);
+Result<std::unique_ptr<Workload>> make_system_payments(const WorkloadContext& context) {
+  Result<std::unique_ptr<Recorder>> recorder = Recorder::create(context.run_dir);
   if (!recorder) return Error{ErrorKind::Preflight, recorder.error().message};
-  auto system = std::make_unique<targets::SystemSubject>(loop, with_part_signals(experiment),
-                                                         run_dir, program);
-  auto payments = std::make_unique<SystemPayments>(loop, *system, experiment, run_dir,
-                                                   std::move(recorder).value());
-  system->observe(*payments);
-  return UnderTest{std::move(system), std::move(payments)};
+  auto payments = std::make_unique<SystemPayments>(context.loop, context.system, context.experiment,
+                                                   context.run_dir, std::move(recorder).value());
+  context.system.observe(*payments);
+  return std::unique_ptr<Workload>(std::move(payments));
 }
 
-Status describe_payment_system(const experiment::SystemPlan& plan, const targets::Say& say) {
-  return targets::check_system(plan, {{"payments", check_payments}, {"chain", check_chain}}, say);
+std::vector<targets::WorkloadCheck> payout_checks() {
+  return {{"payments", check_payments}, {"chain", check_chain}};
 }
 
 }  // namespace roulette::chaos::workload::payments

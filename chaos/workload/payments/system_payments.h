@@ -5,21 +5,17 @@
 // file's chain may not be the one that the service uses.
 #pragma once
 
-#include <string>
+#include <memory>
+#include <vector>
 
-#include "chaos/experiment/experiment.h"
-#include "chaos/experiment/system_plan.h"
+#include "chaos/targets/system/system_check.h"
 #include "chaos/workload/workload.h"
-#include "common/runtime/event_loop.h"
 
 namespace roulette::chaos::workload::payments {
 
-// Creates the record files in `run_dir`; starts nothing.
-[[nodiscard]] Result<UnderTest> make_payment_system(runtime::EventLoop& loop,
-                                                    const experiment::Experiment& experiment,
-                                                    const std::string& run_dir);
-// check_system() with the payment API and the chain.
-[[nodiscard]] Status describe_payment_system(const experiment::SystemPlan& plan,
-                                             const targets::Say& say);
+[[nodiscard]] Result<std::unique_ptr<Workload>> make_system_payments(
+    const WorkloadContext& context);
+// Of a dry run: the payment API and the chain.
+[[nodiscard]] std::vector<targets::WorkloadCheck> payout_checks();
 
 }  // namespace roulette::chaos::workload::payments

@@ -7,7 +7,7 @@
 
 namespace roulette::chaos::workload::payments {
 
-bool is_place_of(const experiment::ChainPlan& chain, const std::string& place) {
+bool is_place_of(const ChainPlan& chain, const std::string& place) {
   return experiment::same_address(experiment::address_of_url(chain.rpc), place);
 }
 

@@ -7,12 +7,12 @@
 #include <string>
 
 #include "chaos/base/process/held_process.h"
-#include "chaos/experiment/system_plan.h"
+#include "chaos/workload/payments/payment_plan.h"
 
 namespace roulette::chaos::workload::payments {
 
 // `place`: HOST:PORT, as a part's `ready` and a tap's `to` have it.
-[[nodiscard]] bool is_place_of(const experiment::ChainPlan& chain, const std::string& place);
+[[nodiscard]] bool is_place_of(const ChainPlan& chain, const std::string& place);
 // By the name of its program, also of one that the dynamic loader was told to run.
 [[nodiscard]] bool runs_bitcoin(const ProcessFacts& process);
 

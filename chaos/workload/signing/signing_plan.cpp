@@ -3,17 +3,22 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
+#include <memory>
 #include <set>
 
 #include "chaos/base/signature/public_key.h"
 #include "chaos/experiment/read_key.h"
-#include "chaos/experiment/system_plan.h"
+#include "chaos/workload/signing/probes.h"
+#include "chaos/workload/signing/schema.json.h"
 
 namespace roulette::chaos::workload::signing {
 
 using nlohmann::json;
 
 namespace {
+
+constexpr std::uint32_t kOutageMarginMs = 5000;  // a member stays down beyond the allowed outage
 
 std::vector<std::string> read_signature_pointers(const json& value) {
   if (value.is_string()) return {value.get<std::string>()};
@@ -51,7 +56,7 @@ std::optional<PlanDefect> signing_request_defect(const SigningPlan& plan) {
 // The first request has a slot before anything shows that it reached the test signer. A signer that
 // stores its highest slot would refuse all of its real work after a very high one.
 std::optional<PlanDefect> first_slot_defect(const experiment::SystemPlan& system) {
-  const SigningPlan& plan = *system.signing;
+  const SigningPlan& plan = signing_plan(system);
   const auto is_external = [](const experiment::PartPlan& part) { return part.command.empty(); };
   if (!plan.uses_slots() || plan.first_slot || std::ranges::none_of(system.parts, is_external))
     return std::nullopt;
@@ -60,13 +65,66 @@ std::optional<PlanDefect> first_slot_defect(const experiment::SystemPlan& system
                     "start: set it just above the highest slot that the test signer has signed"};
 }
 
-}  // namespace
-
-bool SigningPlan::uses_slots() const {
-  return client.driver ? conflicting_slots || first_slot.has_value() : client.uses("slot");
+// A probe on a host's loopback stands for that port at the address under which ssh reaches the
+// host.
+bool is_ready_on_host(const experiment::SystemPlan& plan, const experiment::PartPlan& part,
+                      const std::string& address) {
+  const auto host = std::ranges::find(plan.hosts, part.host, &experiment::HostPlan::name);
+  const std::optional<experiment::HostPort> called = experiment::split_address(address);
+  return host != plan.hosts.end() && called &&
+         called->host == host->ssh.substr(host->ssh.rfind('@') + 1) &&
+         experiment::same_address(part.ready, "127.0.0.1:" + std::to_string(called->port));
 }
 
-SigningPlan read_signing(const json& object) {
+// The member whose `ready` address this URL has, directly or through a tap. An address that several
+// parts share is a proxy's.
+const experiment::PartPlan* member_at(const experiment::SystemPlan& plan, const std::string& url) {
+  const auto behind_tap = [&](const std::string& address) {
+    const auto tap = std::ranges::find_if(plan.taps, [&](const experiment::TapPlan& one) {
+      return experiment::same_address(one.listen, address);
+    });
+    return tap == plan.taps.end() ? address : tap->to;
+  };
+  const std::string address = behind_tap(experiment::address_of_url(url));
+  const auto is_there = [&](const experiment::PartPlan& part) {
+    return !part.ready.empty() && (experiment::same_address(behind_tap(part.ready), address) ||
+                                   is_ready_on_host(plan, part, address));
+  };
+  if (std::ranges::count_if(plan.parts, is_there) != 1) return nullptr;
+  const experiment::PartPlan& part = *std::ranges::find_if(plan.parts, is_there);
+  return experiment::is_quorum_member(plan, part.name) ? &part : nullptr;
+}
+
+// By endpoint, the members that the steps of a request go to, as far as the file shows.
+json endpoint_members(const experiment::SystemPlan& plan) {
+  const experiment::ClientPlan& client = signing_plan(plan).client;
+  const std::vector<std::string> endpoints = experiment::endpoint_names(client);
+  std::map<std::string, std::set<std::string>> out;
+  for (std::size_t number = 0; number < client.steps(); ++number) {
+    const experiment::RequestStep& step = client.step(number);
+    if (step.urls.empty() || !step.unix_socket.empty()) continue;
+    for (std::size_t i = 0; i < endpoints.size(); ++i) {
+      if (const experiment::PartPlan* member = member_at(plan, step.url_at(i)))
+        out[endpoints[i]].insert(member->name);
+    }
+  }
+  return out;
+}
+
+// By tap, the member that all of its traffic comes from or goes to.
+json tap_members(const experiment::SystemPlan& plan) {
+  json out = json::object();
+  for (const experiment::TapPlan& tap : plan.taps) {
+    if (experiment::is_quorum_member(plan, tap.beside))
+      out[tap.name] = tap.beside;
+    else if (const experiment::PartPlan* member = member_at(plan, "http://" + tap.to))
+      out[tap.name] = member->name;
+  }
+  return out;
+}
+
+std::shared_ptr<experiment::SystemWorkload> read_signing(const json& system) {
+  const json& object = system.at(kSigningKey);
   SigningPlan out;
   experiment::read_key(object, "scheme", out.scheme);
   experiment::read_key(object, "test_key", out.test_key);
@@ -80,11 +138,27 @@ SigningPlan read_signing(const json& object) {
   if (object.contains("first_slot")) out.first_slot = object.at("first_slot").get<std::int64_t>();
   const Placeholders placeholders{
       {"id", "digest_hex", "digest_base64", "message_hex", "message_base64", "slot"}, {"slot"}};
-  out.client = experiment::read_client_plan(object, {"sign", placeholders, true});
+  out.client =
+      experiment::read_client_plan(object, {"sign", placeholders, true, true, "signing request"});
   const json request = object.value("request", json::object());
   if (request.contains("signature"))
     out.signature_at = read_signature_pointers(request.at("signature"));
-  return out;
+  return std::make_shared<SigningPlan>(std::move(out));
+}
+
+}  // namespace
+
+experiment::WorkloadKind signing_kind() {
+  return {.service = "signer",
+          .operation = "signature",
+          .member = "signer",
+          .schema = embedded::kSigningSchema,
+          .read = read_signing,
+          .named_in_terms = false};
+}
+
+bool SigningPlan::uses_slots() const {
+  return client.driver ? conflicting_slots || first_slot.has_value() : client.uses("slot");
 }
 
 Result<signature::PublicKey> test_key_of(const SigningPlan& plan) {
@@ -93,17 +167,20 @@ Result<signature::PublicKey> test_key_of(const SigningPlan& plan) {
   return signature::PublicKey::parse(*scheme, plan.test_key);
 }
 
-std::optional<PlanDefect> signing_defect(const experiment::SystemPlan& system) {
-  if (system.signing->test_key.empty())
+void SigningPlan::set_load_defaults(experiment::WorkloadPlan& load) const {
+  load.clients = 0;  // an open loop measures latency correctly
+}
+
+std::optional<PlanDefect> SigningPlan::plan_defect(const experiment::SystemPlan& system) const {
+  if (test_key.empty())
     return PlanDefect{"/signing",
                       "`test_key` is missing. A run requests signatures and kills signers, so it "
                       "must never reach a production key. Add `test_key: PUBLIC_KEY` to declare "
                       "that this key guards nothing of value"};
-  if (const auto key = test_key_of(*system.signing); !key)
-    return PlanDefect{"/signing/test_key", key.error().message};
-  if (auto defect = signing_request_defect(*system.signing)) return defect;
+  if (const auto parsed = test_key_of(*this); !parsed)
+    return PlanDefect{"/signing/test_key", parsed.error().message};
+  if (auto defect = signing_request_defect(*this)) return defect;
   if (auto defect = first_slot_defect(system)) return defect;
-  const QuorumPlan& quorum = system.signing->quorum;
   std::set<std::string> seen;
   for (const std::string& member : quorum.parts) {
     if (std::ranges::count(system.parts, member, &experiment::PartPlan::name) == 0)
@@ -115,6 +192,32 @@ std::optional<PlanDefect> signing_defect(const experiment::SystemPlan& system) {
   if (quorum.threshold <= quorum.parts.size()) return std::nullopt;
   return PlanDefect{"/signing/quorum/threshold",
                     "the threshold is larger than the number of members under `parts`"};
+}
+
+std::string SigningPlan::own_terms(const experiment::SystemPlan& system) const {
+  json out{{kSigningKey, json::parse(signing_terms_json(*this))}};
+  if (json members = endpoint_members(system); !members.empty())
+    out["endpoint_members"] = std::move(members);
+  if (system.cuts_taps) out["tap_members"] = tap_members(system);
+  for (const experiment::PartPlan& part : system.parts) {
+    if (!part.command.empty()) out["started_by_run"].push_back(part.name);
+  }
+  return out.dump();
+}
+
+experiment::ExploreTerms SigningPlan::explore_terms(const experiment::Experiment& explored) const {
+  using enum experiment::ExploreUse;
+  const bool within_radius =
+      explored.system->most_members_down > quorum.parts.size() - quorum.threshold;
+  experiment::ExploreTerms out;
+  out.kinds = {{"rolled-back", Default},
+               {"inbound-partition", Never},
+               {"black-hole", Never},
+               {kRejoinProbe, Default},
+               {kThresholdProbe, within_radius ? Default : OnRequest}};
+  out.most_down_ms = objectives.outage_ms + kOutageMarginMs;
+  out.dropped_keys = {"/signing/objectives/p99_ms"};
+  return out;
 }
 
 std::string signing_terms_json(const SigningPlan& plan) {

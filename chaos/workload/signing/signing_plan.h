@@ -10,23 +10,14 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/base/signature/public_key.h"
-#include "chaos/base/text/plan_defect.h"
-#include "chaos/experiment/client_plan.h"
-
-namespace roulette::chaos::experiment {
-struct SystemPlan;
-}  // namespace roulette::chaos::experiment
+#include "chaos/experiment/system_plan.h"
 
 namespace roulette::chaos::workload::signing {
 
-struct QuorumPlan {
-  std::vector<std::string> parts;  // the members
-  std::uint32_t threshold = 1;
-};
+using experiment::QuorumPlan;
 
+inline constexpr char kSigningKey[] = "signing";
 inline constexpr std::uint32_t kDefaultOutageMs = 5000;
 
 struct SigningObjectives {
@@ -34,7 +25,7 @@ struct SigningObjectives {
   std::optional<std::uint32_t> p99_ms;
 };
 
-struct SigningPlan {
+struct SigningPlan final : experiment::SystemWorkload {
   std::string scheme;    // "bip340", "ecdsa-secp256k1", "ecdsa-p256", "ed25519"
   std::string test_key;  // the public key, as the file has it
   std::string protocol;  // "single", "threshold-ecdsa", "frost", "musig2"; empty: not stated
@@ -49,15 +40,26 @@ struct SigningPlan {
 
   // Whether requests have a slot.
   [[nodiscard]] bool uses_slots() const;
+
+  const experiment::ClientPlan& client_plan() const override { return client; }
+  const QuorumPlan* quorum_plan() const override { return &quorum; }
+  void set_load_defaults(experiment::WorkloadPlan& load) const override;
+  std::optional<PlanDefect> plan_defect(const experiment::SystemPlan& system) const override;
+  std::string own_terms(const experiment::SystemPlan& system) const override;
+  experiment::ExploreTerms explore_terms(const experiment::Experiment& explored) const override;
+  std::string scheme_name() const override { return scheme; }
 };
 
-// Of an object that the schema accepted.
-[[nodiscard]] SigningPlan read_signing(const nlohmann::json& object);
+// Of a system with `signing`.
+[[nodiscard]] inline const SigningPlan& signing_plan(const experiment::SystemPlan& system) {
+  return experiment::workload_plan<SigningPlan>(system);
+}
+
+[[nodiscard]] experiment::WorkloadKind signing_kind();
+
 // Never an error for a plan without a defect.
 [[nodiscard]] Result<signature::PublicKey> test_key_of(const SigningPlan& plan);
-// Of a system with `signing`. The pointer starts at `system`.
-[[nodiscard]] std::optional<PlanDefect> signing_defect(const experiment::SystemPlan& system);
-// The part of terms_json() that is about signing, as a JSON object.
+// `signing` of terms_json(), as a JSON object.
 [[nodiscard]] std::string signing_terms_json(const SigningPlan& plan);
 
 }  // namespace roulette::chaos::workload::signing

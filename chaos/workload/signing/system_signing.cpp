@@ -2,7 +2,6 @@
 #include "chaos/workload/signing/system_signing.h"
 
 #include <chrono>
-#include <filesystem>
 #include <memory>
 #include <optional>
 #include <random>
@@ -10,7 +9,6 @@
 
 #include "chaos/record/record_writer.h"
 #include "chaos/targets/system/leader.h"
-#include "chaos/targets/system/system_check.h"
 #include "chaos/targets/system/system_subject.h"
 #include "chaos/workload/signing/signer_client.h"
 #include "chaos/workload/signing/signing_workload.h"
@@ -82,7 +80,7 @@ class SystemSigning final : public SigningWorkload, public targets::FaultObserve
 
 // The signer remembers ids, digests and slots, so none of them depends on the experiment's seed.
 SigningSetup setup_of(const experiment::Experiment& experiment, signature::PublicKey key) {
-  const SigningPlan& plan = *experiment.system->signing;
+  const SigningPlan& plan = signing_plan(*experiment.system);
   std::random_device random;
   ByteArray<16> id{};
   for (std::uint8_t& byte : id) byte = static_cast<std::uint8_t>(random());
@@ -100,39 +98,19 @@ SigningSetup setup_of(const experiment::Experiment& experiment, signature::Publi
           experiment.sequence.has_value()};
 }
 
-targets::Checked check_signing(runtime::EventLoop& /*loop*/, const experiment::SystemPlan& plan) {
-  const experiment::ClientPlan& client = plan.signing->client;
-  if (const Status usable = check_client(client); !usable)
-    return targets::unless_started(plan, usable.error());
-  const Status open = probe_client(client);
-  if (open || targets::unless_started(plan, open.error()))
-    return experiment::client_in_words(client);
-  return open.error();
-}
-
 }  // namespace
 
-Result<UnderTest> make_signing_system(runtime::EventLoop& loop,
-                                      const experiment::Experiment& experiment,
-                                      const std::string& run_dir) {
-  std::error_code error;
-  const std::string program = std::filesystem::read_symlink("/proc/self/exe", error).string();
-  if (error) return Error{ErrorKind::Preflight, "/proc/self/exe: " + error.message()};
-  Result<signature::PublicKey> key = test_key_of(*experiment.system->signing);
+Result<std::unique_ptr<Workload>> make_system_signing(const WorkloadContext& context) {
+  Result<signature::PublicKey> key = test_key_of(signing_plan(*context.experiment.system));
   if (!key) return key.error();
   record::RecordWriter taps;
-  if (const Status made = taps.create(run_dir, record::kTapsRecord); !made)
+  if (const Status made = taps.create(context.run_dir, record::kTapsRecord); !made)
     return Error{ErrorKind::Preflight, made.error().message};
-  auto system = std::make_unique<targets::SystemSubject>(loop, with_part_signals(experiment),
-                                                         run_dir, program);
   auto workload = std::make_unique<SystemSigning>(
-      loop, *system, setup_of(experiment, std::move(key).value()), run_dir, std::move(taps));
-  system->observe(*workload);
-  return UnderTest{std::move(system), std::move(workload)};
-}
-
-Status describe_signing_system(const experiment::SystemPlan& plan, const targets::Say& say) {
-  return targets::check_system(plan, {{"signing", check_signing}}, say);
+      context.loop, context.system, setup_of(context.experiment, std::move(key).value()),
+      context.run_dir, std::move(taps));
+  context.system.observe(*workload);
+  return std::unique_ptr<Workload>(std::move(workload));
 }
 
 }  // namespace roulette::chaos::workload::signing

@@ -9,7 +9,6 @@
 
 #include "chaos/base/process/held_process.h"
 #include "chaos/base/process/proc_files.h"
-#include "chaos/workload/signing/signing_plan.h"
 
 namespace roulette::chaos::targets {
 namespace {
@@ -93,11 +92,11 @@ std::set<std::uint16_t> ports_in_plan(const experiment::SystemPlan& plan) {
   const auto add = [&out](const std::string& address) {
     if (const auto split = experiment::split_address(address)) out.insert(split->port);
   };
-  const experiment::ClientPlan& client = plan.signing ? plan.signing->client : plan.payment;
+  const experiment::ClientPlan& client = plan.workload->client_plan();
   for (std::size_t number = 0; number < client.steps(); ++number) {
     for (const std::string& url : client.step(number).urls) add(experiment::address_of_url(url));
   }
-  add(experiment::address_of_url(plan.chain.rpc));
+  add(experiment::address_of_url(plan.workload->witness_url()));
   for (const experiment::TapPlan& tap : plan.taps) add(tap.to);
   for (const experiment::PartPlan& part : plan.parts) add(part.ready);
   return out;

@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "chaos/workload/payments/payment_plan.h"
+
 namespace roulette::chaos::workload::payments {
 namespace {
 
@@ -41,7 +43,7 @@ bool mark_seen_broadcasts(std::span<Pass> passes, std::set<std::string>& txids) 
 }
 
 bool goes_to_node(const Pass& pass, const experiment::SystemPlan& plan) {
-  const std::string node = experiment::address_of_url(plan.chain.rpc);
+  const std::string node = experiment::address_of_url(payout_plan(plan).chain.rpc);
   if (pass.is_call()) return node.ends_with(":" + std::to_string(pass.port));
   const auto tap = std::ranges::find(plan.taps, pass.via, &experiment::TapPlan::name);
   return tap != plan.taps.end() && experiment::same_address(tap->to, node);

@@ -7,6 +7,7 @@
 #include "chaos/explore/kind_table.h"
 #include "chaos/workload/payments/explore/broadcasts.h"
 #include "chaos/workload/payments/explore/payment_follower.h"
+#include "chaos/workload/payments/payment_plan.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
@@ -56,7 +57,7 @@ Draft orphan_cell(const PlanContext& /*context*/, const Situation& at) {
   return CellDraft{{rule}, explore::kOnceEach};
 }
 
-std::vector<explore::ExploredKind> chain_kinds(const experiment::ChainPlan& chain) {
+std::vector<explore::ExploredKind> chain_kinds(const ChainPlan& chain) {
   const std::uint32_t depth = std::clamp(chain.confirmations, 2U, 10U);
   const auto deep_cell = [depth](const PlanContext& context, const Situation& at) -> Draft {
     CellRule rule = lasting_chain_rule(context, at);
@@ -88,7 +89,7 @@ explore::Hold block_hold() {
 // ---- the node ----
 
 bool is_the_node(const experiment::SystemPlan& system, const experiment::PartPlan& part) {
-  std::string node = experiment::address_of_url(system.chain.rpc);
+  std::string node = experiment::address_of_url(payout_plan(system).chain.rpc);
   for (const experiment::TapPlan& tap : system.taps) {
     if (experiment::same_address(tap.listen, node)) node = tap.to;
   }
@@ -103,9 +104,9 @@ void note_taps_before_node(const experiment::SystemPlan& system, explore::Worklo
     const auto leads_to_tap = [&](const std::string& url) {
       return experiment::same_address(tap.listen, experiment::address_of_url(url));
     };
-    if (!leads_to_tap(system.chain.rpc)) continue;
+    if (!leads_to_tap(payout_plan(system).chain.rpc)) continue;
     out.own_taps[tap.name] = "chain.rpc";
-    if (std::ranges::none_of(system.payment.request.urls, leads_to_tap))
+    if (std::ranges::none_of(payout_plan(system).payment.request.urls, leads_to_tap))
       out.operation.taps_without_requests.push_back(tap.name);
   }
 }
@@ -125,14 +126,15 @@ explore::WorkloadCells payment_cells(const experiment::Experiment& explored) {
                                                                   runtime::EventLoop& loop) {
     return payment_follower(run, loop, *system, watches_mempool);
   };
-  out.kinds = chain_kinds(system->chain);
+  out.kinds = chain_kinds(payout_plan(*system).chain);
   for (const experiment::PartPlan& part : system->parts) {
     if (is_the_node(*system, part)) out.dependencies.push_back(part.name);
   }
-  out.recognises_repeats = system->payment.can_duplicate();
+  out.recognises_repeats = payout_plan(*system).payment.can_duplicate();
   out.effect_words = "broadcast a payment or to make a signature";
-  out.watch_s = system->chain.hold_blocks_s +
-                std::max<double>(kLeastWatchS, system->payment.paid_within_s.value_or(0));
+  out.watch_s =
+      payout_plan(*system).chain.hold_blocks_s +
+      std::max<double>(kLeastWatchS, payout_plan(*system).payment.paid_within_s.value_or(0));
   out.hold = block_hold();
   out.operation_argument = "order";
   out.effect_argument = "txid";

@@ -22,7 +22,7 @@ class PaymentFollower final : public explore::Follower {
   PaymentFollower(explore::ObservingRun& run, runtime::EventLoop& loop,
                   const experiment::SystemPlan& plan, bool watches_mempool)
       : run_(run), loop_(loop), plan_(plan) {
-    if (watches_mempool) node_.emplace(loop, plan.chain);
+    if (watches_mempool) node_.emplace(loop, payout_plan(plan).chain);
   }
 
   void before_request() override {
@@ -47,8 +47,8 @@ class PaymentFollower final : public explore::Follower {
 
   Status follow(const std::string& key) override {
     if (Status mined = await_block(key); !mined) return mined;
-    if (plan_.payment.status) return await_final_state(key);
-    const experiment::ChainPlan& chain = plan_.chain;
+    if (payout_plan(plan_).payment.status) return await_final_state(key);
+    const ChainPlan& chain = payout_plan(plan_).chain;
     const Duration depth = milliseconds(chain.mine_every_ms) * (chain.confirmations - 1LL);
     run_.pause(std::min(depth, explore::kLongestIdle) + kQuietWithoutStatus);
     run_.await_quiet(kQuietWithoutStatus);
@@ -66,7 +66,7 @@ class PaymentFollower final : public explore::Follower {
     std::string state;
     const auto is_decided = [&] {
       if (run_.has_taken_effect(key)) return true;
-      if (!plan_.payment.status || loop_.now() < next_question) return false;
+      if (!payout_plan(plan_).payment.status || loop_.now() < next_question) return false;
       state = run_.ask_state(key);
       next_question = loop_.now() + kAskUnpaid;
       return state == "failed";

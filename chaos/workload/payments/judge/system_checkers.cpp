@@ -53,7 +53,7 @@ judge::InvariantResult result_of(const SystemHistory& history, std::string_view 
 }
 
 Terms system_terms(const SystemHistory& history) {
-  const experiment::SystemPlan& plan = history.plan();
+  const PayoutPlan& plan = history.plan();
   Terms out;
   out.rules = history.rules;
   out.confirmations = plan.chain.confirmations;
@@ -153,12 +153,14 @@ judge::CheckerList system_checkers(const experiment::Experiment& experiment) {
   const auto history = std::make_shared<SystemHistory>();
   history->experiment = experiment;
   judge::CheckerList list = judge::own_system_list(
-      history, {[history](const std::string& run_dir) { read_system(run_dir, *history); },
-                [history](judge::Assessment& out) { check_payments(*history, out); },
-                [history](judge::Details& details) { describe_system(*history, details); }});
+      history,
+      {[history](const std::string& run_dir) { read_system(run_dir, *history); },
+       [history](judge::Assessment& out) { check_payments(*history, out); },
+       [history](judge::Details& details) { describe_system(*history, details); }},
+      {"chain"});
   judge::prove_client_faults(list, history->operations);
   list.format = {.floor_code = "floor-paid", .every_violation = true, .own_fault_doubts = true};
-  list.labels = system_labels(history->plan());
+  list.labels = system_labels(*experiment.system);
   return list;
 }
 

@@ -22,13 +22,7 @@ judge::FirstSuccess first_acceptances(const Payments& payments) {
     if (attempt.outcome == Outcome::Accepted)
       accepted.push_back({attempt.sent_us, attempt.ended_us});
   }
-  std::ranges::sort(accepted, {}, &judge::Interval::from);
-  for (std::size_t i = accepted.size(); i-- > 1;)
-    accepted[i - 1].to = std::min(accepted[i - 1].to, accepted[i].to);
-  return [sorted = std::move(accepted)](std::int64_t sent_from_us) {
-    const auto next = std::ranges::lower_bound(sorted, sent_from_us, {}, &judge::Interval::from);
-    return next == sorted.end() ? std::nullopt : std::optional(next->to);
-  };
+  return judge::first_success_among(std::move(accepted));
 }
 
 // Each time in which a client waited and no order was accepted.
@@ -139,12 +133,16 @@ void weigh_watch(const SystemHistory& history, const Payments& payments,
 
 void describe_coverage(const SystemHistory& history, judge::Verdict& verdict) {
   const Payments& payments = history.payments;
-  const experiment::SystemPlan& plan = history.plan();
+  const PayoutPlan& plan = history.plan();
   judge::Coverage& coverage = verdict.coverage;
   coverage.points_observed = judge::observed_points(history);
   const std::vector<Hold>& holds = payments.chain.holds;
-  coverage.chain = {plan.chain.mine_every_ms, plan.chain.confirmations, holds.size(),
-                    held_between(holds, 0, payments.end_us) / 1000, hold_blocks_s(history)};
+  coverage.chain = {plan.chain.mine_every_ms,
+                    plan.chain.confirmations,
+                    holds.size(),
+                    held_between(holds, 0, payments.end_us) / 1000,
+                    hold_blocks_s(history),
+                    true};
   const bool at_message = std::ranges::any_of(history.faults, [](const judge::FaultRecord& fault) {
     return fault.fired && fault.has_hit && !judge::hits_message(fault);
   });

@@ -2,13 +2,11 @@
 //
 // Invariant: requests and headers are not among it. Of a payment request there is only where it
 // goes, and which answers mean what.
-#include <algorithm>
 #include <set>
 #include <utility>
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/judge/fault_proof.h"
 #include "chaos/judge/own_system.h"
 #include "chaos/workload/payments/judge/system_records.h"
 #include "common/base/json_text.h"
@@ -24,8 +22,9 @@ std::string without_query(const std::string& url) {
   return url.substr(0, url.find('?'));
 }
 
-Json system_plan_json(const experiment::SystemPlan& plan) {
-  const Json described = judge::parts_and_taps_json(plan);
+Json system_plan_json(const experiment::SystemPlan& system) {
+  const PayoutPlan& plan = payout_plan(system);
+  const Json described = judge::parts_and_taps_json(system);
   const PaymentPlan& payment = plan.payment;
   return {{"chain",
            {{"rpc", plan.chain.rpc},
@@ -57,7 +56,8 @@ std::string answers_in_words(const PaymentPlan& payment) {
          "file tests it.";
 }
 
-Json system_words(const experiment::SystemPlan& plan) {
+Json system_words(const experiment::SystemPlan& system) {
+  const PayoutPlan& plan = payout_plan(system);
   const PaymentPlan& payment = plan.payment;
   Json out = judge::payment_words();
   out["subject"] = "A payout service (" + experiment::client_in_words(payment) + ")";
@@ -67,11 +67,11 @@ Json system_words(const experiment::SystemPlan& plan) {
            ? " A payment is lost when it is in no block " + std::to_string(*payment.paid_within_s) +
                  " s after it was accepted."
            : "");
-  out["tables"] = judge::part_and_tap_tables(plan);
+  out["tables"] = judge::part_and_tap_tables(system);
   out["completed"] = "payments in blocks";
   out["done"] = "accepted";
   out["done_noun"] = "acceptance";
-  out["members"] = {{"what", "parts that serve"}, {"all", plan.parts.size()}};
+  out["members"] = {{"what", "parts that serve"}, {"all", system.parts.size()}};
   out["preflight"] =
       "No fault is injected before a first payment has reached the chain through every tap.";
   out["fault_proof"] = judge::kOwnSystemFaultProof;
@@ -93,12 +93,14 @@ Json system_words(const experiment::SystemPlan& plan) {
 
 }  // namespace
 
-judge::Labels system_labels(const experiment::SystemPlan& plan) {
-  judge::Labels out = judge::own_system_labels(plan, {{"confirmations", plan.chain.confirmations}});
+judge::Labels system_labels(const experiment::SystemPlan& system) {
+  const PayoutPlan& plan = payout_plan(system);
+  judge::Labels out =
+      judge::own_system_labels(system, {{"confirmations", plan.chain.confirmations}});
   out.operation = "payment";
   out.operation_latency = "request to acceptance";
-  out.plan_json = json_line(Json{{"system", system_plan_json(plan)}});
-  out.report_json = json_line(system_words(plan));
+  out.plan_json = json_line(Json{{"system", system_plan_json(system)}});
+  out.report_json = json_line(system_words(system));
   return out;
 }
 
@@ -111,16 +113,7 @@ void describe_system(const SystemHistory& history, judge::Details& details) {
   }
   judge::describe_lanes(history, "promise", accepted, details);
   details.outages = judge::recoveries(history);
-  std::vector<std::pair<std::int64_t, int>> changes{
-      {0, static_cast<int>(history.plan().parts.size())}};
-  for (const judge::FaultRecord& fault : history.faults) {
-    if (!fault.fired || judge::takes_nothing_down(fault)) continue;
-    changes.emplace_back(fault.sent_us, -1);
-    if (fault.ready_us) changes.emplace_back(*fault.ready_us, 1);
-  }
-  std::ranges::sort(changes);
-  int up = 0;
-  for (const auto& [t_us, change] : changes) details.members_up.emplace_back(t_us, up += change);
+  details.members_up = judge::parts_up(history);
 }
 
 }  // namespace roulette::chaos::workload::payments

@@ -7,11 +7,11 @@
 #include <string>
 #include <vector>
 
-#include "chaos/experiment/system_plan.h"
 #include "chaos/judge/checker.h"
 #include "chaos/judge/payments/payment_history.h"
 #include "chaos/judge/wording.h"
 #include "chaos/workload/payments/judge/who_was_paid.h"
+#include "chaos/workload/payments/payment_plan.h"
 
 namespace roulette::chaos::workload::payments {
 
@@ -21,7 +21,7 @@ struct SystemHistory : judge::PaymentHistory {
   Payments payments;
 
   [[nodiscard]] const judge::Events& log() const override { return events; }
-  [[nodiscard]] const experiment::SystemPlan& plan() const { return *experiment.system; }
+  [[nodiscard]] const PayoutPlan& plan() const { return payout_plan(*experiment.system); }
 };
 
 [[nodiscard]] judge::CheckerList system_checkers(const experiment::Experiment& experiment);
@@ -50,7 +50,7 @@ void describe_coverage(const SystemHistory& history, judge::Verdict& verdict);
                                                           const Judgement& judged);
 
 // ---- system_display.cpp ----
-[[nodiscard]] judge::Labels system_labels(const experiment::SystemPlan& plan);
+[[nodiscard]] judge::Labels system_labels(const experiment::SystemPlan& system);
 void describe_system(const SystemHistory& history, judge::Details& details);
 
 [[nodiscard]] std::span<const judge::Wording> system_wording();

@@ -180,10 +180,10 @@ class Judge {
   }
 
   void weigh_absences() {
-    for (const Absence& absence : payments_.absences) {
+    for (const judge::Absence& absence : payments_.absences) {
       const std::int64_t away = absence.back_us.value_or(payments_.end_us) - absence.gone_us;
       last_return_us_ = std::max(last_return_us_, absence.back_us.value_or(payments_.end_us));
-      if (const auto stated = overdue(absence, payments_.end_us)) {
+      if (const auto stated = judge::overdue(absence, payments_.end_us)) {
         out_.findings.push_back({Wrong::NotBackInTime, {}, {}, absence.part, 0, 0, {}, *stated});
       } else if (!absence.back_us) {
         doubt("part-not-back", {{"part", absence.part}, {"away_ms", away / 1000}});
@@ -286,18 +286,6 @@ class Judge {
 };
 
 }  // namespace
-
-std::optional<judge::Finding> overdue(const Absence& absence, std::int64_t end_us) {
-  const std::int64_t away = absence.back_us.value_or(end_us) - absence.gone_us;
-  const bool late = absence.returns_within_us && away > *absence.returns_within_us;
-  if (!late && (absence.back_us || absence.stays_away.empty())) return std::nullopt;
-  judge::Finding stated(
-      wrong_name(Wrong::NotBackInTime),
-      {{"part", absence.part}, {absence.back_us ? "back_ms" : "away_ms", away / 1000}});
-  if (late) stated.arguments["objective_ms"] = *absence.returns_within_us / 1000;
-  if (!absence.stays_away.empty()) stated.arguments["stays_away"] = absence.stays_away;
-  return stated;
-}
 
 std::int64_t held_between(const std::vector<Hold>& holds, std::int64_t from_us,
                           std::int64_t until_us) {

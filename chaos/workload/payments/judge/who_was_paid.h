@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/judge/absence.h"
 #include "chaos/judge/finding.h"
 #include "chaos/judge/rules.h"
 #include "common/base/bytes.h"
@@ -53,18 +54,6 @@ struct StatusAnswer {
   std::int64_t at_us = 0;
 };
 
-// A part that was gone, and when it served again.
-struct Absence {
-  std::string part;
-  std::int64_t gone_us = 0;
-  std::optional<std::int64_t> back_us;
-  std::optional<std::int64_t> returns_within_us;  // the file's objective
-  std::string stays_away;                         // why whoever keeps it does not start it again
-};
-
-// That it was back too late, or will not be started again, as of `end_us`; otherwise nothing.
-[[nodiscard]] std::optional<judge::Finding> overdue(const Absence& absence, std::int64_t end_us);
-
 struct Fault {
   std::optional<judge::Finding> unproven;  // nothing: injected, with its proof
   std::int64_t at_us = 0;
@@ -94,7 +83,7 @@ struct Payments {
   std::vector<Order> orders;
   std::vector<Attempt> attempts;
   std::vector<StatusAnswer> statuses;  // in the order of their times
-  std::vector<Absence> absences;
+  std::vector<judge::Absence> absences;
   std::vector<Fault> faults;
   Chain chain;
   std::int64_t end_us = 0;              // when the chain was exported

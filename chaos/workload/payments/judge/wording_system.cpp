@@ -1,4 +1,4 @@
-// Templates for the findings about a user's own system. See wording.h.
+// Templates for the findings about payments by a user's own service. See wording.h.
 #include "chaos/judge/wording.h"
 
 namespace roulette::chaos::workload::payments {
@@ -31,11 +31,6 @@ std::span<const judge::Wording> system_wording() {
        "{causes}",
        "Pay the amount that was ordered. If the fee is taken from it, set "
        "payment.fee_from_amount_sat."},
-      {"not-back-in-time",
-       "not-back-in-time: {part}[ recovered after {back_ms} ms][ had not recovered after {away_ms} "
-       "ms][; its objective is {objective_ms} ms][; {stays_away}]",
-       "Restart it automatically (systemd: Restart=always; a container: --restart always), read "
-       "its log to see what delays its start, or set a longer returns_within_ms."},
       {"output", "{sat} sat in {txid}:{vout} (block {height}, {block})"},
 
       // ---- orders
@@ -81,8 +76,6 @@ std::span<const judge::Wording> system_wording() {
       {"nothing-accepted", "the service accepted no request: {causes}",
        "Check the request in the experiment file, and that `accepted` lists the service's success "
        "statuses."},
-      {"answers-with-status", "HTTP {status}, {count#time}[: \"{error}\"]"},
-      {"no-answers", "no response, {count#time}[: {error}]"},
       {"nothing-paid", "no payment reached this chain",
        "Check that the service pays through the node at chain.rpc and that its wallet has coins."},
       {"nothing-paid-after-fault",
@@ -110,57 +103,27 @@ std::span<const judge::Wording> system_wording() {
        "{paid_within_ms} ms (paid_within_s)",
        "Run the experiment again and let it finish."},
 
-      // ---- faults and parts
+      // ---- faults
       {"no-fault-injected", "no fault was injected",
        "Add a fault under `faults` in the experiment file."},
       {"fault-did-not-happen", "{signal} to {victim} at {point} did not happen: {causes}"},
       {"reason-recorded", "{why}"},
       {"reason-not-recorded", "no reason is recorded"},
-      {"point-never-occurred", "{point} never occurred[; these points did: {observed}]",
-       "Use one of the points that occurred, or point the service at the tap's `listen` address."},
-      {"point-too-rare",
-       "{point} occurred {count#time} in the run; fault {fault} waited for occurrence "
-       "{occurrence}, counted from its start",
-       "Use a longer `duration_s` or a smaller `occurrence`."},
-      {"cell-not-separated",
-       "no new operation succeeded between the end of fault {fault} and the next fault or the end "
-       "of the run",
-       "Read the service's log to see why it did not work after that fault."},
-      {"victim-not-paused", "its target did not pause and resume"},
-      {"victim-not-gone", "its target was not seen to exit"},
-      {"victim-gone-before", "its target exited before the signal was sent"},
-      {"moment-not-logged", "the tool's log does not show that it was {moment} at that time"},
-      {"loss-not-recorded", "its tap has no record of the loss"},
-      {"message-not-recorded", "no tap recorded the message that triggered it"},
-      {"hit-other-instance",
-       "the message came from another instance of the same program[, {sender}], which was not hit",
-       "Write `target: sender`, or `other_instance: true` if this is intended."},
-      {"sender-unknown", "it is not known whether the target sent the message",
-       "List every instance of the service under `parts`, and write `target: sender`."},
-      {"part-not-back", "the fault on {part} was not over after {away_ms} ms",
-       "A part did not recover, or a message was still delayed when the run ended. Read the part's "
-       "log; set returns_within_ms to make a slow recovery a failure."},
-      {"return-not-shown",
-       "{part} has no `http` or `command` readiness probe, and no request succeeded within its "
-       "objective of {objective_ms} ms[; the first one succeeded after {accepted_ms} ms]",
-       "Give the part `ready: {http: URL}` or `ready: {command: [...]}`."},
 
-      // ---- the run
-      {"run-not-ended", "events.ndjson ends before the run did"},
-      {"schedule-not-recorded", "no record says which schedule was followed"},
-      {"terms-differ", "the terms in {file} do not match the experiment"},
-      {"part-not-described", "{file} does not identify the process of {part}"},
-      {"tap-not-described", "{file} lacks the addresses of the tap {tap}"},
+      // ---- nonces
+      {"transaction-nonce-reused",
+       "input {input} and input {first_input} ({first}) have different signatures with the same "
+       "nonce {nonce}. Under one key, or related keys, that reveals the private key",
+       "Replace the wallet's keys. Never restore nonces or the state of a random generator from "
+       "disk; derive each nonce from the key and the message (RFC 6979, BIP 340)."},
+      {"schnorr-nonces-not-observable",
+       "no nonce repeats, but some signatures are Schnorr. If FROST or MuSig2 made them, a "
+       "member's "
+       "nonce reuse is not observable"},
+      {"transactions-unread",
+       "the nonces of {count#broadcast} at a tap were not compared: too large or malformed"},
 
       // ---- limits of a verdict
-      {"faults-not-injected", "these optional faults were not injected: {faults}",
-       "`why_not` in faults.ndjson has the reason for each."},
-      {"connections-not-affected",
-       "a network fault did not affect its victims' connections with {addresses}, because no "
-       "part runs there"},
-      {"crash-not-tested",
-       "the pods of {parts} were stopped gracefully and never crashed: use `signal: SIGKILL` to "
-       "test a crash"},
       {"retries-not-observed",
        "later retries were not observed: without `status` the run cannot tell whether the service "
        "still has open orders",

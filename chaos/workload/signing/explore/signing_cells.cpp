@@ -9,14 +9,13 @@
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/kind_table.h"
+#include "chaos/workload/signing/probes.h"
 #include "chaos/workload/signing/signing_plan.h"
 
 namespace roulette::chaos::workload::signing {
 namespace {
 
 using experiment::ExploreScope;
-using experiment::kRejoinProbe;
-using experiment::kThresholdProbe;
 using explore::CellDraft;
 using explore::CellRule;
 using explore::PlanContext;
@@ -24,18 +23,18 @@ using explore::Situation;
 using explore::Topology;
 
 // Probes take down other members than the one that they are about, so all must be in scope.
-bool can_probe(const QuorumPlan& quorum, const Topology& topology) {
+bool can_probe(const experiment::QuorumPlan& quorum, const Topology& topology) {
   return std::ranges::all_of(quorum.parts,
                              [&](const std::string& part) { return topology.takes_signals(part); });
 }
 
-bool can_probe_rejoin(const QuorumPlan& quorum, const ExploreScope& scope,
+bool can_probe_rejoin(const experiment::QuorumPlan& quorum, const ExploreScope& scope,
                       const Topology& topology) {
   return quorum.parts.size() > quorum.threshold && scope.allows(kRejoinProbe) &&
          explore::allows_crash(scope) && can_probe(quorum, topology);
 }
 
-bool can_probe_threshold(const QuorumPlan& quorum, const Topology& topology) {
+bool can_probe_threshold(const experiment::QuorumPlan& quorum, const Topology& topology) {
   return quorum.threshold > 1 && can_probe(quorum, topology);
 }
 
@@ -59,7 +58,8 @@ std::vector<explore::ExploredKind> probe_kinds(const SigningPlan& plan) {
           {kThresholdProbe, {explore::Site::Workload}, threshold_cell}};
 }
 
-std::vector<std::string> probes_not_planned(const QuorumPlan& quorum, const PlanContext& context) {
+std::vector<std::string> probes_not_planned(const experiment::QuorumPlan& quorum,
+                                            const PlanContext& context) {
   const auto is_in_scope = [&](const std::string& part) { return context.scope.hits(part); };
   if (!std::ranges::all_of(quorum.parts, is_in_scope))
     return {"probes: `explore.parts` does not list every member"};
@@ -71,7 +71,7 @@ std::vector<std::string> probes_not_planned(const QuorumPlan& quorum, const Plan
       "`explore: {also: [threshold-enforced]}`"};
 }
 
-std::vector<explore::RequiredKind> required_probes(const QuorumPlan& quorum,
+std::vector<explore::RequiredKind> required_probes(const experiment::QuorumPlan& quorum,
                                                    const ExploreScope& scope,
                                                    const Topology& topology) {
   std::vector<explore::RequiredKind> out;
@@ -91,20 +91,20 @@ std::map<std::string, std::string> members_of_taps(experiment::SystemPlan system
 }
 
 explore::Quorum quorum_of(const experiment::SystemPlan& system) {
-  const QuorumPlan& quorum = system.signing->quorum;
+  const experiment::QuorumPlan& quorum = signing_plan(system).quorum;
   const auto probe = [quorum](const PlanContext& context,
                               const std::string& member) -> std::optional<CellRule> {
     if (!can_probe_rejoin(quorum, context.scope, context.topology)) return std::nullopt;
     return CellRule{.form = explore::RuleForm::Probe, .kind = kRejoinProbe, .member = member};
   };
   return {quorum.parts, quorum.parts.size() > quorum.threshold,
-          system.signing->objectives.outage_ms, members_of_taps(system), probe};
+          signing_plan(system).objectives.outage_ms, members_of_taps(system), probe};
 }
 
 }  // namespace
 
 explore::WorkloadCells signing_cells(const experiment::Experiment& explored) {
-  const SigningPlan& plan = *explored.system->signing;
+  const SigningPlan& plan = signing_plan(*explored.system);
   explore::WorkloadCells out;
   out.kinds = probe_kinds(plan);
   out.recognises_repeats = true;

@@ -15,22 +15,12 @@ namespace {
 
 void parts_return(SigningJudgement& judged, judge::Findings& findings) {
   const SigningHistory& history = judged.history;
-  for (const payments::Absence& absence : judge::absences_of(history)) {
-    findings.checked();
-    const std::int64_t back_us = absence.back_us.value_or(history.end_us);
-    if (const auto late = payments::overdue(absence, history.end_us)) {
-      judged.violated(findings,
-                      {*late, absence.part, "not back in time", {}, {absence.gone_us, back_us}});
-    } else if (!absence.back_us) {
-      findings.inconclusive(
-          {"part-not-back",
-           {{"part", absence.part}, {"away_ms", (back_us - absence.gone_us) / 1000}}});
-    }
-  }
   const auto signed_from = [&](std::int64_t t_us) { return history.next_signature_us(t_us); };
-  for (const judge::Finding& doubt : judge::return_doubts(history, signed_from))
-    findings.inconclusive(doubt);
-  if (judge::absences_of(history).empty()) findings.not_exercised({"no-part-restarted"});
+  const auto on_late = [&](const judge::Absence& absence, const judge::Finding& late) {
+    const judge::Interval away{absence.gone_us, absence.back_us.value_or(history.end_us)};
+    judged.violated(findings, {late, absence.part, "not back in time", {}, away});
+  };
+  judge::check_returns(history, history.end_us, signed_from, on_late, findings);
   judge::note_return_objectives(history, judged.out.verdict);
 }
 
@@ -58,7 +48,8 @@ std::vector<std::string> required_invariants(const experiment::Experiment& exper
     if (!optional && !rule.probe.empty() && std::ranges::count(out, rule.probe) == 0)
       out.push_back(rule.probe);
   }
-  if (experiment.system->signing->conflicting_slots) out.emplace_back("one-signature-per-slot");
+  if (signing_plan(*experiment.system).conflicting_slots)
+    out.emplace_back("one-signature-per-slot");
   return out;
 }
 
@@ -72,13 +63,8 @@ void apply_rules(SigningJudgement& judged) {
     rule.check(judged, findings);
     const judge::InvariantResult& result = verdict.invariants.emplace_back(findings.result());
     if (result.status == judge::InvariantStatus::Fail) harms.emplace_back(rule.harm);
-    if (result.status != judge::InvariantStatus::Inconclusive ||
-        std::ranges::count(required, rule.id) > 0)
-      continue;
-    judge::Finding open("required-inconclusive");
-    open.invariant = rule.id;
-    open.causes = result.notes;
-    judged.out.doubt(judge::Topic::Invariants, std::move(open));
+    if (std::ranges::count(required, rule.id) == 0)
+      judge::doubt_if_inconclusive(result, judged.out);
   }
   if (!harms.empty()) verdict.harm = "The signer " + joined(harms, "; it ");
 }
@@ -139,7 +125,6 @@ void leave_open(const SigningHistory& history, const judge::Source& damaged,
 
 void check_signing(const SigningHistory& history, judge::Assessment& out) {
   judge::Verdict& verdict = out.verdict;
-  verdict.coverage.chain.used = false;
   verdict.coverage.points_observed = judge::observed_points(history);
   out.recovery_measured = true;
   const auto damaged = std::ranges::find(history.sources, false, &judge::Source::whole);
@@ -147,11 +132,8 @@ void check_signing(const SigningHistory& history, judge::Assessment& out) {
   SigningJudgement judged{history, out, quorum_timeline(history), signing_outages(history)};
   count_digests(judged);
   apply_rules(judged);
-  for (const judge::Finding& doubt : judge::point_doubts(history))
-    out.doubt(judge::Topic::Faults, doubt);
   const auto signed_from = [&](std::int64_t t_us) { return history.next_signature_us(t_us); };
-  if (const auto doubt = judge::separation_doubt(history, signed_from))
-    out.doubt(judge::Topic::Faults, *doubt);
+  judge::doubt_untested_faults(history, signed_from, out);
   check_latency_objective(judged);
   check_load(judged);
   note_unwatched_return(judged);

@@ -33,7 +33,7 @@ Json invariant_sentences() {
 }
 
 Json signing_words(const experiment::SystemPlan& system) {
-  const SigningPlan& plan = *system.signing;
+  const SigningPlan& plan = signing_plan(system);
   const std::size_t members = plan.quorum.parts.size();
   const std::string shape = members == 1 ? "A single signer"
                                          : "A " + std::to_string(plan.quorum.threshold) + "-of-" +
@@ -160,7 +160,7 @@ judge::Recoveries outages_of(const SigningHistory& history) {
 }  // namespace
 
 judge::Labels signing_labels(const experiment::SystemPlan& system) {
-  const SigningPlan& plan = *system.signing;
+  const SigningPlan& plan = signing_plan(system);
   judge::Labels out = judge::own_system_labels(
       system,
       {{"scheme", plan.scheme}, {"protocol", plan.protocol}, {"threshold", plan.quorum.threshold}});

@@ -151,10 +151,7 @@ std::optional<std::int64_t> SigningHistory::next_signature_us(std::int64_t from_
 
 void read_signing_run(const std::string& run_dir, SigningHistory& history) {
   SigningReader(history).read(run_dir, history);
-  judge::read_faults(run_dir, history);
-  judge::read_events(run_dir, history, history.events);
-  judge::read_taps(run_dir, history);
-  judge::read_part_records(run_dir, history);
+  judge::read_common_records(run_dir, history, history.events);
   verify_signatures(history);
   const auto terms = nlohmann::json::parse(experiment::terms_json(*history.experiment.system));
   history.endpoint_members = terms.value("endpoint_members", history.endpoint_members);

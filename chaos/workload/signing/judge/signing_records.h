@@ -71,7 +71,7 @@ struct SigningHistory : judge::RunRecords {
   std::int64_t end_us = 0;               // when the run stopped watching
 
   [[nodiscard]] const judge::Events& log() const override { return events; }
-  [[nodiscard]] const SigningPlan& plan() const { return *experiment.system->signing; }
+  [[nodiscard]] const SigningPlan& plan() const { return signing_plan(*experiment.system); }
   [[nodiscard]] std::int64_t outage_limit_us() const {
     return std::int64_t{plan().objectives.outage_ms} * 1000;
   }

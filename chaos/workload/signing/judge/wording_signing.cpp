@@ -25,11 +25,6 @@ std::span<const judge::Wording> signing_wording() {
        "different signature of digest {first_digest} ({first}). This can reveal the member's share",
        "Keep secret nonces in memory only, delete each one before its share is released, and never "
        "restore them from disk."},
-      {"transaction-nonce-reused",
-       "input {input} and input {first_input} ({first}) have different signatures with the same "
-       "nonce {nonce}. Under one key, or related keys, that reveals the private key",
-       "Replace the wallet's keys. Never restore nonces or the state of a random generator from "
-       "disk; derive each nonce from the key and the message (RFC 6979, BIP 340)."},
       {"signing-outage",
        "no new digest was signed for {outage_ms} ms although a quorum was up; the objective is "
        "{objective_ms} ms",
@@ -64,7 +59,6 @@ std::span<const judge::Wording> signing_wording() {
        "Check the request and `test_key` with `roulette run --dry-run`."},
       {"floor-signed", "floor: {count} digests were signed, and at least {wanted} are required",
        "Use a longer load (`duration_s`, --duration) or a higher `rate_per_s`."},
-      {"too-few-signatures", "fewer than two messages were signed, so no nonces could be compared"},
       {"ended-during-outage",
        "the run ended during an outage: the digests of the last {outage_ms} ms were never signed",
        "Use a longer load (`duration_s`, --duration), or inject the last fault earlier."},
@@ -132,23 +126,11 @@ std::span<const judge::Wording> signing_wording() {
        "no slot was requested before a member's kill and refused for another digest after it",
        "Use a longer load (`duration_s`, --duration), or inject the last fault earlier."},
 
-      {"probe-differs", "its record and the experiment file disagree on whether it is a probe"},
-      {"answers-of-driver", "the driver answered {count#time}[: \"{error}\"]"},
-      {"call-not-recorded",
-       "state/parts.ndjson does not show the system call that it was injected at"},
-      {"data-not-changed",
-       "state/parts.ndjson does not show that any file of the part was {recover}",
-       "Check `data.dir`, and inject the fault after the part has written to it."},
-
       // ---- not exercised
       {"nonces-not-observable",
        "not observable[ in {protocol}]: a member's nonce reuse does not show in the signatures. "
        "Use a driver that reports `commitments`, or set `protocol` if the group is not FROST or "
        "MuSig2"},
-      {"schnorr-nonces-not-observable",
-       "no nonce repeats, but some signatures are Schnorr. If FROST or MuSig2 made them, a "
-       "member's "
-       "nonce reuse is not observable"},
       {"never-below-threshold",
        "the signer was never asked while too few members were running; add the fault "
        "`probe: threshold-enforced`"},
@@ -158,7 +140,6 @@ std::span<const judge::Wording> signing_wording() {
       {"slots-not-contested",
        "no conflicting requests were sent; use the `slot` placeholder and set "
        "`conflicting_slots: true`"},
-      {"no-part-restarted", "no fault took a part down that was meant to return"},
 
       // ---- limits of a verdict
       {"member-nonces-unseen",
@@ -194,8 +175,6 @@ std::span<const judge::Wording> signing_wording() {
        "tested"},
       {"return-not-watched",
        "no digest was requested and signed after {part} returned from fault {fault}"},
-      {"transactions-unread",
-       "the nonces of {count#broadcast} at a tap were not compared: too large or malformed"},
       {"digests-unsigned", "never signed: {count} of {of#digest}"},
       {"turns-skipped",
        "the load generator skipped {turns#request} as too late; each counts as unanswered"},

@@ -1,16 +1,22 @@
 // See late_payments.h.
-#include "chaos/evidence/canary/late_payments.h"
+#include "chaos/workload/payments/late_payments.h"
 
 #include <fstream>
 #include <map>
 
+#include "chaos/evidence/canary/chain.h"
 #include "chaos/record/growing_file.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/chain_facts.h"
 #include "common/runtime/durable_file.h"
 
-namespace roulette::chaos::evidence::canary {
+namespace roulette::chaos::workload::payments {
 namespace {
+
+namespace fs = std::filesystem;
+using evidence::canary::kBundles;
+using evidence::canary::kOrders;
+using evidence::canary::kRuns;
 
 Status each_line(const fs::path& file, const std::function<Status(const std::string&)>& take) {
   std::ifstream in(file);
@@ -76,4 +82,4 @@ Status check_late_payments(const fs::path& root, std::uint64_t segment, const fs
   return passed ? remember_orders(run / "history.ndjson", kOrders.path(root, segment)) : Status{};
 }
 
-}  // namespace roulette::chaos::evidence::canary
+}  // namespace roulette::chaos::workload::payments

@@ -1,18 +1,21 @@
-// Finds a payment for an order of an earlier segment, which no single run's judge can see.
+// Finds a payment for an order of a canary's earlier segment, which no run's judge can see.
 //
 // Invariant: when a run passes, each of its orders is paid or has failed for good, and an order's
 // address is used for nothing else. So any later payment to such an address is wrong.
 #pragma once
 
-#include "chaos/evidence/canary/chain.h"
-#include "chaos/record/line_check.h"
+#include <cstdint>
+#include <filesystem>
 
-namespace roulette::chaos::evidence::canary {
+#include "chaos/record/line_check.h"
+#include "common/base/result.h"
+
+namespace roulette::chaos::workload::payments {
 
 // Compares the run's blocks with the remembered orders, and remembers its own if it `passed`. Does
 // nothing unless the run tested a user's payout service, whose chain outlasts it.
-[[nodiscard]] Status check_late_payments(const fs::path& root, std::uint64_t segment,
-                                         const fs::path& run, bool passed,
+[[nodiscard]] Status check_late_payments(const std::filesystem::path& root, std::uint64_t segment,
+                                         const std::filesystem::path& run, bool passed,
                                          const record::Raise& raise);
 
-}  // namespace roulette::chaos::evidence::canary
+}  // namespace roulette::chaos::workload::payments

@@ -1,0 +1,89 @@
+// See workload_kind.h.
+#include "chaos/experiment/workload_kind.h"
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/experiment/common_system.schema.json.h"
+#include "chaos/experiment/registry.h"
+#include "common/base/strings.h"
+
+namespace roulette::chaos::experiment {
+namespace {
+
+using nlohmann::json;
+using NamedKinds = std::vector<std::pair<std::string, const WorkloadKind*>>;
+
+// A fragment only adds, so it cannot change what a key of the common part means.
+void merge_fragment(const json& fragment, json& schema) {
+  if (schema.is_null()) {
+    schema = fragment;
+    return;
+  }
+  ROULETTE_ASSERT(fragment.is_structured() && fragment.type() == schema.type());
+  for (const auto& [name, value] : fragment.items()) {
+    if (fragment.is_array())
+      schema.push_back(value);
+    else
+      merge_fragment(value, schema[name]);
+  }
+}
+
+NamedKinds workloads_in(const json& system) {
+  NamedKinds out = registry().all<WorkloadKind>();
+  std::erase_if(out, [&](const auto& named) { return !system.contains(named.first); });
+  return out;
+}
+
+}  // namespace
+
+const ClientPlan& SystemWorkload::client_plan() const {
+  static const ClientPlan kNoRequest;
+  return kNoRequest;
+}
+
+std::optional<PlanDefect> SystemWorkload::plan_defect(const SystemPlan& /*system*/) const {
+  return client_defect(client_plan(), "/" + key);
+}
+
+std::optional<PlanDefect> SystemWorkload::requests_defect() const {
+  return client_sending_defect(client_plan(), "/" + key);
+}
+
+json system_schema() {
+  json schema = json::parse(embedded::kCommonSystemSchema);
+  for (const auto& [key, kind] : registry().all<WorkloadKind>())
+    merge_fragment(json::parse(kind->schema), schema);
+  return schema;
+}
+
+std::optional<PlanDefect> workload_keys_defect(const json& extension) {
+  const NamedKinds all = registry().all<WorkloadKind>();
+  const NamedKinds written = workloads_in(extension.at("system"));
+  if (written.size() != 1) {
+    const auto choice = [](const auto& named) {
+      return "`" + named.first + "` (a " + named.second->service + ")";
+    };
+    return PlanDefect{"/system", "write either " + joined(all, " or ", choice)};
+  }
+  if (const auto keys_defect = written.front().second->keys_defect) {
+    if (auto defect = keys_defect(extension)) return defect;
+  }
+  const auto chosen = read_workload_plan(extension.at("system"));
+  for (const auto& [key, kind] : all) {
+    if (key == chosen->key || kind->foreign_keys_defect == nullptr) continue;
+    if (auto defect = kind->foreign_keys_defect(extension, *chosen)) return defect;
+  }
+  return std::nullopt;
+}
+
+std::shared_ptr<const SystemWorkload> read_workload_plan(const json& system) {
+  const NamedKinds written = workloads_in(system);
+  ROULETTE_ASSERT(written.size() == 1);
+  const auto& [key, kind] = written.front();
+  const std::shared_ptr<SystemWorkload> plan = kind->read(system);
+  plan->key = key;
+  plan->kind = *kind;
+  return plan;
+}
+
+}  // namespace roulette::chaos::experiment

@@ -1,0 +1,15 @@
+// See workload_cells.h.
+#include "chaos/explore/workload_cells.h"
+
+#include "chaos/experiment/registry.h"
+#include "chaos/experiment/system_plan.h"
+
+namespace roulette::chaos::explore {
+
+WorkloadCells workload_cells(const experiment::Experiment& explored) {
+  const auto* explorer =
+      experiment::registry().find<WorkloadExplorer>(explored.system->workload->key);
+  return explorer != nullptr ? explorer->cells(explored) : WorkloadCells{};
+}
+
+}  // namespace roulette::chaos::explore

@@ -1,0 +1,286 @@
+// See request_checkers.h.
+#include "chaos/judge/request_checkers.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "chaos/judge/client_proof.h"
+#include "chaos/judge/own_system.h"
+#include "chaos/judge/record_reader.h"
+#include "common/base/strings.h"
+
+namespace roulette::chaos::judge {
+namespace {
+
+constexpr double kPromptSuccessMs = 1000;  // availability: a success within this time
+
+class RequestReader final : public ClientReader {
+ public:
+  RequestReader(RequestRecords& records, std::size_t payload_fields)
+      : records_(records), payload_fields_(payload_fields) {}
+
+ private:
+  void take_key(Fields& /*fields*/, const std::string& /*key*/) override {}
+
+  void take_request(Fields& fields, const ClientRequest& sent) override {
+    RecordedRequest out{sent, fields.text_or_empty("purpose").empty(), {}};
+    out.values.resize(records_.fields.size());
+    for (std::size_t i = 0; i < payload_fields_; ++i)
+      out.values[i] = fields.text_or_empty(records_.fields[i].c_str());
+    if (!records_.requests.empty() && sent.invoked_us < records_.requests.back().invoked_us)
+      fields.fail("the requests are not in the order of time");
+    keep(fields, records_.requests, std::move(out));
+  }
+
+  ClientRequest& request(std::size_t number) override { return records_.requests[number]; }
+
+  void take_result(Fields& fields, std::size_t number) override {
+    RecordedRequest& out = records_.requests[number];
+    if (!out.accepted() && out.told != "refused" && out.told != "unknown")
+      fields.fail("field 'told' is not accepted, refused or unknown");
+    if (fields.integer("t_us") < out.invoked_us) fields.fail("the answer precedes its request");
+    for (std::size_t i = payload_fields_; i < records_.fields.size(); ++i)
+      out.values[i] = fields.text_or_empty(records_.fields[i].c_str());
+  }
+
+  // A request that was sent late needs no count, because its latency includes the delay.
+  bool take_other(Fields& fields, const std::string& type) override {
+    if (type == "skipped") records_.skipped_turns += fields.count("turns");
+    return type == "behind" || type == "skipped";
+  }
+
+  RequestRecords& records_;
+  std::size_t payload_fields_;
+};
+
+// All requests under one key.
+struct KeyedOperation {
+  const RecordedRequest* first = nullptr;
+  const RecordedRequest* success = nullptr;  // the one that was accepted first
+  bool refused = false;
+};
+using KeyedOperations = std::vector<KeyedOperation>;
+
+KeyedOperations keyed_operations(const RequestRecords& records) {
+  KeyedOperations out;
+  scratch::Index<scratch::Text, std::size_t> places;
+  for (const RecordedRequest& request : records.requests) {
+    const auto [place, is_new] = places.emplace(request.key, out.size());
+    if (is_new) out.push_back({&request});
+    KeyedOperation& one = out[place->second];
+    one.refused = one.refused || request.told == "refused";
+    if (request.accepted() &&
+        (one.success == nullptr || request.answered_us < one.success->answered_us))
+      one.success = &request;
+  }
+  return out;
+}
+
+// Only the load counts: a service that answers the workload's checks may still refuse all work.
+FirstSuccess first_accepted(const KeyedOperations& operations) {
+  std::vector<Interval> successes;
+  for (const KeyedOperation& one : operations) {
+    if (one.success != nullptr && one.first->of_load)
+      successes.push_back({one.first->invoked_us, one.success->answered_us});
+  }
+  return first_success_among(std::move(successes));
+}
+
+// From `settle` on, the run restores every part, also one that was to stay down.
+std::int64_t watched_until_us(const RequestRecords& records) {
+  const std::int64_t last_us = records.requests.empty() ? 0 : records.requests.back().answered_us;
+  return phases_of(records.events).settle.value_or(last_us);
+}
+
+// ---- checks ----
+
+Findings findings_of_complete(const RequestRecords& records, const std::string& id) {
+  Findings out(records, id);
+  for (std::size_t i = 0; i < records.sources.size(); ++i) out.need(static_cast<std::uint16_t>(i));
+  return out;
+}
+
+void check_parts_return(const RequestRecords& records, const FirstSuccess& first_success,
+                        Assessment& out) {
+  Findings findings = findings_of_complete(records, "parts-return");
+  const auto on_late = [&](const Absence&, const Finding& late) { findings.violation(late); };
+  if (findings.usable())
+    check_returns(records, watched_until_us(records), first_success, on_late, findings);
+  doubt_if_inconclusive(out.verdict.invariants.emplace_back(findings.result()), out);
+  note_return_objectives(records, out.verdict);
+}
+
+// A system that never worked again could pass by what it did before. A sequence has its own rule.
+void require_success_after_faults(const RequestRecords& records, const FirstSuccess& first_success,
+                                  Assessment& out) {
+  if (records.experiment.sequence) return;
+  for (const FaultRecord& fault : records.faults) {
+    if (fault.fired && !first_success(fault.ready_us.value_or(fault.sent_us)))
+      return out.doubt(Topic::Faults, {"cell-not-separated", {{"fault", fault.fault_id}}});
+  }
+}
+
+// ---- figures ----
+
+// An operation that was refused has no latency. One without a result counts until the end.
+std::vector<Wait> load_waits(const RequestRecords& records, const KeyedOperations& operations) {
+  const std::int64_t end_us = watched_until_us(records);
+  std::vector<Wait> out;
+  for (const auto& [first, success, refused] : operations) {
+    if (!first->of_load) continue;
+    if (success != nullptr)
+      out.push_back({first->intended_us, success->answered_us, false});
+    else if (!refused)
+      out.push_back({first->intended_us, std::max(first->intended_us, end_us), true});
+  }
+  return out;
+}
+
+bool is_prompt_success(const Wait& wait) {
+  return !wait.unanswered && wait.ms() <= kPromptSuccessMs;
+}
+
+void measure_load(const RequestRecords& records, const KeyedOperations& operations,
+                  Assessment& out) {
+  Verdict& verdict = out.verdict;
+  for (const auto& [first, success, refused] : operations) {
+    if (!first->of_load) continue;
+    ++verdict.load_requested;
+    if (success != nullptr)
+      ++verdict.load_acknowledged;
+    else
+      ++(refused ? verdict.load_rejected : verdict.load_indeterminate);
+  }
+  verdict.load_settled = verdict.load_acknowledged;
+  out.outcome = counted(verdict.load_requested, verdict.labels.operation) + ": " +
+                std::to_string(verdict.load_acknowledged) + " accepted";
+  const std::vector<Wait> waits = load_waits(records, operations);
+  const PhaseSamples samples = samples_by_phase(records.events, waits);
+  verdict.withdrawal_undisturbed = quantiles_of(samples.undisturbed);
+  verdict.withdrawal_disturbed = quantiles_of(samples.disturbed);
+  if (records.skipped_turns > 0)
+    verdict.coverage.limits.push_back(
+        Finding("turns-not-sent", {{"turns", records.skipped_turns}}));
+  if (verdict.load_requested == 0) return;
+  verdict.availability =
+      static_cast<double>(std::ranges::count_if(waits, is_prompt_success)) /
+      (static_cast<double>(verdict.load_requested) + static_cast<double>(records.skipped_turns));
+}
+
+void note_outages(const RequestRecords& records, Verdict& verdict) {
+  for (const FaultRecord& fault : records.faults) {
+    if (!fault.fired) continue;
+    Outage outage{fault.fault_id, fault.victim, std::nullopt,
+                  fault.ready_us && return_is_proven(records, fault), std::nullopt};
+    if (fault.ready_us) outage.returned_ms = (*fault.ready_us - fault.sent_us) / 1000;
+    verdict.outages.push_back(std::move(outage));
+  }
+}
+
+void check_request_run(const RequestRecords& records, const RequestRules& rules, Assessment& out) {
+  for (const RequestInvariant& invariant : rules.invariants) {
+    Findings findings = findings_of_complete(records, invariant.id);
+    if (findings.usable()) invariant.check(records, findings);
+    out.verdict.invariants.push_back(findings.result());
+  }
+  const KeyedOperations operations = keyed_operations(records);
+  const FirstSuccess first_success = first_accepted(operations);
+  check_parts_return(records, first_success, out);
+  doubt_untested_faults(records, first_success, out);
+  require_success_after_faults(records, first_success, out);
+  measure_load(records, operations, out);
+  note_outages(records, out.verdict);
+  out.verdict.coverage.points_observed = observed_points(records);
+  out.watched_until_us = watched_until_us(records);
+}
+
+// ---- displays ----
+
+UnknownOutcome unknown_outcome_of(const KeyedOperation& one) {
+  const RecordedRequest& first = *one.first;
+  UnknownOutcome out{first.key, first.coordinator, first.invoked_us, first.at,
+                     first.answered ? std::optional(first.status) : std::nullopt};
+  if (one.success == nullptr) return out;
+  out.resolved_us = one.success->answered_us;
+  out.resolved_at = one.success->answer_at;
+  out.resolved_by = one.success->intent;
+  out.state = "accepted";
+  return out;
+}
+
+Rows<std::vector<std::string>> table_of_requests(const RequestRecords& records) {
+  return [&records](const std::function<void(const std::vector<std::string>&)>& take) {
+    std::vector<std::string> row{"op",         "intent",   "key",     "endpoint", "intended_us",
+                                 "invoked_us", "ended_us", "outcome", "status",   "problem"};
+    row.insert(row.end(), records.fields.begin(), records.fields.end());
+    take(row);
+    for (const RecordedRequest& one : records.requests) {
+      row = {std::to_string(one.op),
+             one.intent,
+             one.key,
+             one.coordinator,
+             std::to_string(one.intended_us),
+             std::to_string(one.invoked_us),
+             std::to_string(one.answered_us),
+             one.answered ? one.told.str() : "no_answer",
+             one.answered ? std::to_string(one.status) : "",
+             one.problem};
+      for (const scratch::Text value : one.values) row.push_back(value.str());
+      take(row);
+    }
+  };
+}
+
+void describe_request_run(const RequestRecords& records, Details& details) {
+  const KeyedOperations operations = keyed_operations(records);
+  details.waits = load_waits(records, operations);
+  details.latencies = samples_by_phase(records.events, details.waits);
+  for (const Wait& wait : details.waits)
+    details.prompt.push_back({wait.start_us, is_prompt_success(wait) ? 1.0 : 0.0});
+  std::vector<const ClientRequest*> successes;
+  for (const KeyedOperation& one : operations) {
+    if (one.success != nullptr) successes.push_back(one.success);
+    if (!one.first->answered || one.first->told == "unknown")
+      details.unknown.push_back(unknown_outcome_of(one));
+  }
+  details.requests = table_of_requests(records);
+  details.outages = recoveries(records);
+  details.members_up = parts_up(records);
+  describe_lanes(records, "success", successes, details);
+}
+
+}  // namespace
+
+scratch::Text RequestRecords::value(const RecordedRequest& request, std::string_view field) const {
+  const auto found = std::ranges::find(fields, field);
+  ROULETTE_ASSERT(found != fields.end());
+  return request.values[static_cast<std::size_t>(found - fields.begin())];
+}
+
+CheckerList request_checkers(const experiment::Experiment& experiment, const RequestRules& rules) {
+  ROULETTE_ASSERT(!rules.invariants.empty());
+  const auto records = std::make_shared<RequestRecords>();
+  records->experiment = experiment;
+  records->fields = rules.payload_fields;
+  for (const std::string& field : rules.result_fields) records->fields.push_back(field);
+  const auto read = [records, count = rules.payload_fields.size()](const std::string& run_dir) {
+    RequestReader(*records, count).read(run_dir, *records);
+    read_common_records(run_dir, *records, records->events);
+  };
+  CheckerList list = own_system_list(
+      records,
+      {read, [records, rules](Assessment& out) { check_request_run(*records, rules, out); },
+       [records](Details& details) { describe_request_run(*records, details); }});
+  prove_client_faults(list, records->requests);
+  ReportWords words{rules.description, rules.not_claimed, {}};
+  for (const RequestInvariant& invariant : rules.invariants) {
+    list.required.push_back(invariant.id);
+    words.invariants[invariant.id] = invariant.sentence;
+  }
+  list.labels = plain_labels(*experiment.system, words);
+  return list;
+}
+
+}  // namespace roulette::chaos::judge

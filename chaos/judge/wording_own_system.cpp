@@ -1,0 +1,82 @@
+// Templates for the findings about a user's own system, whatever its workload. See wording.h.
+#include "chaos/judge/wording.h"
+
+namespace roulette::chaos::judge {
+
+std::span<const Wording> own_system_wording() {
+  static constexpr Wording kTable[] = {
+      // ---- the load
+      {"answers-with-status", "HTTP {status}, {count#time}[: \"{error}\"]"},
+      {"no-answers", "no response, {count#time}[: {error}]"},
+      {"answers-of-driver", "the driver answered {count#time}[: \"{error}\"]"},
+      {"floor-completed", "floor: {count#completed operation}, at least {wanted} required",
+       "Use a longer load (`duration_s`, --duration) or a higher `rate_per_s`."},
+
+      // ---- faults
+      {"point-never-occurred", "{point} never occurred[; these points did: {observed}]",
+       "Use one of the points that occurred, or point the service at the tap's `listen` address."},
+      {"point-too-rare",
+       "{point} occurred {count#time} in the run; fault {fault} waited for occurrence "
+       "{occurrence}, counted from its start",
+       "Use a longer `duration_s` or a smaller `occurrence`."},
+      {"cell-not-separated",
+       "no new operation succeeded between the end of fault {fault} and the next fault or the end "
+       "of the run",
+       "Read the service's log to see why it did not work after that fault."},
+      {"victim-not-paused", "its target did not pause and resume"},
+      {"victim-not-gone", "its target was not seen to exit"},
+      {"victim-gone-before", "its target exited before the signal was sent"},
+      {"moment-not-logged", "the tool's log does not show that it was {moment} at that time"},
+      {"loss-not-recorded", "its tap has no record of the loss"},
+      {"message-not-recorded", "no tap recorded the message that triggered it"},
+      {"hit-other-instance",
+       "the message came from another instance of the same program[, {sender}], which was not hit",
+       "Write `target: sender`, or `other_instance: true` if this is intended."},
+      {"sender-unknown", "it is not known whether the target sent the message",
+       "List every instance of the service under `parts`, and write `target: sender`."},
+      {"probe-differs", "its record and the experiment file disagree on whether it is a probe"},
+      {"call-not-recorded",
+       "state/parts.ndjson does not show the system call that it was injected at"},
+      {"data-not-changed",
+       "state/parts.ndjson does not show that any file of the part was {recover}",
+       "Check `data.dir`, and inject the fault after the part has written to it."},
+
+      // ---- the return of parts
+      {"not-back-in-time",
+       "not-back-in-time: {part}[ recovered after {back_ms} ms][ had not recovered after {away_ms} "
+       "ms][; its objective is {objective_ms} ms][; {stays_away}]",
+       "Restart it automatically (systemd: Restart=always; a container: --restart always), read "
+       "its log to see what delays its start, or set a longer returns_within_ms."},
+      {"part-not-back", "the fault on {part} was not over after {away_ms} ms",
+       "A part did not recover, or a message was still delayed when the run ended. Read the part's "
+       "log; set returns_within_ms to make a slow recovery a failure."},
+      {"return-not-shown",
+       "{part} has no `http` or `command` readiness probe, and no request succeeded within its "
+       "objective of {objective_ms} ms[; the first one succeeded after {accepted_ms} ms]",
+       "Give the part `ready: {http: URL}` or `ready: {command: [...]}`."},
+      {"no-part-restarted", "no fault took a part down that was meant to return"},
+
+      // ---- the run
+      {"run-not-ended", "events.ndjson ends before the run did"},
+      {"schedule-not-recorded", "no record says which schedule was followed"},
+      {"terms-differ", "the terms in {file} do not match the experiment"},
+      {"part-not-described", "{file} does not identify the process of {part}"},
+      {"tap-not-described", "{file} lacks the addresses of the tap {tap}"},
+
+      // ---- limits of a verdict
+      {"faults-not-injected", "these optional faults were not injected: {faults}",
+       "`why_not` in faults.ndjson has the reason for each."},
+      {"connections-not-affected",
+       "a network fault did not affect its victims' connections with {addresses}, because no "
+       "part runs there"},
+      {"crash-not-tested",
+       "the pods of {parts} were stopped gracefully and never crashed: use `signal: SIGKILL` to "
+       "test a crash"},
+      {"turns-not-sent",
+       "the load generator skipped {turns#request} as too late; the latencies do not include them"},
+      {"too-few-signatures", "fewer than two messages were signed, so no nonces could be compared"},
+  };
+  return kTable;
+}
+
+}  // namespace roulette::chaos::judge

@@ -1,0 +1,26 @@
+// See plug_in.h.
+#include "chaos/workload/payments/plug_in.h"
+
+#include "chaos/engine/workload_runner.h"
+#include "chaos/evidence/canary/segment_check.h"
+#include "chaos/judge/run_judge.h"
+#include "chaos/workload/payments/explore/payment_cells.h"
+#include "chaos/workload/payments/judge/system_records.h"
+#include "chaos/workload/payments/late_payments.h"
+#include "chaos/workload/payments/payment_plan.h"
+#include "chaos/workload/payments/system_payments.h"
+
+namespace roulette::chaos::workload::payments {
+
+void register_payments(experiment::Registry& registry) {
+  const std::string key = "payment";
+  registry.add(key, payment_kind());
+  registry.add(key, judge::RunJudge{system_checkers, system_wording()});
+  registry.add(key, engine::WorkloadRunner{.make = make_system_payments,
+                                           .checks = payout_checks(),
+                                           .violation_alarm = "wrong-payment"});
+  registry.add(key, explore::WorkloadExplorer{payment_cells});
+  registry.add(key, evidence::canary::SegmentCheck{check_late_payments});
+}
+
+}  // namespace roulette::chaos::workload::payments

@@ -1,2 +1,0 @@
-# What an exploration knows about signing.
-chaos_module(signing_cells.cpp)

@@ -1,0 +1,33 @@
+// See plug_in.h.
+#include "chaos/workload/signing/plug_in.h"
+
+#include "chaos/engine/workload_runner.h"
+#include "chaos/judge/run_judge.h"
+#include "chaos/workload/signing/explore/signing_cells.h"
+#include "chaos/workload/signing/judge/signing_records.h"
+#include "chaos/workload/signing/probes.h"
+#include "chaos/workload/signing/signing_plan.h"
+#include "chaos/workload/signing/signing_watch.h"
+#include "chaos/workload/signing/system_signing.h"
+
+namespace roulette::chaos::workload::signing {
+namespace {
+
+record::LineCheck signing_history_check(const experiment::SystemPlan& system) {
+  return signing_check(test_key_of(signing_plan(system)).value());
+}
+
+}  // namespace
+
+void register_signing(experiment::Registry& registry) {
+  registry.add(kSigningKey, signing_kind());
+  registry.add(kSigningKey, judge::RunJudge{signing_checkers, signing_wording()});
+  registry.add(kSigningKey, engine::WorkloadRunner{.make = make_system_signing,
+                                                   .tries_first_operation = true,
+                                                   .history_check = signing_history_check});
+  registry.add(kSigningKey, explore::WorkloadExplorer{signing_cells});
+  registry.add(kThresholdProbe, threshold_probe_kind());
+  registry.add(kRejoinProbe, rejoin_probe_kind());
+}
+
+}  // namespace roulette::chaos::workload::signing

@@ -1,0 +1,153 @@
+// See probes.h.
+#include "chaos/workload/signing/probes.h"
+
+#include <algorithm>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/experiment/system_faults.h"
+#include "chaos/fault/fault_kind.h"
+#include "chaos/workload/signing/signing_plan.h"
+#include "common/base/strings.h"
+
+namespace roulette::chaos::workload::signing {
+namespace {
+
+using nlohmann::json;
+using Found = std::optional<PlanDefect>;
+using Names = std::vector<std::string>;
+
+// A probe outlasts the allowed outage, so a quorum that signs nothing during it has failed.
+constexpr std::uint32_t kProbeMarginMs = 1500;
+
+// The member behind every URL of the request, if there is one. A probe needs it to stay up.
+std::optional<std::string> entry_member(const experiment::SystemPlan& system) {
+  const experiment::ClientPlan& client = signing_plan(system).client;
+  if (client.driver || client.request.urls.empty()) return std::nullopt;
+  for (const experiment::PartPlan& part : system.parts) {
+    const auto is_its = [&](const std::string& url) {
+      return !part.ready.empty() &&
+             experiment::same_address(experiment::address_of_url(url), part.ready);
+    };
+    if (std::ranges::count(signing_plan(system).quorum.parts, part.name) > 0 &&
+        std::ranges::all_of(client.request.urls, is_its))
+      return part.name;
+  }
+  return std::nullopt;
+}
+
+// The members that are taken down so that `kept` remain: the entry member, then those from position
+// `first` on.
+Names all_but(const experiment::SystemPlan& system, std::size_t kept, std::size_t first) {
+  Names order = signing_plan(system).quorum.parts;
+  std::ranges::rotate(order, order.begin() + static_cast<std::ptrdiff_t>(first % order.size()));
+  const std::optional<std::string> entry = entry_member(system);
+  std::ranges::stable_partition(order, [&](const std::string& one) { return one == entry; });
+  return {order.begin() + static_cast<std::ptrdiff_t>(std::min(kept, order.size())), order.end()};
+}
+
+Names probe_victims(const json& object, const experiment::SystemPlan& system) {
+  const QuorumPlan& quorum = signing_plan(system).quorum;
+  if (object.at("probe") == kThresholdProbe) return all_but(system, quorum.threshold - 1, 0);
+  if (!object.contains("member")) return quorum.parts;
+  const auto member = std::ranges::find(quorum.parts, object.at("member").get<std::string>());
+  return all_but(system, quorum.threshold, static_cast<std::size_t>(member - quorum.parts.begin()));
+}
+
+void read_probe(const json& object, const experiment::SystemPlan& system,
+                experiment::FaultRule& rule) {
+  if (rule.target.parts.empty()) rule.target.parts = probe_victims(object, system);
+  // A supervisor may restart a killed member unseen. It leaves a paused one alone.
+  const bool supervised = std::ranges::any_of(system.parts, [&](const experiment::PartPlan& part) {
+    return part.command.empty() && std::ranges::count(rule.target.parts, part.name) > 0;
+  });
+  if (supervised && !object.contains("signal")) rule.fault = fault::Fault("SIGSTOP");
+  rule.recover = {
+      rule.fault->recoveries.front(),
+      object.value("hold_ms", signing_plan(system).objectives.outage_ms + kProbeMarginMs)};
+  rule.gives_delay = true;
+}
+
+Found probe_keys_defect(const json& object, const experiment::SystemPlan& system) {
+  for (const char* key : {"do", "recover", "other_instance", "among", "during_recovery"}) {
+    if (object.contains(key))
+      return PlanDefect{std::string("/") + key,
+                        std::string("a probe has no `") + key +
+                            "`: remove it; `hold_ms` says how long the members stay down"};
+  }
+  if (object.contains("trigger") && !object.at("trigger").contains("at_ms"))
+    return PlanDefect{"/trigger", "a probe starts at a time: write `trigger: {at_ms: N}`"};
+  if (const auto target = object.find("target");
+      target != object.end() && (!target->contains("parts") || target->size() > 1))
+    return PlanDefect{
+        "/target", "remove `target`, or list the members to take down: `target: {parts: [...]}`"};
+  if (!object.contains("member")) return std::nullopt;
+  if (object.at("probe") != kRejoinProbe || object.contains("target"))
+    return PlanDefect{"/member", "only `probe: member-rejoins` without `target` has a `member`"};
+  const std::string member = object.at("member");
+  if (std::ranges::count(signing_plan(system).quorum.parts, member) > 0) return std::nullopt;
+  return PlanDefect{"/member", "'" + member + "' is not listed under `quorum.parts`"};
+}
+
+Found probe_defect(const experiment::FaultRule& rule, const experiment::SystemPlan& system) {
+  const QuorumPlan& quorum = signing_plan(system).quorum;
+  const bool rejoin = rule.probe == kRejoinProbe;
+  const std::size_t needed = quorum.parts.size() - quorum.threshold + (rejoin ? 0 : 1);
+  if (needed == 0)
+    return PlanDefect{"/probe",
+                      "every signature needs all members, so each one shows that they have "
+                      "rejoined: remove this probe"};
+  if (!rejoin && quorum.threshold == 1)
+    return PlanDefect{"/probe",
+                      "with a threshold of 1, no member would be left to ask: remove this probe"};
+  for (const auto& victims : experiment::victim_sets(rule, system)) {
+    const bool are_members = std::ranges::all_of(
+        victims, [&](const std::string& one) { return std::ranges::count(quorum.parts, one) > 0; });
+    if (!are_members || victims.size() != needed)
+      return PlanDefect{"/target", "this probe must take down exactly " +
+                                       counted(needed, "member") + " of `quorum.parts`"};
+  }
+  if (rule.fault->effect != fault::FaultEffect::Kills &&
+      rule.fault->effect != fault::FaultEffect::Pauses)
+    return PlanDefect{"/signal", "a probe kills or pauses members: write SIGKILL or SIGSTOP"};
+  if (!rejoin || rule.recover.after_ms > signing_plan(system).objectives.outage_ms)
+    return std::nullopt;
+  return PlanDefect{"/hold_ms",
+                    "it must be longer than `objectives.outage_ms`, which is the time that the "
+                    "remaining members have to sign"};
+}
+
+std::vector<Names> rejoin_turns(const experiment::FaultRule& rule,
+                                const experiment::SystemPlan& system) {
+  const QuorumPlan& quorum = signing_plan(system).quorum;
+  if (rule.target.parts != quorum.parts) return {rule.target.parts};
+  std::vector<Names> out;
+  for (std::size_t first = 0; first < quorum.parts.size(); ++first) {
+    const auto spares_it = [&](const Names& victims) {
+      return std::ranges::count(victims, quorum.parts[first]) == 0;
+    };
+    if (std::ranges::none_of(out, spares_it))
+      out.push_back(all_but(system, quorum.threshold, first));
+  }
+  return out;
+}
+
+}  // namespace
+
+experiment::ProbeKind threshold_probe_kind() {
+  return {.workload = kSigningKey,
+          .below_threshold = true,
+          .keys_defect = probe_keys_defect,
+          .read = read_probe,
+          .defect = probe_defect};
+}
+
+experiment::ProbeKind rejoin_probe_kind() {
+  return {.workload = kSigningKey,
+          .keys_defect = probe_keys_defect,
+          .read = read_probe,
+          .defect = probe_defect,
+          .victim_sets = rejoin_turns};
+}
+
+}  // namespace roulette::chaos::workload::signing
