@@ -12,6 +12,8 @@
 #include "chaos/experiment/fault_rules.h"
 #include "chaos/experiment/system_faults.h"
 #include "chaos/fault/fault_kind.h"
+#include "chaos/record/event_lines.h"
+#include "chaos/record/run_files.h"
 
 namespace roulette::chaos::engine {
 namespace {
@@ -429,12 +431,9 @@ struct FaultEngine::State {
   }
 
   void note(const Instance& instance, const targets::Victim& victim, const std::string& moment) {
-    runtime::EventFields fields;
-    fields.add("fault_id", instance.plan.id)
-        .add("name", victim.name)
-        .add("point", instance.plan.point)
-        .add("moment", moment);
-    log.write("fault", fields);
+    record::write_event(
+        log, record::FaultEvent::kEvent,
+        record::FaultEvent{instance.plan.id, victim.name, instance.plan.point, moment});
   }
 
   Instance& add(const experiment::FaultInstance& plan) {
@@ -643,7 +642,7 @@ std::size_t FaultEngine::fired() const {
 }
 
 std::vector<std::string> FaultEngine::records() const {
-  std::vector<std::string> lines{R"({"format":"roulette-faults","version":1})"};
+  std::vector<std::string> lines{record::header_line(record::kFaultsRecord)};
   for (const Instance& instance : state_->instances) {
     for (std::string& line : record_lines(instance, state_->trigger_kind(instance)))
       lines.push_back(std::move(line));

@@ -132,8 +132,8 @@ void Run::watch_rules() {
   rules_->arm(folder_->loop().now());
 }
 
-void Run::phase(const std::string& name, const runtime::EventFields& fields) {
-  folder_->phase(name, fields);
+void Run::phase(const std::string& name, const record::PhaseEvent& event) {
+  folder_->phase(name, event);
   watcher_.phase(name, subject_->victims());
 }
 
@@ -148,9 +148,7 @@ void Run::interrupt(const std::string& why) {
 
 Status Run::start() {
   // Flags can override these two, and the live page redraws the schedule from them.
-  runtime::EventFields plan;
-  plan.add("seed", e_.seed).add("duration_s", std::uint64_t{e_.workload.duration_s});
-  phase("setup", plan);
+  phase("setup", {.seed = e_.seed, .duration_s = e_.workload.duration_s});
   faults_ = std::make_unique<FaultEngine>(folder_->loop(), folder_->log(), subject_->victims(),
                                           subject_->points(), e_, schedule_);
   subject_->watch(faults_.get(), faults_.get());
@@ -189,9 +187,9 @@ Error Run::abandoned(const Error& error, const std::string& context) {
   if (load_) load_->close();  // stopping the subject runs the loop, and nothing more may be sent
   subject_->abandon();
   // No verdict will say it.
-  runtime::EventFields why;
-  why.add("why", facts_.interrupted ? facts_.interruption : error.message);
-  folder_->log().write("not_started", why);
+  const std::string& why = facts_.interrupted ? facts_.interruption : error.message;
+  record::write_event(folder_->log(), record::NotStartedEvent::kEvent,
+                      record::NotStartedEvent{why});
   if (facts_.interrupted) return Error{ErrorKind::Preflight, facts_.interruption};
   if (error.kind == ErrorKind::Usage) return error;
   return Error{ErrorKind::Preflight,

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "chaos/engine/workload_runner.h"
+#include "chaos/record/event_lines.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::engine {
@@ -56,7 +57,7 @@ void RunAlarms::report(const std::string& kind, const std::string& text) {
   const Status made = runtime::create_folder_durably(file.parent_path());
   const auto log = made ? runtime::EventLog::open(file, {Role::Tool, 0}, {}) : made.error();
   if (!log) return watcher_.say("warning: the alarm was not logged: " + log.error().message);
-  (*log)->write("alarm", runtime::EventFields().add("kind", kind).add("why", text));
+  record::write_event(**log, record::AlarmEvent::kEvent, record::AlarmEvent{kind, text});
 }
 
 void RunAlarms::finish() {

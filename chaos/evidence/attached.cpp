@@ -264,7 +264,7 @@ constexpr std::array<Source, 3> kSources{
 
 Json shown_of(const Source& source, std::string_view text) {
   const Json read = parse_shallow<Json>(text);
-  if (!read.is_object()) throw Misfit{"not a JSON object"};
+  if (!read.is_object()) throw Misfit{why_not_an_object(text)};
   Json out{{"file", source.file}, {"sha256", to_hex(crypto::sha256(as_bytes(text)))}};
   out.update(source.shown(read));
   return out;

@@ -6,7 +6,6 @@
 #include <nlohmann/json.hpp>
 #include <simdjson.h>
 
-#include "chaos/base/text/shallow_json.h"
 #include "chaos/evidence/limits.h"
 #include "common/crypto/hash.h"
 
@@ -61,7 +60,7 @@ std::optional<std::string> process_of(simdjson::dom::parser& parser, const std::
   simdjson::dom::object fields;
   if (line.find("\\u") != std::string::npos ||
       parser.parse(line).get(fields) != simdjson::SUCCESS) {
-    const json event = parse_shallow<json>(line);
+    const json event = json::parse(line, nullptr, false);
     if (!event.contains("process") || !event["process"].is_string()) return std::nullopt;
     return event["process"].get<std::string>();
   }

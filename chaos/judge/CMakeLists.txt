@@ -5,4 +5,3 @@ chaos_module(client_proof.cpp client_record.cpp fault_proof.cpp finding.cpp find
   stated_verdict.cpp verdict.cpp verdict_json.cpp verdict_summary.cpp wording.cpp
   wording_own_system.cpp wording_run.cpp
   payments/payment_figures.cpp payments/payment_record.cpp)
-set_source_files_properties(record_reader.cpp PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O3>)

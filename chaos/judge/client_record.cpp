@@ -2,12 +2,14 @@
 #include "chaos/judge/client_record.h"
 
 #include "chaos/judge/record_reader.h"
+#include "chaos/record/history_lines.h"
 
 namespace roulette::chaos::judge {
 
 std::uint16_t ClientReader::read(const std::string& run_dir, RunRecords& records) {
-  const std::uint16_t index = read_records(run_dir, "history.ndjson", "roulette-history", records,
-                                           [this](Fields& fields) { take(fields); });
+  const std::uint16_t index =
+      read_records(run_dir, record::kHistoryRecord.path, record::kHistoryRecord.format, records,
+                   [this](Fields& fields) { take(fields); });
   Source& source = records.sources[index];
   if (!source.whole()) return index;
   if (!ended_) note_defect(source, 0, "the client never ended its record");
@@ -23,18 +25,21 @@ std::uint16_t ClientReader::read(const std::string& run_dir, RunRecords& records
 }
 
 void ClientReader::take(Fields& fields) {
-  const std::string type = fields.text("type");
+  const std::string type(record::history_type(fields));
   if (!fields.good()) return;
   if (ended_) return fields.fail("a line after the end of the record");
-  if (type == "end") return take_end(fields);
-  if (type == "key") return take_new_key(fields);
-  if (type == "invoke") return take_invoke(fields);
-  if (type == "answer" || type == "no_answer") return take_outcome(fields, type == "answer");
+  if (type == record::HistoryEndLine::kType) return take_end(fields);
+  if (type == record::KeyLine::kType) return take_new_key(fields);
+  if (type == record::InvokeLine::kType) return take_invoke(fields);
+  if (type == record::AnswerLine::kType) return take_outcome(fields, true);
+  if (type == record::NoAnswerLine::kType) return take_outcome(fields, false);
   if (!take_other(fields, type)) fields.fail("unknown type '" + type + "'");
 }
 
 void ClientReader::take_new_key(Fields& fields) {
-  const std::string key = fields.text("key");
+  record::KeyLine line;
+  fields.read_only(line, line.key);
+  const std::string key(line.key);
   if (!fields.good()) return;
   if (known_keys_.contains(key)) return fields.fail("key " + key + " was made before");
   take_key(fields, key);
@@ -42,15 +47,16 @@ void ClientReader::take_new_key(Fields& fields) {
 }
 
 void ClientReader::take_invoke(Fields& fields) {
+  const auto line = fields.read<record::InvokeLine>();
+  if (!fields.good()) return;
   ClientRequest sent;
   sent.at = fields.at();
-  sent.op = fields.count("op");
-  sent.invoked_us = fields.integer("t_us");
-  sent.intended_us = fields.integer("intended_us");
-  sent.key = fields.text("key");
-  sent.coordinator = fields.text("coordinator");
-  sent.intent = fields.text("intent");
-  if (!fields.good()) return;
+  sent.op = line.op;
+  sent.invoked_us = line.t_us;
+  sent.intended_us = line.intended_us;
+  sent.key = scratch::Text(line.key);
+  sent.coordinator = scratch::Text(line.endpoint);
+  sent.intent = scratch::Text(line.intent);
   static const std::set<std::string> kIntents{"new",      "retry", "duplicate",
                                               "conflict", "poll",  "resolve"};
   if (!kIntents.contains(sent.intent))
@@ -64,8 +70,7 @@ void ClientReader::take_invoke(Fields& fields) {
 }
 
 void ClientReader::take_outcome(Fields& fields, bool answered) {
-  const std::uint64_t op = fields.count("op");
-  const std::int64_t t_us = fields.integer("t_us");
+  const auto [op, t_us] = fields.read<record::RequestEnd>();
   if (!fields.good()) return;
   const auto found = numbers_.find(op);
   if (found == numbers_.end())
@@ -74,11 +79,12 @@ void ClientReader::take_outcome(Fields& fields, bool answered) {
   if (sent.answered || sent.unanswered)
     return fields.fail("op " + std::to_string(op) + " was answered before");
   if (answered) {
-    const std::int64_t status = fields.integer("status");
-    sent.id = fields.text_or_empty("id");
-    sent.state = fields.text_or_empty("state");
-    sent.problem = fields.text_or_empty("problem");
-    sent.told = fields.text_or_empty("told");
+    const auto line = fields.read<record::AnswerLine>();
+    const std::int64_t status = line.status;
+    sent.id = scratch::Text(line.id);
+    sent.state = scratch::Text(line.state);
+    sent.problem = scratch::Text(line.problem);
+    sent.told = scratch::Text(line.told);
     take_result(fields, found->second);
     if (!fields.good()) return;
     const bool from_driver = status == 0 && !sent.told.empty();
@@ -87,25 +93,23 @@ void ClientReader::take_outcome(Fields& fields, bool answered) {
     sent.status = static_cast<int>(status);
     sent.answered = true;
   } else {
+    const auto line = fields.read<record::NoAnswerLine>();
     sent.unanswered = true;
-    sent.error = fields.text_or_empty("error");
-    // Records without the field mark it by a fixed prefix of `error` (docs/RECORDS.md).
-    sent.not_sent =
-        fields.has("not_sent") ? fields.boolean("not_sent") : sent.error.starts_with("not sent: ");
+    sent.error = scratch::Text(line.error);
+    sent.not_sent = line.nothing_was_sent();
   }
   sent.answer_at = fields.at();
   sent.answered_us = t_us;
 }
 
 void ClientReader::take_end(Fields& fields) {
-  const std::uint64_t keys = fields.count("keys");
-  const std::uint64_t ops = fields.count("ops");
+  const auto line = fields.read<record::HistoryEndLine>();
   if (!fields.good()) return;
   ended_ = true;
-  if (keys == known_keys_.size() && ops == numbers_.size()) return;
-  fields.fail("the client made " + std::to_string(keys) + " keys and " + std::to_string(ops) +
-              " requests, but the file has " + std::to_string(known_keys_.size()) + " and " +
-              std::to_string(numbers_.size()));
+  if (line.keys == known_keys_.size() && line.ops == numbers_.size()) return;
+  fields.fail("the client made " + std::to_string(line.keys) + " keys and " +
+              std::to_string(line.ops) + " requests, but the file has " +
+              std::to_string(known_keys_.size()) + " and " + std::to_string(numbers_.size()));
 }
 
 }  // namespace roulette::chaos::judge

@@ -14,8 +14,6 @@
 
 namespace roulette::chaos::judge {
 
-class Fields;
-
 struct ClientRequest {  // an invoke, then an answer or a no_answer
   At at;
   std::uint64_t op = 0;

@@ -117,15 +117,14 @@ void read_counted_file(const std::string& run_dir, const record::RecordFile& fil
   bool ended = false;
   const std::uint16_t index =
       read_records(run_dir, file.path, file.format, records, [&](Fields& fields) {
-        const std::string record = fields.text("record");
-        const std::int64_t t_us = fields.integer("t_us");
+        const auto head = fields.read<record::StateLineHead>();
         if (ended) return fields.fail("a record after the last one");
-        if (record != "end") {
+        if (head.kind != record::StateEndLine::kKind) {
           ++count;
-          return take(fields, record, t_us);
+          return take(fields, std::string(head.kind), head.t_us);
         }
         ended = true;
-        const std::uint64_t written = fields.count("records");
+        const std::uint64_t written = fields.read<record::StateEndLine>().records;
         if (written != count)
           fields.fail(std::to_string(count) + " records where " + std::to_string(written) +
                       " were written");
@@ -136,19 +135,11 @@ void read_counted_file(const std::string& run_dir, const record::RecordFile& fil
 
 void read_taps(const std::string& run_dir, RunRecords& records) {
   const auto take = [&](Fields& fields, const std::string& record, std::int64_t t_us) {
-    if (record != "message") return fields.fail("unknown record '" + record + "'");
-    TapSeen seen{fields.at(),
-                 t_us,
-                 fields.text("tap"),
-                 fields.text("method"),
-                 fields.text("fate"),
-                 fields.hex_or_empty("txid", 32),
-                 fields.boolean("answer")};
-    (void)fields.count("status");
-    (void)fields.count("bytes");
-    if (fields.has("transactions"))
-      seen.transactions = scratch::stored(fields.text_list("transactions"));
-    seen.transactions_omitted = fields.boolean_or_false("transactions_omitted");
+    if (record != record::TapMessage::kKind) return fields.fail("unknown record '" + record + "'");
+    const auto line = fields.read<record::TapMessage>();
+    TapSeen seen{fields.at(), t_us, line.tap, line.method, line.fate, line.txid, line.answer};
+    seen.transactions = scratch::stored(line.transactions);
+    seen.transactions_omitted = line.transactions_omitted;
     if (std::ranges::count(records.experiment.system->taps, seen.tap.str(),
                            &experiment::TapPlan::name) == 0)
       return fields.fail("there is no tap '" + seen.tap.str() + "'");
@@ -163,22 +154,21 @@ void read_taps(const std::string& run_dir, RunRecords& records) {
 
 // Its lines only ever prove faults, so a missing file or line cannot lead to a pass.
 void read_part_records(const std::string& run_dir, RunRecords& records) {
-  constexpr record::RecordFile kFile{"state/parts.ndjson", "roulette-parts"};
-  if (!files::record_exists(run_dir + "/" + kFile.path)) return;
+  using record::PartLine;
+  if (!files::record_exists(run_dir + "/" + record::kPartsRecord.path)) return;
   const auto take = [&](Fields& fields, const std::string& record, std::int64_t t_us) {
-    PartEvent seen{record, fields.text("part"), t_us};
-    if (seen.event != "copied") seen.fault_id = fields.count("fault_id");
-    if (seen.event == "call") {
-      seen.point = fields.text("point");
-      seen.sequence = fields.integer("sequence");
-    } else if (seen.event == "copied" || seen.event == "wiped" || seen.event == "rolled-back") {
-      seen.files = fields.count("files");
-    } else {
-      fields.fail("unknown record '" + seen.event + "'");
+    PartLine line{.kind = record};
+    if (record != PartLine::kCall && record != PartLine::kCopied && record != PartLine::kWiped &&
+        record != PartLine::kRolledBack) {
+      fields.read_only(line, line.part, line.fault_id);
+      return fields.fail("unknown record '" + record + "'");
     }
-    keep(fields, records.part_events, std::move(seen));
+    line.fields(fields);
+    keep(fields, records.part_events,
+         {record, std::string(line.part), t_us, line.fault_id, line.files, std::string(line.point),
+          line.sequence});
   };
-  read_counted_file(run_dir, kFile, records, take);
+  read_counted_file(run_dir, record::kPartsRecord, records, take);
 }
 
 void read_common_records(const std::string& run_dir, RunRecords& records, Events& events) {

@@ -121,7 +121,8 @@ Result<JournalFile> read_journal(const std::string& run_dir) {
   std::ostringstream text;
   text << in.rdbuf();
   const json j = parse_shallow<json>(text.str());
-  if (!j.is_object()) return Error{ErrorKind::Preflight, path + ": not a JSON object"};
+  if (!j.is_object())
+    return Error{ErrorKind::Preflight, path + ": " + why_not_an_object(text.str())};
   const json version = j.value("version", json());
   if (j.value("format", json()) != kFormat || (version != kVersion && version != kOldestVersion)) {
     return Error{ErrorKind::Preflight, path + ": not format '" + kFormat + "' version " +

@@ -13,75 +13,18 @@
 namespace roulette::chaos::judge {
 namespace {
 
-// From a fault's `proof` or an `exited`; nothing where it has no `dropped`.
-std::optional<power::PowerLoss> read_dropped(Fields& fields) {
-  auto dropped = fields.object("dropped");
-  if (!dropped) return std::nullopt;
-  return power::PowerLoss{dropped->count("files"),    dropped->count("writes"),
-                          dropped->count("bytes"),    fields.count("writes_seen"),
-                          fields.count("syncs_seen"), fields.text("doubt")};
-}
-
-void take_parameters(Fields& fields, FaultRecord& fault) {
-  auto parameters = fields.object("parameters");
-  if (!parameters) return;
-  for (const scratch::JsonValue* member : parameters->raw().members()) {
-    const std::string name(member->name);
-    const std::uint64_t value = parameters->count(name.c_str());
-    if (value > UINT32_MAX) parameters->fail("parameter '" + name + "' is too large");
-    fault.parameters[name] = static_cast<std::uint32_t>(value);
-  }
-}
-
-void take_seen(Fields& proof, fault::Seen& out) {
-  auto seen = proof.object("seen");
-  if (!seen) return;
-  for (const scratch::JsonValue* member : seen->raw().members()) {
-    const std::string name(member->name);
-    if (member->kind == scratch::JsonValue::Kind::Array)
-      out.lists[name] = seen->text_list(name.c_str());
-    else if (member->kind == scratch::JsonValue::Kind::String)
-      out.texts[name] = seen->text(name.c_str());
-    else
-      out.numbers[name] = seen->integer(name.c_str());
-  }
-}
-
-void take_proof(Fields& fields, FaultRecord& fault) {
-  auto proof = fields.object("proof");
-  if (!proof) return;
-  fault.has_proof = true;
-  fault.send_result = proof->integer("send_result");
-  fault.sent_us = proof->integer("sent_us");
-  fault.wtermsig = proof->maybe_integer("wtermsig");
-  fault.exit_code = proof->maybe_integer("exit_code");
-  fault.stopped = proof->boolean_or_false("stopped");
-  fault.continued = proof->boolean_or_false("continued");
-  fault.shutdown_started = proof->boolean_or_false("shutdown_started");
-  fault.escalated = proof->boolean_or_false("escalated");
-  fault.reaped_us = proof->maybe_integer("reaped_us");
-  fault.token_calls = proof->maybe_integer("token_calls");
-  fault.token_back_us = proof->maybe_integer("token_back_us");
-  fault.dropped = read_dropped(*proof);
-  take_seen(*proof, fault.seen);
-}
-
 class EventReader {
  public:
   EventReader(Events& out, const MoreEvents& more) : out_(out), more_(more) {}
 
   void take(Fields& f) {
-    EventHead head;
-    head.at = f.at();
-    head.t_us = f.integer("t_us");
-    head.wall_us = f.maybe_integer("wall_us").value_or(0);
-    head.process = f.text("process");
-    head.boot = f.text("boot");
-    const std::uint64_t seq = f.count("seq");
-    const std::string event = f.text("event");
+    const auto prefix = f.read<record::EventPrefix>();
     if (!f.good()) return;
+    const EventHead head{f.at(), prefix.t_us, prefix.wall_us, scratch::Text(prefix.process),
+                         scratch::Text(prefix.boot)};
+    const std::string event(prefix.event);
     out_.processes.insert(head.process);
-    note_sequence(f, head, seq);
+    note_sequence(f, head, prefix.seq);
     // Or whoever is judged could say of itself that it was dead.
     if (tools_own(event) && !head.process.starts_with("tool-"))
       return f.fail("'" + event + "' is not for " + head.process.str() + " to say");
@@ -168,33 +111,52 @@ class EventReader {
   bool take_common(Fields& f, const EventHead& head, const std::string& event) {
     if (event == "started" || event == "shutdown_started" || event == "stopped") {
       keep(f, out_.lifecycle, Lifecycle{head, event, event == "stopped" && f.boolean("drained")});
-    } else if (event == "up" || event == "down") {
-      keep(f, out_.up_down, UpDown{head, f.text("name"), f.text("why"), event == "up"});
-    } else if (event == "spawned") {
-      keep(f, out_.spawned, Spawned{head, f.text("name")});
-    } else if (event == "exited") {
-      Exited exited{
-          head, f.text("name"), f.integer("code"), f.integer("signal"), f.boolean("asked"),
-          {},   read_dropped(f)};
-      if (f.has("cpu_us")) exited.cpu_us = f.count("cpu_us");
-      keep(f, out_.exited, std::move(exited));
-    } else if (event == "traffic") {
+    } else if (event == record::UpDownEvent::kUp || event == record::UpDownEvent::kDown) {
+      const auto line = f.read<record::UpDownEvent>();
+      keep(f, out_.up_down,
+           UpDown{head, std::string(line.name), std::string(line.why),
+                  event == record::UpDownEvent::kUp, line.halted()});
+    } else if (event == record::SpawnedEvent::kEvent) {
+      keep(f, out_.spawned, Spawned{head, std::string(f.read<record::SpawnedEvent>().name)});
+    } else if (event == record::ExitedEvent::kEvent) {
+      take_exited(f, head);
+    } else if (event == record::TrafficEvent::kEvent) {
+      const auto line = f.read<record::TrafficEvent>();
       keep(f, out_.traffic,
-           Traffic{head, f.text("name"), f.text("peer"), f.count("messages"), f.count("bytes")});
-    } else if (event == "phase") {
-      keep(f, out_.phases, Phase{head, f.text("name")});
-      if (f.has("machine_paused"))
-        f.each("machine_paused", [&](Fields& pause) {
-          keep(pause, out_.machine_pauses,
-               MachinePause{pause.integer("from_us"), pause.integer("to_us")});
-        });
-    } else if (event == "fault") {
+           Traffic{head, std::string(line.name), std::string(line.peer), line.messages,
+                   line.bytes});
+    } else if (event == record::PhaseEvent::kEvent) {
+      take_phase(f, head);
+    } else if (event == record::FaultEvent::kEvent) {
+      record::FaultEvent line;
+      f.read_only(line, line.name, line.moment, line.fault_id);
       keep(f, out_.moments,
-           FaultMoment{head, f.text("name"), f.text("moment"), f.count("fault_id")});
+           FaultMoment{head, std::string(line.name), std::string(line.moment), line.fault_id});
     } else {
       return false;
     }
     return true;
+  }
+
+  // In the order in which released verdicts name a line's defects, not in that of the log.
+  void take_exited(Fields& f, const EventHead& head) {
+    record::ExitedEvent line;
+    f.read_only(line, line.name, line.code, line.signal, line.asked);
+    record::power_loss_fields(f, line.dropped);
+    f.read_only(line, line.cpu_us);
+    keep(f, out_.exited,
+         Exited{head, std::string(line.name), line.code, line.signal, line.asked, line.cpu_us,
+                std::move(line.dropped)});
+  }
+
+  // The phase counts even if one of its pauses is defective.
+  void take_phase(Fields& f, const EventHead& head) {
+    record::PhaseEvent line;
+    f.read_only(line, line.name);
+    if (!f.good()) return;
+    out_.phases.push_back(Phase{head, std::string(line.name)});
+    line.fields(f);
+    for (const MachinePause& pause : line.machine_paused) out_.machine_pauses.push_back(pause);
   }
 
   Events& out_;
@@ -208,7 +170,8 @@ class EventReader {
 void read_events(const std::string& run_dir, RunRecords& records, Events& events,
                  const std::vector<std::string>& writers, const MoreEvents& more) {
   EventReader reader(events, more);
-  records.events_file = read_records(run_dir, "events.ndjson", "roulette-events", records,
+  const record::RecordFile& file = record::kEventsRecord;
+  records.events_file = read_records(run_dir, file.path, file.format, records,
                                      [&](Fields& fields) { reader.take(fields); });
   Source& source = records.sources[records.events_file];
   if (!source.present) return;
@@ -221,35 +184,12 @@ void read_events(const std::string& run_dir, RunRecords& records, Events& events
 }
 
 void read_faults(const std::string& run_dir, RunRecords& records) {
-  records.faults_file =
-      read_records(run_dir, "faults.ndjson", "roulette-faults", records, [&](Fields& fields) {
-        FaultRecord fault;
-        fault.at = fields.at();
-        fault.fault_id = fields.count("fault_id");
-        fault.rule = fields.count("rule");
-        fault.occurrence = fields.count("occurrence");
-        fault.trigger_process = fields.text_or_empty("trigger_process");
-        fault.role = fields.text("role");
-        fault.point = fields.text("point");
-        fault.victim = fields.text("victim");
-        fault.signal = fields.text("signal");
-        fault.recover = fields.text("recover");
-        fault.why_not = fields.text_or_empty("why_not");
-        fault.stays_away = fields.text_or_empty("stays_away");
-        fault.sender = fields.text_or_empty("sender");
-        fault.sender_relation = fields.text_or_empty("sender_relation");
-        fault.probe = fields.text_or_empty("probe");
-        fault.fired = fields.boolean("fired");
-        fault.proven = fields.boolean("proven");
-        fault.over_budget = fields.boolean_or_false("over_budget");
-        fault.has_hit = fields.has("hit");
-        if (auto hit = fields.object("hit")) fault.hit_sequence = hit->maybe_integer("sequence");
-        fault.restarted_us = fields.maybe_integer("restarted_us");
-        fault.ready_us = fields.maybe_integer("ready_us");
-        take_parameters(fields, fault);
-        take_proof(fields, fault);
-        keep(fields, records.faults, std::move(fault));
-      });
+  const record::RecordFile& file = record::kFaultsRecord;
+  records.faults_file = read_records(run_dir, file.path, file.format, records, [&](Fields& fields) {
+    auto fault = fields.read<FaultRecord>();
+    fault.at = fields.at();
+    keep(fields, records.faults, std::move(fault));
+  });
 }
 
 Finding Source::first_defect() const {

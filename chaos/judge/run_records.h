@@ -17,16 +17,15 @@
 #include "chaos/fault/fault_facts.h"
 #include "chaos/judge/finding.h"
 #include "chaos/judge/rules.h"
+#include "chaos/record/event_lines.h"
+#include "chaos/record/field_reader.h"
 
 namespace roulette::chaos::judge {
 
 // What grows with the load is kept in scratch space, and is valid while its RunRecords exists.
 
-// The line a value was read from.
-struct At {
-  std::uint16_t file = 0;  // index into RunRecords::sources
-  std::uint32_t line = 0;
-};
+using record::At;
+using Fields = record::FieldReader;
 
 struct Source {
   std::string file;  // relative to the run folder
@@ -39,15 +38,8 @@ struct Source {
 };
 
 // ---- faults.ndjson ----
-struct FaultRecord : fault::FaultFacts {
+struct FaultRecord : record::FaultLine {
   At at;
-  std::uint64_t fault_id = 0, rule = 0, occurrence = 0;
-  std::string role, point, victim, trigger_process, signal, recover, why_not, stays_away;
-  // The part that sent the message it was injected at, and what that part is to the victim.
-  std::string sender, sender_relation;
-  std::string probe;  // the invariant that the fault was declared to exercise; usually empty
-  std::optional<std::int64_t> hit_sequence;
-  bool fired = false, proven = false, has_hit = false, has_proof = false, over_budget = false;
   std::optional<Finding> defect;  // set by the judge: why a fault that fired is not proven
   // `proven` is only what the record claims.
   [[nodiscard]] bool counts() const { return fired && !defect; }
@@ -89,6 +81,7 @@ struct Lifecycle : EventHead {
 struct UpDown : EventHead {
   std::string name, why;
   bool up = false;
+  bool halted = false;  // see record::UpDownEvent
 };
 struct Spawned : EventHead {
   std::string name;
@@ -107,9 +100,7 @@ struct Traffic : EventHead {  // frames that `name` received from `peer`'s role,
 struct Phase : EventHead {
   std::string name;
 };
-struct MachinePause {  // nobody was run from then until then
-  std::int64_t from_us = 0, to_us = 0;
-};
+using record::MachinePause;
 struct FaultMoment : EventHead {
   std::string name, moment;
   std::uint64_t fault_id = 0;

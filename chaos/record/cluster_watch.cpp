@@ -1,7 +1,12 @@
 // Violations that the built-in cluster's logs show at once: see line_check.h.
-#include "chaos/record/growing_file.h"
+#include <memory>
+
+#include "chaos/record/event_lines.h"
+#include "chaos/record/history_lines.h"
 #include "chaos/record/line_check.h"
+#include "chaos/record/payment_lines.h"
 #include "chaos/record/recent_values.h"
+#include "chaos/record/tolerant_reader.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/transaction.h"
 
@@ -10,51 +15,50 @@ namespace {
 
 class ClusterCheck {
  public:
-  void operator()(std::string_view line, const Raise& raise) {
-    const std::string_view event = text_field(line, "event");
+  void operator()(std::string_view text, const Raise& raise) {
+    FieldReader line = parser_->parse(text);
+    const std::string_view event = line.read<EventPrefix>().event;
     if (event == "share_released") return take_share(line, raise);
     if (event == "broadcast") return take_broadcast(line, raise);
     if (event == "blamed") return take_blame(line, raise);
     if (event == "checkpoint" || event == "diverged") {
-      const std::string index = std::to_string(number_field(line, "index"));
-      if (event == "diverged" || !digests_.agrees(index, text_field(line, "digest")))
+      const std::string index = std::to_string(line.integer("index"));
+      if (event == "diverged" || !digests_.agrees(index, line.text("digest")))
         raise({"replicas-diverged", "the ledger replicas differ at log index " + index});
     }
-    if (event.empty() && text_field(line, "type") == "key")
-      orders_.agrees(text_field(line, "address"), "");
+    if (event.empty() && history_type(line) == KeyLine::kType)
+      orders_.agrees(line.read<PaymentPayload>().address, "");
   }
 
  private:
   // No signer of a run is made to cheat. The coordinator signs again without this one, so the
   // payment succeeds and no invariant shows the defect.
-  static void take_blame(std::string_view line, const Raise& raise) {
-    raise({"invalid-share", std::string(text_field(line, "signer")) + " sent " +
-                                std::string(text_field(line, "why")) + " in session " +
-                                std::string(text_field(line, "session_digest"))});
+  static void take_blame(FieldReader& line, const Raise& raise) {
+    raise({"invalid-share", line.text("signer") + " sent " + line.text("why") + " in session " +
+                                line.text("session_digest")});
   }
 
-  void take_share(std::string_view line, const Raise& raise) {
+  void take_share(FieldReader& line, const Raise& raise) {
     check_withdrawal(line, raise);
-    const std::string signer(text_field(line, "process"));
+    const std::string signer(line.text("process"));
     std::size_t input = 0;
-    for (const std::string_view nonce : list_field(line, "nonces")) {
-      const std::string use =
-          signer + std::string(text_field(line, "session_digest")) + std::to_string(input++);
+    for (const std::string_view nonce : line.text_list("nonces")) {
+      const std::string use = signer + line.text("session_digest") + std::to_string(input++);
       if (!nonces_.agrees(nonce, use))
         raise({"nonce-reused", signer + " signed again with nonce " + std::string(nonce)});
     }
   }
 
-  void check_withdrawal(std::string_view line, const Raise& raise) {
-    const std::string id(text_field(line, "withdrawal_id"));
-    if (!withdrawals_.agrees(id, text_field(line, "txid")))
+  void check_withdrawal(FieldReader& line, const Raise& raise) {
+    const std::string id(line.text("withdrawal_id"));
+    if (!withdrawals_.agrees(id, line.text("txid")))
       raise({"conflicting-signature", "withdrawal " + id + " was signed into two transactions"});
   }
 
-  void take_broadcast(std::string_view line, const Raise& raise) {
+  void take_broadcast(FieldReader& line, const Raise& raise) {
     check_withdrawal(line, raise);
-    const std::string txid(text_field(line, "txid"));
-    const auto transaction = bitcoin::parse_transaction_hex(text_field(line, "hex"));
+    const std::string txid(line.text("txid"));
+    const auto transaction = bitcoin::parse_transaction_hex(line.text("hex"));
     if (!transaction) return raise({"invalid-signature", "transaction " + txid + " is malformed"});
     for (const auto& input : transaction->inputs) {
       const std::string coin = bitcoin::to_text(input.outpoint);
@@ -70,6 +74,7 @@ class ClusterCheck {
     }
   }
 
+  std::shared_ptr<LineParser> parser_ = std::make_shared<LineParser>();  // a LineCheck is copyable
   RecentValues orders_, payees_, withdrawals_, coins_, nonces_, digests_;
 };
 

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <cstring>
 #include <vector>
 
@@ -17,16 +16,6 @@ namespace roulette::chaos::record {
 namespace {
 
 constexpr std::size_t kReadPieceBytes = 256 << 10;
-
-// What follows `"name":` in the line; empty where it is not there.
-std::string_view behind_name(std::string_view line, std::string_view name) {
-  for (std::size_t at = line.find(name); at != std::string_view::npos;
-       at = line.find(name, at + 1)) {
-    const std::size_t end = at + name.size();
-    if (at > 0 && line[at - 1] == '"' && line.substr(end, 2) == "\":") return line.substr(end + 2);
-  }
-  return {};
-}
 
 }  // namespace
 
@@ -110,33 +99,6 @@ void GrowingFile::take_lines(std::string_view piece,
     }
     piece.remove_prefix(end + 1);
   }
-}
-
-std::string_view text_field(std::string_view line, std::string_view name) {
-  std::string_view rest = behind_name(line, name);
-  if (!rest.starts_with('"')) return {};
-  rest.remove_prefix(1);
-  std::size_t end = 0;
-  while (end < rest.size() && rest[end] != '"') end += rest[end] == '\\' ? 2 : 1;
-  return end < rest.size() ? rest.substr(0, end) : std::string_view{};
-}
-
-std::int64_t number_field(std::string_view line, std::string_view name, std::int64_t otherwise) {
-  const std::string_view rest = behind_name(line, name);
-  std::int64_t value = 0;
-  const auto read = std::from_chars(rest.data(), rest.data() + rest.size(), value);
-  return !rest.empty() && read.ec == std::errc() ? value : otherwise;
-}
-
-std::vector<std::string_view> list_field(std::string_view line, std::string_view name) {
-  std::string_view rest = behind_name(line, name);
-  rest = rest.starts_with('[') ? rest.substr(0, rest.find(']')) : text_field(line, name);
-  std::vector<std::string_view> items;
-  for (std::size_t at = 0, end = 0; at < rest.size(); at = end + 1) {
-    end = std::min(rest.size(), rest.find_first_of("[\",", at));
-    if (end > at) items.push_back(rest.substr(at, end - at));
-  }
-  return items;
 }
 
 }  // namespace roulette::chaos::record

@@ -11,7 +11,6 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "chaos/base/files/file_reader.h"
 #include "common/base/result.h"
@@ -47,15 +46,5 @@ class GrowingFile {
   std::string begun_;  // a line without its end
   bool skipping_ = false;
 };
-
-// Fields of one line of our own records, without parsing the rest of it: within a JSON string the
-// quotes around a name are escaped, so `"name":` stands at a name only. Nothing where there is none
-// of that kind; a text comes as it stands, with its escapes.
-[[nodiscard]] std::string_view text_field(std::string_view line, std::string_view name);
-[[nodiscard]] std::int64_t number_field(std::string_view line, std::string_view name,
-                                        std::int64_t otherwise = 0);
-// The hex strings of a list, or of a text in which commas join them.
-[[nodiscard]] std::vector<std::string_view> list_field(std::string_view line,
-                                                       std::string_view name);
 
 }  // namespace roulette::chaos::record

@@ -6,9 +6,9 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
-#include <nlohmann/json_fwd.hpp>
-
+#include "chaos/record/fields.h"
 #include "chaos/record/system_files.h"
 #include "common/base/result.h"
 #include "common/runtime/descriptor.h"
@@ -19,11 +19,12 @@ class RecordWriter {
  public:
   // Also creates the folder. ErrorKind::Io if the file exists.
   [[nodiscard]] Status create(const std::string& run_dir, const RecordFile& file);
-  void write(const char* record, std::int64_t at_us, nlohmann::json fields);
+  // `kind` and `at_us` are the line's StateLineHead.
+  void write(std::string_view kind, std::int64_t at_us, FieldList line);
   [[nodiscard]] Status end(std::int64_t at_us);
 
  private:
-  void put(const nlohmann::json& line);
+  void put(std::string line);
   void fail();
 
   std::string path_;
@@ -33,6 +34,6 @@ class RecordWriter {
 };
 
 // A line of kTapsRecord, which every workload on a user's system writes.
-void write_tap_message(RecordWriter& taps, const TapMessage& message);
+void write_tap_message(RecordWriter& taps, TapMessage message);
 
 }  // namespace roulette::chaos::record

@@ -1,31 +1,44 @@
-// What the run folder of a system under test holds besides what every run leaves: the judged
-// chain, the service's last words on each payment, and the messages that its taps saw.
+// The files below state/ that a run on a user's system has, whatever its workload
+// (docs/RECORDS.md).
 //
-// Invariant: these names and shapes are the writer's (recorder.h) and the reader's
-// (chaos/workload/payments/judge/system_records.h) alike. Never written: headers, bodies, secrets.
+// Invariant: no line has a header, a body or a secret.
 #pragma once
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
+
+#include "chaos/record/run_files.h"
 
 namespace roulette::chaos::record {
 
-struct RecordFile {
-  const char* path;  // within the run folder
-  const char* format;
-};
-inline constexpr RecordFile kBlocksRecord{"state/blocks.ndjson", "roulette-blocks"};
-inline constexpr RecordFile kStatusesRecord{"state/statuses.ndjson", "roulette-statuses"};
+class FieldVisitor;
+
 inline constexpr RecordFile kTapsRecord{"state/taps.ndjson", "roulette-taps"};
+// Only with disk faults or system-call points.
+inline constexpr RecordFile kPartsRecord{"state/parts.ndjson", "roulette-parts"};
 // Only with `observe: true`. It is for chaos/explore/observe; no judge reads it.
 inline constexpr RecordFile kObservedRecord{"state/observed.ndjson", "roulette-observed"};
-inline constexpr int kRecordVersion = 1;
 // The service in the client record (history.ndjson), where a cluster has its coordinators.
 inline constexpr const char* kDoor = "service";
 
+// The first part of each line of such a file.
+struct StateLineHead {
+  std::string_view kind = {};
+  std::int64_t t_us = 0;
+  void fields(FieldVisitor& field);
+};
+
+struct StateEndLine {
+  static constexpr std::string_view kKind = "end";
+  std::uint64_t records = 0;  // the lines between the header and this one
+  void fields(FieldVisitor& field);
+};
+
 // One message that a tap passed, held back or lost.
 struct TapMessage {
+  static constexpr std::string_view kKind = "message";
   std::string tap, method;  // method: its names, with commas between them
   bool answer = false;
   std::string fate;         // "passed", "held", "lost"
@@ -37,6 +50,21 @@ struct TapMessage {
   std::vector<std::string> transactions = {};
   bool transactions_omitted = false;  // it broadcasts more than fit into a record
   bool failed = false;                // an answer that reports an error, and so is not a point
+
+  void fields(FieldVisitor& field);  // `at_us` is the time of the line's head
+};
+
+// A line of kPartsRecord: a system call that was held, or a change to a part's data.
+struct PartLine {
+  static constexpr std::string_view kCall = "call", kCopied = "copied", kWiped = "wiped",
+                                    kRolledBack = "rolled-back";
+  std::string_view kind = {};  // of the line's head; it decides which fields there are
+  std::string_view part = {};
+  std::uint64_t fault_id = 0;                 // not of kCopied
+  std::string_view point = {}, subject = {};  // of kCall, like `sequence`
+  std::int64_t sequence = 0;
+  std::uint64_t files = 0, bytes = 0;  // not of kCall
+  void fields(FieldVisitor& field);
 };
 
 }  // namespace roulette::chaos::record

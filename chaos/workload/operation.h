@@ -7,20 +7,19 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <span>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 #include "chaos/experiment/prng.h"
+#include "chaos/record/flat_fields.h"
 #include "common/base/result.h"
 
 namespace roulette::chaos::workload {
 
 // Named values of a record. The names that the load itself writes to that record are reserved.
-using RecordFields = std::map<std::string, std::variant<std::string, std::int64_t>>;
+using RecordFields = record::FlatFields;
 
 struct Operation {
   std::string key;  // the idempotency key: the same for all attempts

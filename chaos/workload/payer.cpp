@@ -5,6 +5,7 @@
 #include <array>
 #include <utility>
 
+#include "chaos/record/payment_lines.h"
 #include "common/base/assert.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/script.h"
@@ -19,20 +20,19 @@ constexpr std::array<std::string_view, 6> kPaymentStates{"requested", "planned",
                                                          "broadcast", "confirmed", "settled"};
 
 RecordFields payload_of(const Order& order) {
-  return {{"account", order.account}, {"address", order.address}, {"amount_sat", order.amount_sat}};
+  return record::flatten(record::PaymentPayload{order.account, order.address, order.amount_sat});
 }
 
 }  // namespace
 
 Order order_of(const Operation& operation) {
-  const RecordFields& payload = operation.payload;
-  return {operation.key, std::get<std::string>(payload.at("account")),
-          std::get<std::string>(payload.at("address")),
-          std::get<std::int64_t>(payload.at("amount_sat"))};
+  const auto payload = record::unflatten<record::PaymentPayload>(operation.payload);
+  return {operation.key, std::string(payload.account), std::string(payload.address),
+          *payload.amount_sat};
 }
 
 Answer payment_answer(int status, const std::string& txid) {
-  return {Told::Unknown, status, "", "", "", {{"txid", txid}}};
+  return {Told::Unknown, status, "", "", "", record::flatten(record::PaymentResult{txid})};
 }
 
 PaymentGenerator::PaymentGenerator(const experiment::WorkloadPlan& plan, std::uint64_t seed,

@@ -3,6 +3,10 @@
 
 namespace roulette {
 
+Error not_sent_error(const std::string& why) {
+  return {ErrorKind::Network, "not sent: " + why, true};
+}
+
 int exit_code(ErrorKind kind) noexcept {
   switch (kind) {
     case ErrorKind::Usage:

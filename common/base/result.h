@@ -27,12 +27,16 @@ enum class ErrorKind {
 struct Error {
   ErrorKind kind = ErrorKind::Internal;
   std::string message;
+  bool not_sent = false;  // no byte of a request has left, so its server cannot have acted on it
 
-  // The same error with "context: " before its message.
+  // The same error with "context: " before its message, and without `not_sent`.
   [[nodiscard]] Error with_context(const std::string& context) const {
     return Error{kind, context + ": " + message};
   }
 };
+
+// The error of a request of which no byte has left.
+[[nodiscard]] Error not_sent_error(const std::string& why);
 
 // 64 for Usage, 2 for Preflight, 70 for everything else.
 [[nodiscard]] int exit_code(ErrorKind kind) noexcept;

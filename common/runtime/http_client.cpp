@@ -218,7 +218,7 @@ void HttpClient::State::fail(const ConnectionPtr& c, const std::string& what) {
   c->call.reset();
   drop(c);
   const auto alive = shared_from_this();
-  finish(call, network_error((call->sent ? "" : std::string(kNotSent)) + what));
+  finish(call, call->sent ? network_error(what) : not_sent_error(what));
   start_next();
 }
 
@@ -226,7 +226,7 @@ void HttpClient::State::on_deadline(const CallPtr& call) {
   const auto queued = std::find(queue.begin(), queue.end(), call);
   if (queued != queue.end()) {
     queue.erase(queued);
-    return finish(call, network_error(std::string(kNotSent) + "deadline passed while queued"));
+    return finish(call, not_sent_error("deadline passed while queued"));
   }
   for (const ConnectionPtr& c : connections) {
     if (c->call == call) return fail(ConnectionPtr(c), "deadline passed");
@@ -269,7 +269,7 @@ void HttpClient::call(HttpCall request, Callback done) {
   State& state = *state_;
   if (state.queue.size() >= state.options.queue) {
     state.loop.post([done = std::move(done), weak = std::weak_ptr(state_)] {
-      if (!weak.expired()) done(network_error(std::string(kNotSent) + "queue full"));
+      if (!weak.expired()) done(not_sent_error("queue full"));
     });
     return;
   }
@@ -289,7 +289,7 @@ void HttpClient::call(HttpCall request, Callback done) {
   else state.start(call);
 }
 
-bool HttpClient::not_sent(const Error& error) { return error.message.starts_with(kNotSent); }
+bool HttpClient::not_sent(const Error& error) { return error.not_sent; }
 
 // One streaming response on a connection of its own.
 struct HttpStream::State : std::enable_shared_from_this<HttpStream::State> {
@@ -325,7 +325,7 @@ void HttpStream::State::connect(const tcp::endpoint& endpoint,
                [self = shared_from_this()](bool connected) {
                  if (!self->open) return;
                  if (!connected)
-                   return self->end(network_error(std::string(kNotSent) + self->link.why()));
+                   return self->end(not_sent_error(self->link.why()));
                  self->send();
                });
 }

@@ -61,9 +61,9 @@ class HttpClient {
   HttpClient(const HttpClient&) = delete;
   HttpClient& operator=(const HttpClient&) = delete;
 
-  // Errors are ErrorKind::Network; any HTTP status is a response. "not sent: ..." at the front of
-  // the message promises that no byte of the request left (connect refused, queue full, deadline
-  // while queued); every other error means the outcome is unknown.
+  // Errors are ErrorKind::Network; any HTTP status is a response. Error::not_sent promises that no
+  // byte of the request left (connect refused, queue full, deadline while queued); every other
+  // error means the outcome is unknown.
   using Callback = std::function<void(Result<HttpResponse>)>;
   void call(HttpCall request, Callback done);
 

@@ -184,6 +184,9 @@ TEST_CASE("a chain goes over the lines of its process and of no other") {
   REQUIRE(swapped.ok());
   CHECK(swapped->processes.at("signer-0").head != chains->processes.at("signer-0").head);
   CHECK_FALSE(chain_events(head + a + "{\"seq\":1}\n").ok());
+  const std::string deep = std::string(100, '[') + std::string(100, ']');
+  for (const std::string name : {"a", "\\u0061"})
+    CHECK(chain_events(head + "{\"process\":\"" + name + "\",\"x\":" + deep + "}\n").ok());
   CHECK_FALSE(chain_events(head + a.substr(0, a.size() - 1)).ok());
 }
 

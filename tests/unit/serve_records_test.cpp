@@ -19,8 +19,6 @@ namespace {
 
 using chaos::record::GrowingFile;
 using chaos::record::kMaxRecordLineBytes;
-using chaos::record::number_field;
-using chaos::record::text_field;
 
 namespace fs = std::filesystem;
 
@@ -94,18 +92,6 @@ TEST_CASE("a record that is a link, a pipe or a folder is not read") {
     GrowingFile file(folder / name);
     CHECK_FALSE(file.read_more(100, [](std::string_view) { FAIL("a line came"); }).ok());
   }
-}
-
-TEST_CASE("a field is found by its name, not by a text that looks like one") {
-  const std::string_view line =
-      R"({"why":"\"event\":\"up\"","t_us":17,"event":"down","n":-3,"text":"a\"b","event2":"x"})";
-  CHECK(text_field(line, "event") == "down");
-  CHECK(number_field(line, "t_us") == 17);
-  CHECK(number_field(line, "n") == -3);
-  CHECK(text_field(line, "text") == R"(a\"b)");
-  CHECK(text_field(line, "t_us").empty());
-  CHECK(number_field(line, "event", 5) == 5);
-  CHECK(text_field(line, "vent").empty());
 }
 
 TEST_CASE("a run is live while its tool holds it, and broken when it went without a verdict") {

@@ -72,7 +72,10 @@ struct Caller {
 
   chaos::workload::ServiceClient::Replied note() {
     return [this](const Result<chaos::workload::Reply>& reply) {
-      if (!reply) return outcomes.push_back(reply.error().message);
+      if (!reply) {
+        CHECK(reply.error().not_sent == reply.error().message.starts_with("not sent: "));
+        return outcomes.push_back(reply.error().message);
+      }
       if (reply->told == chaos::workload::Told::Accepted)
         return outcomes.push_back("accepted " + reply->handle);
       const bool refused = reply->told == chaos::workload::Told::Refused;

@@ -58,7 +58,7 @@ class Signer final : public ServiceClient {
     const std::function<void()> respond = [this, call, done] { done(reply_to(call)); };
     if (state == State::Holding) return held.push_back(respond);
     if (state == State::Up) return loop_.post(respond);
-    loop_.post([done] { done(Error{ErrorKind::Network, "not sent: connection refused"}); });
+    loop_.post([done] { done(not_sent_error("connection refused")); });
   }
   void ask_status(std::size_t /*endpoint*/, const Call& /*call*/, Replied /*done*/) override {
     FAIL("a signature has no status");

@@ -26,7 +26,6 @@ namespace {
 
 using runtime::HttpResponse;
 
-constexpr std::string_view kNotSent = "not sent: ";
 constexpr std::size_t kMaxHeaderBytes = 256 * 1024;  // of a response, with its 1xx responses
 constexpr std::size_t kEventsAtOnce = 256;
 constexpr unsigned kReusesPlainHttp2 = 0x080500;  // libcurl 8.5.0
@@ -208,7 +207,7 @@ std::string failure_of(const Transfer& transfer, CURLcode code) {
 }
 
 Error network_error(const Transfer& transfer, const std::string& what) {
-  return {ErrorKind::Network, std::string(transfer.sent ? "" : kNotSent) + what};
+  return transfer.sent ? Error{ErrorKind::Network, what} : not_sent_error(what);
 }
 
 Result<HttpResponse> outcome_of(Transfer& transfer, CURLcode code) {
@@ -391,7 +390,7 @@ Result<HttpResponse> CurlClient::call_and_wait(CurlRequest request) {
 }
 
 bool CurlClient::not_sent(const Error& error) {
-  return error.message.starts_with(kNotSent);
+  return error.not_sent;
 }
 
 Result<HttpResponse> curl_fetch(CurlRequest request) {

@@ -56,8 +56,7 @@ class CurlClient {
   // The same, but runs the loop until the response or the timeout. Not from a handler of the loop.
   [[nodiscard]] Result<runtime::HttpResponse> call_and_wait(CurlRequest request);
 
-  // No byte of the request left: the message starts with "not sent: ". After any other error the
-  // server may have acted on it.
+  // No byte of the request left. After any other error the server may have acted on it.
   [[nodiscard]] static bool not_sent(const Error& error);
 
  private:

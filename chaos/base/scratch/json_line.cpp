@@ -103,12 +103,12 @@ std::string JsonValue::canonical() const {
 }
 
 // Lays the children of each value side by side. simdjson limits the depth to 1024.
-class JsonLines::Parser {
+class JsonParser::State {
  public:
-  // `line` must be followed by SIMDJSON_PADDING readable bytes.
-  const JsonValue* parse(std::string_view line) {
+  // A line that is not followed by SIMDJSON_PADDING readable bytes is copied.
+  const JsonValue* parse(std::string_view line, bool is_padded) {
     element root;
-    if (parser_.parse(line.data(), line.size(), false).get(root) != simdjson::SUCCESS)
+    if (parser_.parse(line.data(), line.size(), !is_padded).get(root) != simdjson::SUCCESS)
       return nullptr;
     values_.assign(1, {});
     return fill(0, root) ? values_.data() : nullptr;
@@ -171,8 +171,14 @@ class JsonLines::Parser {
   std::vector<JsonValue> values_;
 };
 
-JsonLines::JsonLines(std::istream& in) : in_(in), parser_(std::make_unique<Parser>()) {}
-JsonLines::~JsonLines() = default;
+JsonParser::JsonParser() : state_(std::make_unique<State>()) {}
+JsonParser::JsonParser(JsonParser&&) noexcept = default;
+JsonParser& JsonParser::operator=(JsonParser&&) noexcept = default;
+JsonParser::~JsonParser() = default;
+
+const JsonValue* JsonParser::parse(std::string_view text) {
+  return text.empty() ? nullptr : state_->parse(text, false);
+}
 
 JsonLines::Next JsonLines::next() {
   std::size_t end = unread_.find('\n');
@@ -199,7 +205,7 @@ bool JsonLines::read_more() {
 }
 
 const JsonValue* JsonLines::parse() {
-  return parser_->parse(line_);
+  return parser_.state_->parse(line_, true);
 }
 
 }  // namespace roulette::chaos::inline base::scratch

@@ -40,12 +40,27 @@ struct JsonValue {
   [[nodiscard]] std::string canonical() const;
 };
 
+class JsonParser {
+ public:
+  JsonParser();
+  JsonParser(JsonParser&&) noexcept;
+  JsonParser& operator=(JsonParser&&) noexcept;
+  ~JsonParser();
+
+  // Null if the text is not valid JSON. The value is valid until the next call.
+  [[nodiscard]] const JsonValue* parse(std::string_view text);
+
+ private:
+  friend class JsonLines;
+  class State;
+  std::unique_ptr<State> state_;
+};
+
 class JsonLines {
  public:
   enum class Next : std::uint8_t { Line, End, Torn, TooLong };  // Torn: a last line has no newline
 
-  explicit JsonLines(std::istream& in);
-  ~JsonLines();
+  explicit JsonLines(std::istream& in) : in_(in) {}
 
   // After any result but Line, nothing more can be read.
   [[nodiscard]] Next next();
@@ -54,13 +69,12 @@ class JsonLines {
   [[nodiscard]] const JsonValue* parse();
 
  private:
-  class Parser;
   bool read_more();
 
   std::istream& in_;
   std::vector<char> buffer_;
   std::string_view line_, unread_;
-  std::unique_ptr<Parser> parser_;
+  JsonParser parser_;
 };
 
 }  // namespace roulette::chaos::inline base::scratch

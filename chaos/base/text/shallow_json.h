@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstddef>
+#include <string>
 #include <string_view>
 
 namespace roulette::chaos::inline base {
@@ -31,6 +32,12 @@ template <class Json>
 [[nodiscard]] Json parse_shallow(std::string_view text) {
   if (is_nested_too_deeply(text)) return Json(Json::value_t::discarded);
   return Json::parse(text, nullptr, false);
+}
+
+// For an error message, when parse_shallow() has not returned an object.
+[[nodiscard]] inline std::string why_not_an_object(std::string_view text) {
+  if (!is_nested_too_deeply(text)) return "not a JSON object";
+  return "nested more than " + std::to_string(kMaxJsonDepth) + " levels deep";
 }
 
 }  // namespace roulette::chaos::inline base

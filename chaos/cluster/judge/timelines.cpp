@@ -36,10 +36,6 @@ void in_order(std::vector<Turn>& turns) {
   });
 }
 
-bool ends_life(const std::string& why) {
-  return why.starts_with("SIG") || why == "exited" || why.starts_with("stands still");
-}
-
 // When a signer whose key lies in a token provably could not sign: from the first call that the
 // token's own record says met the fault until the tool gave the token back. A slow one signs on.
 std::optional<judge::Interval> without_key(const History& history,
@@ -194,7 +190,7 @@ void Timelines::build_up(const History& history) {
   std::vector<Turn> turns;
   const auto excusing = excuses(history);
   for (const judge::UpDown& e : events.up_down) {
-    if (e.up || ends_life(e.why) || excused(excusing, e))
+    if (e.up || e.halted || excused(excusing, e))
       turns.push_back({e.t_us, e.at.line, e.name, e.up, 0});
   }
   for (const judge::Exited& e : events.exited)

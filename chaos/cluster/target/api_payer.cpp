@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/record/payment_lines.h"
 #include "common/base/assert.h"
 #include "common/base/json_text.h"
 #include "common/bitcoin/address.h"
@@ -46,9 +47,8 @@ ApiPayer::ApiPayer(runtime::EventLoop& loop, const Cluster& cluster, Duration re
 
 workload::RecordFields ApiPayer::identity() const {
   if (!signer_) return {};
-  return {{"name", signer_->client()},
-          {"cluster_id", signer_->cluster_id()},
-          {"public_key", to_hex(signer_->public_key())}};
+  return record::flatten(record::PaymentClient{signer_->client(), signer_->cluster_id(),
+                                               to_hex(signer_->public_key())});
 }
 
 void ApiPayer::submit(std::size_t endpoint, const workload::Operation& operation, Answered done) {

@@ -22,6 +22,7 @@
 #include "chaos/cluster/target/remote_etcd.h"
 #include "chaos/cluster/target/soft_token.h"
 #include "chaos/experiment/cluster_shape.h"
+#include "chaos/record/event_lines.h"
 #include "common/base/strings.h"
 #include "common/etcd/client.h"
 #include "common/runtime/durable_file.h"
@@ -397,12 +398,9 @@ struct Cluster::State {
         const auto counts = runtime::read_traffic(file);
         if (!counts) return counts.error();
         for (const auto& [peer, count] : *counts) {
-          runtime::EventFields fields;
-          fields.add("name", name.text())
-              .add("peer", role_name(peer))
-              .add("messages", count.messages)
-              .add("bytes", count.bytes);
-          log.write("traffic", fields);
+          record::write_event(
+              log, record::TrafficEvent::kEvent,
+              record::TrafficEvent{name.text(), role_name(peer), count.messages, count.bytes});
         }
       }
     }

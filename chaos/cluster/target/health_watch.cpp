@@ -1,7 +1,7 @@
 // See health_watch.h.
 #include "chaos/cluster/target/health_watch.h"
 
-#include <nlohmann/json.hpp>
+#include "chaos/record/event_lines.h"
 
 namespace roulette::chaos::cluster {
 namespace {
@@ -103,13 +103,9 @@ void HealthWatch::end_round() {
 }
 
 void HealthWatch::write_event() {
-  runtime::EventFields fields;
-  fields.add("state", health_state_name(health_.state))
-      .add("why", health_.why)
-      .add("threshold", health_.threshold)
-      .add("signers", health_.signers)
-      .add_json("unusable", nlohmann::json(health_.unusable).dump());
-  log_.write("health", fields);
+  record::write_event(log_, record::HealthEvent::kEvent,
+                      record::HealthEvent{health_state_name(health_.state), health_.why,
+                                          health_.threshold, health_.signers, health_.unusable});
 }
 
 void HealthWatch::set_metrics() {

@@ -3,11 +3,8 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 
-#include <nlohmann/json.hpp>
-
+#include "chaos/record/event_lines.h"
 #include "common/base/whole_number.h"
 
 namespace roulette::chaos::cluster {
@@ -27,36 +24,28 @@ void SessionWatch::follow(const std::string& run_dir, Role role, std::uint16_t c
   for (std::uint16_t i = 0; i < count; ++i) {
     const std::filesystem::path folder =
         std::filesystem::path(run_dir) / "work" / ProcessName{role, i}.text();
-    tails_.push_back({(folder / "events.ndjson").string(), role, 0, "", 0});
+    tails_.push_back({record::GrowingFile(folder / "events.ndjson"), role, 0});
   }
 }
 
-void SessionWatch::read() {
+Status SessionWatch::read() {
   for (Tail& tail : tails_) {
-    std::ifstream file(tail.path, std::ios::binary);
-    file.seekg(static_cast<std::streamoff>(tail.offset));
-    const std::string more{std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
-    tail.offset += more.size();
-    tail.rest += more;
-    std::size_t begin = 0;
-    for (std::size_t end; (end = tail.rest.find('\n', begin)) != std::string::npos; begin = end + 1)
-      take(tail, tail.rest.substr(begin, end - begin));
-    tail.rest.erase(0, begin);
+    const auto got =
+        tail.file.read_more(SIZE_MAX, [&](std::string_view text) { take(tail, text); });
+    if (!got) return got.error();
   }
+  return {};
 }
 
-void SessionWatch::take(Tail& tail, const std::string& line) {
-  if (line.find("\"log_trimmed\"") != std::string::npos) trimmed_ = true;
-  const bool session = line.find("\"session_opened\"") != std::string::npos;
-  if (!session && line.find("\"quorum\"") == std::string::npos) return;
-  const nlohmann::json event = nlohmann::json::parse(line, nullptr, false);
-  if (!event.is_object()) return;
-  if (event.value("event", "") == "quorum") tail.known = event.value("known", std::size_t{0});
-  if (event.value("event", "") != "session_opened") return;
+void SessionWatch::take(Tail& tail, std::string_view text) {
+  record::FieldReader line = parser_.parse(text);
+  const std::string_view event = line.read<record::EventPrefix>().event;
+  if (event == "log_trimmed") trimmed_ = true;
+  if (event == "quorum") tail.known = line.count("known");
+  if (event != "session_opened") return;
   std::set<std::uint16_t> signers;
-  for (const auto& name : event.value("signers", nlohmann::json::array())) {
-    const std::string text = name.get<std::string>();
-    const auto index = read_whole_number<std::uint16_t>(text.substr(text.find('-') + 1));
+  for (const std::string& name : line.text_list("signers")) {
+    const auto index = read_whole_number<std::uint16_t>(name.substr(name.find('-') + 1));
     if (index) signers.insert(*index);
   }
   sessions_.push_back(std::move(signers));

@@ -12,6 +12,8 @@
 #include <string>
 #include <vector>
 
+#include "chaos/record/growing_file.h"
+#include "chaos/record/tolerant_reader.h"
 #include "common/base/ids.h"
 #include "common/base/time.h"
 
@@ -20,7 +22,7 @@ namespace roulette::chaos::cluster {
 class SessionWatch {
  public:
   SessionWatch(const std::string& run_dir, std::uint16_t coordinators, std::uint16_t ledgers);
-  void read();  // what was written since the last call
+  [[nodiscard]] Status read();  // what was written since the last call
   // The signers of the latest session that holds this one; empty when there is none.
   [[nodiscard]] std::set<std::uint16_t> session_of(std::uint16_t signer) const;
   [[nodiscard]] std::set<std::uint16_t> latest() const;
@@ -30,15 +32,14 @@ class SessionWatch {
 
  private:
   struct Tail {
-    std::string path;
+    record::GrowingFile file;
     Role role{};
-    std::uint64_t offset = 0;
-    std::string rest;
     std::size_t known = 0;
   };
-  void take(Tail& tail, const std::string& line);
+  void take(Tail& tail, std::string_view text);
   void follow(const std::string& run_dir, Role role, std::uint16_t count);
   std::vector<Tail> tails_;
+  record::LineParser parser_;
   bool trimmed_ = false;
   std::deque<std::set<std::uint16_t>> sessions_;  // the newest last
 };

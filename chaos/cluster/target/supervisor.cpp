@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "chaos/base/process/spawner.h"
+#include "chaos/record/event_lines.h"
 #include "common/runtime/environment.h"
 
 namespace roulette::chaos::cluster {
@@ -74,16 +75,6 @@ std::uint64_t number(const std::string& text) {
 std::int64_t cpu_us(const rusage& usage) {
   const auto us = [](const timeval& t) { return std::int64_t{t.tv_sec} * 1'000'000 + t.tv_usec; };
   return us(usage.ru_utime) + us(usage.ru_stime);
-}
-
-// As the fault's record says it.
-void add_loss(runtime::EventFields& fields, const power::PowerLoss& lost) {
-  runtime::EventFields dropped;
-  dropped.add("files", lost.files).add("writes", lost.writes).add("bytes", lost.bytes);
-  fields.add_json("dropped", "{" + dropped.text().substr(1) + "}")
-      .add("writes_seen", lost.writes_seen)
-      .add("syncs_seen", lost.syncs_seen)
-      .add("doubt", lost.doubt);
 }
 
 // What a process holds, by /proc/<pid>; zeros when it cannot be read.
@@ -155,9 +146,8 @@ struct Supervisor::State {
     if (child.up == up || (up && (child.struck || child.token_away))) return;
     child.up = up;
     metrics.up(name, up, loop.now());
-    runtime::EventFields fields;
-    fields.add("name", name.text()).add("why", why);
-    log.write(up ? "up" : "down", fields);
+    record::write_event(log, up ? record::UpDownEvent::kUp : record::UpDownEvent::kDown,
+                        record::UpDownEvent{name.text(), why});
     if (up && hooks.on_up) hooks.on_up(name);
   }
 
@@ -181,16 +171,15 @@ struct Supervisor::State {
       facts.code = info.si_status;
     else
       facts.signal = info.si_status;
-    record_up(name, child, false, "exited");
-    runtime::EventFields fields;
-    fields.add("name", name.text())
-        .add("pid", child.pid)
-        .add("code", facts.code.value_or(-1))
-        .add("signal", facts.signal.value_or(0))
-        .add("asked", facts.asked)
-        .add("cpu_us", cpu_us(usage));
-    if (facts.lost) add_loss(fields, *facts.lost);
-    log.write("exited", fields);
+    record_up(name, child, false, record::UpDownEvent::kExited);
+    record::write_event(log, record::ExitedEvent::kEvent,
+                        record::ExitedEvent{.name = name.text(),
+                                            .pid = child.pid,
+                                            .code = facts.code.value_or(-1),
+                                            .signal = facts.signal.value_or(0),
+                                            .asked = facts.asked,
+                                            .cpu_us = static_cast<std::uint64_t>(cpu_us(usage)),
+                                            .dropped = facts.lost});
     metrics.exited(name, facts.asked);
     if (!facts.asked && !(hooks.may_end && hooks.may_end(name, facts))) {
       unasked.push_back(name.text() + " (pid " + std::to_string(child.pid) +
@@ -244,7 +233,7 @@ struct Supervisor::State {
       // Who passes a point behind its SIGCONT went on, though the kernel's word of it is still to
       // come, and never comes where the point is its end.
       if (child.told_to_go_on) went_on(name, child);
-      record_up(name, child, false, "stands still at " + w[2]);
+      record_up(name, child, false, record::UpDownEvent::kHeldAtPoint + (" at " + w[2]));
       if (hooks.on_hit) {
         hooks.on_hit(name, targets::Hit{static_cast<std::uint32_t>(number(w[1])), w[2],
                                         number(w[3]), number(w[4]), loop.now()});
@@ -435,9 +424,8 @@ Status Supervisor::start(ProcessName name, const std::vector<std::string>& contr
   child.asked = false;
   child.up = child.says_ready = child.was_ready = child.struck = child.told_to_go_on = false;
   ++child.generation;
-  runtime::EventFields fields;
-  fields.add("name", name.text()).add("pid", child.pid);
-  state_->log.write("spawned", fields);
+  record::write_event(state_->log, record::SpawnedEvent::kEvent,
+                      record::SpawnedEvent{name.text(), child.pid});
   state_->metrics.spawned(name, state_->loop.now());
   State* state = state_.get();
   child.exit_watch = std::make_unique<runtime::ReadWatch>(state_->loop, child.pidfd,

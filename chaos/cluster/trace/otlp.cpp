@@ -11,7 +11,8 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/base/files/record_file.h"
-#include "common/base/json_text.h"
+#include "chaos/record/event_lines.h"
+#include "chaos/record/tolerant_reader.h"
 #include "common/base/strings.h"
 #include "common/base/whole_number.h"
 #include "common/runtime/event_loop.h"
@@ -28,11 +29,27 @@ constexpr Duration kPostLimit = seconds(10);
 constexpr int kOk = 1, kError = 2;          // OTLP's status codes
 constexpr int kInternal = 1, kServer = 2;  // and its kinds of spans
 
+// An event, with the fields of the daemons' events that a trace shows. Each has only some of them.
 struct Line {
   std::int64_t t_us = 0;
   std::string process, boot, event;
-  json fields;
-  [[nodiscard]] std::string text(const char* name) const { return string_member(fields, name); }
+  std::uint64_t seq = 0, request = 0;
+  std::int64_t status = 0;
+  std::string kind, key, id, problem, withdrawal_id, session_digest, reason, txid, outcome;
+
+  void fields(record::FieldVisitor& field) {
+    field("request", &request, record::kUnchecked);
+    field("status", &status, record::kUnchecked);
+    field("kind", &kind, record::kUnchecked);
+    field("key", &key, record::kUnchecked);
+    field("id", &id, record::kUnchecked);
+    field("problem", &problem, record::kUnchecked);
+    field("withdrawal_id", &withdrawal_id, record::kUnchecked);
+    field("session_digest", &session_digest, record::kUnchecked);
+    field("reason", &reason, record::kUnchecked);
+    field("txid", &txid, record::kUnchecked);
+    field("outcome", &outcome, record::kUnchecked);
+  }
 };
 
 struct Span {
@@ -83,37 +100,36 @@ class Records {
 
  private:
   static std::string request_key(const Line& line) {
-    return line.process + line.boot + line.fields.value("request", json()).dump();
+    return line.process + line.boot + std::to_string(line.request);
   }
 
   void take(const fs::path& path) {
-    files::RecordStream file(path);
-    for (std::string text; std::getline(file, text);) {
-      json fields = json::parse(text, nullptr, false);
-      if (!fields.is_object() || !fields.contains("event") || !fields.contains("t_us") ||
-          !fields["t_us"].is_number_integer())
-        continue;  // the header, or a line that is still being written
-      Line line{fields["t_us"].get<std::int64_t>(), "", "", "", std::move(fields)};
-      line.process = line.text("process");
-      line.boot = line.text("boot");
-      line.event = line.text("event");
-      if (!offset_known_ && line.fields.contains("wall_us") &&
-          line.fields["wall_us"].is_number_integer()) {
-        offset_us_ = line.fields["wall_us"].get<std::int64_t>() - line.t_us;
+    const auto read = record::read_each_line(path, [&](record::FieldReader& fields) {
+      record::EventPrefix prefix;
+      fields.read_only(prefix, prefix.t_us, prefix.event);
+      if (!fields.good()) return;  // the header, or a line that is still being written
+      prefix.fields(fields);
+      Line& line = lines_.emplace_back(fields.read<Line>());
+      line.t_us = prefix.t_us;
+      line.process = prefix.process;
+      line.boot = prefix.boot;
+      line.event = prefix.event;
+      line.seq = prefix.seq;
+      if (!offset_known_ && prefix.wall_us != 0) {
+        offset_us_ = prefix.wall_us - prefix.t_us;
         offset_known_ = true;
       }
-      lines_.push_back(std::move(line));
-    }
-    if (file.bad()) damaged_ = files::stored_path(path).string();
+    });
+    if (read == record::LinesRead::Damaged) damaged_ = files::stored_path(path).string();
   }
 
   void index(std::size_t i) {
     const Line& line = lines_[i];
     if (line.event == "request_received") requests_[request_key(line)] = i;
-    const std::string session = line.text("session_digest");
+    const std::string& session = line.session_digest;
     if (!session.empty()) by_session_[session].push_back(i);
-    std::string withdrawal = line.text("withdrawal_id");
-    if (line.event == "answered") withdrawal = line.text("id");
+    std::string withdrawal = line.withdrawal_id;
+    if (line.event == "answered") withdrawal = line.id;
     if (withdrawal.size() == 32) by_withdrawal_[withdrawal].push_back(i);
   }
 
@@ -160,8 +176,8 @@ class Trace {
 
   Span& add(const std::string& name, const Line& from, const Line& to, const std::string& process,
             const std::string& parent) {
-    const std::string place = from.boot + from.fields.value("seq", json()).dump() + to.boot +
-                              to.fields.value("seq", json()).dump();
+    const std::string place =
+        from.boot + std::to_string(from.seq) + to.boot + std::to_string(to.seq);
     spans_.push_back({span_id(withdrawal_ + name + process + place), parent, name, process,
                       from.t_us, std::max(from.t_us, to.t_us), kInternal, true, {}});
     return spans_.back();
@@ -188,19 +204,19 @@ class Trace {
 
   void request(const Line& answer) {
     const Line* asked = records_.request_of(answer);
-    if (asked == nullptr || asked->text("kind") != "create") return;  // polls are no part of it
+    if (asked == nullptr || asked->kind != "create") return;  // polls are no part of it
     Span& span = add("client request", *asked, answer, answer.process, root().id);
     const std::string id = span.id;
     span.kind = kServer;
-    span.attributes["idempotency_key"] = asked->text("key");
-    span.attributes["http.response.status_code"] = answer.fields.value("status", json()).dump();
-    span.ok = answer.text("problem").empty();
+    span.attributes["idempotency_key"] = asked->key;
+    span.attributes["http.response.status_code"] = std::to_string(answer.status);
+    span.ok = answer.problem.empty();
     // The answer follows from apply, so this much of the request is the ledger's append.
     if (span.ok) add("ledger append Withdraw", *asked, answer, answer.process, id);
   }
 
   void session(const Line& opened) {
-    const std::string digest = opened.text("session_digest");
+    const std::string& digest = opened.session_digest;
     Span& span = add("session", opened, opened, opened.process, root().id);
     const std::size_t at = spans_.size() - 1;
     const std::string id = span.id;
@@ -215,7 +231,7 @@ class Trace {
         Span& share = add("share", opened, line, line.process, id);
         share.kind = kServer;
         share.ok = !refusal;
-        if (refusal) share.attributes["reason"] = line.text("reason");
+        if (refusal) share.attributes["reason"] = line.reason;
       }
       if (line.process != opened.process || line.boot != opened.boot) continue;
       if (line.event == "share_received") last_share = &line;
@@ -232,9 +248,9 @@ class Trace {
   void broadcast(const Line& sent) {
     Span& span = until("broadcast", sent, "broadcast_result", root().id);
     const Line* result = next(sent, "broadcast_result");
-    const std::string outcome = result != nullptr ? result->text("outcome") : "no-answer";
+    const std::string outcome = result != nullptr ? result->outcome : "no-answer";
     span.attributes["outcome"] = outcome;
-    span.attributes["txid"] = sent.text("txid");
+    span.attributes["txid"] = sent.txid;
     span.ok = outcome == "accepted" || outcome.starts_with("already");
   }
 

@@ -10,14 +10,12 @@
 #include <thread>
 #include <vector>
 
+#include "chaos/record/event_lines.h"
 #include "common/base/time.h"
 
 namespace roulette::chaos::engine {
 
-// By CLOCK_MONOTONIC: from when it should have woken until it did.
-struct MachinePause {
-  std::int64_t from_us = 0, to_us = 0;
-};
+using record::MachinePause;
 
 class MachineWatch {
  public:

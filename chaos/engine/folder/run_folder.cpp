@@ -67,17 +67,11 @@ Result<std::unique_ptr<RunFolder>> RunFolder::create(const std::string& runs_dir
   return folder;
 }
 
-void RunFolder::phase(const std::string& name, runtime::EventFields fields) {
+void RunFolder::phase(const std::string& name, record::PhaseEvent event) {
   if (std::exchange(phase_, name) == name) return;
-  fields.add("name", name);
-  std::string pauses;
-  for (const MachinePause& pause : machine_.take()) {
-    runtime::EventFields one;
-    one.add("from_us", pause.from_us).add("to_us", pause.to_us);
-    pauses += (pauses.empty() ? "" : ",") + one.object();
-  }
-  if (!pauses.empty()) fields.add_json("machine_paused", "[" + pauses + "]");
-  log_->write("phase", fields);
+  event.name = name;
+  event.machine_paused = machine_.take();
+  record::write_event(*log_, record::PhaseEvent::kEvent, event);
 }
 
 bool RunFolder::run_until(const std::function<bool()>& done, Duration limit) {

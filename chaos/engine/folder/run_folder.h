@@ -10,6 +10,7 @@
 #include <string>
 
 #include "chaos/engine/folder/machine_watch.h"
+#include "chaos/record/event_lines.h"
 #include "common/runtime/event_log.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/folder_lock.h"
@@ -29,8 +30,9 @@ class RunFolder {
   [[nodiscard]] const std::string& path() const { return path_; }
   [[nodiscard]] runtime::EventLoop& loop() { return loop_; }
   [[nodiscard]] runtime::EventLog& log() { return *log_; }
-  // Logs its begin with `fields` and the machine's pauses so far, unless it has begun already.
-  void phase(const std::string& name, runtime::EventFields fields = {});
+  // Logs its begin with `event`'s settings and the machine's pauses so far, unless it has begun
+  // already.
+  void phase(const std::string& name, record::PhaseEvent event = {});
   // How long the machine has stood still so far.
   [[nodiscard]] Duration paused() { return machine_.paused(); }
   // As the loop's, but `limit` is of time in which the machine did not stand still.

@@ -8,22 +8,21 @@
 
 #include <fcntl.h>
 #include <unistd.h>
-#include <nlohmann/json.hpp>
 
-#include "common/base/assert.h"
-#include "common/base/json_text.h"
+#include "chaos/record/history_lines.h"
+#include "chaos/record/run_files.h"
 
 namespace roulette::chaos::engine {
 namespace {
 
-using nlohmann::json;
+using record::history_line;
 
-json with_fields(json line, const workload::RecordFields& fields) {
-  for (const auto& [name, value] : fields) {
-    ROULETTE_ASSERT(!line.contains(name));
-    std::visit([&place = line[name]](const auto& one) { place = one; }, value);
-  }
-  return line;
+// Only for writing.
+auto list_of(const workload::RecordFields& values) {
+  return [&values](record::FieldVisitor& field) {
+    for (const auto& [name, value] : values)
+      std::visit([&field, key = name.c_str()](auto copy) { field(key, &copy); }, value);
+  };
 }
 
 const char* told_word(workload::Told told) {
@@ -38,17 +37,17 @@ Status HistoryWriter::create(const std::string& path, const workload::RecordFiel
   file_ = runtime::Descriptor(
       ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_APPEND | O_CLOEXEC, 0600));
   if (!file_) return Error{ErrorKind::Io, path + ": " + std::strerror(errno)};
-  put({{"format", "roulette-history"}, {"version", 2}});
-  if (!identity.empty()) put(with_fields({{"type", "client"}}, identity));
+  put(record::header_line(record::kHistoryRecord));
+  if (!identity.empty()) put(history_line(record::kClientType, {list_of(identity)}));
   return {};
 }
 
-void HistoryWriter::put(const json& line) {
+void HistoryWriter::put(std::string line) {
   if (!file_) return;
-  const std::string text = json_line(line) + "\n";
+  line += '\n';
   errno = 0;
-  const ssize_t written = ::write(file_.get(), text.data(), text.size());
-  if (written == static_cast<ssize_t>(text.size())) return;
+  const ssize_t written = ::write(file_.get(), line.data(), line.size());
+  if (written == static_cast<ssize_t>(line.size())) return;
   broken_ = path_ + " cannot be written: " +
             (written >= 0 ? "only a part of a line was written" : std::strerror(errno));
   file_ = runtime::Descriptor();
@@ -57,66 +56,63 @@ void HistoryWriter::put(const json& line) {
 void HistoryWriter::key(Instant now, const workload::Operation& operation, int client,
                         const std::string& replaces) {
   ++keys_;
-  json line{{"type", "key"}, {"t_us", now.us}, {"key", operation.key}, {"client", client}};
-  if (!replaces.empty()) line["replaces"] = replaces;
-  put(with_fields(std::move(line), operation.payload));
+  record::KeyLine line{
+      .t_us = now.us, .key = operation.key, .client = client, .replaces = replaces};
+  put(history_line(record::KeyLine::kType, {line, list_of(operation.payload)}));
 }
 
 std::uint64_t HistoryWriter::invoke(Instant now, const Invocation& request,
                                     const workload::RecordFields& payload) {
   open_.insert(++requests_);
-  put(with_fields({{"type", "invoke"},
-                   {"t_us", now.us},
-                   {"op", requests_},
-                   {"key", request.key},
-                   {"coordinator", request.endpoint},
-                   {"attempt", request.attempt},
-                   {"intent", request.intent},
-                   {"intended_us", request.intended.us}},
-                  payload));
+  record::InvokeLine line{.op = requests_,
+                          .t_us = now.us,
+                          .intended_us = request.intended.us,
+                          .key = request.key,
+                          .endpoint = request.endpoint,
+                          .intent = request.intent,
+                          .attempt = request.attempt};
+  put(history_line(record::InvokeLine::kType, {line, list_of(payload)}));
   return requests_;
 }
 
 void HistoryWriter::outcome(Instant now, std::uint64_t request,
                             const Result<workload::Answer>& answer) {
   open_.erase(request);
+  record::RequestEnd ended{.op = request, .t_us = now.us};
   if (!answer) {
-    return put({{"type", "no_answer"},
-                {"t_us", now.us},
-                {"op", request},
-                {"error", answer.error().message}});
+    record::NoAnswerLine line{.error = answer.error().message, .not_sent = answer.error().not_sent};
+    return put(history_line(record::NoAnswerLine::kType, {ended, line}));
   }
-  put(with_fields({{"type", "answer"},
-                   {"t_us", now.us},
-                   {"op", request},
-                   {"status", answer->status},
-                   {"told", told_word(answer->told)},
-                   {"id", answer->id},
-                   {"state", answer->state},
-                   {"problem", answer->problem}},
-                  answer->result));
+  record::AnswerLine line{.status = answer->status,
+                          .id = answer->id,
+                          .state = answer->state,
+                          .problem = answer->problem,
+                          .told = told_word(answer->told)};
+  put(history_line(record::AnswerLine::kType, {ended, line, list_of(answer->result)}));
 }
 
 void HistoryWriter::late(Instant now, const LateTurns& turns) {
-  put({{"type", "behind"},
-       {"t_us", now.us},
-       {"turns", turns.turns},
-       {"longest_us", turns.longest.us},
-       {"cause", turns.blocked ? "in-flight" : "generator"}});
+  using record::BehindLine;
+  BehindLine line{.t_us = now.us,
+                  .longest_us = turns.longest.us,
+                  .turns = turns.turns,
+                  .cause = turns.blocked ? BehindLine::kInFlight : BehindLine::kGenerator};
+  put(history_line(BehindLine::kType, {line}));
 }
 
 void HistoryWriter::skipped(Instant now, const SkippedTurns& turns) {
-  put({{"type", "skipped"},
-       {"t_us", now.us},
-       {"turns", turns.turns},
-       {"first_intended_us", turns.first.us},
-       {"last_intended_us", turns.last.us}});
+  record::SkippedLine line{.t_us = now.us,
+                           .turns = turns.turns,
+                           .first_intended_us = turns.first.us,
+                           .last_intended_us = turns.last.us};
+  put(history_line(record::SkippedLine::kType, {line}));
 }
 
 void HistoryWriter::end(Instant now) {
   while (!open_.empty())
     outcome(now, *open_.begin(), Error{ErrorKind::Network, "the run ended before an answer came"});
-  put({{"type", "end"}, {"t_us", now.us}, {"keys", keys_}, {"ops", requests_}});
+  record::HistoryEndLine line{.t_us = now.us, .keys = keys_, .ops = requests_};
+  put(history_line(record::HistoryEndLine::kType, {line}));
 }
 
 }  // namespace roulette::chaos::engine

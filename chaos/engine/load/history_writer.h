@@ -9,8 +9,6 @@
 #include <set>
 #include <string>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/engine/load/open_loop.h"
 #include "chaos/workload/operation.h"
 #include "common/base/time.h"
@@ -47,7 +45,7 @@ class HistoryWriter {
   [[nodiscard]] const std::string& broken() const { return broken_; }
 
  private:
-  void put(const nlohmann::json& line);
+  void put(std::string line);
 
   runtime::Descriptor file_;
   std::string path_, broken_;

@@ -5,6 +5,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/record/event_lines.h"
+#include "chaos/record/tolerant_reader.h"
 #include "common/runtime/folder_lock.h"
 
 namespace roulette::chaos::evidence::canary {
@@ -47,9 +49,12 @@ bool SegmentRecords::in_use() const {
 void SegmentRecords::read_alarms(const record::Raise& raise) {
   if (!alarms_ && !run().empty()) alarms_.emplace(run() / record::kAlarmLog);
   if (!alarms_) return;
-  const auto read = alarms_->read_more(SIZE_MAX, [&](std::string_view line) {
-    const auto field = [line](auto name) { return std::string(record::text_field(line, name)); };
-    if (field("event") == "alarm") raise({field("kind"), field("why")});
+  record::LineParser parser;
+  const auto read = alarms_->read_more(SIZE_MAX, [&](std::string_view text) {
+    record::FieldReader line = parser.parse(text);
+    if (line.read<record::EventPrefix>().event != record::AlarmEvent::kEvent) return;
+    const auto alarm = line.read<record::AlarmEvent>();
+    raise({std::string(alarm.kind), std::string(alarm.why)});
   });
   if (!read) raise({"unreadable-record", read.error().message});
 }

@@ -5,27 +5,28 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <functional>
 #include <set>
 
-#include <nlohmann/json.hpp>
-
-#include "chaos/base/files/record_file.h"
-#include "common/base/json_text.h"
+#include "chaos/record/event_lines.h"
+#include "chaos/record/history_lines.h"
+#include "chaos/record/run_files.h"
+#include "chaos/record/tolerant_reader.h"
 
 namespace roulette::chaos::evidence::programme {
 namespace {
 
-using nlohmann::json;
+using record::FieldReader;
 namespace fs = std::filesystem;
 
 constexpr std::int64_t kAroundUs = 1'500'000;  // faults so near belong to the story
+constexpr const char* kHistory = record::kHistoryRecord.path;
+constexpr const char* kEvents = record::kEventsRecord.path;
+
 // 0: no time, or none of this century.
-std::int64_t time_of(const json& fields) {
-  constexpr std::uint64_t kLatestUs = std::uint64_t{1} << 60;
-  const auto found = fields.find("t_us");
-  if (found == fields.end() || !found->is_number_unsigned()) return 0;
-  const auto t_us = found->get<std::uint64_t>();
-  return t_us < kLatestUs ? static_cast<std::int64_t>(t_us) : 0;
+std::int64_t plausible_us(std::int64_t t_us) {
+  constexpr std::int64_t kLatestUs = std::int64_t{1} << 60;
+  return t_us > 0 && t_us < kLatestUs ? t_us : 0;
 }
 
 class Story {
@@ -39,17 +40,16 @@ class Story {
     if (names_.empty() || files.empty()) return {};
     for (const auto& file : files) widen_by_rows(file);
     widen_by_sessions();
-    each_line("history.ndjson", [&](std::size_t line, const json& fields) {
-      const auto op = fields.find("op");
-      const bool ours = concerns(fields);
-      if (ours && op != fields.end()) ops_.insert(*op);
-      if (ours || (op != fields.end() && ops_.contains(*op)))
-        add(fields, line, "history.ndjson", "client", string_member(fields, "type"));
+    each_line(kHistory, [&](FieldReader& line) {
+      const auto request = line.read<record::RequestEnd>();  // an invoke has these fields too
+      const bool ours = concerns(line);
+      if (ours && request.op != 0) ops_.insert(request.op);
+      if (ours || ops_.contains(request.op))
+        add(line, kHistory, request.t_us, "client", record::history_type(line));
     });
-    each_line("events.ndjson", [&](std::size_t line, const json& fields) {
-      if (concerns(fields))
-        add(fields, line, "events.ndjson", string_member(fields, "process"),
-            string_member(fields, "event"));
+    each_line(kEvents, [&](FieldReader& line) {
+      const auto prefix = line.read<record::EventPrefix>();
+      if (concerns(line)) add(line, kEvents, prefix.t_us, prefix.process, prefix.event);
     });
     add_faults();
     std::ranges::stable_sort(told_, {}, &Moment::t_us);
@@ -79,65 +79,59 @@ class Story {
     return out;
   }
 
-  template <class Take>
-  void each_line(const std::string& file, Take take) const {
-    files::RecordStream in(fs::path(run_dir_) / file);
-    std::string text;
-    for (std::size_t line = 1; std::getline(in, text); ++line) {
-      const json fields = json::parse(text, nullptr, false);
-      if (fields.is_object()) take(line, fields);
-    }
+  // The verdict reports a record that cannot be read.
+  void each_line(const std::string& file, const std::function<void(FieldReader&)>& take) const {
+    static_cast<void>(record::read_each_line(fs::path(run_dir_) / file, take));
   }
 
-  [[nodiscard]] bool named(const json& fields, const char* field) const {
-    return names_.contains(string_member(fields, field));
-  }
-  [[nodiscard]] bool concerns(const json& fields) const {
+  [[nodiscard]] bool concerns(FieldReader& line) const {
     for (const char* field : {"withdrawal_id", "id", "key", "txid", "session_digest"})
-      if (named(fields, field)) return true;
+      if (names_.contains(line.text_or_empty(field))) return true;
     return false;
   }
-  void learn(const json& fields, std::initializer_list<const char*> wanted) {
+  void learn(FieldReader& line, std::initializer_list<const char*> wanted) {
     for (const char* field : wanted) {
-      const std::string name = string_member(fields, field);
+      const std::string name = line.text_or_empty(field);
       if (!name.empty()) names_.insert(name);
     }
   }
 
   void widen_by_rows(const std::string& file) {
-    each_line(file, [&](std::size_t, const json& fields) {
-      if (string_member(fields, "type") == "withdrawal" && concerns(fields))
-        learn(fields, {"withdrawal_id", "key", "txid"});
+    each_line(file, [&](FieldReader& line) {
+      if (line.text_or_empty("type") == "withdrawal" && concerns(line))
+        learn(line, {"withdrawal_id", "key", "txid"});
     });
   }
   // Sessions of the withdrawals that are known by now.
   void widen_by_sessions() {
-    each_line("events.ndjson", [&](std::size_t, const json& fields) {
-      if (string_member(fields, "event") == "session_opened" && concerns(fields))
-        learn(fields, {"session_digest"});
+    each_line(kEvents, [&](FieldReader& line) {
+      if (line.read<record::EventPrefix>().event == "session_opened" && concerns(line))
+        learn(line, {"session_digest"});
     });
   }
 
   // A line's own words, without those that every line has or nobody reads.
-  static std::string words_of(const json& fields, const std::string& what) {
+  static std::string words_of(const FieldReader& line, std::string_view what) {
     static const std::set<std::string> kLeftOut{
         "boot",   "seq",    "t_us", "wall_us",    "event",       "process", "type",
-        "nonces", "shares", "hex",  "signatures", "intended_us", "attempt"};
-    std::string out = what;
-    for (const auto& [name, value] : fields.items()) {
+        "nonces", "shares", "hex",  "signatures", "intended_us", "attempt", "not_sent"};
+    std::string out(what);
+    for (const scratch::JsonValue* value : line.stored_members()) {
+      const std::string name(value->name);
       if (kLeftOut.contains(name)) continue;
-      std::string text = value.is_string() ? value.get<std::string>() : json_line(value);
-      if (text.size() > 20 && value.is_string()) text = text.substr(0, 12) + "...";
+      const bool is_text = value->kind == scratch::JsonValue::Kind::String;
+      std::string text = is_text ? std::string(value->text) : value->canonical();
+      if (text.size() > 20 && is_text) text = text.substr(0, 12) + "...";
       if (!text.empty() && text != "null") out += "  " + name + " " + text;
     }
     return out;
   }
 
-  void add(const json& fields, std::size_t line, const std::string& file,
-           const std::string& process, const std::string& what) {
-    if (time_of(fields) == 0) return;
-    told_.push_back(
-        {time_of(fields), process, words_of(fields, what), file + ":" + std::to_string(line)});
+  void add(const FieldReader& line, const char* file, std::int64_t t_us, std::string_view process,
+           std::string_view what) {
+    if (plausible_us(t_us) == 0) return;
+    told_.push_back({t_us, std::string(process), words_of(line, what),
+                     file + (":" + std::to_string(line.at().line))});
   }
 
   // What the tool did to processes while the story went on.
@@ -145,19 +139,19 @@ class Story {
     if (told_.empty()) return;
     const auto [first, last] = std::ranges::minmax_element(told_, {}, &Moment::t_us);
     const std::int64_t from = first->t_us - kAroundUs, to = last->t_us + kAroundUs;
-    each_line("events.ndjson", [&](std::size_t line, const json& fields) {
-      const std::string event = string_member(fields, "event");
-      const std::int64_t t_us = time_of(fields);
-      if (t_us < from || t_us > to || (event != "fault" && event != "down" && event != "up"))
-        return;
-      told_.push_back(
-          {t_us, "tool", words_of(fields, event), "events.ndjson:" + std::to_string(line)});
+    each_line(kEvents, [&](FieldReader& line) {
+      const auto prefix = line.read<record::EventPrefix>();
+      const bool by_tool = prefix.event == record::FaultEvent::kEvent ||
+                           prefix.event == record::UpDownEvent::kDown ||
+                           prefix.event == record::UpDownEvent::kUp;
+      if (by_tool && prefix.t_us >= from && prefix.t_us <= to)
+        add(line, kEvents, prefix.t_us, "tool", prefix.event);
     });
   }
 
   std::string run_dir_;
   std::set<std::string> names_;
-  std::set<json> ops_;  // of the client's requests that the story is about
+  std::set<std::uint64_t> ops_;  // of the client's requests that the story is about
   std::vector<Moment> told_;
 };
 

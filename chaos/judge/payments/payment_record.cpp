@@ -3,6 +3,8 @@
 
 #include "chaos/judge/payments/payment_history.h"
 #include "chaos/judge/record_reader.h"
+#include "chaos/record/history_lines.h"
+#include "chaos/record/payment_lines.h"
 #include "common/bitcoin/address.h"
 
 namespace roulette::chaos::judge {
@@ -22,16 +24,17 @@ class PaymentReader final : public ClientReader {
   }
 
   bool take_other(Fields& fields, const std::string& type) override {
-    if (type == "client") take_client(fields);
-    return type == "client";
+    if (type == record::kClientType) take_client(fields);
+    return type == record::kClientType;
   }
 
   void take_client(Fields& fields) {
     RequestingClient client;
     client.at = fields.at();
-    client.name = fields.text("name");
-    client.cluster_id = fields.text("cluster_id");
-    const auto key = array_from_hex<32>(fields.hex("public_key", 32));
+    const auto line = fields.read<record::PaymentClient>();
+    client.name = line.name;
+    client.cluster_id = line.cluster_id;
+    const auto key = array_from_hex<32>(line.public_key);
     if (!fields.good()) return;
     if (history_.client_key || !keys_.empty())
       return fields.fail("a client after the first line of the record");
@@ -40,19 +43,23 @@ class PaymentReader final : public ClientReader {
   }
 
   void take_key(Fields& fields, const std::string& name) override {
+    record::KeyLine line;
+    fields.read_only(line, line.t_us);
+    const auto payload = fields.read<record::PaymentPayload>();
+    if (!fields.good()) return;
     ClientKey key;
     key.at = fields.at();
-    key.t_us = fields.integer("t_us");
+    key.t_us = line.t_us;
     key.key = name;
-    key.account = fields.text("account");
-    key.address = fields.text("address");
-    key.amount_sat = fields.integer("amount_sat");
-    if (!fields.good()) return;
+    key.account = scratch::Text(payload.account);
+    key.address = scratch::Text(payload.address);
+    key.amount_sat = *payload.amount_sat;
     const Result<Bytes> script = bitcoin::script_from_address(key.address);
     if (!script)
       return fields.fail("address '" + key.address.str() + "': " + script.error().message);
     key.script = to_hex(*script);
-    key.replaces = fields.text_or_empty("replaces");
+    fields.read_only(line, line.replaces);
+    key.replaces = scratch::Text(line.replaces);
     if (!key.replaces.empty() && !same_order(key))
       return fields.fail("key " + key.key.str() + " replaces one that no client gave up");
     // The chain is the judge only while one address belongs to one withdrawal.
@@ -73,9 +80,11 @@ class PaymentReader final : public ClientReader {
   void take_request(Fields& fields, const ClientRequest& sent) override {
     Operation op;
     static_cast<ClientRequest&>(op) = sent;
-    op.amount_sat = fields.maybe_integer("amount_sat");
-    op.address = fields.text_or_empty("address");
-    op.account = fields.text_or_empty("account");
+    record::PaymentPayload payload{.rule = record::kOptional};
+    fields.read_only(payload, payload.amount_sat, payload.address, payload.account);
+    op.amount_sat = payload.amount_sat;
+    op.address = scratch::Text(payload.address);
+    op.account = scratch::Text(payload.account);
     if (!endpoints_.contains(op.coordinator))
       fields.fail("'" + op.coordinator.str() + "' is not an endpoint of this experiment");
     if (!op.get() && (!op.amount_sat || op.address.empty()))
@@ -86,7 +95,7 @@ class PaymentReader final : public ClientReader {
   ClientRequest& request(std::size_t number) override { return history_.operations[number]; }
 
   void take_result(Fields& fields, std::size_t number) override {
-    history_.operations[number].txid = fields.text_or_empty("txid");
+    history_.operations[number].txid = scratch::Text(fields.read<record::PaymentResult>().txid);
   }
 
   const std::set<std::string>& endpoints_;

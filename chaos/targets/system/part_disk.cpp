@@ -5,8 +5,6 @@
 #include <memory>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/targets/system/call_watch.h"
 #include "chaos/targets/system/data_directory.h"
 #include "chaos/targets/system/part_victims.h"
@@ -65,7 +63,10 @@ Status PartDisk::keep_copy() {
   if (!copy) return copy.error().with_context(context);
   copy_ = std::move(copy).value();
   const DataExtent size = copy_.extent();
-  system_.record("copied", part_.plan().name, {{"files", size.files}, {"bytes", size.bytes}});
+  system_.record({.kind = record::PartLine::kCopied,
+                  .part = part_.plan().name,
+                  .files = size.files,
+                  .bytes = size.bytes});
   return {};
 }
 
@@ -101,8 +102,11 @@ Status PartDisk::take_data(RecoverHow how, std::uint32_t fault_id) {
   Status replaced = older.put_into(dir_, meanwhile_);
   if (CallWatch* watch = part_.call_watch()) watch->settle();
   if (replaced)
-    system_.record(recover_name(how), part_.plan().name,
-                   {{"fault_id", fault_id}, {"files", changes->files}, {"bytes", changes->bytes}});
+    system_.record({.kind = recover_name(how),
+                    .part = part_.plan().name,
+                    .fault_id = fault_id,
+                    .files = changes->files,
+                    .bytes = changes->bytes});
   return replaced;
 }
 

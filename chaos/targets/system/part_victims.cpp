@@ -6,15 +6,12 @@
 #include <csignal>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/targets/system/leader.h"
 #include "chaos/targets/system/tap_points.h"
 
 namespace roulette::chaos::targets {
 namespace {
 
-constexpr record::RecordFile kPartRecords{"state/parts.ndjson", "roulette-parts"};
 constexpr Duration kReturnLimit = seconds(60);      // for a part without an objective,
 constexpr Duration kBeyondObjective = seconds(10);  // with one to say how late it was,
 constexpr Duration kMaxReturnLimit = seconds(900);  // but not for ever
@@ -29,10 +26,9 @@ Duration return_limit_of(const experiment::PartPlan& part) {
 
 }  // namespace
 
-void SystemState::record(const char* what, const std::string& part, nlohmann::json fields) {
-  if (!part_records) check(part_records.emplace().create(run_dir, kPartRecords));
-  fields["part"] = part;
-  part_records->write(what, loop.now().us, std::move(fields));
+void SystemState::record(record::PartLine line) {
+  if (!part_records) check(part_records.emplace().create(run_dir, record::kPartsRecord));
+  part_records->write(line.kind, loop.now().us, line);
 }
 
 PartVictims::PartVictims(SystemState& system, TapPoints& taps) : system_(system), taps_(taps) {

@@ -42,7 +42,7 @@ struct SystemState {
     if (!status) trouble(status.error().message);
   }
   // A held system call, or a change to a part's data.
-  void record(const char* what, const std::string& part, nlohmann::json fields);
+  void record(record::PartLine line);
   Places places{loop, plan, [this](const std::string& what) { trouble(what); }};
   // Where a part or a tap that the run starts writes its output.
   [[nodiscard]] std::string log_of(const std::string& name) const {

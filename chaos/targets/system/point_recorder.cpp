@@ -98,33 +98,44 @@ PointRecorder::PointRecorder(SystemState& system, PartVictims& parts, TapPoints&
 
 void PointRecorder::watch_calls(const std::string& part, CallWatch& watch) {
   if (!watch.why_unwatched().empty())
-    return write("not-intercepted", {{"part", part}, {"why", watch.why_unwatched()}});
+    return write_line(record::NotInterceptedLine::kKind,
+                      record::NotInterceptedLine{part, watch.why_unwatched()});
   for (const power::NotedCall& noted : watch.traps().take_noted())
     owners_[address_text(noted.call.local)] = {part, noted.thread};
   owners_.erase("");
   watch.traps().note_calls(kMaxObservedPasses + 1);
 }
 
-void PointRecorder::write(const char* record, json fields) {
-  if (!ended_) file_.write(record, system_.loop.now().us, std::move(fields));
+void PointRecorder::write_line(std::string_view kind, record::FieldList line) {
+  if (!ended_) file_.write(kind, system_.loop.now().us, line);
 }
 
-void PointRecorder::write_pass(const char* record, const std::string& key, Instant at,
-                               json fields) {
+void PointRecorder::write(const char* kind, const json& period) {
+  write_line(kind, [&](record::FieldVisitor& field) {
+    for (const auto& item : period.items()) {
+      auto at_us = item.value().get<std::int64_t>();
+      field(item.key().c_str(), &at_us);
+    }
+  });
+}
+
+void PointRecorder::write_pass(std::string_view kind, const std::string& key, Instant at,
+                               record::FieldList line) {
   last_seen_[key] = at;
-  file_.write(record, at.us, std::move(fields));
+  file_.write(kind, at.us, line);
   if (++passes_ == kMaxObservedPasses) note_limit();
 }
 
 void PointRecorder::note_limit() {
-  if (!std::exchange(limited_, true)) write("limit", json::object());
+  if (!std::exchange(limited_, true))
+    write_line(record::ObservedLimitLine::kKind, record::ObservedLimitLine{});
 }
 
 void PointRecorder::end() {
   take_calls();
   for (const experiment::TapPlan& tap : system_.plan.taps) {
     if (const std::string unseen = taps_.blind_spots(tap.name); !unseen.empty())
-      write("blind-spot", {{"text", unseen}});
+      write_line(record::BlindSpotLine::kKind, record::BlindSpotLine{unseen});
   }
   ended_ = true;
   timer_.cancel();
@@ -144,17 +155,24 @@ void PointRecorder::on_link(const std::string& tap, std::int64_t id, const tap::
   tap_ends_[route.tap_out] = ends.client;
 }
 
-void PointRecorder::on_message(const std::string& tap, json message) {
+// `message` is the tap's report: see LinkWatch::seen().
+void PointRecorder::on_message(const std::string& tap, const json& message) {
   if (ended_ || limited_) return;
-  const TapPoints::Ends& ends = links_[{tap, message.at("link").get<std::int64_t>()}];
-  message.erase("told");
-  message.update({{"tap", tap},
-                  {"sender", ends.sender},
-                  {"receiver", ends.receiver},
-                  {"client", ends.client}});
-  const std::string key = tap + " " + message.at("names").dump();
+  const auto link = message.at("link").get<std::int64_t>();
+  const TapPoints::Ends& ends = links_[{tap, link}];
+  record::ObservedMessage line{.tap = tap,
+                               .link = link,
+                               .answer = message.at("answer").get<bool>(),
+                               .names = message.at("names").get<std::vector<std::string>>(),
+                               .aliases = message.at("aliases").get<std::vector<std::string>>(),
+                               .sender = ends.sender,
+                               .receiver = ends.receiver,
+                               .client = ends.client,
+                               .txid = message.at("txid").get<std::string>(),
+                               .broadcasts = message.at("broadcasts").get<bool>()};
+  if (message.contains("location")) line.location = message.at("location").get<std::string>();
   const Instant at{message.at("t_us").get<std::int64_t>()};
-  write_pass("message", key, at, std::move(message));
+  write_pass(record::ObservedMessage::kKind, tap + " [" + joined(line.names, ",") + "]", at, line);
 }
 
 // In the order of time, so that a request's sender is known before its response is looked at.
@@ -177,10 +195,11 @@ void PointRecorder::on_call(const std::string& part, const power::NotedCall& not
   const power::NamedCall& call = noted.call;
   if (const std::string local = address_text(call.local); !local.empty())
     owners_[local] = {part, noted.thread};
-  json fields = call.name == "send" ? send_fields(part, call) : json{{"paths", call.paths}};
-  fields.update({{"part", part}, {"call", call.name}, {"thread", noted.thread}});
-  const std::string key = part + " " + call.name + " " + std::to_string(fields.value("port", 0));
-  write_pass("call", key, Instant{noted.at_us}, std::move(fields));
+  record::ObservedCall line{
+      .part = part, .call = call.name, .thread = noted.thread, .paths = call.paths};
+  if (line.call == record::ObservedCall::kSend) describe_send(call, line);
+  const std::string key = part + " " + call.name + " " + std::to_string(line.port);
+  write_pass(record::ObservedCall::kKind, key, Instant{noted.at_us}, line);
 }
 
 bool PointRecorder::is_stable(std::uint16_t port) const {
@@ -188,7 +207,7 @@ bool PointRecorder::is_stable(std::uint16_t port) const {
                        named_ports_.contains(port));
 }
 
-json PointRecorder::send_fields(const std::string& part, const power::NamedCall& call) {
+void PointRecorder::describe_send(const power::NamedCall& call, record::ObservedCall& line) {
   const std::string local = address_text(call.local);
   const std::string peer = address_text(call.peer);
   const std::uint16_t local_port = power::port_of(call.local);
@@ -205,13 +224,13 @@ json PointRecorder::send_fields(const std::string& part, const power::NamedCall&
   const bool answers_tap = has_tap(&experiment::TapPlan::to, local) &&
                            (from_tap || (!owners_.contains(peer) && !client_ports_.contains(port)));
   const bool asks_tap = has_tap(&experiment::TapPlan::listen, peer);
-  const std::string receiver = answers_tap || asks_tap ? "" : receiver_of(part, call, port, serves);
-  const bool client = answers_tap ? from_tap && tap_ends_.at(peer) : serves && receiver.empty();
-  json fields{{"port", port},     {"ports", {local_port, peer_port}},
-              {"serves", serves}, {"receiver", receiver},
-              {"client", client}, {"tapped", asks_tap || (answers_tap && !client)}};
-  if (call.bytes_received) fields["received"] = *call.bytes_received;
-  return fields;
+  line.port = port;
+  line.ports = {local_port, peer_port};
+  line.serves = serves;
+  if (!answers_tap && !asks_tap) line.receiver = receiver_of(line.part, call, port, serves);
+  line.client = answers_tap ? from_tap && tap_ends_.at(peer) : serves && line.receiver.empty();
+  line.tapped = asks_tap || (answers_tap && !line.client);
+  line.received = call.bytes_received;
 }
 
 std::string PointRecorder::receiver_of(const std::string& part, const power::NamedCall& call,

@@ -10,8 +10,12 @@
 #include <map>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 
+#include <nlohmann/json_fwd.hpp>
+
+#include "chaos/record/observed_lines.h"
 #include "chaos/targets/system/system_points.h"
 
 namespace roulette::chaos::targets {
@@ -23,8 +27,10 @@ class PointRecorder {
   // The parts and taps have started. Records from now on.
   PointRecorder(SystemState& system, PartVictims& parts, TapPoints& taps, SystemPoints& points);
 
-  // A period of the run, from the script that drives it.
-  void write(const char* record, nlohmann::json fields);
+  // A line at the present time. The script that drives the run writes each record::ObservedPeriod.
+  void write_line(std::string_view kind, record::FieldList line);
+  // The same for a period whose fields are given by name.
+  void write(const char* kind, const nlohmann::json& period);
   // When each kind of message or call was last seen. The keys mean nothing outside this run.
   [[nodiscard]] const std::map<std::string, Instant>& last_seen() const { return last_seen_; }
   void end();
@@ -36,14 +42,15 @@ class PointRecorder {
   };
   void watch_calls(const std::string& part, CallWatch& watch);
   void on_link(const std::string& tap, std::int64_t id, const tap::TapRoute& route);
-  void on_message(const std::string& tap, nlohmann::json message);
+  void on_message(const std::string& tap, const nlohmann::json& message);
   void take_calls();
   void on_call(const std::string& part, const power::NotedCall& noted);
-  [[nodiscard]] nlohmann::json send_fields(const std::string& part, const power::NamedCall& call);
+  void describe_send(const power::NamedCall& call, record::ObservedCall& line);
   [[nodiscard]] std::string receiver_of(const std::string& part, const power::NamedCall& call,
                                         std::uint16_t port, bool serves);
   [[nodiscard]] bool is_stable(std::uint16_t port) const;
-  void write_pass(const char* record, const std::string& key, Instant at, nlohmann::json fields);
+  void write_pass(std::string_view kind, const std::string& key, Instant at,
+                  record::FieldList line);
   void note_limit();
 
   SystemState& system_;

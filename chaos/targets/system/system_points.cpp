@@ -6,8 +6,6 @@
 
 #include <netinet/in.h>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/process/proc_files.h"
 #include "chaos/experiment/experiment.h"
 #include "chaos/targets/system/call_watch.h"
@@ -81,11 +79,12 @@ void SystemPoints::on_held(const std::string& part) {
     const Arm point = found->second;
     if (parts_.runs(part)) {
       const Hit hit{point.id, point.point, point.passes, ++last_sequence_, system_.loop.now()};
-      system_.record("call", part,
-                     {{"fault_id", point.id},
-                      {"sequence", hit.sequence},
-                      {"point", point.point},
-                      {"subject", subject_of(held->call)}});
+      system_.record({.kind = record::PartLine::kCall,
+                      .part = part,
+                      .fault_id = point.id,
+                      .point = point.point,
+                      .subject = subject_of(held->call),
+                      .sequence = static_cast<std::int64_t>(hit.sequence)});
       armed_.erase(found);
       deciding_ = Held{part, held->call};
       system_.hits->hit(victim_named(part), hit);

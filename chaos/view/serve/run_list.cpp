@@ -6,15 +6,16 @@
 #include <utility>
 #include <vector>
 
+#include "chaos/base/text/shallow_json.h"
+#include "chaos/record/event_lines.h"
 #include "chaos/record/growing_file.h"
+#include "chaos/record/tolerant_reader.h"
 #include "chaos/view/serve/limits.h"
 #include "common/base/json_text.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::view::serve {
 namespace {
-
-using record::text_field;
 
 namespace fs = std::filesystem;
 using Json = nlohmann::ordered_json;
@@ -26,7 +27,7 @@ constexpr std::size_t kStampChars = 16, kTagChars = 4;  // "20261127T012821Z", "
 Json read_object(const fs::path& path) {
   const auto text = runtime::read_whole_file(path, kMaxRecordFileBytes);
   if (!text) return Json::object();
-  Json value = Json::parse(text->begin(), text->end(), nullptr, false);
+  Json value = parse_shallow<Json>(std::string(text->begin(), text->end()));
   return value.is_object() ? value : Json::object();
 }
 
@@ -82,12 +83,15 @@ void add_reasons(const Json& verdict, const Json& journal, Json& facts) {
 void add_beginning(const fs::path& folder, Json& facts) {
   record::GrowingFile log(folder / "work" / "tool-0.events.ndjson");
   Json began = false, why;
-  const auto read = log.read_more(kMaxBeginningBytes, [&](std::string_view line) {
-    const std::string_view event = text_field(line, "event");
-    if (event == "phase" && text_field(line, "name") == "undisturbed") began = true;
-    if (event != "not_started") return;
-    const Json told = Json::parse(line, nullptr, false);
-    if (told.is_object()) why = text_at(told, "why");
+  record::LineParser parser;
+  const auto read = log.read_more(kMaxBeginningBytes, [&](std::string_view text) {
+    record::FieldReader line = parser.parse(text);
+    const std::string_view event = line.read<record::EventPrefix>().event;
+    if (event == record::PhaseEvent::kEvent &&
+        line.read<record::PhaseEvent>().name == "undisturbed")
+      began = true;
+    if (event == record::NotStartedEvent::kEvent)
+      why = std::string(line.read<record::NotStartedEvent>().why.substr(0, kMaxWords));
   });
   facts["load_began"] = read && *read > 0 ? began : nullptr;
   facts["reason"] = why;

@@ -5,20 +5,12 @@
 #include <array>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/stats/quantile.h"
-#include "chaos/record/growing_file.h"
+#include "chaos/record/history_lines.h"
 #include "chaos/view/serve/limits.h"
-#include "common/base/json_text.h"
 
 namespace roulette::chaos::view::serve {
 namespace {
-
-using record::number_field;
-using record::text_field;
-
-using nlohmann::json;
 
 constexpr std::size_t kMaxWordsKept = 200;  // of a reason
 constexpr std::string_view kUndisturbed = "undisturbed";
@@ -30,15 +22,14 @@ std::uint64_t name_of(std::string_view text) {
   return std::hash<std::string_view>()(text);
 }
 
-std::string text_of(const json& line, const char* name) {
-  return string_member(line, name).substr(0, kMaxWordsKept);
+std::string shortened(std::string_view text) {
+  return std::string(text.substr(0, kMaxWordsKept));
 }
 
 // A coordinator that lives and says that it cannot serve lacks others, a quorum or a ledger, who
 // are shown as away themselves; it changes its mind many times a second.
-bool only_waits(const std::string& name, const std::string& why) {
-  return name.starts_with("coordinator-") && !why.starts_with("SIG") && why != "exited" &&
-         !why.starts_with("stands still");
+bool only_waits(const record::UpDownEvent& down) {
+  return down.name.starts_with("coordinator-") && !down.halted();
 }
 
 bool asks_for_payment(std::string_view intent) {
@@ -52,8 +43,7 @@ const char* standing_name(Standing standing) {
   return kNames.at(static_cast<std::size_t>(standing));
 }
 
-std::int64_t RunPicture::since_begin(std::string_view line) {
-  const std::int64_t t_us = number_field(line, "t_us");
+std::int64_t RunPicture::since_begin(std::int64_t t_us) {
   if (t_us <= 0) return 0;
   if (begin_us_ == 0) begin_us_ = t_us;
   const std::int64_t since = std::max<std::int64_t>(t_us - begin_us_, 0);
@@ -99,63 +89,75 @@ std::uint64_t RunPicture::settled_below(std::uint32_t depth) const {
 
 // ---- events ----
 
-void RunPicture::take_event(std::string_view line) {
-  const std::string_view event = text_field(line, "event");
+void RunPicture::take_event(std::string_view text) {
+  record::FieldReader line = parser_.parse(text);
+  const auto prefix = line.read<record::EventPrefix>();
+  const std::string_view event = prefix.event;
   if (event.empty()) return;  // the heading
-  const std::int64_t at = since_begin(line);
-  const bool of_tool = text_field(line, "process").starts_with("tool-");
+  const std::int64_t at = since_begin(prefix.t_us);
+  const bool of_tool = prefix.process.starts_with("tool-");
   (of_tool ? heard_.tool : heard_.daemons) = at;
-  if (begin_wall_us_ == 0) begin_wall_us_ = number_field(line, "wall_us");
+  if (begin_wall_us_ == 0) begin_wall_us_ = prefix.wall_us;
   if (event == "signed_applied") return take_step(line, at, false);
   if (event == "broadcast_result") {
-    const std::string_view outcome = text_field(line, "outcome");
+    const std::string outcome = line.text("outcome");
     // An answer that was lost is made up for by the next one: the node knows it already.
     if (outcome == "accepted" || outcome.starts_with("already")) take_step(line, at, true);
     return;
   }
   if (event == "block_applied") return take_block(line, at);
-  if (of_tool) take_tool_event(event, std::string(line), at);
+  if (of_tool) take_tool_event(event, line, at);
 }
 
-void RunPicture::take_tool_event(std::string_view event, const std::string& text, std::int64_t at) {
-  if (event == "usage" || event == "traffic") return;
-  const json line = json::parse(text, nullptr, false);
-  if (!line.is_object()) return;
-  const std::string name = text_of(line, "name");
-  if (event == "phase" && line.value("seed", json()).is_number_unsigned())
-    settings_ = {line.at("seed"), static_cast<std::uint32_t>(number_field(text, "duration_s"))};
-  if (event == "phase") return enter_phase(name, at);
-  if (event == "fault") return take_fault(text, name, at);
-  if (event == "alarm" && alarm_.empty()) alarm_ = text_of(line, "why");
-  if (event == "not_started") not_started_ = text_of(line, "why");
-  if (event == "spawned") {
+void RunPicture::take_tool_event(std::string_view event, record::FieldReader& line,
+                                 std::int64_t at) {
+  if (event == record::PhaseEvent::kEvent) {
+    const auto phase = line.read<record::PhaseEvent>();
+    if (phase.seed)
+      settings_ = {*phase.seed, static_cast<std::uint32_t>(phase.duration_s.value_or(0))};
+    enter_phase(shortened(phase.name), at);
+  } else if (event == record::FaultEvent::kEvent) {
+    take_fault(line.read<record::FaultEvent>(), at);
+  } else if (event == record::AlarmEvent::kEvent) {
+    if (alarm_.empty()) alarm_ = shortened(line.read<record::AlarmEvent>().why);
+  } else if (event == record::NotStartedEvent::kEvent) {
+    not_started_ = shortened(line.read<record::NotStartedEvent>().why);
+  } else if (event == record::SpawnedEvent::kEvent) {
+    const std::string name = shortened(line.read<record::SpawnedEvent>().name);
     supervised_ = true;
     if (Process* one = process(name, at); one != nullptr && one->absences == 0)
       change(name, Standing::Starting, "starting", 0);  // nor was it up before
-  } else if (event == "up") {
-    change(name, Standing::Up, "", at);
+  } else if (event == record::UpDownEvent::kUp) {
+    change(shortened(line.read<record::UpDownEvent>().name), Standing::Up, "", at);
     mark_unusable(at);
-  } else if (event == "health") {
-    take_health(line, at);
-  } else if (event == "down") {
-    if (!only_waits(name, text_of(line, "why"))) leave(name, text_of(line, "why"), at);
-  } else if (event == "exited") {
-    // No `down` is written for a process that was not ready when it ended.
-    if (const Process* known = process(name, at);
-        known != nullptr && (known->standing == Standing::Up || known->unusable))
-      leave(name, "exited", at);
-    Process* one = process(name, at);
-    if (one == nullptr || line.value("asked", true)) return;
-    ++one->unasked_exits;
-    one->faulted = false;
-    if (Absence* absence = changed_absence(*one)) absence->planned = false;
+  } else if (event == record::UpDownEvent::kDown) {
+    const auto down = line.read<record::UpDownEvent>();
+    if (!only_waits(down)) leave(shortened(down.name), shortened(down.why), at);
+  } else if (event == record::HealthEvent::kEvent) {
+    take_health(line.read<record::HealthEvent>(), at);
+  } else if (event == record::ExitedEvent::kEvent) {
+    take_exit(line.read<record::ExitedEvent>(), at);
   }
 }
 
-void RunPicture::take_fault(std::string_view line, const std::string& name, std::int64_t at) {
-  const std::string_view moment = text_field(line, "moment"), point = text_field(line, "point");
+void RunPicture::take_exit(const record::ExitedEvent& exited, std::int64_t at) {
+  const std::string name = shortened(exited.name);
+  // No `down` is written for a process that was not ready when it ended.
+  if (const Process* known = process(name, at);
+      known != nullptr && (known->standing == Standing::Up || known->unusable))
+    leave(name, record::UpDownEvent::kExited, at);
+  Process* one = process(name, at);
+  if (one == nullptr || exited.asked) return;
+  ++one->unasked_exits;
+  one->faulted = false;
+  if (Absence* absence = changed_absence(*one)) absence->planned = false;
+}
+
+void RunPicture::take_fault(const record::FaultEvent& fault, std::int64_t at) {
+  const std::string name = shortened(fault.name);
+  const std::string_view moment = fault.moment, point = fault.point;
   if (moment == "sent" && injected_.size() < kMaxFaultsFollowed)
-    injected_.insert(number_field(line, "fault_id"));
+    injected_.insert(static_cast<std::int64_t>(fault.fault_id));
   if (!supervised_) {
     if (name.starts_with('(')) return;  // "(chain)" or "(client)": no process is down
     // A tap holds or drops one message at its point, and stays up.
@@ -174,18 +176,15 @@ void RunPicture::take_fault(std::string_view line, const std::string& name, std:
   if (Absence* absence = changed_absence(one)) absence->planned = true;
 }
 
-void RunPicture::take_health(const json& line, std::int64_t at) {
-  const auto count = [&](const char* name) {
-    return static_cast<std::uint32_t>(unsigned_member(line, name));
-  };
+void RunPicture::take_health(const record::HealthEvent& health, std::int64_t at) {
   ++version_;
-  health_.push_back(
-      {at, text_of(line, "state"), text_of(line, "why"), count("threshold"), count("signers")});
+  health_.push_back({at, shortened(health.state), shortened(health.why),
+                     static_cast<std::uint32_t>(health.threshold),
+                     static_cast<std::uint32_t>(health.signers)});
   if (health_.size() > kMaxHealthChanges) health_.pop_front();
   unusable_.clear();
-  if (const auto found = line.find("unusable"); found != line.end() && found->is_object())
-    for (auto one = found->begin(); one != found->end(); ++one)
-      if (processes_.contains(one.key())) unusable_[one.key()] = text_of(*found, one.key().c_str());
+  for (const auto& [name, why] : health.unusable)
+    if (processes_.contains(name)) unusable_[name] = shortened(why);
   mark_unusable(at);
 }
 
@@ -259,45 +258,46 @@ Absence* RunPicture::changed_absence(const Process& one) {
 
 // ---- payments: the clients' word ----
 
-void RunPicture::take_client_record(std::string_view line) {
-  const std::string_view type = text_field(line, "type");
-  if (type.empty() || type == "client") return;
-  const std::int64_t at = since_begin(line);
+void RunPicture::take_client_record(std::string_view text) {
+  record::FieldReader line = parser_.parse(text);
+  const std::string_view type = record::history_type(line);
+  if (type.empty() || type == record::kClientType) return;
+  const std::int64_t at = since_begin(record::history_time_us(line));
   heard_.clients = at;
-  if (type == "key") {
+  if (type == record::KeyLine::kType) {
+    const auto made = line.read<record::KeyLine>();
     count(Step::Asked, at);
-    if (const auto given_up = text_field(line, "replaces"); !given_up.empty())
-      asked_.erase(name_of(given_up));
+    if (!made.replaces.empty()) asked_.erase(name_of(made.replaces));
     if (asked_.size() < kMaxOpenPayments)
-      asked_[name_of(text_field(line, "key"))] = {at, at};
+      asked_[name_of(made.key)] = {at, at};
     else
       ++given_up_;
-  } else if (type == "invoke" && asks_for_payment(text_field(line, "intent"))) {
-    const std::uint64_t key = name_of(text_field(line, "key"));
+  } else if (type == record::InvokeLine::kType) {
+    const auto invoke = line.read<record::InvokeLine>();
+    const std::uint64_t key = name_of(invoke.key);
     const auto found = asked_.find(key);
-    if (found == asked_.end()) return;
-    found->second.intended_us = number_field(line, "intended_us") - begin_us_;
-    if (creates_.size() < 2 * kMaxOpenPayments)
-      creates_[static_cast<std::uint64_t>(number_field(line, "op"))] = key;
-  } else if (type == "answer" || type == "no_answer") {
+    if (!asks_for_payment(invoke.intent) || found == asked_.end()) return;
+    found->second.intended_us = invoke.intended_us - begin_us_;
+    if (creates_.size() < 2 * kMaxOpenPayments) creates_[invoke.op] = key;
+  } else if (type == record::AnswerLine::kType || type == record::NoAnswerLine::kType) {
     take_answer(line, at);
   }
 }
 
-void RunPicture::take_answer(std::string_view line, std::int64_t at) {
-  const std::int64_t status = number_field(line, "status");  // 0: no answer came
-  const std::string_view told = text_field(line, "told");    // where the status does not say it
+void RunPicture::take_answer(record::FieldReader& line, std::int64_t at) {
+  const auto answer = line.read<record::AnswerLine>();
+  const std::int64_t status = answer.status;  // 0: no answer came
+  const std::string_view told = answer.told;  // where the status does not say it
   const bool unknown = told.empty() ? status == 0 || status >= 500 : told == "unknown";
   note_outcome(at, unknown);
-  const auto create = creates_.find(static_cast<std::uint64_t>(number_field(line, "op")));
+  const auto create = creates_.find(line.read<record::RequestEnd>().op);
   if (create == creates_.end()) return;
   const std::uint64_t key = create->second;
   creates_.erase(create);
   const auto asked = asked_.find(key);
   if (asked == asked_.end()) return;  // a duplicate's answer
   if (unknown) return count(status == 0 ? Step::NoAnswer : Step::TurnedAway, at);
-  if (told.empty() ? status < 300 : told == "accepted")
-    return accepted(key, text_field(line, "id"), at);
+  if (told.empty() ? status < 300 : told == "accepted") return accepted(key, answer.id, at);
   count(Step::Refused, at);
   asked_.erase(asked);
 }
@@ -338,8 +338,8 @@ void RunPicture::note_outcome(std::int64_t at, bool error) {
 
 // ---- payments: the coordinators' and the ledger's word ----
 
-void RunPicture::take_step(std::string_view line, std::int64_t at, bool sent) {
-  const std::uint64_t payment = name_of(text_field(line, "withdrawal_id"));
+void RunPicture::take_step(record::FieldReader& line, std::int64_t at, bool sent) {
+  const std::uint64_t payment = name_of(line.text("withdrawal_id"));
   const auto found = accepted_.find(payment);
   if (found == accepted_.end()) return remember_early(payment, at, sent);
   if (!found->second.is_signed) count(Step::Signed, at);
@@ -369,13 +369,13 @@ void RunPicture::remember_early(std::uint64_t payment, std::int64_t at, bool sen
 }
 
 // Every replica tells of it, and again after a reorganisation: what stood that high is replaced.
-void RunPicture::take_block(std::string_view line, std::int64_t at) {
-  const std::int64_t index = number_field(line, "index");
-  const auto height = static_cast<std::uint32_t>(number_field(line, "height"));
+void RunPicture::take_block(record::FieldReader& line, std::int64_t at) {
+  const std::int64_t index = line.integer("index");
+  const auto height = static_cast<std::uint32_t>(line.integer("height"));
   const bool next_in_entry = index == last_block_index_ && height > this->height();
   if (index <= last_block_index_ && !next_in_entry) return;
   last_block_index_ = index;
-  const auto payments = static_cast<std::uint32_t>(number_field(line, "payments"));
+  const auto payments = static_cast<std::uint32_t>(line.integer("payments"));
   while (!blocks_.empty() && blocks_.back().height >= height) blocks_.pop_back();
   blocks_.push_back({height, payments});
   count(Step::Confirmed, at, payments);

@@ -16,8 +16,8 @@
 #include <unordered_map>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
+#include "chaos/record/event_lines.h"
+#include "chaos/record/tolerant_reader.h"
 #include "chaos/view/serve/series.h"
 
 namespace roulette::chaos::view::serve {
@@ -77,8 +77,8 @@ class RunPicture {
   explicit RunPicture(bool with_clients = true) : with_clients_(with_clients) {}
 
   // Of the tool's log, a daemon's, or both merged.
-  void take_event(std::string_view line);
-  void take_client_record(std::string_view line);
+  void take_event(std::string_view text);
+  void take_client_record(std::string_view text);
 
   // CLOCK_MONOTONIC of the first event; all other times of this class are counted from there.
   [[nodiscard]] std::int64_t begin_us() const { return begin_us_; }
@@ -139,14 +139,15 @@ class RunPicture {
     std::uint64_t payments = 0;
   };
 
-  [[nodiscard]] std::int64_t since_begin(std::string_view line);
+  [[nodiscard]] std::int64_t since_begin(std::int64_t t_us);
   void count(Step step, std::int64_t at_us, std::uint32_t number = 1);
-  void take_tool_event(std::string_view event, const std::string& line, std::int64_t at_us);
-  void take_fault(std::string_view line, const std::string& name, std::int64_t at_us);
-  void take_health(const nlohmann::json& line, std::int64_t at_us);
-  void take_step(std::string_view line, std::int64_t at_us, bool sent);
-  void take_block(std::string_view line, std::int64_t at_us);
-  void take_answer(std::string_view line, std::int64_t at_us);
+  void take_tool_event(std::string_view event, record::FieldReader& line, std::int64_t at_us);
+  void take_exit(const record::ExitedEvent& exited, std::int64_t at_us);
+  void take_fault(const record::FaultEvent& fault, std::int64_t at_us);
+  void take_health(const record::HealthEvent& health, std::int64_t at_us);
+  void take_step(record::FieldReader& line, std::int64_t at_us, bool sent);
+  void take_block(record::FieldReader& line, std::int64_t at_us);
+  void take_answer(record::FieldReader& line, std::int64_t at_us);
   void accepted(std::uint64_t key, std::string_view id, std::int64_t at_us);
   void remember_early(std::uint64_t id, std::int64_t at_us, bool sent);
   void note_outcome(std::int64_t at_us, bool error);
@@ -159,6 +160,7 @@ class RunPicture {
   Process* process(const std::string& name, std::int64_t at_us);
 
   bool with_clients_;
+  record::LineParser parser_;
   std::int64_t begin_us_ = 0, begin_wall_us_ = 0, last_us_ = 0, taken_us_ = 0;
   Heard heard_;
   std::map<std::string, Process> processes_;

@@ -9,7 +9,9 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/base/files/record_file.h"
+#include "chaos/base/text/shallow_json.h"
 #include "chaos/record/line_check.h"
+#include "chaos/record/run_files.h"
 #include "chaos/view/serve/limits.h"
 #include "common/runtime/durable_file.h"
 
@@ -73,7 +75,7 @@ WatchedRun::WatchedRun(fs::path run_dir)
   if (merged_) add_source(dir_ / "events.ndjson", false);
   find_sources();
   // Behind the tool's, whose first record is where the run's time begins.
-  add_source(dir_ / "history.ndjson", true);
+  add_source(dir_ / record::kHistoryRecord.path, true);
   add_source(dir_ / record::kAlarmLog, false);
 }
 
@@ -108,7 +110,8 @@ void WatchedRun::read_plan() {
     if (plan) plan_ = std::move(plan).value();
   }
   const auto group = runtime::read_whole_file(dir_ / "work" / "group.json", kMaxPlanBytes);
-  const json facts = group ? json::parse(group->begin(), group->end(), nullptr, false) : json();
+  const json facts =
+      group ? parse_shallow<json>(std::string(group->begin(), group->end())) : json();
   outline_ = plan_ ? experiment::outline_of(*plan_) : outline_without_experiment(facts);
 }
 

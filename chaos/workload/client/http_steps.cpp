@@ -246,9 +246,9 @@ std::string HttpSteps::step_label(const Attempt& attempt) const {
   return plan_.then.empty() ? "" : "step " + std::to_string(attempt.step + 1) + ": ";
 }
 
-// After an earlier step has left, the label keeps the message from starting with "not sent: ".
+// Once an earlier step or poll has left, the error does not have `not_sent`.
 void HttpSteps::on_error(Attempt& attempt, const Error& error) {
-  finish(attempt, Error{error.kind, (attempt.sent ? step_label(attempt) : "") + error.message});
+  finish(attempt, attempt.sent ? Error{error.kind, step_label(attempt) + error.message} : error);
 }
 
 void HttpSteps::on_response(Attempt& attempt, HttpResponse& response, const Secrets& sent) {

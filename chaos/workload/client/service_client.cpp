@@ -55,7 +55,7 @@ Status probe_socket(const experiment::RequestStep& step) {
 
 void NotSent::report(const std::string& why, std::function<void(const Error&)> done) const {
   loop_.post([weak = std::weak_ptr(alive_), why, done = std::move(done)] {
-    if (!weak.expired()) done(Error{ErrorKind::Network, "not sent: " + why});
+    if (!weak.expired()) done(not_sent_error(why));
   });
 }
 

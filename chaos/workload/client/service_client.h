@@ -42,7 +42,7 @@ struct Reply {
 
 class ServiceClient {
  public:
-  // An error: no answer came. If its message starts with "not sent: ", nothing left either.
+  // An error: no answer came. With Error::not_sent, nothing left either.
   using Replied = std::function<void(const Result<Reply>&)>;
   virtual ~ServiceClient() = default;
 

@@ -5,7 +5,11 @@
 #include <map>
 
 #include "chaos/evidence/canary/chain.h"
-#include "chaos/record/growing_file.h"
+#include "chaos/record/history_lines.h"
+#include "chaos/record/payment_lines.h"
+#include "chaos/record/system_files.h"
+#include "chaos/record/tolerant_reader.h"
+#include "chaos/workload/payments/judge/payment_files.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/chain_facts.h"
 #include "common/runtime/durable_file.h"
@@ -26,9 +30,11 @@ Status each_line(const fs::path& file, const std::function<Status(const std::str
 }
 
 Status read_payees(const fs::path& blocks, std::map<std::string, Hash32>& txids) {
-  return each_line(blocks, [&](const std::string& line) -> Status {
-    if (record::text_field(line, "record") != "block") return {};
-    const auto block = bitcoin::parse_block_hex(record::text_field(line, "hex"));
+  record::LineParser parser;
+  return each_line(blocks, [&](const std::string& text) -> Status {
+    record::FieldReader line = parser.parse(text);
+    if (line.read<record::StateLineHead>().kind != BlockLine::kKind) return {};
+    const auto block = bitcoin::parse_block_hex(line.read<BlockLine>().hex);
     if (!block) return block.error();
     for (std::size_t i = 0; i < block->txids.size(); ++i) {
       for (const bitcoin::TxOut& output : block->transactions[i].outputs)
@@ -41,9 +47,11 @@ Status read_payees(const fs::path& blocks, std::map<std::string, Hash32>& txids)
 
 Status remember_orders(const fs::path& history, const fs::path& to) {
   std::string addresses;
-  const Status read = each_line(history, [&](const std::string& line) {
-    if (record::text_field(line, "type") == "key")
-      addresses.append(record::text_field(line, "address")).append("\n");
+  record::LineParser parser;
+  const Status read = each_line(history, [&](const std::string& text) {
+    record::FieldReader line = parser.parse(text);
+    if (record::history_type(line) == record::KeyLine::kType)
+      addresses.append(line.read<record::PaymentPayload>().address).append("\n");
     return Status{};
   });
   return read ? runtime::write_file_durably(to, as_bytes(addresses)) : read;

@@ -3,18 +3,16 @@
 
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/record/record_writer.h"
+#include "chaos/workload/payments/judge/payment_files.h"
 #include "common/bitcoin/transaction.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
 
-using nlohmann::json;
-
-json point(const ChainPoint& at) {
-  return {{"height", at.height}, {"hash", bitcoin::txid_to_hex(at.hash)}};
+void write_point(record::RecordWriter& blocks, std::string_view kind, std::int64_t at_us,
+                 const ChainPoint& point) {
+  blocks.write(kind, at_us, ChainPointLine{bitcoin::txid_to_hex(point.hash), point.height});
 }
 
 }  // namespace
@@ -29,8 +27,8 @@ Recorder::~Recorder() = default;
 Result<std::unique_ptr<Recorder>> Recorder::create(const std::string& run_dir) {
   auto state = std::make_unique<State>();
   const std::pair<record::RecordWriter*, const record::RecordFile*> files[] = {
-      {&state->blocks, &record::kBlocksRecord},
-      {&state->statuses, &record::kStatusesRecord},
+      {&state->blocks, &kBlocksRecord},
+      {&state->statuses, &kStatusesRecord},
       {&state->taps, &record::kTapsRecord}};
   for (const auto& [file, kind] : files) {
     if (const Status made = file->create(run_dir, *kind); !made) return made.error();
@@ -39,8 +37,8 @@ Result<std::unique_ptr<Recorder>> Recorder::create(const std::string& run_dir) {
 }
 
 void Recorder::status(const StatusAnswer& answer) {
-  state_->statuses.write("status", answer.at_us,
-                         {{"key", answer.order}, {"told", told_name(answer.told)}});
+  state_->statuses.write(StatusLine::kKind, answer.at_us,
+                         StatusLine{answer.order, told_name(answer.told)});
 }
 
 void Recorder::message(const record::TapMessage& message) {
@@ -49,17 +47,16 @@ void Recorder::message(const record::TapMessage& message) {
 
 Status Recorder::close(const Chain& chain, std::int64_t at_us) {
   record::RecordWriter& blocks = state_->blocks;
-  blocks.write("start", at_us, point(chain.start));
-  for (const Bytes& raw : chain.blocks) blocks.write("block", at_us, {{"hex", to_hex(raw)}});
-  for (const std::string& txid : chain.unmined) blocks.write("unmined", at_us, {{"txid", txid}});
+  write_point(blocks, ChainPointLine::kStart, at_us, chain.start);
+  for (const Bytes& raw : chain.blocks)
+    blocks.write(BlockLine::kKind, at_us, BlockLine{to_hex(raw)});
+  for (const std::string& txid : chain.unmined)
+    blocks.write(UnminedLine::kKind, at_us, UnminedLine{txid});
   for (const Hold& hold : chain.holds) {
-    blocks.write("hold", at_us,
-                 {{"from_us", hold.from_us},
-                  {"until_us", hold.until_us},
-                  {"from_height", hold.from_height},
-                  {"until_height", hold.until_height}});
+    blocks.write(HoldLine::kKind, at_us,
+                 HoldLine{hold.from_us, hold.until_us, hold.from_height, hold.until_height});
   }
-  blocks.write("tip", at_us, point(chain.tip));
+  write_point(blocks, ChainPointLine::kTip, at_us, chain.tip);
   Status first;
   for (record::RecordWriter* file : {&blocks, &state_->statuses, &state_->taps}) {
     const Status ended = file->end(at_us);

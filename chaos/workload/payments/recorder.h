@@ -1,4 +1,4 @@
-// Writes the records of a system under test (records.h), each line when it happens.
+// Writes the records of a system under test (judge/payment_files.h), each line when it happens.
 //
 // Invariant: a file that is whole ends with the number of its records; after a write that failed
 // none does, and close() says why.

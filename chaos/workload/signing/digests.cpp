@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "chaos/base/signature/test_digest.h"
+#include "chaos/workload/signing/signing_lines.h"
 
 namespace roulette::chaos::workload::signing {
 namespace {
@@ -14,43 +15,33 @@ constexpr char kConflict[] = "conflict";
 }  // namespace
 
 SigningRequest request_of(const RecordFields& payload) {
-  SigningRequest out;
-  out.preimage = std::get<std::string>(payload.at("preimage"));
-  out.digest = signature::test_digest(out.preimage);
-  if (const auto slot = payload.find("slot"); slot != payload.end())
-    out.slot = std::get<std::int64_t>(slot->second);
-  const auto purpose = payload.find("purpose");
-  out.is_conflict = purpose != payload.end() && std::get<std::string>(purpose->second) == kConflict;
-  return out;
+  const auto stored = record::unflatten<SigningPayload>(payload);
+  return {std::string(stored.preimage), signature::test_digest(stored.preimage), stored.slot,
+          stored.purpose == kConflict};
 }
 
 Digests::Digests(std::string run_id, std::optional<std::int64_t> first_slot)
     : run_id_(std::move(run_id)), next_slot_(first_slot) {}
 
-RecordFields Digests::with_new_digest(std::optional<std::int64_t> slot) {
+RecordFields Digests::with_new_digest(std::optional<std::int64_t> slot, const char* purpose) {
   const std::string preimage = run_id_ + ":" + std::to_string(++counter_);
-  RecordFields out{{"digest", to_hex(signature::test_digest(preimage))}, {"preimage", preimage}};
-  if (slot) out["slot"] = *slot;
-  return out;
+  const std::string digest = to_hex(signature::test_digest(preimage));
+  return record::flatten(SigningPayload{digest, purpose, slot, preimage});
 }
 
-RecordFields Digests::fresh() {
-  RecordFields out = with_new_digest(next_slot_);
+RecordFields Digests::fresh(const char* purpose) {
+  RecordFields out = with_new_digest(next_slot_, purpose);
   if (next_slot_) ++*next_slot_;
   ++fresh_count_;
   return out;
 }
 
 RecordFields Digests::extra(const char* purpose) {
-  RecordFields out = fresh();
-  out["purpose"] = purpose;
-  return out;
+  return fresh(purpose);
 }
 
 RecordFields Digests::for_used_slot(std::int64_t slot) {
-  RecordFields out = with_new_digest(slot);
-  out["purpose"] = kConflict;
-  return out;
+  return with_new_digest(slot, kConflict);
 }
 
 void Digests::note_signed(std::int64_t slot) {

@@ -40,8 +40,8 @@ class Digests final : public Generator {
   [[nodiscard]] bool is_overtaken(const RecordFields& payload, const Answer& answer) const override;
 
  private:
-  [[nodiscard]] RecordFields with_new_digest(std::optional<std::int64_t> slot);
-  [[nodiscard]] RecordFields fresh();
+  [[nodiscard]] RecordFields with_new_digest(std::optional<std::int64_t> slot, const char* purpose);
+  [[nodiscard]] RecordFields fresh(const char* purpose = "");
 
   std::string run_id_;
   std::uint64_t counter_ = 0, fresh_count_ = 0;

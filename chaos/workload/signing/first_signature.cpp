@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "chaos/workload/signing/signing_lines.h"
 #include "common/crypto/hash.h"
 
 namespace roulette::chaos::workload::signing {
@@ -48,16 +49,13 @@ const char* likely_cause(const signature::PublicKey& key, const Hash32& digest,
 }
 
 Status verify(const signature::PublicKey& key, const Hash32& digest, const Answer& answer) {
-  const auto text = [&answer](const char* name) {
-    const auto found = answer.result.find(name);
-    return found == answer.result.end() ? "" : std::get<std::string>(found->second);
-  };
-  const std::optional<signature::Signature> signature = array_from_hex<64>(text("signature"));
+  const auto result = record::unflatten<SigningResult>(answer.result);
+  const std::optional<signature::Signature> signature = array_from_hex<64>(result.signature);
   if (!signature)
     return Error{ErrorKind::Preflight,
                  "the first response has no signature in a supported encoding (docs/SIGNING.md). "
                  "It has: " +
-                     text("undecodable")};
+                     result.undecodable.value_or("")};
   if (key.verifies(digest, *signature)) return {};
   return Error{ErrorKind::Preflight,
                std::string("the first signature does not verify under `test_key`. ") +

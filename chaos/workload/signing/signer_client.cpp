@@ -113,36 +113,40 @@ void SignerClient::query(std::size_t /*endpoint*/, const std::string& /*key*/,
 }
 
 Answer SignerClient::answer_of(const Reply& reply, const Hash32& digest) {
-  Answer answer{reply.told, reply.status, reply.handle, "", reply.problem, {}};
+  SigningResult result = result_of(reply, digest);
+  const Told told = result.signature.empty() ? reply.told : Told::Accepted;
+  return {told, reply.status, reply.handle, "", reply.problem, record::flatten(result)};
+}
+
+SigningResult SignerClient::result_of(const Reply& reply, const Hash32& digest) {
+  SigningResult result;
   const bool succeeded = reply.told == Told::Accepted;
   std::vector<const json*> values;
   for (const json::json_pointer& pointer : pointers_)
     values.push_back(value_at(reply.result, pointer));
   if (std::ranges::count(values, nullptr) > 0) {
-    if (succeeded) answer.result["undecodable"] = "no value at " + pointers_text_;
-    return answer;
+    if (succeeded) result.undecodable = "no value at " + pointers_text_;
+    return result;
   }
   const std::optional<signature::Signature> found = decode(key_, digest, values, reply.is_json);
   if (found && (succeeded || key_.verifies(digest, *found))) {
-    answer.told = Told::Accepted;
-    answer.result["signature"] = to_hex(*found);
-    if (has_driver_) add_commitments(reply.result, answer);
+    result.signature = to_hex(*found);
+    if (has_driver_) result.commitments = commitments_in(reply.result);
   } else if (succeeded) {
     const json& value = *values.front();
     const std::string shown = value.is_string() ? service_->quote(value.get<std::string>())
                                                 : std::string("a JSON ") + value.type_name();
-    answer.result["undecodable"] = shown.substr(0, kMostQuoted);
+    result.undecodable = shown.substr(0, kMostQuoted);
   }
-  return answer;
+  return result;
 }
 
-void SignerClient::add_commitments(const json& result, Answer& answer) {
+std::optional<std::string> SignerClient::commitments_in(const json& result) {
   const json* list = value_at(result, json::json_pointer("/commitments"));
-  if (list == nullptr) return;
-  if (const std::optional<std::string> text = joined_commitments(*list))
-    answer.result["commitments"] = *text;
-  else
-    bad_commitments_ = true;
+  if (list == nullptr) return std::nullopt;
+  std::optional<std::string> text = joined_commitments(*list);
+  if (!text) bad_commitments_ = true;
+  return text;
 }
 
 std::string SignerClient::problem() const {

@@ -6,11 +6,13 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "chaos/workload/client/service_client.h"
 #include "chaos/workload/operation.h"
+#include "chaos/workload/signing/signing_lines.h"
 #include "chaos/workload/signing/signing_plan.h"
 
 namespace roulette::chaos::workload::signing {
@@ -32,7 +34,8 @@ class SignerClient final : public Client {
 
  private:
   [[nodiscard]] Answer answer_of(const Reply& reply, const Hash32& digest);
-  void add_commitments(const nlohmann::json& result, Answer& answer);
+  [[nodiscard]] SigningResult result_of(const Reply& reply, const Hash32& digest);
+  [[nodiscard]] std::optional<std::string> commitments_in(const nlohmann::json& result);
 
   std::unique_ptr<ServiceClient> service_;
   std::vector<std::string> endpoints_;

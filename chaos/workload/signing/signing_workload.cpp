@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "chaos/workload/signing/first_signature.h"
+#include "chaos/workload/signing/signing_lines.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::workload::signing {
@@ -98,9 +99,9 @@ void SigningWorkload::note_signature(Instant sent) {
 
 void SigningWorkload::verify(const Hash32& digest, const Answer& answer) {
   const auto first = first_sent_.extract(digest);
-  const auto hex = answer.result.find("signature");
-  if (!first || hex == answer.result.end()) return;
-  const Bytes bytes = from_hex(std::get<std::string>(hex->second)).value_or(Bytes{});
+  const std::string hex = record::unflatten<SigningResult>(answer.result).signature;
+  if (!first || hex.empty()) return;
+  const Bytes bytes = from_hex(hex).value_or(Bytes{});
   signature::Signature found{};
   std::copy_n(bytes.begin(), std::min(bytes.size(), found.size()), found.begin());
   std::optional<Instant>& newest = outcomes_.newest_success;

@@ -225,13 +225,15 @@ CellRun::Trouble CellRun::provoke() {
 // Until this life's log was trimmed, by what the replicas told.
 CellRun::Trouble CellRun::grow_log() {
   payments_.feed(kAtOnce, kMostUntilTrim);
+  Status read;
   const bool trimmed = c_.wait(
       [&] {
-        c_.watch().read();
-        return c_.watch().trimmed();
+        read = c_.watch().read();
+        return !read || c_.watch().trimmed();
       },
       kTrimLimit);
   payments_.stop_feeding();
+  if (!read) return read.error().message;
   return trimmed ? Trouble{} : Trouble{"the log was not trimmed"};
 }
 
@@ -284,7 +286,7 @@ void CellRun::draw_others(std::vector<ProcessName> from, std::size_t count) {
 }
 
 CellRun::Trouble CellRun::choose_victims() {
-  c_.watch().read();
+  if (const Status read = c_.watch().read(); !read) return read.error().message;
   const std::vector<ProcessName> all = c_.alive(cell_.point.role);
   const experiment::ClusterPlan& plan = c_.plan();
   std::size_t wanted = 1;
@@ -458,10 +460,7 @@ void CellRun::leave_no_trace() {
     c_.session().victims->release(*trigger_, *hit_);
   }
   const std::size_t signers = c_.plan().signers - c_.unstarted().size();
-  const auto known = [&] {
-    c_.watch().read();
-    return c_.watch().all_know(signers);
-  };
+  const auto known = [&] { return c_.watch().read().ok() && c_.watch().all_know(signers); };
   clean_ = bring_back() && c_.wait([&] { return payments_.all_broadcast(); }, kSettleLimit) &&
            c_.settle(kSettleLimit) && c_.wait(known, kKnownLimit);
 }

@@ -6,13 +6,13 @@
 
 #include "chaos/judge/own_system.h"
 #include "chaos/judge/record_reader.h"
-#include "chaos/record/system_files.h"
+#include "chaos/workload/payments/judge/payment_files.h"
 #include "common/bitcoin/transaction.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
 
-std::optional<Told> told_of(const std::string& name) {
+std::optional<Told> told_of(std::string_view name) {
   for (const Told told : kTolds) {
     if (name == told_name(told)) return told;
   }
@@ -20,8 +20,8 @@ std::optional<Told> told_of(const std::string& name) {
 }
 
 void read_hold(judge::Fields& fields, std::vector<Hold>& holds) {
-  const Hold hold{fields.integer("from_us"), fields.integer("until_us"),
-                  fields.integer("from_height"), fields.integer("until_height")};
+  const auto line = fields.read<HoldLine>();
+  const Hold hold{line.from_us, line.until_us, line.from_height, line.until_height};
   if (hold.from_us < (holds.empty() ? 0 : holds.back().until_us) || hold.until_us < hold.from_us ||
       hold.from_height < 0 || hold.until_height < 0)
     return fields.fail("holds are not in the order of time");
@@ -31,25 +31,26 @@ void read_hold(judge::Fields& fields, std::vector<Hold>& holds) {
 void read_blocks(const std::string& run_dir, SystemHistory& history, Payments& out) {
   int starts = 0, tips = 0;
   const auto point = [](judge::Fields& fields) {
-    const auto hash = bitcoin::txid_from_hex(fields.hex("hash", 32));
-    return ChainPoint{fields.integer("height"), hash.value_or(Hash32{})};
+    const auto line = fields.read<ChainPointLine>();
+    return ChainPoint{line.height, bitcoin::txid_from_hex(line.hash).value_or(Hash32{})};
   };
   judge::read_counted_file(
-      run_dir, record::kBlocksRecord, history,
+      run_dir, kBlocksRecord, history,
       [&](judge::Fields& fields, const std::string& record, std::int64_t t_us) {
-        const bool in_order = record == "start" ? starts == 0 : starts == 1 && tips == 0;
+        const bool in_order =
+            record == ChainPointLine::kStart ? starts == 0 : starts == 1 && tips == 0;
         if (!in_order) return fields.fail("'" + record + "' may not stand here");
-        if (record == "start") {
+        if (record == ChainPointLine::kStart) {
           ++starts;
           out.chain.start = point(fields);
-        } else if (record == "block") {
+        } else if (record == BlockLine::kKind) {
           history.blocks.push_back(fields.at());
-          out.chain.blocks.push_back(from_hex(fields.any_hex("hex")).value_or(Bytes{}));
-        } else if (record == "unmined") {
-          out.chain.unmined.push_back(fields.hex("txid", 32));
-        } else if (record == "hold" && history.recorded_under > judge::kFirstRules) {
+          out.chain.blocks.push_back(from_hex(fields.read<BlockLine>().hex).value_or(Bytes{}));
+        } else if (record == UnminedLine::kKind) {
+          out.chain.unmined.emplace_back(fields.read<UnminedLine>().txid);
+        } else if (record == HoldLine::kKind && history.recorded_under > judge::kFirstRules) {
           read_hold(fields, out.chain.holds);
-        } else if (record == "tip") {
+        } else if (record == ChainPointLine::kTip) {
           ++tips;
           out.chain.tip = point(fields);
           out.end_us = t_us;
@@ -64,12 +65,12 @@ void read_blocks(const std::string& run_dir, SystemHistory& history, Payments& o
 
 void read_statuses(const std::string& run_dir, SystemHistory& history, Payments& out) {
   judge::read_counted_file(
-      run_dir, record::kStatusesRecord, history,
+      run_dir, kStatusesRecord, history,
       [&](judge::Fields& fields, const std::string& record, std::int64_t t_us) {
-        const std::string key = fields.text("key");
-        const auto told = told_of(fields.text("told"));
-        if (record != "status" || !told) return fields.fail("no state of a payment");
-        out.statuses.push_back({key, *told, t_us});
+        const auto line = fields.read<StatusLine>();
+        const auto told = told_of(line.told);
+        if (record != StatusLine::kKind || !told) return fields.fail("no state of a payment");
+        out.statuses.push_back({std::string(line.key), *told, t_us});
       });
 }
 

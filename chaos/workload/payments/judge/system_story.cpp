@@ -11,7 +11,7 @@
 #include "chaos/fault/client_control.h"
 #include "chaos/judge/verdict_summary.h"
 #include "chaos/judge/wording.h"
-#include "chaos/record/system_files.h"
+#include "chaos/workload/payments/judge/payment_files.h"
 #include "chaos/workload/payments/judge/system_records.h"
 
 namespace roulette::chaos::workload::payments {
@@ -169,7 +169,7 @@ class Teller {
       last = answer.told;
       steps_.push_back({answer.at_us, "service",
                         std::string("reports this payment as ") + told_name(answer.told),
-                        record::kStatusesRecord.path});
+                        kStatusesRecord.path});
     }
   }
 
@@ -188,14 +188,14 @@ class Teller {
                         "chain",
                         "has no payment to this address, up to block " +
                             std::to_string(payments_.chain.tip.height),
-                        record::kBlocksRecord.path});
+                        kBlocksRecord.path});
   }
 
   [[nodiscard]] std::string block_record(std::int64_t height) const {
     const std::int64_t number = height - payments_.chain.start.height - 1;
     const bool known = number >= 0 && static_cast<std::size_t>(number) < history_.blocks.size();
     return known ? history_.where(history_.blocks[static_cast<std::size_t>(number)])
-                 : record::kBlocksRecord.path;
+                 : kBlocksRecord.path;
   }
 
   const SystemHistory& history_;

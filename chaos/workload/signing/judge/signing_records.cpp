@@ -12,11 +12,21 @@
 #include "chaos/base/signature/test_digest.h"
 #include "chaos/judge/own_system.h"
 #include "chaos/judge/record_reader.h"
+#include "chaos/record/history_lines.h"
+#include "chaos/workload/signing/signing_lines.h"
 #include "common/base/assert.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::workload::signing {
 namespace {
+
+bool asks_for(judge::Fields& invoke, const Digest& digest) {
+  SigningPayload payload{.in_invoke = true};
+  invoke.read_only(payload, payload.digest);
+  if (payload.digest != digest.hex) return false;
+  invoke.read_only(payload, payload.slot);
+  return payload.slot == digest.slot;
+}
 
 class SigningReader final : public judge::ClientReader {
  public:
@@ -26,16 +36,18 @@ class SigningReader final : public judge::ClientReader {
   void take_key(judge::Fields& fields, const std::string& key) override {
     Digest digest;
     digest.at = fields.at();
-    digest.hex = fields.hex("digest", 32);
-    digest.purpose = fields.text_or_empty("purpose");
-    digest.slot = fields.maybe_integer("slot");
-    const std::string preimage = fields.text("preimage");
-    const std::string replaces = fields.text_or_empty("replaces");
+    const auto payload = fields.read<SigningPayload>();
+    digest.hex = payload.digest;
+    digest.purpose = payload.purpose;
+    digest.slot = payload.slot;
+    record::KeyLine line;
+    fields.read_only(line, line.replaces);
+    const scratch::Text replaces(line.replaces);
     if (!fields.good()) return;
     static const std::set<std::string> kPurposes{"", "first", "heartbeat", "conflict"};
     if (!kPurposes.contains(digest.purpose))
       return fields.fail("unknown purpose '" + digest.purpose + "'");
-    if (to_hex(signature::test_digest(preimage)) != digest.hex)
+    if (to_hex(signature::test_digest(payload.preimage)) != digest.hex)
       return fields.fail("the digest is not the tagged hash of its preimage");
     if (!replaces.empty() && !by_key_.contains(replaces))
       return fields.fail("key " + key + " replaces an unknown key");
@@ -51,8 +63,7 @@ class SigningReader final : public judge::ClientReader {
     static_cast<judge::ClientRequest&>(out) = sent;
     out.digest = by_key_.at(sent.key);
     Digest& digest = history_.digests[out.digest];
-    if (!sent.get() &&
-        (fields.text("digest") != digest.hex || fields.maybe_integer("slot") != digest.slot))
+    if (!sent.get() && !asks_for(fields, digest))
       fields.fail("the request has another digest or slot than its key");
     if (!history_.requests.empty() && sent.invoked_us < history_.requests.back().invoked_us)
       fields.fail("the requests are not in the order of time");
@@ -67,30 +78,32 @@ class SigningReader final : public judge::ClientReader {
     SignRequest& out = history_.requests[number];
     if (out.told != "accepted" && out.told != "refused" && out.told != "unknown")
       fields.fail("field 'told' is not accepted, refused or unknown");
-    if (fields.integer("t_us") < out.invoked_us) fields.fail("the answer precedes its request");
-    out.signature = fields.hex_or_empty("signature", 64);
-    out.undecodable = fields.text_or_empty("undecodable");
-    std::istringstream list(lower_case(fields.text_or_empty("commitments")));
+    if (record::history_time_us(fields) < out.invoked_us)
+      fields.fail("the answer precedes its request");
+    auto result = fields.read<SigningResult>();
+    out.signature = std::move(result.signature);
+    out.undecodable = std::move(result.undecodable).value_or("");
+    std::istringstream list(result.commitments ? lower_case(*result.commitments) : "");
     for (std::string one; std::getline(list, one, ',');) {
       if (!one.empty()) out.commitments.push_back(one);
     }
   }
 
   bool take_other(judge::Fields& fields, const std::string& type) override {
-    if (type == "skipped") take_skipped(fields);
-    if (type != "behind") return type == "skipped";
-    const LateTurns late{fields.integer("t_us"), fields.integer("longest_us"),
-                         fields.count("turns")};
+    if (type == record::SkippedLine::kType) take_skipped(fields);
+    if (type != record::BehindLine::kType) return type == record::SkippedLine::kType;
+    const auto line = fields.read<record::BehindLine>();
     // The other cause is the limit of requests in flight, which a slow signer uses up.
-    if (fields.text("cause") == "generator") judge::keep(fields, history_.late, late);
+    if (line.cause == record::BehindLine::kGenerator)
+      judge::keep(fields, history_.late, {line.t_us, line.longest_us, line.turns});
     return true;
   }
 
   void take_skipped(judge::Fields& fields) {
-    const std::uint64_t turns = fields.count("turns");
-    const auto first = static_cast<std::int64_t>(fields.count("first_intended_us"));
-    const auto last = static_cast<std::int64_t>(fields.count("last_intended_us"));
-    if (turns > kMaxSkippedTurns - history_.skipped_us.size() || first < 0 || last < first)
+    const auto line = fields.read<record::SkippedLine>();
+    const std::uint64_t turns = line.turns;
+    const std::int64_t first = line.first_intended_us, last = line.last_intended_us;
+    if (turns > kMaxSkippedTurns - history_.skipped_us.size() || last < first)
       fields.fail("too many skipped turns, or their times are not in order");
     if (!fields.good()) return;
     const auto count = static_cast<std::int64_t>(turns);

@@ -1,0 +1,44 @@
+// See system_files.h.
+#include "chaos/record/system_files.h"
+
+#include "chaos/record/fields.h"
+
+namespace roulette::chaos::record {
+
+void StateLineHead::fields(FieldVisitor& field) {
+  field("record", &kind);
+  field("t_us", &t_us);
+}
+
+void StateEndLine::fields(FieldVisitor& field) {
+  field("records", &records);
+}
+
+void TapMessage::fields(FieldVisitor& field) {
+  field("tap", &tap);
+  field("method", &method);
+  field("fate", &fate);
+  field("txid", &txid, kIfSet.hex(32));
+  field("answer", &answer);
+  field("status", &status, kRequired.not_negative());
+  field("bytes", &bytes, kRequired.not_negative());
+  field("transactions", &transactions, kIfSet);
+  field("transactions_omitted", &transactions_omitted, kIfSet);
+  field("failed", &failed, kUncheckedIfSet);
+  if (fate == "held") field("sender", &sender, kUnchecked);
+}
+
+void PartLine::fields(FieldVisitor& field) {
+  field("part", &part);
+  if (kind != kCopied) field("fault_id", &fault_id);
+  if (kind == kCall) {
+    field("point", &point);
+    field("sequence", &sequence);
+    field("subject", &subject, kUnchecked);
+  } else {
+    field("files", &files);
+    field("bytes", &bytes, kUnchecked);
+  }
+}
+
+}  // namespace roulette::chaos::record

@@ -1,0 +1,38 @@
+// What signing adds to the lines of history.ndjson (docs/SIGNING.md, "Records").
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "chaos/record/fields.h"
+
+namespace roulette::chaos::workload::signing {
+
+struct SigningPayload {
+  std::string_view digest = {};
+  std::string_view purpose = {};  // empty for the load; "first", "heartbeat" or "conflict"
+  std::optional<std::int64_t> slot = {};
+  std::string_view preimage = {};
+  bool in_invoke = false;  // there the judge compares the digest with its key's instead
+  void fields(record::FieldVisitor& field) {
+    field("digest", &digest, in_invoke ? record::kRequired : record::kRequired.hex(32));
+    field("purpose", &purpose, record::kIfSet);
+    field("slot", &slot, record::kIfSet);
+    field("preimage", &preimage);
+  }
+};
+
+struct SigningResult {
+  std::string signature = {};
+  std::optional<std::string> undecodable = {};  // what a success had instead of a signature
+  std::optional<std::string> commitments = {};  // hex strings with commas between them
+  void fields(record::FieldVisitor& field) {
+    field("signature", &signature, record::kIfSet.hex(64));
+    field("undecodable", &undecodable, record::kIfSet);
+    field("commitments", &commitments, record::kIfSet);
+  }
+};
+
+}  // namespace roulette::chaos::workload::signing
