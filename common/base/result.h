@@ -4,8 +4,10 @@
 // of a protocol are variants of their own; our own bugs are ROULETTE_ASSERT.
 #pragma once
 
+#include <new>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <variant>
 
@@ -41,30 +43,43 @@ struct Error {
 // 64 for Usage, 2 for Preflight, 70 for everything else.
 [[nodiscard]] int exit_code(ErrorKind kind) noexcept;
 
+// Not a std::variant: there are hundreds of these types, and a variant is slow to compile.
 template <class T>
 class [[nodiscard]] Result {
  public:
-  Result(T value)
-      : value_(std::in_place_index<0>, std::move(value)) {}  // NOLINT: implicit on purpose
-  Result(Error error) : value_(std::in_place_index<1>, std::move(error)) {}  // NOLINT
+  Result(T value) : ok_(true), value_(std::move(value)) {}       // NOLINT: implicit on purpose
+  Result(Error error) : ok_(false), error_(std::move(error)) {}  // NOLINT
+  Result(const Result& other) requires std::is_copy_constructible_v<T> : ok_(other.ok_) {
+    if (ok_)
+      ::new (static_cast<void*>(&value_)) T(other.value_);
+    else
+      ::new (static_cast<void*>(&error_)) Error(other.error_);
+  }
+  Result(Result&& other) noexcept { take(other); }
+  Result& operator=(Result other) noexcept {
+    destroy();
+    take(other);
+    return *this;
+  }
+  ~Result() { destroy(); }
 
-  [[nodiscard]] bool ok() const noexcept { return value_.index() == 0; }
+  [[nodiscard]] bool ok() const noexcept { return ok_; }
   explicit operator bool() const noexcept { return ok(); }
   [[nodiscard]] T& value() & {
     ROULETTE_ASSERT(ok());
-    return std::get<0>(value_);
+    return value_;
   }
   [[nodiscard]] const T& value() const& {
     ROULETTE_ASSERT(ok());
-    return std::get<0>(value_);
+    return value_;
   }
   [[nodiscard]] T&& value() && {
     ROULETTE_ASSERT(ok());
-    return std::get<0>(std::move(value_));
+    return std::move(value_);
   }
   [[nodiscard]] const Error& error() const {
     ROULETTE_ASSERT(!ok());
-    return std::get<1>(value_);
+    return error_;
   }
   T& operator*() & { return value(); }
   const T& operator*() const& { return value(); }
@@ -72,7 +87,25 @@ class [[nodiscard]] Result {
   const T* operator->() const { return &value(); }
 
  private:
-  std::variant<T, Error> value_;
+  void take(Result& other) noexcept {
+    ok_ = other.ok_;
+    if (ok_)
+      ::new (static_cast<void*>(&value_)) T(std::move(other.value_));
+    else
+      ::new (static_cast<void*>(&error_)) Error(std::move(other.error_));
+  }
+  void destroy() noexcept {
+    if (ok_)
+      value_.~T();
+    else
+      error_.~Error();
+  }
+
+  bool ok_;
+  union {
+    T value_;
+    Error error_;
+  };
 };
 
 template <>
