@@ -1,15 +1,34 @@
 // The built-in plug-ins: see chaos/experiment/registry.h.
 #include "chaos/experiment/registry.h"
 
+#include "chaos/cluster/faults/token_failure.h"
 #include "chaos/cluster/judge/checkers.h"
+#include "chaos/fault/kinds/built_in.h"
 #include "chaos/workload/payments/plug_in.h"
 #include "chaos/workload/signing/plug_in.h"
 
 namespace roulette::chaos::experiment {
 namespace {
 
+// In the order in which schemas, messages and docs/FAULTS.md list them.
+void register_faults(Registry& out) {
+  fault::register_kill(out);
+  fault::register_terminate(out);
+  fault::register_pause(out);
+  fault::register_power_loss(out);
+  fault::register_data_loss(out);
+  cluster::register_token_faults(out);
+  fault::register_lose_message(out);
+  fault::register_delay(out);
+  workload::payments::register_chain_faults(out);
+  fault::register_client_faults(out);
+  fault::register_pod_removal(out);
+  fault::register_network_faults(out);
+}
+
 Registry built_in_plug_ins() {
   Registry out;
+  register_faults(out);
   cluster::register_cluster_judge(out);
   workload::payments::register_payments(out);
   workload::signing::register_signing(out);

@@ -4036,6 +4036,29 @@ def last_used_share(run: Run, signer: str) -> float:
                default=-math.inf)
 
 
+# ---- verifier/known_faults.py --------------------------------------------------------------------
+# Refuses a bundle with a kind of fault whose proof this file cannot check.
+KNOWN_FAULTS = {"SIGKILL", "SIGTERM", "SIGSTOP", "power-loss", "lose-request", "lose-answer",
+                "delay", *TOKEN_ANSWERS, *CHAIN_FAULTS, *CLIENT_FAULTS, *POD_REMOVALS,
+                *NETWORK_FAULTS}
+NAMED_FAULT = re.compile(rb"""\b(?:signal|do)["']?\s*:\s*["']?([\w-]+)""")
+
+
+def require_known_faults(names: Iterable[str]) -> None:
+    for name in names:
+        if name not in KNOWN_FAULTS:
+            raise LaterRules("this file does not have the fault `%s`: use the program that made "
+                             "the run" % ascii(name)[1:-1])
+
+
+def check_faults_are_known(archive: Archive) -> None:
+    """This file reads no YAML, so a name counts only if the records have it too."""
+    named = {name.decode() for name in NAMED_FAULT.findall(archive.read("experiment.yaml"))}
+    if not named <= KNOWN_FAULTS:
+        recorded = (one["signal"] for _, one in archive.records("faults.ndjson", "roulette-faults"))
+        require_known_faults(name for name in recorded if name in named)
+
+
 # ---- verifier/cluster_faults.py ------------------------------------------------------------------
 # Checks that each fault in the built-in cluster has a proof.
 
@@ -6397,6 +6420,7 @@ def verify_run(archive: Archive, trusted: Optional[str], report: Report, governa
         check_chains(archive, report)
         check_governance(archive, report, governance)
         check_rules(archive, report, verdict, min_rules)
+        check_faults_are_known(archive)
         check_run(archive, report, verdict)
         if report.rules > FIRST_RULES:
             check_findings(report, verdict)
@@ -6647,6 +6671,8 @@ def verify_exploration(archive: Archive, trusted: Optional[str], report: Report,
         signer = check_envelope(archive, report, exploration.results, trusted)
         check_time_stamp(archive, report)
         exploration.check_claims()
+        require_known_faults(text(rule, key) for cell in exploration.cells.values()
+                             for rule in cell["faults"] for key in ("signal", "do") if key in rule)
         exploration.check_names()
         for name in exploration.bundles:
             if name in archive.files:

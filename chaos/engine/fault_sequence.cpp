@@ -47,9 +47,7 @@ bool wants_pair(const experiment::Experiment& experiment, const experiment::Faul
 // How long the fault is meant to last.
 Duration planned_length(const experiment::FaultInstance& plan) {
   Duration out = milliseconds(plan.recover.after_ms);
-  for (const auto& [name, value] : plan.fault.parameters) {
-    if (name.ends_with("_ms")) out = out + milliseconds(value);
-  }
+  for (const std::uint32_t ms : plan.fault.durations_ms()) out = out + milliseconds(ms);
   return out;
 }
 

@@ -283,11 +283,11 @@ struct FaultEngine::State {
            });
   }
 
-  // It serves, and no network fault has cut it off.
+  // It serves, and no fault has cut it off or is going to take it down again.
   [[nodiscard]] bool is_available(const targets::Victim& victim) const {
     return victims.serving(victim) &&
            !any_open(victim, [](const fault::Fault& fault, const Strike&) {
-             return fault->effect == fault::FaultEffect::Cuts;
+             return fault->effect == fault::FaultEffect::Cuts || fault->intermittent;
            });
   }
 

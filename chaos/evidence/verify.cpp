@@ -8,6 +8,7 @@
 #include "chaos/base/text/shallow_json.h"
 #include "chaos/evidence/bundle.h"
 #include "chaos/evidence/bundle_files.h"
+#include "chaos/evidence/known_faults.h"
 #include "chaos/evidence/seal.h"
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/views.h"
@@ -55,8 +56,9 @@ class Verifier {
       find("verdict.json: judged under rules " + std::to_string(*rules) +
            ", and --min-rules asks for " + std::to_string(min_rules_) + " or later");
     const std::string workload = foreign_workload(files_->text("environment.json"));
-    if (const Status looked = later_rules || !workload.empty() ? Status{} : derive_again(); !looked)
-      return looked.error();
+    const Status faults = check_faults_are_known(std::string(files_->text("experiment.yaml")));
+    const bool unknown = later_rules || !workload.empty() || !faults;
+    if (const Status looked = unknown ? Status{} : derive_again(); !looked) return looked.error();
     const auto results = out_.verdict ? std::optional(test_results(*out_.verdict)) : std::nullopt;
     check_signature(*files_, results, trusted_, authority_, out_);
     if (later_rules && out_.consistent())
@@ -64,6 +66,7 @@ class Verifier {
                    "not verified: its verdict names rules " + std::to_string(*rules) +
                        ", and this roulette knows rules up to " +
                        std::to_string(judge::kCurrentRules) + ": use a later one"};
+    if (!faults && out_.consistent()) return faults.error();
     if (!workload.empty() && out_.consistent())
       return Error{ErrorKind::Preflight,
                    "not verified: this roulette does not have the workload `" + workload +

@@ -78,14 +78,13 @@ inline constexpr char kLeader[] = "(leader)";
 [[nodiscard]] inline bool is_found_late(const std::string& target) {
   return target == kSender || target == kReceiver || target == kLeader;
 }
-// Targets that the workload itself controls, named likewise.
-inline constexpr char kChain[] = "(chain)";
+// The clients of the workload, named likewise.
 inline constexpr char kClient[] = "(client)";
 struct Target {
   std::string part, tap;  // of somebody's own system, whose file names no role; else empty
   // Instead of `part`: several parts. With a target that is found late: those that it may be.
   std::vector<std::string> parts;
-  std::string workload;  // instead of both: kChain or kClient
+  std::string workload;  // instead of both: kClient, or another fault::workload_victim()
   Role role = Role::Signer;
   TargetMode mode = TargetMode::One;
   std::uint32_t value = 1;           // count (fixed) or percent

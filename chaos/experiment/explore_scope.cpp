@@ -8,6 +8,7 @@
 
 #include "chaos/experiment/document_text.h"
 #include "chaos/experiment/read_key.h"
+#include "chaos/experiment/registry.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/fault/fault_kind.h"
@@ -20,40 +21,6 @@ using nlohmann::json;
 using Names = std::vector<std::string>;
 
 constexpr char kExplore[] = "/extensions/0/explore";
-
-// Those that any workload can have.
-ExploreKinds common_explore_kinds() {
-  using enum ExploreUse;
-  return {{"SIGKILL", Default},          {"SIGTERM", OnRequest},         {"SIGSTOP", Default},
-          {"power-loss", Default},       {"rolled-back", OnRequest},     {"wiped", OnRequest},
-          {"lose-request", Default},     {"lose-answer", Default},       {"delay", Default},
-          {"partition", Default},        {"inbound-partition", Default}, {"black-hole", Default},
-          {"connection-reset", Default}, {"evict-pod", Default},         {"delete-pod", Default},
-          {"duplicate", Default},        {"late-retry", Default}};
-}
-
-ExploreKinds explore_kinds(const ExploreTerms& terms) {
-  ExploreKinds out = common_explore_kinds();
-  for (const auto& own : terms.kinds) {
-    const auto common = std::ranges::find(out, own.first, &ExploreKinds::value_type::first);
-    if (common == out.end())
-      out.push_back(own);
-    else
-      *common = own;
-  }
-  return out;
-}
-
-// An approver is not asked for a kind that nothing in the system can have.
-bool has_target(const std::string& kind, const SystemPlan& system) {
-  const fault::FaultKind* fault = fault::find_fault(kind);
-  if (fault == nullptr) return true;
-  if (fault->removal)
-    return std::ranges::any_of(system.parts, [](auto& part) { return part.pods.has_value(); });
-  return !fault->network || !system.taps.empty() ||
-         (fault->network == fault::NetworkAction::Partition &&
-          std::ranges::any_of(system.parts, &PartPlan::is_remote));
-}
 
 bool lists(const Names& names, const std::string& name) {
   return std::ranges::count(names, name) > 0;
@@ -78,14 +45,14 @@ std::optional<PlanDefect> read_scope(const json& object, const Experiment& exper
   const Names skip = object.value("skip", Names{});
   const Names also = object.value("also", Names{});
   Names known;
-  for (const auto& [kind, use] : explore_kinds(terms)) {
-    if (use == ExploreUse::Never) continue;
-    known.push_back(kind);
-    if (lists(skip, kind) && lists(also, kind))
-      return PlanDefect{"/also", "'" + known.back() + "' is under `skip` too: remove one of them"};
-    if (!has_target(kind, system)) continue;
-    if (use == ExploreUse::Default ? !lists(skip, kind) : lists(also, kind))
-      out.kinds.push_back(kind);
+  for (const ScopeKind& kind : explore_kinds(terms)) {
+    if (kind.use == ExploreUse::Never) continue;
+    known.push_back(kind.name);
+    if (lists(skip, kind.name) && lists(also, kind.name))
+      return PlanDefect{"/also", "'" + kind.name + "' is under `skip` too: remove one of them"};
+    if (kind.has_target != nullptr && !kind.has_target(system)) continue;
+    if (kind.use == ExploreUse::Default ? !lists(skip, kind.name) : lists(also, kind.name))
+      out.kinds.push_back(kind.name);
   }
   if (auto defect = names_defect(object, "skip", known)) return defect;
   if (auto defect = names_defect(object, "also", known)) return defect;
@@ -95,6 +62,20 @@ std::optional<PlanDefect> read_scope(const json& object, const Experiment& exper
 }
 
 }  // namespace
+
+ExploreKinds explore_kinds(const ExploreTerms& terms) {
+  ExploreKinds out;
+  for (const auto& [name, kind] : registry().all<ScopeKind>()) out.push_back(*kind);
+  std::ranges::stable_sort(out, {}, &ScopeKind::listed_with);
+  for (const ScopeKind& own : terms.kinds) {
+    const auto common = std::ranges::find(out, own.name, &ScopeKind::name);
+    if (common == out.end())
+      out.push_back(own);
+    else
+      common->use = own.use;
+  }
+  return out;
+}
 
 bool ExploreScope::hits(const std::string& part) const {
   return lists(parts, part);

@@ -11,20 +11,25 @@
 #include <nlohmann/json_fwd.hpp>
 
 #include "chaos/experiment/experiment.h"
+#include "chaos/experiment/scope_kind.h"
 #include "common/base/result.h"
 
 namespace roulette::chaos::experiment {
 
+struct ExploreTerms;
+
 struct ExploreScope {
-  std::vector<std::string> parts;  // that may be hit
-  // Names of the fault table, the recoveries "rolled-back" and "wiped", and the probes.
-  std::vector<std::string> kinds;
+  std::vector<std::string> parts;    // that may be hit
+  std::vector<std::string> kinds;    // names of explore_kinds()
   std::vector<std::string> skipped;  // kinds that the file leaves out
   std::uint32_t pause_ms = 0;        // of a fault that must outlast a lease
 
   [[nodiscard]] bool hits(const std::string& part) const;
   [[nodiscard]] bool allows(const std::string& kind) const;
 };
+
+// The registry's kinds with the use that a workload has for them, then the workload's own.
+[[nodiscard]] ExploreKinds explore_kinds(const ExploreTerms& terms);
 
 // Usage, with the line, if the file cannot be explored.
 [[nodiscard]] Result<ExploreScope> explore_scope(const Experiment& experiment);

@@ -45,7 +45,7 @@ std::optional<PlanDefect> kind_defect(const FaultRule& rule) {
                                              std::to_string(wanted.least) + " to " +
                                              std::to_string(wanted.most)};
   }
-  if (given.empty()) return std::nullopt;
+  if (given.empty()) return rule.fault->parameters_defect(rule.fault.parameters);
   const std::string& other = given.begin()->first;
   return PlanDefect{"/" + other, name + " has no `" + other + "`: leave it out"};
 }

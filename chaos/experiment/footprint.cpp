@@ -24,8 +24,6 @@ namespace {
 using nlohmann::json;
 using Durations = std::map<std::string, std::uint32_t>;  // in ms, by kind
 
-constexpr std::uint32_t kLongestWaitMs = 600'000;  // of a fault that takes nothing down
-
 // The SHA-256 of the file without the keys that the runs of an exploration replace.
 std::string basis_of(const Experiment& experiment) {
   json document;
@@ -73,16 +71,14 @@ std::vector<std::string> kinds_of(const FaultRule& rule) {
 
 std::uint32_t duration_ms(const FaultRule& rule) {
   std::uint32_t longest = rule.recover.how == targets::RecoverHow::None ? 0 : rule.recover.after_ms;
-  for (const auto& [name, value] : rule.fault.parameters) {
-    if (name.ends_with("_ms")) longest = std::max(longest, value);
-  }
+  for (const std::uint32_t ms : rule.fault.durations_ms()) longest = std::max(longest, ms);
   return longest;
 }
 
-std::uint32_t allowed_ms(const std::string& kind, const ExploreTerms& terms,
+std::uint32_t allowed_ms(const ScopeKind& kind, const ExploreTerms& terms,
                          const ExploreScope& scope) {
-  if (kind == "hold-blocks" || kind == "late-retry") return kLongestWaitMs;
-  const fault::FaultKind* fault = fault::find_fault(kind);  // null for a recovery or a probe
+  if (kind.longest_ms > 0) return kind.longest_ms;
+  const fault::FaultKind* fault = fault::find_fault(kind.name);  // null for a recovery or a probe
   const bool takes_down = fault == nullptr || fault->applies_to(fault::FaultTarget::Part);
   return takes_down ? std::max(scope.pause_ms, terms.most_down_ms) : scope.pause_ms;
 }
@@ -104,7 +100,9 @@ json footprint_of(const Experiment& experiment) {
 json footprint_of(const Experiment& explored, const ExploreScope& scope) {
   const ExploreTerms terms = explored.system->workload->explore_terms(explored);
   Durations kinds;
-  for (const std::string& kind : scope.kinds) kinds[kind] = allowed_ms(kind, terms, scope);
+  for (const ScopeKind& kind : explore_kinds(terms)) {
+    if (scope.allows(kind.name)) kinds[kind.name] = allowed_ms(kind, terms, scope);
+  }
   return footprint(explored, {scope.parts.begin(), scope.parts.end()}, kinds);
 }
 

@@ -120,10 +120,6 @@ Found network_rule_defect(const json& object, const Experiment& e, const FaultRu
                                      (e.system ? "host" : "role") + ", or one of " +
                                      joined(member_names(e), ", ")};
   }
-  const fault::FaultParameters& given = rule.fault.parameters;
-  if (given.contains(fault::kJitterMs) && given.contains(fault::kDelayMs) &&
-      given.at(fault::kJitterMs) > given.at(fault::kDelayMs))
-    return PlanDefect{"/jitter_ms", "it must not exceed `delay_ms`"};
   return e.system ? part_network_defect(*e.system, rule) : std::nullopt;
 }
 

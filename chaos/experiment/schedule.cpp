@@ -51,9 +51,10 @@ Cast cast_of(const SystemPlan& system, const std::vector<FaultRule>& faults) {
   Cast cast;
   for (const PartPlan& part : system.parts) cast.groups[part.name] = {{part.name, part.name}};
   for (const TapPlan& tap : system.taps) cast.groups[tap.name] = {{tap.name, tap.name}};
-  for (const char* name : {kSender, kReceiver, kLeader, kChain, kClient})
-    cast.groups[name] = {{name, name}};
+  for (const char* name : {kSender, kReceiver, kLeader}) cast.groups[name] = {{name, name}};
   for (const FaultRule& rule : faults) {
+    if (const std::string& own = rule.target.workload; !own.empty())
+      cast.groups[own] = {{own, own}};
     if (const auto* trigger = std::get_if<PointTrigger>(&rule.trigger))  // "TAP..." or "PART..."
       cast.points.push_back({trigger->point, trigger->point.substr(0, trigger->point.find('.'))});
   }

@@ -6,6 +6,8 @@
 #include "chaos/experiment/read_key.h"
 #include "chaos/experiment/registry.h"
 #include "chaos/experiment/system_plan.h"
+#include "chaos/fault/fault_kind.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos::experiment {
 namespace {
@@ -36,27 +38,38 @@ Found turn_keys_defect(const json& object, bool in_sequence) {
   return std::nullopt;
 }
 
-// kChain or kClient; empty for any other target.
+// The victim's name if the workload controls this target; otherwise empty.
 std::string workload_target(const json& target) {
-  if (target == "chain") return kChain;
-  return target == "client" ? kClient : "";
+  for (const std::string& word : fault::workload_targets()) {
+    if (target == word) return fault::workload_victim(word);
+  }
+  return "";
+}
+
+// "`sender`, ... or `client`"
+std::string target_words() {
+  Names words{"sender", "receiver", "leader", "member"};
+  for (const std::string& word : fault::workload_targets()) words.push_back(word);
+  const std::string last = words.back();
+  words.pop_back();
+  return "`" + joined(words, "`, `") + "` or `" + last + "`";
 }
 
 Found target_keys_defect(const json& target, const SystemPlan& system) {
   const SystemWorkload& workload = *system.workload;
   if (target == "member" && workload.quorum_plan() == nullptr)
     return PlanDefect{"/target", "`target: member` needs a signing quorum: name a part instead"};
-  if (target == "chain" && !workload.own_targets().contains(kChain))
-    return PlanDefect{"/target",
-                      "a " + workload.key + " experiment has no chain: remove this fault"};
-  if (!workload_target(target).empty()) return std::nullopt;
+  if (const std::string victim = workload_target(target); !victim.empty()) {
+    if (victim == kClient || workload.own_targets().contains(victim)) return std::nullopt;
+    return PlanDefect{"/target", "a " + workload.key + " experiment has no " +
+                                     target.get<std::string>() + ": remove this fault"};
+  }
   const bool known = target.is_object() ? target.size() == 1
                                         : target == "sender" || target == "receiver" ||
                                               target == "leader" || target == "member";
   if (known) return std::nullopt;
   return PlanDefect{"/target",
-                    "write {part: NAME}, {parts: [NAME, ...]}, {tap: NAME}, `sender`, "
-                    "`receiver`, `leader`, `member`, `chain` or `client`"};
+                    "write {part: NAME}, {parts: [NAME, ...]}, {tap: NAME}, " + target_words()};
 }
 
 }  // namespace

@@ -46,30 +46,28 @@ Found workload_defect(const Experiment& e) {
 }
 
 // "`do: lose-request` or `do: lose-answer`"
-std::string faults_of(fault::FaultTarget target) {
+std::string faults_of(fault::FaultEffect effect, const std::string& workload_target = "") {
   std::string out;
-  for (const auto& kind : fault::fault_table()) {
-    if (kind->network) continue;
-    if (kind->applies_to(target)) out += (out.empty() ? "`do: " : " or `do: ") + kind->name + "`";
+  for (const fault::FaultKind* kind : fault::fault_table()) {
+    if (kind->effect == effect && kind->workload_target == workload_target)
+      out += (out.empty() ? "`do: " : " or `do: ") + kind->name + "`";
   }
   return out;
 }
 
-// For a rule whose target or kind is the chain's or a client's. Pointers from here on start at the
-// rule.
+// For a rule whose target or kind is the workload's. Pointers from here on start at the rule.
 Found workload_target_defect(const FaultRule& rule, const SystemPlan& system) {
   const std::string& name = rule.fault->name;
-  if (rule.fault->effect != fault::FaultEffect::Workload) {
-    const bool chain = rule.target.workload == kChain;
-    return PlanDefect{
-        "/target", name + " is not a fault of the " + (chain ? "chain" : "client") + ": write " +
-                       faults_of(chain ? fault::FaultTarget::Chain : fault::FaultTarget::Client)};
-  }
-  const std::string wanted = rule.fault->applies_to(fault::FaultTarget::Chain) ? "chain" : "client";
-  if (rule.target.workload != "(" + wanted + ")")
-    return PlanDefect{"/target",
-                      name + " is a fault of the " + wanted + ": write `target: " + wanted + "`" +
-                          (fault::find_fault(name + "-pod") ? ", or `do: evict-pod`" : "")};
+  const std::string written = fault::workload_target_of(rule.target.workload);
+  if (rule.fault->effect != fault::FaultEffect::Workload)
+    return PlanDefect{"/target", name + " is not a fault of the " + written + ": write " +
+                                     faults_of(fault::FaultEffect::Workload, written)};
+  const std::string& wanted = rule.fault->workload_target;
+  const std::string& other = rule.fault->mistaken_for;
+  if (written != wanted)
+    return PlanDefect{"/target", name + " is a fault of the " + wanted +
+                                     ": write `target: " + wanted + "`" +
+                                     (other.empty() ? "" : ", or `do: " + other + "`")};
   if (std::holds_alternative<PointTrigger>(rule.trigger))
     return PlanDefect{"/trigger", name +
                                       " cannot wait for a point: write `at_ms` or `every_ms`, or "
@@ -99,7 +97,7 @@ Found target_defect(const FaultRule& rule, const SystemPlan& system) {
     return PlanDefect{"/signal",
                       "a tap cannot be killed or paused, because that would disconnect your "
                       "program: write " +
-                          faults_of(fault::FaultTarget::Tap)};
+                          faults_of(fault::FaultEffect::Message)};
   if (!tap.empty() && !has(system.taps, tap))
     return PlanDefect{"/target/tap",
                       "there is no tap '" + tap + "'; there are: " + listed(system.taps)};

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/experiment/common_system.schema.json.h"
+#include "chaos/experiment/fault_keys.h"
 #include "chaos/experiment/registry.h"
 #include "common/base/strings.h"
 
@@ -53,6 +54,7 @@ json system_schema() {
   json schema = json::parse(embedded::kCommonSystemSchema);
   for (const auto& [key, kind] : registry().all<WorkloadKind>())
     merge_fragment(json::parse(kind->schema), schema);
+  set_system_fault_keys(schema);
   return schema;
 }
 

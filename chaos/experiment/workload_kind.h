@@ -19,6 +19,7 @@
 
 #include "chaos/experiment/client_plan.h"
 #include "chaos/experiment/experiment.h"
+#include "chaos/experiment/scope_kind.h"
 
 namespace roulette::chaos::experiment {
 
@@ -53,10 +54,6 @@ struct QuorumPlan {
   std::vector<std::string> parts;  // the members
   std::uint32_t threshold = 1;
 };
-
-// OnRequest: a correct system need not survive it, or it goes beyond the usual blast radius.
-enum class ExploreUse : std::uint8_t { Default, OnRequest, Never };
-using ExploreKinds = std::vector<std::pair<std::string, ExploreUse>>;
 
 // What a workload changes of an exploration's scope (explore_scope.h) and footprint (footprint.h).
 // Signed audit logs contain footprints, so the values for a given file must never change.
@@ -129,7 +126,8 @@ struct ProbeKind {
                                                        const SystemPlan&) = nullptr;
 };
 
-// The schema of files with `system`: the common part, with the fragments of all workloads.
+// The schema of files with `system`: the common part, with the fragments of all workloads and the
+// keys of all kinds of fault.
 [[nodiscard]] nlohmann::json system_schema();
 
 // Whether `system` has one workload, with the keys that it needs and without those of another. The

@@ -1,4 +1,5 @@
 # The exploration of a user's system: which cells there are, which to try next, and what a run
 # showed about them.
-chaos_module(checked_cells.cpp doubts.cpp kind_table.cpp network_cells.cpp omissions.cpp outcome.cpp
-  places.cpp plan.cpp programs.cpp search.cpp topology.cpp trial_file.cpp workload_cells.cpp)
+chaos_module(cell_drafts.cpp checked_cells.cpp doubts.cpp kind_table.cpp network_cells.cpp
+  omissions.cpp outcome.cpp places.cpp plan.cpp programs.cpp search.cpp topology.cpp trial_file.cpp
+  workload_cells.cpp)

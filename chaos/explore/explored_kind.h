@@ -1,8 +1,8 @@
 // What a kind of fault tells the planner about itself: where it applies, and its cell there.
 //
 // Invariant: the planner finds the situations, and knows no kind by name. It offers each situation
-// to every kind that names its site and that the scope allows. A kind that is neither in the table
-// (kind_table.h) nor among the workload's (workload_cells.h) is not explored.
+// to every kind that names its site and that the scope allows. A kind that is neither in the
+// registry nor among the workload's (workload_cells.h) is not explored.
 #pragma once
 
 #include <algorithm>
@@ -106,7 +106,7 @@ enum class KindRole : std::uint8_t {
   Stop,       // ends a part in another way
   Disk,       // changes a part's data, so it must be the first cell of its run
   Hold,       // only keeps operations from completing: see WorkloadCells::hold
-  LateRetry,  // repeats operations from around every earlier fault
+  LateRetry,  // repeats operations from around every earlier fault, once they are `for_ms` old
 };
 
 struct ExploredKind {

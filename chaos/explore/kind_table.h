@@ -1,10 +1,8 @@
-// The kinds of fault that can be explored with any workload.
+// The kinds that an exploration can use: those of the registry, and the workload's own.
 //
-// Invariant: no other file of the planner or the search names a kind.
+// Invariant: no file of the planner or the search names a kind.
 #pragma once
 
-#include <cstdint>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,7 +10,7 @@
 
 namespace roulette::chaos::explore {
 
-// Those of the table, then those of the workload. They point into `workload`.
+// Those of the registry, then those of `workload`. The cells of one situation have this order.
 [[nodiscard]] std::vector<const ExploredKind*> explored_kinds(const WorkloadCells& workload);
 // Null if it is not explored.
 [[nodiscard]] const ExploredKind* find_kind(const WorkloadCells& workload, const std::string& name);
@@ -21,10 +19,9 @@ namespace roulette::chaos::explore {
 // A crash without a second fault.
 [[nodiscard]] bool is_plain_crash(const WorkloadCells& workload, const Cell& cell);
 
-// For a kind whose cell begins with a crash. Nothing if the scope allows none.
-[[nodiscard]] std::optional<CellRule> crash_rule(const PlanContext& context, CellRule aim,
-                                                 std::uint32_t down_ms);
-// Whether crash_rule() returns one.
+// The first kind of the registry with this role that the scope allows; null if there is none.
+[[nodiscard]] const ExploredKind* allowed_kind(const experiment::ExploreScope& scope,
+                                               KindRole role);
 [[nodiscard]] bool allows_crash(const experiment::ExploreScope& scope);
 
 }  // namespace roulette::chaos::explore

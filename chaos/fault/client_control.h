@@ -4,18 +4,18 @@
 // the service answered is read from history.ndjson.
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "chaos/fault/fault_facts.h"
+#include "chaos/fault/fault_kind.h"
 #include "common/base/time.h"
 
 namespace roulette::chaos::fault {
-
-class Injection;
 
 inline constexpr const char* kSeenKeys = "keys";  // of the operations that the fault sent
 
@@ -43,11 +43,29 @@ using RequestsByKey = std::map<std::string, std::vector<SentRequest>>;
 
 // Whether the service itself answered: a proxy or a rate limiter may have sent any other response.
 // `understood`: the client read it as an acceptance or a refusal.
-[[nodiscard]] bool is_from_service(bool understood, int status);
+[[nodiscard]] inline bool is_from_service(bool understood, int status) {
+  // Request Timeout, Too Many Requests, Bad Gateway, Service Unavailable, Gateway Timeout.
+  constexpr std::array kProxyStatuses{408, 429, 502, 503, 504};
+  return understood || (status != 0 && std::ranges::count(kProxyStatuses, status) == 0);
+}
 
-// Nothing if the requests prove the client fault `name`, for one of the operations that it names.
-[[nodiscard]] std::optional<ProofDefect> history_defect(const std::string& name,
-                                                        const FaultFacts& facts,
-                                                        const RequestsByKey& requests);
+// When a fault sends an operation again.
+enum class Repetition : std::uint8_t { AtOnce, Later };
+
+// Every kind with FaultTarget::Client is one of these.
+class ClientFault : public FaultKind {
+ public:
+  using FaultKind::FaultKind;
+
+  [[nodiscard]] virtual Repetition repetition() const = 0;
+  // Nothing if the requests prove it, for one of the operations that it names.
+  [[nodiscard]] virtual std::optional<ProofDefect> history_defect(
+      const FaultFacts& facts, const RequestsByKey& requests) const = 0;
+};
+
+// Null for the name of any other fault.
+[[nodiscard]] inline const ClientFault* client_fault(const std::string& name) {
+  return dynamic_cast<const ClientFault*>(find_fault(name));
+}
 
 }  // namespace roulette::chaos::fault

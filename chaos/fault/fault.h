@@ -19,6 +19,8 @@ class Fault {
   const FaultKind* operator->() const { return kind_; }
   // "SIGKILL"; with parameters, "NAME key=value".
   [[nodiscard]] std::string text() const;
+  // The values of its parameters in milliseconds.
+  [[nodiscard]] std::vector<std::uint32_t> durations_ms() const;
 
   FaultParameters parameters;
   // `from` of a network fault: processes, parts and "(client)". Empty: all but the victims.

@@ -10,9 +10,6 @@
 
 namespace roulette::chaos::fault {
 
-// How late the exit of a signer may be seen whose token hung for longer than its timeout.
-inline constexpr Duration kTokenHangSlack = seconds(1);
-
 using record::FaultFacts;
 using record::Seen;
 

@@ -1,24 +1,39 @@
-// The table, and what a fault does unless its kind says otherwise: see fault_kind.h.
+// What a fault does unless its kind says otherwise: see fault_kind.h.
 #include "chaos/fault/fault_kind.h"
 
 #include <algorithm>
+#include <csignal>
 
 #include "chaos/fault/injection.h"
-#include "chaos/fault/registered_faults.h"
 #include "common/base/assert.h"
 
 namespace roulette::chaos::fault {
+namespace {
 
-const FaultTable& fault_table() {
-  static const FaultTable kTable = registered_faults();
-  return kTable;
+bool is_of_cluster(FaultTarget target) {
+  return target == FaultTarget::Process || target == FaultTarget::Token;
 }
 
-const FaultKind* find_fault(std::string_view name) {
-  for (const auto& kind : fault_table()) {
-    if (kind->name == name) return kind.get();
+}  // namespace
+
+std::vector<std::string> workload_targets() {
+  std::vector<std::string> out;
+  for (const FaultKind* kind : fault_table()) {
+    const std::string& target = kind->workload_target;
+    if (!target.empty() && std::ranges::count(out, target) == 0) out.push_back(target);
   }
-  return nullptr;
+  return out;
+}
+
+std::string workload_victim(const std::string& target) {
+  return "(" + target + ")";
+}
+
+std::string workload_target_of(const std::string& victim) {
+  for (const std::string& target : workload_targets()) {
+    if (victim == workload_victim(target)) return target;
+  }
+  return "";
 }
 
 Fault::Fault(std::string_view name) : kind_(find_fault(name)) {
@@ -32,8 +47,25 @@ std::string Fault::text() const {
   return out;
 }
 
+std::vector<std::uint32_t> Fault::durations_ms() const {
+  std::vector<std::uint32_t> out;
+  for (const FaultParameter& one : kind_->parameters) {
+    if (one.unit == ParameterUnit::Milliseconds && parameters.contains(one.name))
+      out.push_back(parameters.at(one.name));
+  }
+  return out;
+}
+
 bool FaultKind::applies_to(FaultTarget target) const {
   return std::find(targets.begin(), targets.end(), target) != targets.end();
+}
+
+bool FaultKind::applies_to_cluster() const {
+  return std::ranges::any_of(targets, is_of_cluster);
+}
+
+bool FaultKind::applies_to_system() const {
+  return !std::ranges::all_of(targets, is_of_cluster);
 }
 
 bool FaultKind::ended(Injection& run, const targets::End& end) const {
@@ -67,6 +99,12 @@ std::vector<targets::RecoverHow> restarts() {
 std::optional<ProofDefect> not_gone(const FaultFacts& facts) {
   if (!facts.reaped_us) return ProofDefect{"victim-not-gone"};
   if (*facts.reaped_us < facts.sent_us) return ProofDefect{"victim-gone-before"};
+  return std::nullopt;
+}
+
+std::optional<ProofDefect> not_killed(const FaultFacts& facts, const ProofTerms& terms) {
+  if (!terms.exit_status) return not_gone(facts);
+  if (facts.wtermsig != SIGKILL) return ProofDefect{"not-killed"};
   return std::nullopt;
 }
 

@@ -1,18 +1,17 @@
-// The table of faults. Each kind is one file of this folder, named once in its CMakeLists.txt.
+// A kind of fault. Each is one file, which registers it (kinds/registration.h).
 //
-// Invariant: only a kind's own file knows it by name. The parser, the engine, the judge and the
-// help text read its traits and call its functions; tests/unit/fault_table_test.cpp holds the
-// schemas and docs/FAULTS.md against the table.
+// Invariant: only a kind's own file knows it by name. The schemas, the parser, the engine, the
+// judge and the help text read its traits and call its functions.
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "chaos/base/text/plan_defect.h"
 #include "chaos/fault/fault.h"
 #include "chaos/fault/fault_facts.h"
 #include "chaos/fault/network_action.h"
@@ -27,12 +26,12 @@ namespace roulette::chaos::fault {
 class Injection;
 
 enum class FaultTarget : std::uint8_t {
-  Process,  // of the built-in cluster
-  Token,    // the PKCS#11 token of one of its signers
-  Part,     // of a user's system
-  Tap,      // the message that a tap holds
-  Chain,    // the regtest node of a payment workload
-  Client,   // the clients of the workload
+  Process,   // of the built-in cluster
+  Token,     // the PKCS#11 token of one of its signers
+  Part,      // of a user's system
+  Tap,       // the message that a tap holds
+  Workload,  // something else that one workload controls: see `workload_target`
+  Client,    // the clients of the workload
 };
 
 // What the fault does to its victim's availability.
@@ -43,35 +42,47 @@ enum class FaultEffect : std::uint8_t {
   Disables,  // it runs, but cannot do its work
   Slows,     // it does its work, later
   Message,   // one message is affected, and nothing is down
-  Workload,  // the chain or a client behaves differently, and nothing is down
+  Workload,  // a target of the workload behaves differently, and nothing is down
   Cuts,      // it runs, but cannot reach some or all of the others
 };
+
+// The key under which a rule names the kind.
+enum class RuleKey : std::uint8_t { Signal, Do };
+
+// Approvals and timeouts take a fault's length from its parameters in milliseconds.
+enum class ParameterUnit : std::uint8_t { Milliseconds, Count };
 
 // A whole number that a rule with this fault must give, unless it is optional.
 struct FaultParameter {
   std::string name;
   std::uint32_t least = 0, most = 0;
   bool optional = false;
+  ParameterUnit unit = ParameterUnit::Milliseconds;
+  std::uint32_t most_in_schema = 0;  // only where the published schema admits more than `most`
 };
 
 struct FaultTraits {
-  std::string name;     // in experiment files and records
-  std::string summary;  // for the help text and the reference page
-  std::string proof;    // what the records must show, likewise
-  std::string verb;     // before the victim's name: "Kill"
-  std::string noun;     // for counting: "2 kills"
+  std::string name;         // in experiment files and records
+  std::string summary;      // for the help text and the reference page
+  std::string proof;        // what the records must show, likewise
+  std::string verb;         // before the victim's name: "Kill"
+  std::string noun;         // for counting: "2 kills"
+  std::string in_timeline;  // after the victim's name: "is killed"
+  RuleKey rule_key = RuleKey::Do;
   FaultEffect effect = FaultEffect::Kills;
   std::vector<FaultTarget> targets;
   std::vector<targets::RecoverHow> recoveries;  // the first is the default
   std::vector<FaultParameter> parameters = {};
   bool watches_writes = false;  // the victim must run under chaos/base/power
+  bool intermittent = false;    // the victim serves at times, and counts as down until it is over
   // What the tool's log calls the end of the fault; empty where it logs none.
   std::string last_moment = "ready";
   std::string message_side = {};  // "request" or "answer", where it applies to only one
   std::string tap_fate = {};      // what the tap itself must have recorded of the message
-  std::string token_answer = {};  // what the token itself must have recorded of each call
-  bool times_out = false;         // the victim exits when the fault outlasts its timeout
-  std::string in_timeline = {};   // what the chain or the client does: "sends a request twice"
+  std::string cell_label = {};    // in the grid of an exploration, if that is not its name
+  // Of a fault with FaultEffect::Workload: its `target` in a rule, such as "client".
+  std::string workload_target = {};
+  std::string mistaken_for = {};  // a kind that is suggested when its target is another one
   std::optional<NetworkAction> network = {};        // of a network fault
   std::optional<targets::PodRemoval> removal = {};  // of a fault that asks Kubernetes to stop a pod
 };
@@ -82,6 +93,8 @@ class FaultKind : public FaultTraits {
   virtual ~FaultKind() = default;
 
   [[nodiscard]] bool applies_to(FaultTarget target) const;
+  [[nodiscard]] bool applies_to_cluster() const;  // the built-in one
+  [[nodiscard]] bool applies_to_system() const;   // a user's own
   [[nodiscard]] bool ends_victim() const {
     return effect == FaultEffect::Kills || effect == FaultEffect::Stops;
   }
@@ -95,6 +108,16 @@ class FaultKind : public FaultTraits {
   [[nodiscard]] virtual std::optional<ProofDefect> defect(const FaultFacts& facts,
                                                           const ProofTerms& terms) const = 0;
 
+  // Checks what the limits of single parameters cannot express, once those are met. The pointer
+  // starts at the rule.
+  [[nodiscard]] virtual std::optional<PlanDefect> parameters_defect(
+      const FaultParameters& /*given*/) const {
+    return std::nullopt;
+  }
+  [[nodiscard]] virtual std::string timeline_words(const FaultFacts& /*facts*/) const {
+    return in_timeline;
+  }
+
   // What the victim does while the injection is not over. A fault that ends its victim needs none
   // of these: by default the victim is restarted as `recover` says.
   // False: this fault did not cause that end, and the next one is asked.
@@ -107,13 +130,23 @@ class FaultKind : public FaultTraits {
   }
 };
 
-using FaultTable = std::vector<std::unique_ptr<const FaultKind>>;
-[[nodiscard]] const FaultTable& fault_table();
+// The registry's kinds, in the order of registration. These two are in kinds/registration.cpp.
+[[nodiscard]] std::vector<const FaultKind*> fault_table();
 [[nodiscard]] const FaultKind* find_fault(std::string_view name);  // null: there is none
+
+// Every `workload_target` of the table, once.
+[[nodiscard]] std::vector<std::string> workload_targets();
+// "(client)" for "client": the name of that target in a schedule and in records.
+[[nodiscard]] std::string workload_victim(const std::string& target);
+// The reverse; empty for any other victim.
+[[nodiscard]] std::string workload_target_of(const std::string& victim);
 
 // For kinds that end their victim.
 [[nodiscard]] std::vector<targets::RecoverHow> restarts();
 // Where exit statuses are not known, all that can be shown: it was there, and is gone.
 [[nodiscard]] std::optional<ProofDefect> not_gone(const FaultFacts& facts);
+// It died of signal 9 or, where exit statuses are not known, is gone.
+[[nodiscard]] std::optional<ProofDefect> not_killed(const FaultFacts& facts,
+                                                    const ProofTerms& terms);
 
 }  // namespace roulette::chaos::fault

@@ -41,7 +41,7 @@ class Injection {
   // The victim works again, and the injection is over.
   void recovered(const std::string& moment);
 
-  // ---- for a fault of the chain or of a client (workload_targets.h) ----
+  // ---- for a fault of the workload or of a client (workload_targets.h) ----
   // The fault begins now: calls sent(), and holds blocks as for any fault. False: no fault is
   // allowed yet or the run is ending, and the injection is over.
   [[nodiscard]] bool take_effect();

@@ -6,13 +6,19 @@
 
 namespace roulette::chaos::fault {
 
-class ChainControl;    // chain_control.h
 class ClientControl;   // client_control.h
 class NetworkControl;  // network_control.h
 
+// What a workload gives its own kinds of fault (FaultTarget::Workload). They cast it to the class
+// that they share with it.
+class WorkloadControl {
+ public:
+  virtual ~WorkloadControl() = default;
+};
+
 // Null where the run has no such target.
 struct WorkloadTargets {
-  ChainControl* chain = nullptr;
+  WorkloadControl* workload = nullptr;
   ClientControl* client = nullptr;
   NetworkControl* network = nullptr;  // the subject's
 };

@@ -4,14 +4,13 @@
 #include <string>
 
 #include "chaos/fault/client_control.h"
-#include "chaos/fault/fault_kind.h"
 
 namespace roulette::chaos::judge {
 
 std::optional<Finding> client_fault_defect(
     const FaultRecord& fault, const std::function<std::vector<const ClientRequest*>()>& requests) {
-  const fault::FaultKind* kind = fault::find_fault(fault.signal);
-  if (kind == nullptr || !kind->applies_to(fault::FaultTarget::Client)) return std::nullopt;
+  const fault::ClientFault* kind = fault::client_fault(fault.signal);
+  if (kind == nullptr) return std::nullopt;
   fault::RequestsByKey named;
   for (const std::string& key : fault.seen.list(fault::kSeenKeys)) named[key];
   for (const ClientRequest* one : requests()) {
@@ -20,7 +19,7 @@ std::optional<Finding> client_fault_defect(
     found->second.push_back(
         {one->intent, one->invoked_us, one->answered_us, one->answered, one->status, one->told});
   }
-  const auto defect = fault::history_defect(fault.signal, fault, named);
+  const auto defect = kind->history_defect(fault, named);
   if (!defect) return std::nullopt;
   return Finding(defect->code);
 }

@@ -12,7 +12,6 @@ namespace roulette::chaos::judge {
 namespace {
 
 using fault::FaultKind;
-using fault::FaultTarget;
 
 // Whether it was sent at all.
 std::optional<Finding> send_defect(const FaultRecord& fault) {
@@ -24,10 +23,7 @@ std::optional<Finding> send_defect(const FaultRecord& fault) {
 // `child`: its victim is a child of the tool.
 std::optional<Finding> kind_defect(const FaultRecord& fault, bool child) {
   const FaultKind* kind = fault::find_fault(fault.signal);
-  const auto is_possible = [child](FaultTarget target) {
-    return child == (target == FaultTarget::Process || target == FaultTarget::Token);
-  };
-  if (kind == nullptr || std::ranges::none_of(kind->targets, is_possible))
+  if (kind == nullptr || !(child ? kind->applies_to_cluster() : kind->applies_to_system()))
     return Finding("signal-unknown", {{"signal", fault.signal}});
   const auto defect = kind->defect(fault, {child, fault.role, fault.recover != "none"});
   if (!defect) return std::nullopt;
@@ -138,11 +134,6 @@ bool has_effect(const FaultRecord& fault, fault::FaultEffect effect) {
 bool hits_network(const FaultRecord& fault) {
   const FaultKind* kind = fault::find_fault(fault.signal);
   return kind != nullptr && kind->network;
-}
-
-const FaultKind* token_fault(const std::string& name) {
-  const FaultKind* kind = fault::find_fault(name);
-  return kind != nullptr && kind->applies_to(FaultTarget::Token) ? kind : nullptr;
 }
 
 std::optional<Finding> proof_defect(const FaultRecord& fault) {

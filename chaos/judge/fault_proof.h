@@ -21,7 +21,7 @@ namespace roulette::chaos::judge {
 [[nodiscard]] inline bool hits_message(const FaultRecord& fault) {  // of a tap, and no process
   return has_effect(fault, fault::FaultEffect::Message);
 }
-[[nodiscard]] inline bool hits_workload(const FaultRecord& fault) {  // the chain, or a client
+[[nodiscard]] inline bool hits_workload(const FaultRecord& fault) {  // or its clients
   return has_effect(fault, fault::FaultEffect::Workload);
 }
 [[nodiscard]] inline bool takes_nothing_down(const FaultRecord& fault) {
@@ -32,8 +32,6 @@ namespace roulette::chaos::judge {
 [[nodiscard]] inline bool keeps_running(const FaultRecord& fault) {
   return pauses_victim(fault) || hits_network(fault);
 }
-// The fault of a token that a record names; null for any other.
-[[nodiscard]] const fault::FaultKind* token_fault(const std::string& name);
 
 // For a child of the tool, whose exit status the kernel reported.
 [[nodiscard]] std::optional<Finding> proof_defect(const FaultRecord& fault);

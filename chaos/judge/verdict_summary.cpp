@@ -50,8 +50,9 @@ bool is_component(const Verdict& verdict, const std::string& name) {
 }
 
 std::string recovery_words(const Verdict& verdict, const Outage& outage) {
-  if (outage.part == experiment::kChain) return "affected the chain";
   if (outage.part == experiment::kClient) return "affected a client";
+  if (const std::string target = fault::workload_target_of(outage.part); !target.empty())
+    return "affected the " + target;
   if (!is_component(verdict, outage.part)) return "affected traffic at the tap " + outage.part;
   if (!outage.returned_ms) return outage.part + " did not recover";
   const std::string after = " after " + std::to_string(*outage.returned_ms) + " ms";
@@ -70,18 +71,7 @@ std::string spread_words(const Quantiles& q) {
 
 std::string fault_words(const FaultRecord& fault) {
   const fault::FaultKind* kind = fault::find_fault(fault.signal);
-  if (kind == nullptr || kind->effect == fault::FaultEffect::Kills) return "is killed";
-  if (kind->network) return kind->in_timeline;
-  if (kind->removal) return "has a pod stopped gracefully";
-  if (kind->effect == fault::FaultEffect::Stops) return "is asked to stop";
-  if (pauses_victim(fault)) return "is paused";
-  const auto delay = fault.parameters.find("delay_ms");
-  const std::string length =
-      delay == fault.parameters.end() ? "" : " by " + std::to_string(delay->second) + " ms";
-  if (!hits_message(fault))
-    return kind->effect == fault::FaultEffect::Slows ? "is slowed" + length : "is disabled";
-  if (!length.empty()) return "delays a message" + length;
-  return kind->tap_fate.empty() ? "holds a message" : "drops a message and closes the connection";
+  return kind == nullptr ? "is killed" : kind->timeline_words(fault);
 }
 
 // Counts a step, or a request with its response, that repeats the one before it.
@@ -183,7 +173,7 @@ void add_fault_steps(const FaultRecord& fault, const std::string& record,
     steps.push_back({t_us, fault.victim, std::move(what), record});
   };
   if (hits_workload(fault)) {
-    add(fault.sent_us, fault::find_fault(fault.signal)->in_timeline + " (" + fault.signal + ")");
+    add(fault.sent_us, fault_words(fault) + " (" + fault.signal + ")");
     if (fault.ready_us) add(*fault.ready_us, "ends the fault (" + fault.signal + ")");
     return;
   }

@@ -23,7 +23,6 @@ std::span<const Wording> own_system_wording() {
        "no new operation succeeded between the end of fault {fault} and the next fault or the end "
        "of the run",
        "Read the service's log to see why it did not work after that fault."},
-      {"victim-not-paused", "its target did not pause and resume"},
       {"victim-not-gone", "its target was not seen to exit"},
       {"victim-gone-before", "its target exited before the signal was sent"},
       {"moment-not-logged", "the tool's log does not show that it was {moment} at that time"},

@@ -79,8 +79,8 @@ class Workload {
   // ---- the load, after start() ----
   [[nodiscard]] virtual Generator& generator() = 0;
   [[nodiscard]] virtual Client& client() = 0;
-  // For faults of the chain. Null: this workload has none.
-  [[nodiscard]] virtual fault::ChainControl* chain() { return nullptr; }
+  // For its own kinds of fault. Null: it has none.
+  [[nodiscard]] virtual fault::WorkloadControl* fault_control() { return nullptr; }
   [[nodiscard]] virtual Lifetime lifetime() const { return Lifetime::Lasting; }
   // How long an Immediate operation is worth waiting for once the load has ended.
   [[nodiscard]] virtual Duration answer_limit() const { return seconds(10); }

@@ -8,9 +8,12 @@ import re
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-TABLES = sorted((ROOT / "chaos").rglob("wording_*.cpp"))
-SOURCES = [path for path in sorted((ROOT / "chaos").rglob("*.cpp")) if path not in TABLES]
-SOURCES.append(ROOT / "chaos/judge/checker.h")
+FILES = sorted((ROOT / "chaos").rglob("*.cpp")) + [ROOT / "chaos/judge/checker.h"]
+OWN_TABLE = re.compile(r"\bWording \w+\[\] = \{.*?\};", re.S)  # in the file of a kind of fault
+TABLES = [table for path in FILES for table in (
+    [path.read_text()] if path.match("wording_*.cpp") else OWN_TABLE.findall(path.read_text()))]
+SOURCES = {path: OWN_TABLE.sub("", path.read_text()) for path in FILES
+           if not path.match("wording_*.cpp")}
 STRING = r'"(?:[^"\\]|\\.)*"'
 # A literal code, where a Finding is constructed or where braces stand for one.
 MADE = re.compile(r'(?:\bFinding(?: \w+)?\(|\{(?="[a-z]+-[^"]*",\s*\{\{")|'
@@ -23,7 +26,7 @@ MEMBERS = {"causes", "detail", "invariant", "at"}
 def templates():
     found = collections.defaultdict(list)
     for table in TABLES:
-        for code, text in re.findall(r'\{"([^"]+)",\s*((?:%s\s*)+)' % STRING, table.read_text()):
+        for code, text in re.findall(r'\{"([^"]+)",\s*((?:%s\s*)+)' % STRING, table):
             found[code].append(re.sub(r'"\s+"', "", text))
     return found
 
@@ -41,8 +44,7 @@ def argument_names(text, start):
 
 
 def findings():
-    for path in SOURCES:
-        text = path.read_text()
+    for path, text in SOURCES.items():
         if "judge" in path.relative_to(ROOT).parts or "judge::Finding" in text:
             for made in MADE.finditer(text):
                 yield path.name, made[1], argument_names(text, made.end())
@@ -64,7 +66,7 @@ class Wording(unittest.TestCase):
                 self.assertEqual(set(required) - MEMBERS - names, set())
 
     def test_each_template_is_used(self):
-        sources = "".join(path.read_text() for path in SOURCES)
+        sources = "".join(SOURCES.values())
         unused = [code for code in templates() if '"%s"' % code not in sources]
         self.assertEqual(set(unused) - FOR_ANY_FAULT, set())
 

@@ -21,7 +21,11 @@ PYTHON_VERIFIER = (sys.executable, "-B", "-I", ROOT / "tools/verify_bundle.py")
 OTHER_WORKLOADS = r"(?i)payment|payout|bitcoin|regtest|withdrawal|settled|a block every|signer"
 
 
-class Store(unittest.TestCase):
+class StoreCase(unittest.TestCase):
+    """A folder with the toy store and its experiment file."""
+
+    unknown_to_others = "workload `store`"
+
     def setUp(self):
         self.folder = fresh_runs("toy-" + self.id().rsplit(".", 1)[-1])
         self.runs = self.folder / "runs"
@@ -57,7 +61,7 @@ class Store(unittest.TestCase):
     def check_refused_by_others(self, bundle):
         for verifier in ((TOOL, "verify"), PYTHON_VERIFIER):
             self.assertRegex(self.call(2, *verifier, *bundle),
-                             "not verified: .* does not have the workload `store`")
+                             "not verified: .* does not have the " + self.unknown_to_others)
 
     def report_page(self, run):
         """The page without its data and scripts."""
@@ -67,6 +71,8 @@ class Store(unittest.TestCase):
         self.assertNotRegex(static, "undefined|NaN|(?i:payment|bitcoin|regtest|a block every)")
         return static
 
+
+class Store(StoreCase):
     def test_correct(self):
         run, verdict = self.run_store(0)
         self.assertEqual([(one["id"], one["status"]) for one in verdict["invariants"]],

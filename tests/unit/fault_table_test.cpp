@@ -7,6 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "chaos/experiment/explore_scope.h"
+#include "chaos/experiment/fault_keys.h"
+#include "chaos/experiment/workload_kind.h"
 #include "chaos/fault/fault_kind.h"
 
 using namespace roulette::chaos::fault;
@@ -46,8 +49,8 @@ std::set<std::string> admitted(const json& keys) {
 }
 
 std::string row_of(const FaultKind& kind) {
-  const char* const target_names[] = {"cluster process", "signer's token", "part", "tap",
-                                      "chain",           "client"};
+  const char* const target_names[] = {
+      "cluster process", "signer's token", "part", "tap", kind.workload_target.c_str(), "client"};
   std::string targets;
   for (const FaultTarget target : kind.targets)
     targets += (targets.empty() ? "" : ", ") + std::string(target_names[static_cast<int>(target)]);
@@ -67,8 +70,8 @@ TEST_CASE("the schemas admit exactly the faults of the table, each for its targe
   const json cluster = fault_keys("experiment.schema.json");
   const json system = fault_keys("system.schema.json");
   CHECK(admitted(cluster) == names_of({FaultTarget::Process, FaultTarget::Token}));
-  CHECK(admitted(system) ==
-        names_of({FaultTarget::Part, FaultTarget::Tap, FaultTarget::Chain, FaultTarget::Client}));
+  CHECK(admitted(system) == names_of({FaultTarget::Part, FaultTarget::Tap, FaultTarget::Workload,
+                                      FaultTarget::Client}));
   CHECK(values_of(cluster.at("recover").at("properties").at("how")) ==
         std::set<std::string>(roulette::chaos::targets::kRecoverNames.begin(),
                               roulette::chaos::targets::kRecoverNames.end()));
@@ -91,6 +94,24 @@ TEST_CASE("the schemas admit each parameter of a fault within the limits of the 
       }
     }
   }
+}
+
+TEST_CASE("the published schema of the cluster has the keys that the kinds give it") {
+  const json published = json::parse(document("schemas/experiment.schema.json"));
+  json composed = published;
+  roulette::chaos::experiment::set_cluster_fault_keys(composed);
+  CHECK(json::diff(published, composed).dump() == "[]");
+}
+
+TEST_CASE("the scope of an exploration lists the built-in kinds in their released order") {
+  std::vector<std::string> names;
+  for (const auto& kind : roulette::chaos::experiment::explore_kinds({}))
+    names.push_back(kind.name);
+  CHECK(names == std::vector<std::string>{"SIGKILL", "SIGTERM", "SIGSTOP", "power-loss",
+                                          "rolled-back", "wiped", "lose-request", "lose-answer",
+                                          "delay", "partition", "inbound-partition", "black-hole",
+                                          "connection-reset", "evict-pod", "delete-pod",
+                                          "duplicate", "late-retry"});
 }
 
 TEST_CASE("the reference page has one row for each fault of the table") {

@@ -4,6 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/cluster/faults/token_failure.h"
 #include "chaos/experiment/cluster_shape.h"
 #include "chaos/experiment/experiment.h"
 #include "chaos/experiment/prng.h"
@@ -405,7 +406,8 @@ TEST_CASE("a token fails only where a signer has one, and its signer goes on", "
         with(sealed + ", token_patience_ms: 700", "recover: {how: continue}"), "f.yaml");
     REQUIRE(patient.ok());
     CHECK(patient->cluster.token_patience_ms == 700);
-    CHECK_FALSE(kind->token_answer.empty());
+    REQUIRE(chaos::cluster::token_fault(name) != nullptr);
+    CHECK_FALSE(std::string(chaos::cluster::token_fault(name)->answer).empty());
     check_refusal(with("signers: 5, threshold: 3", "recover: {how: continue}"), "14",
                   "a signer with a token");
     check_refusal(with(sealed, restart), "15", "write `how: continue`");

@@ -15,10 +15,10 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/engine/run.h"
-#include "chaos/fault/chain_control.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/fault/injection.h"
 #include "chaos/fault/network_control.h"
+#include "chaos/workload/payments/chain_control.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
@@ -27,6 +27,8 @@ using namespace roulette::chaos::fault;
 using namespace roulette::chaos::targets;
 using namespace roulette::chaos::workload;
 using nlohmann::json;
+using payments::ChainControl;
+using payments::ChainFault;
 
 namespace {
 
@@ -51,7 +53,7 @@ class SilentWorkload final : public Workload, Generator, Client, ChainControl {
   Status start(const Say& /*say*/) override { return {}; }
   Generator& generator() override { return *this; }
   Client& client() override { return *this; }
-  ChainControl* chain() override { return this; }
+  WorkloadControl* fault_control() override { return this; }
   Lifetime lifetime() const override { return Lifetime::Immediate; }
   std::uint64_t seed() const override { return 1; }
   WorkloadLabels labels() const override { return {"", "", ""}; }
@@ -199,7 +201,7 @@ class InterruptedRun final : RunScript, RunWatcher {
     auto subject = std::make_unique<OnePart>(folder.loop(), seen.steps, late_report_);
     auto workload = std::make_unique<SilentWorkload>(folder.loop(), seen, late_report_);
     targets_.network = static_cast<Subject&>(*subject).network();
-    targets_.chain = static_cast<Workload&>(*workload).chain();
+    targets_.workload = static_cast<Workload&>(*workload).fault_control();
     return UnderTest{std::move(subject), std::move(workload)};
   }
   Status drive(const StartedRun& run) override {

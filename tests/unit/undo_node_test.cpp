@@ -22,7 +22,6 @@
 
 using namespace roulette;
 using namespace roulette::chaos::workload::payments;
-using chaos::fault::ChainAction;
 using nlohmann::json;
 using runtime::test::ScriptedServer;
 
@@ -222,7 +221,7 @@ TEST_CASE_METHOD(FaultyChain, "a chain fault that fails halfway has a problem, a
   REQUIRE(fault->stage() == Stage::Ending);
   CHECK(fault->step().ok());
   CHECK(is_restored());
-  CHECK(fault->seen().texts.contains(chaos::fault::kSeenProblem));
+  CHECK(fault->seen().texts.contains(kSeenProblem));
 }
 
 TEST_CASE_METHOD(FaultyChain, "blocks that a failed reorganisation replaced do not count as lost") {

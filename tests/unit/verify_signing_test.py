@@ -549,6 +549,18 @@ class Bundles(Judged):
                                                                             b'"p99": 2.0')
         self.both(self.forged(faster), False)
 
+    def test_a_fault_that_the_verifiers_lack_is_refused_by_name(self):
+        self.assertEqual(self.tool("key", "new").returncode, 0)
+        self.passes(killed())
+        forger = Forger(self.bundle())
+        for name in ("experiment.yaml", "faults.ndjson"):
+            forger.files[name] = forger.files[name].replace(b"SIGKILL", b"melt")
+        path = self.forged(forger)
+        done = self.tool("verify", path)
+        for code, said in (verified(path), (done.returncode, done.stderr)):
+            self.assertEqual(code, 2, said)
+            self.assertRegex(said, "not verified: .* does not have the fault `melt`")
+
 
 def transaction(script=b"", witness=(), pays=b"\x51"):
     """In hex: one input, with this script or witness, and one output to the script `pays`."""

@@ -6,6 +6,7 @@ from typing import Dict, Iterator, List, Mapping, Optional, Set, Tuple, TypeVar,
 from .archive import Archive
 from .findings import MISREAD, Unreadable
 from .formats import EXPLORATION, VIEWS_NUMBER
+from .known_faults import require_known_faults
 from .manifest import ENVELOPE, MANIFEST, PUBLIC_KEY, TIME_STAMP, check_manifest
 from .record_fields import integer, text
 from .record_types import Record, Results, Verdict
@@ -228,6 +229,8 @@ def verify_exploration(archive: Archive, trusted: Optional[str], report: Report,
         signer = check_envelope(archive, report, exploration.results, trusted)
         check_time_stamp(archive, report)
         exploration.check_claims()
+        require_known_faults(text(rule, key) for cell in exploration.cells.values()
+                             for rule in cell["faults"] for key in ("signal", "do") if key in rule)
         exploration.check_names()
         for name in exploration.bundles:
             if name in archive.files:

@@ -5,6 +5,7 @@ from .archive import Archive
 from .findings import MISREAD, Unreadable
 from .formats import FIRST_RULES, VIEWS_NUMBER
 from .governance import check_governance
+from .known_faults import check_faults_are_known
 from .manifest import (AUDIT, ENVELOPE, IDENTITY, MANIFEST, PUBLIC_KEY, TIME_STAMP, TOP_RECORDS,
                        VIEWS, check_chains, check_manifest)
 from .record_types import Verdict
@@ -27,6 +28,7 @@ def verify_run(archive: Archive, trusted: Optional[str], report: Report, governa
         check_chains(archive, report)
         check_governance(archive, report, governance)
         check_rules(archive, report, verdict, min_rules)
+        check_faults_are_known(archive)
         check_run(archive, report, verdict)
         if report.rules > FIRST_RULES:
             check_findings(report, verdict)

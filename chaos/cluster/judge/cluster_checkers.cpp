@@ -34,7 +34,7 @@ constexpr std::array kPrograms{
 // What the tool counted is what the module itself wrote down, and its signer did as it must.
 std::optional<judge::Finding> untold_calls(const History& history,
                                            const judge::FaultRecord& fault) {
-  if (!judge::token_fault(fault.signal)) return std::nullopt;
+  if (!token_fault(fault.signal)) return std::nullopt;
   if (!history.tokens.contains(fault.victim)) return judge::Finding("token-record-missing");
   const auto calls = static_cast<std::int64_t>(calls_met(history, fault).size());
   if (calls != fault.token_calls) return judge::Finding("token-calls-differ", {{"calls", calls}});

@@ -40,7 +40,7 @@ void in_order(std::vector<Turn>& turns) {
 // token's own record says met the fault until the tool gave the token back. A slow one signs on.
 std::optional<judge::Interval> without_key(const History& history,
                                            const judge::FaultRecord& fault) {
-  const fault::FaultKind* kind = judge::token_fault(fault.signal);
+  const TokenFault* kind = token_fault(fault.signal);
   if (!experiment::key_in_token(history.experiment.cluster) || kind == nullptr ||
       kind->effect == fault::FaultEffect::Slows)
     return std::nullopt;

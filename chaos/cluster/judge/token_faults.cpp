@@ -8,7 +8,7 @@
 namespace roulette::chaos::cluster {
 namespace {
 
-constexpr std::int64_t kSlackUs = fault::kTokenHangSlack.us;
+constexpr std::int64_t kSlackUs = kTokenHangSlack.us;
 // A patience begins before the module writes its line, by what the token's thread takes to begin.
 constexpr std::int64_t kLeadUs = 250'000;
 
@@ -17,7 +17,7 @@ std::int64_t patience_us(const History& history) {
 }
 
 bool hangs(const judge::FaultRecord& fault) {
-  const fault::FaultKind* kind = judge::token_fault(fault.signal);
+  const TokenFault* kind = token_fault(fault.signal);
   return kind != nullptr && kind->times_out;
 }
 
@@ -25,11 +25,11 @@ bool hangs(const judge::FaultRecord& fault) {
 
 std::vector<const TokenAnswer*> calls_met(const History& history, const judge::FaultRecord& fault) {
   std::vector<const TokenAnswer*> out;
-  const fault::FaultKind* known = judge::token_fault(fault.signal);
+  const TokenFault* known = token_fault(fault.signal);
   const auto record = history.tokens.find(fault.victim);
   if (!known || !fault.token_back_us || record == history.tokens.end()) return out;
   for (const TokenAnswer& answer : record->second) {
-    if (answer.answer == known->token_answer && answer.t_us >= fault.sent_us &&
+    if (answer.answer == known->answer && answer.t_us >= fault.sent_us &&
         answer.t_us <= *fault.token_back_us)
       out.push_back(&answer);
   }

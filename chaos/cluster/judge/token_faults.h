@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/cluster/faults/token_failure.h"
 #include "chaos/cluster/judge/history.h"
 #include "chaos/judge/fault_proof.h"
 

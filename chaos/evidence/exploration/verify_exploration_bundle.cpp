@@ -9,6 +9,7 @@
 #include "chaos/evidence/exploration/claims.h"
 #include "chaos/evidence/exploration/contents.h"
 #include "chaos/evidence/exploration/exploration_bundle.h"
+#include "chaos/evidence/known_faults.h"
 #include "chaos/evidence/seal.h"
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/views.h"
@@ -28,6 +29,16 @@ std::uint64_t version_of(std::string_view exploration) {
 
 bool is_of_later_release(std::string_view exploration) {
   return version_of(exploration) > version_of(explore::exploration_json({}));
+}
+
+Status check_cells_are_known(const explore::Exploration& exploration) {
+  for (const explore::Cell& cell : exploration.cells) {
+    for (const explore::CellRule& rule : cell.rules) {
+      if (rule.form == explore::RuleForm::Probe) continue;
+      if (Status known = check_fault_is_known(rule.kind); !known) return known;
+    }
+  }
+  return {};
 }
 
 class ExplorationVerifier {
@@ -76,6 +87,8 @@ class ExplorationVerifier {
     const std::string text(files_->text(kExploredFile));
     if (sha256_hex(text) != exploration.experiment_sha256)
       out_.find("explore.json: it names another explored file than experiment.yaml");
+    if (Status known = check_explored_kinds_are_known(text); !known) return known;
+    if (Status known = check_cells_are_known(exploration); !known) return known;
     const auto explored = experiment::parse_experiment(text, kExploredFile);
     const auto scope = explored ? experiment::explore_scope(*explored) : explored.error();
     if (!scope) {

@@ -12,17 +12,15 @@ namespace {
 
 constexpr char kMissingRow[] = "(missing)";
 
-// The row already says whether a message is a request or an answer.
-std::string without_side(const std::string& kind) {
+std::string kind_label(const std::string& kind) {
   const fault::FaultKind* known = fault::find_fault(kind);
-  if (known == nullptr || known->message_side.empty()) return kind;
-  return kind.substr(0, kind.rfind("-" + known->message_side));
+  return known == nullptr || known->cell_label.empty() ? kind : known->cell_label;
 }
 
 std::string fault_label(const CellRules& rules) {
-  const std::string first = without_side(kind_of(rules));
+  const std::string first = kind_label(kind_of(rules));
   if (!rules.back().during_recovery) return first;
-  const std::string second = without_side(kind_of(rules.back()));
+  const std::string second = kind_label(kind_of(rules.back()));
   return first == second ? first + " twice" : first + "+" + second;
 }
 

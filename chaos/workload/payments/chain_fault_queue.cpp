@@ -32,7 +32,7 @@ ChainFaultQueue::ChainFaultQueue(runtime::EventLoop& loop, RegtestChain& chain,
       search_limit_(
           std::clamp(seconds(plan.payment.paid_within_s.value_or(0)), kLeastSearch, kMostSearch)) {}
 
-void ChainFaultQueue::inject(const fault::ChainFault& fault, fault::Injection& run) {
+void ChainFaultQueue::inject(const ChainFault& fault, fault::Injection& run) {
   run.doubt("it was still waiting for a payment when the run ended");
   turns_.push_back({fault, &run});
   timer_.arm(loop_.now());

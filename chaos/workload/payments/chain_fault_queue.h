@@ -11,14 +11,14 @@
 #include <optional>
 #include <vector>
 
-#include "chaos/fault/chain_control.h"
+#include "chaos/workload/payments/chain_control.h"
 #include "chaos/workload/payments/payment_plan.h"
 #include "chaos/workload/payments/regtest_chain.h"
 #include "common/runtime/event_loop.h"
 
 namespace roulette::chaos::workload::payments {
 
-class ChainFaultQueue final : public fault::ChainControl {
+class ChainFaultQueue final : public ChainControl {
  public:
   struct View {
     std::function<const std::vector<Order>&()> asked;
@@ -29,14 +29,14 @@ class ChainFaultQueue final : public fault::ChainControl {
   };
   ChainFaultQueue(runtime::EventLoop& loop, RegtestChain& chain, const PayoutPlan& plan, View view);
 
-  void inject(const fault::ChainFault& fault, fault::Injection& run) override;
+  void inject(const ChainFault& fault, fault::Injection& run) override;
   // True for a moment before the node is changed. A wallet that builds a transaction on coins that
   // vanish meanwhile does not broadcast it for many hours, and reports no error.
   [[nodiscard]] bool pauses_orders() const;
 
  private:
   struct Turn {
-    fault::ChainFault fault;
+    ChainFault fault;
     fault::Injection* run = nullptr;
     std::shared_ptr<NodeFault> at_node = {};
     std::size_t orders = 0;  // that `at_node` knows

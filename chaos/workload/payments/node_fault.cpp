@@ -11,7 +11,6 @@
 namespace roulette::chaos::workload::payments {
 namespace {
 
-using fault::ChainAction;
 using nlohmann::json;
 
 constexpr std::size_t kMostPaymentsInProof = 100;
@@ -199,19 +198,19 @@ Status NodeFault::restore() {
 fault::Seen NodeFault::seen() const {
   fault::Seen out;
   const std::vector<std::string> payments = first_of(hit_, kMostPaymentsInProof);
-  out.lists[fault::kSeenTransactions] = payments;
-  out.lists[fault::kSeenOrders] = first_of(orders_paid_by(affected_), kMostOrdersInProof);
-  if (!problem_.empty()) out.texts[fault::kSeenProblem] = problem_;
+  out.lists[kSeenTransactions] = payments;
+  out.lists[kSeenOrders] = first_of(orders_paid_by(affected_), kMostOrdersInProof);
+  if (!problem_.empty()) out.texts[kSeenProblem] = problem_;
   const auto add = [&](const std::string& moment, const std::optional<Answers>& answers) {
     if (!answers) return;
-    out.texts[moment + fault::kSeenTip] = answers->tip;
-    out.numbers[moment + fault::kSeenHeight] = answers->height;
-    out.lists[moment + fault::kSeenMempool] = those_in(payments, answers->mempool);
-    out.lists[moment + fault::kSeenMined] = those_in(payments, answers->mined);
+    out.texts[moment + kSeenTip] = answers->tip;
+    out.numbers[moment + kSeenHeight] = answers->height;
+    out.lists[moment + kSeenMempool] = those_in(payments, answers->mempool);
+    out.lists[moment + kSeenMined] = those_in(payments, answers->mined);
   };
-  add(fault::kSeenBefore, before_);
-  add(fault::kSeenDuring, during_);
-  add(fault::kSeenAfter, after_);
+  add(kSeenBefore, before_);
+  add(kSeenDuring, during_);
+  add(kSeenAfter, after_);
   return out;
 }
 

@@ -1,5 +1,5 @@
 // One chain fault at the node: finds payments to hit, changes the node, undoes the change, and
-// records the node's answers as the proof (chaos/fault/chain_control.h).
+// records the node's answers as the proof (chain_control.h).
 //
 // Invariant: no block is mined from Aimed until Over. The chain's thread does all the work; the
 // run's loop decides when the fault begins and ends. Each stage names the one that leaves it.
@@ -12,8 +12,8 @@
 #include <optional>
 #include <string>
 
-#include "chaos/fault/chain_control.h"
 #include "chaos/fault/fault_facts.h"
+#include "chaos/workload/payments/chain_control.h"
 #include "chaos/workload/payments/kept_chain.h"
 #include "chaos/workload/payments/node_controls.h"
 
@@ -29,7 +29,7 @@ class NodeFault {
     Ending,     // the thread, once the node is restored
     Over
   };
-  NodeFault(const fault::ChainFault& fault, NodeRpc& node, KeptChain& kept, NodeControls& controls)
+  NodeFault(const ChainFault& fault, NodeRpc& node, KeptChain& kept, NodeControls& controls)
       : fault_(fault),
         node_(node),
         kept_(kept),
@@ -72,7 +72,7 @@ class NodeFault {
   [[nodiscard]] Status watch();
   [[nodiscard]] Status restore();
 
-  const fault::ChainFault fault_;
+  const ChainFault fault_;
   NodeRpc& node_;
   KeptChain& kept_;
   NodeControls& controls_;

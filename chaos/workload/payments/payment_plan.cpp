@@ -5,6 +5,8 @@
 
 #include "chaos/base/text/secret_text.h"
 #include "chaos/experiment/read_key.h"
+#include "chaos/workload/payments/chain_control.h"
+#include "chaos/workload/payments/chain_faults.h"
 #include "chaos/workload/payments/schema.json.h"
 
 namespace roulette::chaos::workload::payments {
@@ -69,7 +71,7 @@ bool PayoutPlan::is_witness(const experiment::PartPlan& part) const {
 }
 
 std::map<std::string, std::string> PayoutPlan::own_targets() const {
-  return {{experiment::kChain, "regtest node at " + without_secrets(chain.rpc)}};
+  return {{kChainVictim, "regtest node at " + without_secrets(chain.rpc)}};
 }
 
 Found PayoutPlan::plan_defect(const experiment::SystemPlan& /*system*/) const {
@@ -108,13 +110,8 @@ std::string PayoutPlan::own_terms(const experiment::SystemPlan& /*system*/) cons
 }
 
 experiment::ExploreTerms PayoutPlan::explore_terms(const experiment::Experiment& explored) const {
-  using enum experiment::ExploreUse;
   experiment::ExploreTerms out;
-  out.kinds = {{"hold-blocks", Default},
-               {"evict", Default},
-               {"reorganise", Default},
-               {"lag", Default},
-               {"orphan", OnRequest}};
+  out.kinds = chain_scope();
   // The manual asks for a hold that is longer than any lease, so it is the best guess.
   if (chain.hold_blocks_s > 0) out.pause_ms = chain.hold_blocks_s * 1000;
   out.max_amount_sat = static_cast<std::uint64_t>(explored.workload.max_amount_sat);

@@ -2,9 +2,11 @@
 #pragma once
 
 #include "chaos/experiment/registry.h"
+#include "chaos/workload/payments/chain_faults.h"
 
 namespace roulette::chaos::workload::payments {
 
+// Its faults are added apart, by register_chain_faults(), at their place among all faults.
 void register_payments(experiment::Registry& registry);
 
 }  // namespace roulette::chaos::workload::payments

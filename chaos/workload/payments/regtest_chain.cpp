@@ -254,7 +254,7 @@ std::vector<Bytes> RegtestChain::scripts_paid_by(const std::string& txid, Durati
   return state_->kept->scripts_of(txid);
 }
 
-std::shared_ptr<NodeFault> RegtestChain::begin_fault(const fault::ChainFault& fault) {
+std::shared_ptr<NodeFault> RegtestChain::begin_fault(const ChainFault& fault) {
   auto out = std::make_shared<NodeFault>(fault, state_->node, *state_->kept, state_->controls);
   const std::lock_guard lock(state_->shared);
   state_->fault = out;

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/fault/chain_control.h"
+#include "chaos/workload/payments/chain_control.h"
 #include "chaos/workload/payments/judge/who_was_paid.h"
 #include "chaos/workload/payments/payment_plan.h"
 #include "common/base/result.h"
@@ -50,7 +50,7 @@ class RegtestChain {
                                                    const std::function<void()>& meanwhile);
   // Hands a chain fault to the chain's thread. The one before it must be over. finish() and the
   // destructor restore the node from one that is not.
-  [[nodiscard]] std::shared_ptr<NodeFault> begin_fault(const fault::ChainFault& fault);
+  [[nodiscard]] std::shared_ptr<NodeFault> begin_fault(const ChainFault& fault);
   // No block is mined until resume(). Waits up to `limit` for one that is being mined, calling
   // `meanwhile` ten times a second.
   void hold(Duration limit, const std::function<void()>& meanwhile);

@@ -54,7 +54,7 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   }
   Generator& generator() override { return *generator_; }
   Client& client() override { return *payer_; }
-  fault::ChainControl* chain() override { return &*chain_faults_; }
+  fault::WorkloadControl* fault_control() override { return &*chain_faults_; }
   std::uint64_t seed() const override { return seed_; }
   Duration longest_retry() const override { return kLongestPause; }
   bool admit() override;

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "chaos/explore/kind_table.h"
+#include "chaos/workload/payments/chain_faults.h"
 #include "chaos/workload/payments/explore/broadcasts.h"
 #include "chaos/workload/payments/explore/payment_follower.h"
 #include "chaos/workload/payments/payment_plan.h"
@@ -12,72 +12,18 @@
 namespace roulette::chaos::workload::payments {
 namespace {
 
-using explore::CellDraft;
-using explore::CellRule;
-using explore::PlanContext;
-using explore::Site;
-using explore::Situation;
-using Draft = std::optional<CellDraft>;
-
-constexpr std::uint32_t kMostChainMs = 40'000;  // `for_ms` of a chain fault
-constexpr std::uint32_t kEvictionMs = 1500;     // a victim stays down while its payment is evicted
 constexpr double kLeastWatchS = 10;
 
 // ---- the faults of the chain ----
 
-CellRule chain_rule(const Situation& at) {
-  return {.kind = at.aim.kind, .target = {explore::TargetKind::Workload, "chain"}};
-}
-
-CellRule lasting_chain_rule(const PlanContext& context, const Situation& at) {
-  CellRule rule = chain_rule(at);
-  rule.parameters[explore::kForMs] = std::min(context.scope.pause_ms, kMostChainMs);
-  return rule;
-}
-
-// Every other fault holds blocks too, so what this alone causes is blamed on it first.
-Draft hold_cell(const PlanContext& context, const Situation& at) {
-  return CellDraft{{lasting_chain_rule(context, at)}, explore::kAtEffect + 1};
-}
-
-Draft evict_cell(const PlanContext& context, const Situation& at) {
-  CellRule evict = lasting_chain_rule(context, at);
-  if (at.site == Site::Workload) return CellDraft{{evict}, explore::kOnceEach};
-  // The service restarts, and the node has never heard of the payment that it had accepted.
-  const std::optional<CellRule> crash =
-      explore::crash_rule(context, at.aim, std::min(kEvictionMs, context.scope.pause_ms));
-  if (!crash) return std::nullopt;
-  evict.during_recovery = true;
-  return CellDraft{{*crash, evict}, explore::kOtherVictim};
-}
-
-Draft orphan_cell(const PlanContext& /*context*/, const Situation& at) {
-  CellRule rule = chain_rule(at);
-  rule.parameters["depth"] = 1;
-  return CellDraft{{rule}, explore::kOnceEach};
-}
-
-std::vector<explore::ExploredKind> chain_kinds(const ChainPlan& chain) {
-  const std::uint32_t depth = std::clamp(chain.confirmations, 2U, 10U);
-  const auto deep_cell = [depth](const PlanContext& context, const Situation& at) -> Draft {
-    CellRule rule = lasting_chain_rule(context, at);
-    rule.parameters["depth"] = depth;
-    return CellDraft{{rule}, explore::kOnceEach};
-  };
-  return {{"hold-blocks", {Site::Workload}, hold_cell, explore::KindRole::Hold},
-          {"evict", {Site::AfterEffect, Site::Workload}, evict_cell},
-          {"reorganise", {Site::Workload}, deep_cell},
-          {"lag", {Site::Workload}, deep_cell},
-          {"orphan", {Site::Workload}, orphan_cell}};
-}
-
+// Stored explorations were verified against this list, so it does not follow the kinds.
 std::vector<explore::RequiredKind> required_chain_kinds(const experiment::ExploreScope& /*scope*/,
                                                         const explore::Topology& /*topology*/) {
   return {{"hold-blocks"}, {"evict"}, {"reorganise"}, {"lag"}, {"orphan"}};
 }
 
 explore::Hold block_hold() {
-  return {kMostChainMs,
+  return {kMostChainFaultMs,
           [](const judge::Verdict& verdict) {
             return static_cast<std::uint32_t>(verdict.coverage.chain.held_ms);
           },
@@ -126,7 +72,7 @@ explore::WorkloadCells payment_cells(const experiment::Experiment& explored) {
                                                                   runtime::EventLoop& loop) {
     return payment_follower(run, loop, *system, watches_mempool);
   };
-  out.kinds = chain_kinds(payout_plan(*system).chain);
+  out.kinds = chain_kinds(payout_plan(*system).chain.confirmations);
   for (const experiment::PartPlan& part : system->parts) {
     if (is_the_node(*system, part)) out.dependencies.push_back(part.name);
   }

@@ -4,10 +4,10 @@
 #include <map>
 #include <set>
 
-#include "chaos/fault/chain_control.h"
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/own_system.h"
 #include "chaos/judge/time_search.h"
+#include "chaos/workload/payments/chain_control.h"
 #include "chaos/workload/payments/judge/system_records.h"
 
 namespace roulette::chaos::workload::payments {
@@ -86,7 +86,7 @@ std::uint32_t hold_blocks_s(const SystemHistory& history) {
 std::int64_t blocks_added_by_faults(const SystemHistory& history, const Hold& hold) {
   return std::ranges::count_if(history.faults, [&](const judge::FaultRecord& fault) {
     return fault.counts() && hold.from_us <= fault.sent_us && fault.sent_us <= hold.until_us &&
-           fault::adds_a_block(fault.signal);
+           adds_a_block(fault.signal);
   });
 }
 

@@ -7,10 +7,10 @@
 #include <tuple>
 #include <utility>
 
-#include "chaos/fault/chain_control.h"
 #include "chaos/fault/client_control.h"
 #include "chaos/judge/verdict_summary.h"
 #include "chaos/judge/wording.h"
+#include "chaos/workload/payments/chain_control.h"
 #include "chaos/workload/payments/judge/payment_files.h"
 #include "chaos/workload/payments/judge/system_records.h"
 
@@ -48,9 +48,9 @@ class Teller {
                             {},
                             judge::remedy_of(finding_.stated)};
     if (finding_.rule == Wrong::PaidTwice) {
-      if (was_sent_by("duplicate"))
+      if (was_sent_by(fault::Repetition::AtOnce))
         out.remedy = kRaceRemedy;
-      else if (was_sent_by("late-retry") && !is_near_other_fault())
+      else if (was_sent_by(fault::Repetition::Later) && !is_near_other_fault())
         out.remedy = kLateRetryRemedy;
     }
     if (finding_.rule == Wrong::NotBackInTime) {
@@ -78,9 +78,10 @@ class Teller {
     to_us_ = std::max(to_us_, t_us);
   }
 
-  [[nodiscard]] bool was_sent_by(const char* client_fault) const {
+  [[nodiscard]] bool was_sent_by(fault::Repetition repetition) const {
     return std::ranges::any_of(history_.faults, [&](const judge::FaultRecord& fault) {
-      return fault.signal == client_fault &&
+      const fault::ClientFault* kind = fault::client_fault(fault.signal);
+      return kind != nullptr && kind->repetition() == repetition &&
              std::ranges::count(fault.seen.list(fault::kSeenKeys), finding_.order) > 0;
     });
   }
@@ -95,7 +96,7 @@ class Teller {
   }
 
   void add_requests() {
-    const bool raced = was_sent_by("duplicate");
+    const bool raced = was_sent_by(fault::Repetition::AtOnce);
     bool asked = false;
     const PaymentPlan& plan = history_.plan().payment;
     for (const judge::Operation& op : history_.operations) {
@@ -142,12 +143,12 @@ class Teller {
   }
 
   [[nodiscard]] bool names_order(const judge::FaultRecord& fault) const {
-    return std::ranges::count(fault.seen.list(fault::kSeenOrders), finding_.order) > 0;
+    return std::ranges::count(fault.seen.list(kSeenOrders), finding_.order) > 0;
   }
 
   [[nodiscard]] bool was_hit_by_chain_fault() const {
     return std::ranges::any_of(history_.faults, [this](const judge::FaultRecord& fault) {
-      return fault.victim == experiment::kChain && names_order(fault);
+      return fault.victim == kChainVictim && names_order(fault);
     });
   }
 

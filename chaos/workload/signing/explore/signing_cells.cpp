@@ -8,7 +8,7 @@
 
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
-#include "chaos/explore/kind_table.h"
+#include "chaos/explore/cell_drafts.h"
 #include "chaos/workload/signing/probes.h"
 #include "chaos/workload/signing/signing_plan.h"
 

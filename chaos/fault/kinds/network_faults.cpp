@@ -1,11 +1,13 @@
 // The faults of the network. The subject carries them out (network_control.h), once for all victims
 // of a fault. Each is proven by the system's own traffic that met it.
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "chaos/fault/fault_kind.h"
-#include "chaos/fault/injection.h"
+#include "chaos/experiment/system_plan.h"
+#include "chaos/fault/kinds/built_in.h"
+#include "chaos/fault/kinds/registration.h"
 #include "chaos/fault/network_control.h"
 
 namespace roulette::chaos::fault {
@@ -13,6 +15,14 @@ namespace {
 
 constexpr std::uint32_t kMostNetworkFaultMs = 600'000;
 constexpr std::uint32_t kMostNetworkDelayMs = 10'000;
+constexpr std::uint32_t kCutAtEffect = 982;  // the network fails at the irreversible step
+constexpr std::uint32_t kResetForMs = 200;   // long enough to meet the first reconnection
+
+// Those that `explore` uses.
+constexpr char kPartition[] = "partition";
+constexpr char kInboundPartition[] = "inbound-partition";
+constexpr char kConnectionReset[] = "connection-reset";
+constexpr char kBlackHole[] = "black-hole";
 
 Duration parameter(const FaultParameters& given, const char* key) {
   return milliseconds(given.contains(key) ? given.at(key) : 0U);
@@ -50,6 +60,12 @@ class NetworkFaultKind final : public FaultKind {
       run.targets.network->end(run.fault_id,
                                [&run](const NetworkEvidence& seen) { record_healing(run, seen); });
     });
+  }
+
+  [[nodiscard]] std::optional<PlanDefect> parameters_defect(
+      const FaultParameters& given) const override {
+    if (parameter(given, kJitterMs) <= parameter(given, kDelayMs)) return std::nullopt;
+    return PlanDefect{"/jitter_ms", "it must not exceed `delay_ms`"};
   }
 
   void serves(Injection& /*run*/) const override {}
@@ -95,11 +111,19 @@ class NetworkFaultKind final : public FaultKind {
   }
 };
 
+constexpr judge::Wording kNetworkWording[] = {
+    {"network-fault-failed", "{doubt}"},
+    {"no-traffic-affected",
+     "no traffic of the system was seen to meet it: check that the system uses this connection, "
+     "or raise for_ms"}};
+
 struct NetworkFaultWords {
   const char *name, *summary, *verb, *noun, *in_timeline;
 };
 
-void add_network_fault(FaultTable& table, NetworkAction action, const NetworkFaultWords& words) {
+void add_network_fault(experiment::Registry& registry, NetworkAction action,
+                       const NetworkFaultWords& words,
+                       std::span<const judge::Wording> wording = {}) {
   const bool delays = action == NetworkAction::Delay;
   FaultTraits traits{.name = words.name,
                      .summary = words.summary,
@@ -107,44 +131,83 @@ void add_network_fault(FaultTable& table, NetworkAction action, const NetworkFau
                                      : "Traffic of the system met the fault, and was counted.",
                      .verb = words.verb,
                      .noun = words.noun,
+                     .in_timeline = words.in_timeline,
                      .effect = delays ? FaultEffect::Slows : FaultEffect::Cuts,
                      .targets = {FaultTarget::Process, FaultTarget::Part, FaultTarget::Tap},
                      .recoveries = {targets::RecoverHow::Continue},
                      .parameters = {{kForMs, 1, kMostNetworkFaultMs}},
-                     .in_timeline = words.in_timeline,
                      .network = action};
   if (action == NetworkAction::LoseNode) traits.targets = {FaultTarget::Part};
   if (delays) {
     traits.parameters.push_back({kDelayMs, 1, kMostNetworkDelayMs});
     traits.parameters.push_back({kJitterMs, 0, kMostNetworkDelayMs, true});
   }
-  table.push_back(std::make_unique<NetworkFaultKind>(std::move(traits)));
+  add_fault(registry, std::make_shared<NetworkFaultKind>(std::move(traits)), wording);
+}
+
+// ---- cells ----
+
+explore::CellDraft cut_for(const explore::Situation& at, std::uint32_t for_ms) {
+  return {{explore::with_parameter(at.aim, kForMs, for_ms)},
+          at.place.is_effect ? kCutAtEffect : explore::kOnceEach - 1};
+}
+
+std::optional<explore::CellDraft> cut_cell(const explore::PlanContext& /*context*/,
+                                           const explore::Situation& at) {
+  return cut_for(at, at.length_ms);
+}
+
+std::optional<explore::CellDraft> reset_cell(const explore::PlanContext& /*context*/,
+                                             const explore::Situation& at) {
+  return cut_for(at, std::min(kResetForMs, at.length_ms));
+}
+
+bool has_taps(const experiment::SystemPlan& system) {
+  return !system.taps.empty();
+}
+
+bool has_taps_or_remote_parts(const experiment::SystemPlan& system) {
+  return has_taps(system) || std::ranges::any_of(system.parts, &experiment::PartPlan::is_remote);
+}
+
+void add_network_cells(experiment::Registry& registry) {
+  using explore::Site;
+  constexpr experiment::KindGroup kGroup = experiment::KindGroup::Network;
+  const experiment::ScopeKind at_taps{.has_target = has_taps, .listed_with = kGroup};
+  add_cells(registry, {kPartition, {Site::Cut}, cut_cell},
+            {.has_target = has_taps_or_remote_parts, .listed_with = kGroup});
+  // The call is carried out, and stays unanswered.
+  add_cells(registry, {kInboundPartition, {Site::EffectRequest}, cut_cell}, at_taps);
+  add_cells(registry, {kBlackHole, {Site::EffectRequest}, cut_cell}, at_taps);
+  add_cells(registry, {kConnectionReset, {Site::EffectAnswer}, reset_cell}, at_taps);
 }
 
 }  // namespace
 
-void register_network_faults(FaultTable& table) {
-  add_network_fault(table, NetworkAction::Partition,
-                    {"partition", "Let no traffic pass between the victims and their peers.",
-                     "Cut off", "partition", "is cut off"});
-  add_network_fault(table, NetworkAction::Outbound,
+void register_network_faults(experiment::Registry& registry) {
+  add_network_fault(registry, NetworkAction::Partition,
+                    {kPartition, "Let no traffic pass between the victims and their peers.",
+                     "Cut off", "partition", "is cut off"},
+                    kNetworkWording);
+  add_network_fault(registry, NetworkAction::Outbound,
                     {"outbound-partition", "Let nothing arrive that the victims send.",
                      "Block the traffic from", "one-way partition", "cannot send"});
-  add_network_fault(table, NetworkAction::Inbound,
-                    {"inbound-partition", "Let nothing arrive that is sent to the victims.",
+  add_network_fault(registry, NetworkAction::Inbound,
+                    {kInboundPartition, "Let nothing arrive that is sent to the victims.",
                      "Block the traffic to", "one-way partition", "cannot receive"});
-  add_network_fault(table, NetworkAction::Delay,
+  add_network_fault(registry, NetworkAction::Delay,
                     {"network-delay", "Delay all traffic in each direction.",
                      "Delay the traffic of", "network delay", "has its traffic delayed"});
-  add_network_fault(table, NetworkAction::Reset,
-                    {"connection-reset", "Reset open connections and new ones.",
+  add_network_fault(registry, NetworkAction::Reset,
+                    {kConnectionReset, "Reset open connections and new ones.",
                      "Reset the connections of", "connection reset", "has its connections reset"});
-  add_network_fault(table, NetworkAction::BlackHole,
-                    {"black-hole", "Let connections open, and deliver no data.",
+  add_network_fault(registry, NetworkAction::BlackHole,
+                    {kBlackHole, "Let connections open, and deliver no data.",
                      "Black-hole the traffic of", "black hole", "has its traffic black-holed"});
-  add_network_fault(table, NetworkAction::LoseNode,
+  add_network_fault(registry, NetworkAction::LoseNode,
                     {"lose-node", "Cut off the Kubernetes node on which the part's pod runs.",
                      "Cut off the node of", "node loss", "loses its node"});
+  add_network_cells(registry);
 }
 
 }  // namespace roulette::chaos::fault

@@ -1,24 +1,27 @@
 // SIGTERM: the victim is asked to stop, and killed if it takes too long (rule orderly-stop).
 #include <csignal>
 
-#include "chaos/fault/fault_kind.h"
-#include "chaos/fault/injection.h"
+#include "chaos/fault/kinds/built_in.h"
+#include "chaos/fault/kinds/registration.h"
 #include "common/wire/limits.h"
 
 namespace roulette::chaos::fault {
 namespace {
 
+constexpr char kTerminate[] = "SIGTERM";
 constexpr Duration kGrace = limits::kDrain + seconds(2);
 
 class Terminate final : public FaultKind {
  public:
   Terminate()
-      : FaultKind({.name = "SIGTERM",
+      : FaultKind({.name = kTerminate,
                    .summary = "Ask the process to stop; kill it after 5 seconds.",
                    .proof = "It logged its shutdown and exited with 0, or was killed; a part is "
                             "gone.",
                    .verb = "Stop",
                    .noun = "kill",
+                   .in_timeline = "is asked to stop",
+                   .rule_key = RuleKey::Signal,
                    .effect = FaultEffect::Stops,
                    .targets = {FaultTarget::Process, FaultTarget::Part},
                    .recoveries = restarts()}) {}
@@ -35,7 +38,7 @@ class Terminate final : public FaultKind {
 
   [[nodiscard]] std::optional<ProofDefect> defect(const FaultFacts& facts,
                                                   const ProofTerms& terms) const override {
-    if (!terms.exit_status || facts.escalated) return Fault("SIGKILL")->defect(facts, terms);
+    if (!terms.exit_status || facts.escalated) return not_killed(facts, terms);
     // etcd and the node have no control channel to report their shutdown, so their exit has to do.
     // etcd's last act is to send itself the signal again (pkg/osutil).
     if (terms.group == "etcd" && facts.wtermsig == SIGTERM) return std::nullopt;
@@ -46,10 +49,24 @@ class Terminate final : public FaultKind {
   }
 };
 
+constexpr judge::Wording kTerminateWording[] = {
+    {"no-shutdown-started", "the process logged no shutdown_started event"},
+    {"no-clean-exit", "the process was not seen to exit with 0"}};
+
+std::optional<explore::CellDraft> terminate_cell(const explore::PlanContext& /*context*/,
+                                                 const explore::Situation& at) {
+  if (at.place.background) return std::nullopt;
+  return explore::restart_cell(
+      at, explore::danger_at(at.place, explore::kOtherVictim, explore::kPerQuickStep));
+}
+
 }  // namespace
 
-void register_terminate(FaultTable& table) {
-  table.push_back(std::make_unique<Terminate>());
+void register_terminate(experiment::Registry& registry) {
+  add_fault(registry, std::make_shared<Terminate>(), kTerminateWording);
+  add_cells(registry,
+            {kTerminate, {explore::Site::Sender}, terminate_cell, explore::KindRole::Stop},
+            {.use = experiment::ExploreUse::OnRequest});
 }
 
 }  // namespace roulette::chaos::fault

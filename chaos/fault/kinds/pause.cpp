@@ -1,20 +1,26 @@
 // SIGSTOP: the victim is paused until it is resumed.
 #include <csignal>
 
-#include "chaos/fault/fault_kind.h"
-#include "chaos/fault/injection.h"
+#include "chaos/fault/kinds/built_in.h"
+#include "chaos/fault/kinds/registration.h"
 
 namespace roulette::chaos::fault {
 namespace {
 
+constexpr char kPause[] = "SIGSTOP";
+constexpr std::uint32_t kPauseNearEffect = 983;  // a lease ends just before the irreversible step
+constexpr std::uint32_t kNearWaits = 3;
+
 class Pause final : public FaultKind {
  public:
   Pause()
-      : FaultKind({.name = "SIGSTOP",
+      : FaultKind({.name = kPause,
                    .summary = "Pause the process, and resume it with SIGCONT.",
                    .proof = "The kernel reported it stopped, and later running.",
                    .verb = "Pause",
                    .noun = "pause",
+                   .in_timeline = "is paused",
+                   .rule_key = RuleKey::Signal,
                    .effect = FaultEffect::Pauses,
                    .targets = {FaultTarget::Process, FaultTarget::Part},
                    .recoveries = {targets::RecoverHow::Continue, targets::RecoverHow::None},
@@ -62,10 +68,29 @@ class Pause final : public FaultKind {
   }
 };
 
+constexpr judge::Wording kPauseWording[] = {
+    {"victim-not-paused", "its target did not pause and resume"},
+    {"not-stopped", "the process was not seen to pause"},
+    {"not-continued", "the process was not seen to resume"}};
+
+// A sender that is paused at its request has sent it, so one pause for each call is enough.
+std::optional<explore::CellDraft> pause_cell(const explore::PlanContext& context,
+                                             const explore::Situation& at) {
+  std::uint32_t danger = explore::slow_danger(at.place);
+  if (const auto waits = at.place.waits_to_effect; waits && *waits <= kNearWaits)
+    danger = kPauseNearEffect - 2 * *waits;
+  if (at.site == explore::Site::AnyTime)
+    danger = context.workload.quorum ? explore::kOnceEach : explore::kUnlikely;
+  return explore::CellDraft{
+      {explore::signal_rule(at.aim, targets::RecoverHow::Continue, context.scope.pause_ms)},
+      danger};
+}
+
 }  // namespace
 
-void register_pause(FaultTable& table) {
-  table.push_back(std::make_unique<Pause>());
+void register_pause(experiment::Registry& registry) {
+  add_fault(registry, std::make_shared<Pause>(), kPauseWording);
+  add_cells(registry, {kPause, {explore::Site::Wait, explore::Site::AnyTime}, pause_cell});
 }
 
 }  // namespace roulette::chaos::fault

@@ -5,11 +5,13 @@
 #include <cstdint>
 #include <string_view>
 
+#include "chaos/fault/injection.h"
 #include "common/base/time.h"
 
-namespace roulette::chaos::fault {
+namespace roulette::chaos::workload::payments {
 
-class Injection;
+inline constexpr char kChainTarget[] = "chain";    // in a rule
+inline constexpr char kChainVictim[] = "(chain)";  // in a schedule and in records
 
 enum class ChainAction : std::uint8_t { HoldBlocks, Evict, Reorganise, Lag, Orphan };
 
@@ -19,13 +21,10 @@ struct ChainFault {
   Duration length{};
 };
 
-class ChainControl {
+class ChainControl : public fault::WorkloadControl {
  public:
   // Returns at once. Chain faults take turns, and each first waits for a payment that it can hit.
-  virtual void inject(const ChainFault& fault, Injection& run) = 0;
-
- protected:
-  ~ChainControl() = default;
+  virtual void inject(const ChainFault& fault, fault::Injection& run) = 0;
 };
 
 // Whether the kind of fault with this name makes the chain one block longer.
@@ -44,4 +43,4 @@ inline constexpr char kSeenHeight[] = "height";
 inline constexpr char kSeenMempool[] = "mempool";  // those of the payments that were in it
 inline constexpr char kSeenMined[] = "mined";      // those that were in a block of its best chain
 
-}  // namespace roulette::chaos::fault
+}  // namespace roulette::chaos::workload::payments

@@ -1,12 +1,14 @@
 // A lost message: the tap drops the request or answer that it holds, and its connection.
 #include <cerrno>
+#include <utility>
 
-#include "chaos/fault/fault_kind.h"
-#include "chaos/fault/injection.h"
+#include "chaos/fault/kinds/built_in.h"
+#include "chaos/fault/kinds/registration.h"
 
 namespace roulette::chaos::fault {
 namespace {
 
+// Both sides share a column of the grid, where the row says which side it is.
 class LoseMessage final : public FaultKind {
  public:
   LoseMessage(const std::string& side, const std::string& what)
@@ -15,12 +17,14 @@ class LoseMessage final : public FaultKind {
                    .proof = "The tap recorded that it held the message, and that it dropped it.",
                    .verb = "Drop a message at",
                    .noun = "lost message",
+                   .in_timeline = "drops a message and closes the connection",
                    .effect = FaultEffect::Message,
                    .targets = {FaultTarget::Tap},
                    .recoveries = {targets::RecoverHow::None},
                    .last_moment = "",
                    .message_side = side,
-                   .tap_fate = "lost"}) {}
+                   .tap_fate = "lost",
+                   .cell_label = "lose"}) {}
 
   void inject(Injection& run) const override {
     run.sent(0);
@@ -45,13 +49,30 @@ class LoseMessage final : public FaultKind {
   }
 };
 
+std::optional<explore::CellDraft> lose_cell(const explore::PlanContext& context,
+                                            const explore::Situation& at) {
+  if (at.site != explore::Site::Recovery)
+    return explore::CellDraft{{at.aim}, explore::quick_danger(at.place) - 1};
+  // A lookup that only a recovery makes, and that fails, must not be read as "nothing was done".
+  if (explore::has_point(context.observation.steps, at.place.step->point)) return std::nullopt;
+  return explore::after_first(at, at.aim);
+}
+
+void add_loss(experiment::Registry& registry, const char* side, const char* summary,
+              std::vector<explore::Site> sites) {
+  const auto kind = std::make_shared<LoseMessage>(side, summary);
+  add_fault(registry, kind);
+  add_cells(registry, {kind->name, std::move(sites), lose_cell});
+}
+
 }  // namespace
 
-void register_lose_message(FaultTable& table) {
-  table.push_back(std::make_unique<LoseMessage>(
-      "request", "Drop the request and its connection: the server never sees it."));
-  table.push_back(std::make_unique<LoseMessage>(
-      "answer", "Drop the answer and its connection: the work is done, unknown to the client."));
+void register_lose_message(experiment::Registry& registry) {
+  add_loss(registry, "request", "Drop the request and its connection: the server never sees it.",
+           {explore::Site::Request});
+  add_loss(registry, "answer",
+           "Drop the answer and its connection: the work is done, unknown to the client.",
+           {explore::Site::Answer, explore::Site::Recovery});
 }
 
 }  // namespace roulette::chaos::fault

@@ -1,0 +1,72 @@
+// SIGKILL: the victim ends without running another instruction.
+#include <csignal>
+#include <utility>
+
+#include "chaos/fault/kinds/built_in.h"
+#include "chaos/fault/kinds/registration.h"
+
+namespace roulette::chaos::fault {
+namespace {
+
+constexpr char kKill[] = "SIGKILL";
+
+class Kill final : public FaultKind {
+ public:
+  Kill()
+      : FaultKind({.name = kKill,
+                   .summary = "Kill the process.",
+                   .proof = "It died of signal 9; a part is gone.",
+                   .verb = "Kill",
+                   .noun = "kill",
+                   .in_timeline = "is killed",
+                   .rule_key = RuleKey::Signal,
+                   .effect = FaultEffect::Kills,
+                   .targets = {FaultTarget::Process, FaultTarget::Part},
+                   .recoveries = restarts()}) {}
+
+  void inject(Injection& run) const override { run.sent(run.victims.signal(run.victim, SIGKILL)); }
+
+  [[nodiscard]] std::optional<ProofDefect> defect(const FaultFacts& facts,
+                                                  const ProofTerms& terms) const override {
+    return not_killed(facts, terms);
+  }
+};
+
+constexpr judge::Wording kKillWording[] = {
+    {"not-killed", "the process was not seen to die of signal 9"}};
+
+std::optional<explore::CellDraft> kill_cell(const explore::PlanContext& context,
+                                            const explore::Situation& at) {
+  using explore::Site;
+  switch (at.site) {
+    case Site::Sender:
+      return explore::restart_cell(at, explore::quick_danger(at.place));
+    case Site::Receiver:
+      return explore::restart_cell(
+          at, explore::danger_at(at.place, explore::kOtherVictim, explore::kPerQuickStep));
+    case Site::Bystander:
+      return explore::restart_cell(at, explore::kOtherVictim);
+    case Site::Dependency:
+      return explore::with_late_retry(context, explore::restart_cell(at, explore::kOtherVictim));
+    case Site::Recovery: {
+      explore::CellRule again = at.first->rules.front();
+      again.trigger = explore::CellTrigger{at.place.step->point};
+      return explore::after_first(at, std::move(again));
+    }
+    default:
+      return explore::with_late_retry(context, explore::restart_cell(at, explore::kOnceEach));
+  }
+}
+
+}  // namespace
+
+void register_kill(experiment::Registry& registry) {
+  using enum explore::Site;
+  add_fault(registry, std::make_shared<Kill>(), kKillWording);
+  add_cells(registry, {kKill,
+                       {Sender, Receiver, Dependency, AnyTime, Bystander, Recovery},
+                       kill_cell,
+                       explore::KindRole::Crash});
+}
+
+}  // namespace roulette::chaos::fault
