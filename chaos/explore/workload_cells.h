@@ -48,6 +48,8 @@ struct Hold {
 struct RequiredKind {
   std::string kind;
   CellTarget victim = {};  // None: any
+  // It is required during the recovery from a kill of the sender, after each irreversible call.
+  bool follows_kill = false;
 };
 
 struct WorkloadCells {

@@ -4,7 +4,6 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -67,6 +66,25 @@ extensions:
         request: {url: "http://127.0.0.1:3/", body: {digest: "{digest_hex}"}, signature: /s}
     workload: {rate_per_s: 1, duration_s: 20}
 )";
+
+// The file with `api` on a host of its own, or on one with `store`.
+std::string on_host(std::string text, bool with_store) {
+  const auto insert_after = [&text](const std::string& start, const char* more) {
+    text.insert(text.find(start) + start.size(), more);
+  };
+  insert_after("system:\n", "      hosts: {a: {ssh: a}}\n");
+  insert_after("api: {", "host: a, ");
+  if (!with_store) return text;
+  insert_after("store: {", "host: a, ");
+  const std::string data = ", data: {dir: data/db, disposable: true}";
+  if (const std::size_t at = text.find(data); at != std::string::npos) text.erase(at, data.size());
+  return text;
+}
+
+std::vector<std::string> explored_files() {
+  return {kPayouts, on_host(kPayouts, false), on_host(kPayouts, true), kSigners,
+          on_host(kSigners, false)};
+}
 
 constexpr char kKillAtPayment[] = "node.pay.answer.before/SIGKILL/sender";
 
@@ -154,6 +172,14 @@ struct Planned {
   [[nodiscard]] chaos::evidence::Claims claims(const Exploration& of) const {
     return {of, service.file, scope};
   }
+  [[nodiscard]] Sentences unnoticed_removals() const {
+    Sentences out;
+    for (const Cell& cell : state.cells) {
+      const Exploration doctored = without(cell.result.id);
+      if (claims(doctored).check_cells().empty()) out.push_back(cell.result.id);
+    }
+    return out;
+  }
 
   Service service;
   chaos::experiment::ExploreScope scope = chaos::experiment::explore_scope(service.file).value();
@@ -161,7 +187,7 @@ struct Planned {
 };
 
 // Any steps in any order, and so some that no system has.
-Observation random_observation(std::uint64_t seed) {
+Observation random_observation(std::uint64_t seed, const chaos::experiment::SystemPlan& system) {
   chaos::experiment::Prng prng(seed);
   const auto one_in = [&](std::uint64_t n) { return prng.next() % n == 0; };
   const std::vector<std::string> calls{"db.insert", "db.claim",  "node.pay",   "node.find",
@@ -185,7 +211,11 @@ Observation random_observation(std::uint64_t seed) {
       step.at_ms = 10 * i;
       step.irreversible = irreversible;
       step.some_operations = some;
-      (in_background ? out.background : out.steps).push_back(step);
+      const auto is_remote_caller = [&step](const chaos::experiment::PartPlan& part) {
+        return part.name == step.via && part.is_remote();
+      };
+      if (std::ranges::none_of(system.parts, is_remote_caller))
+        (in_background ? out.background : out.steps).push_back(step);
     }
   }
   return out;
@@ -331,28 +361,38 @@ TEST_CASE("planned cells are read back from explore.json with the same rules and
 }
 
 TEST_CASE("every plan has the cells that verify requires, with true labels") {
-  Service service(GENERATE(as<const char*>(), kPayouts, kSigners));
+  const std::string file = GENERATE(from_range(explored_files()));
+  Service service(file.c_str());
   const std::uint64_t seed = GENERATE(range(1U, 25U));
-  CAPTURE(seed);
-  service.seen = random_observation(seed);
+  CAPTURE(file, seed);
+  service.seen = random_observation(seed, *service.file.system);
   const Planned planned(service);
   const std::string false_claims = joined(planned.claims(planned.state).check_cells(), "\n");
   CAPTURE(false_claims);
   CHECK(false_claims.empty());
 }
 
-TEST_CASE("verify notices the removal of any cell but a few that the manual names") {
-  const bool signs = GENERATE(false, true);
-  const Planned planned(Service(signs ? kSigners : kPayouts));
+TEST_CASE("verify notices the removal of any cell") {
+  const std::string file = GENERATE(from_range(explored_files()));
+  CAPTURE(file);
+  const Planned planned{Service(file.c_str())};
   REQUIRE(verdict_of(planned.state) == chaos::judge::VerdictKind::Pass);
-  std::set<std::string> unnoticed, named;
-  for (const Cell& cell : planned.state.cells) {
-    const Exploration doctored = planned.without(cell.result.id);
-    if (planned.claims(doctored).check_cells().empty()) unnoticed.insert(cell.result.id);
+  CHECK(planned.unnoticed_removals() == Sentences{});
+}
+
+TEST_CASE("verify notices the removal of any cell, whatever was observed") {
+  const std::string file = GENERATE(from_range(explored_files()));
+  Service service(file.c_str());
+  int passes = 0;
+  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+    CAPTURE(file, seed);
+    service.seen = random_observation(seed, *service.file.system);
+    const Planned planned(service);
+    if (verdict_of(planned.state) != chaos::judge::VerdictKind::Pass) continue;
+    ++passes;
+    CHECK(planned.unnoticed_removals() == Sentences{});
   }
-  if (!signs)
-    named = {"node.pay.answer.before/SIGKILL+evict/sender", "node.pay.answer.before/SIGKILL/store"};
-  CHECK(unnoticed == named);
+  CHECK(passes > 0);
 }
 
 TEST_CASE("verify requires the second faults at each point of a recovery") {
@@ -374,6 +414,19 @@ TEST_CASE("verify requires the second faults at each point of a recovery") {
   CHECK(lacking(planned.state).empty());
   for (const Cell& cell : second.cells)
     CHECK_FALSE(lacking(planned.without(cell.result.id)).empty());
+}
+
+TEST_CASE("verify requires second faults although a poll has the trigger of the effect") {
+  Service service;
+  service.seen.background = {step_of("node.pay", StepKind::Answer)};
+  service.seen.background.front().irreversible = false;
+  const Planned planned(service);
+  const chaos::evidence::RequiredCells required(planned.state, planned.service.file, planned.scope,
+                                                planned.service.workload);
+  const Plan plan = service.plan();
+  CHECK(required.needs_second_faults(cell_of(plan, kKillAtPayment)));
+  CHECK_FALSE(required.needs_second_faults(
+      cell_of(plan, "node.pay.answer.before (background)/SIGKILL/sender")));
 }
 
 TEST_CASE("to remove what the observation could not see gives no pass") {
@@ -401,6 +454,12 @@ TEST_CASE("to remove the cell that stands for a lasting doubt gives no pass") {
         Sentences{"it says pass, but " + doubt});
   SECTION("with that cell, the doubt is listed") {
     planned.add({{gap_cell("runs/2", "")}, {}});
+    chaos::evidence::Claims claims = planned.claims(planned.state);
+    CHECK(claims.check_doubts(1, verdict).empty());
+    CHECK(claims.caveats().not_covered == Sentences{doubt});
+  }
+  SECTION("version 1 had no such cell, so the doubt is listed") {
+    planned.state.version = 1;
     chaos::evidence::Claims claims = planned.claims(planned.state);
     CHECK(claims.check_doubts(1, verdict).empty());
     CHECK(claims.caveats().not_covered == Sentences{doubt});

@@ -251,6 +251,10 @@ class DoctoredCells(ResealedExploration):
         self.change_scope(skip=["duplicate", "late-retry", "SIGSTOP"])
         self.refused(self.doctored(), "is not of the explored file: `explore.skip` lists SIGSTOP")
 
+    def test_a_version_of_which_less_is_required(self) -> None:
+        self.stated["version"] = 1
+        self.refused(self.doctored(), "it claims version 1, which is older than bundles/00001.tar")
+
     def test_a_violated_cell_that_is_removed(self) -> None:
         self.forger = self.exploration("exploration-fail")
         self.stated = json.loads(self.forger.files["explore.json"])

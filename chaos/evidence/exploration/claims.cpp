@@ -160,7 +160,9 @@ Sentences Claims::check_doubts(std::size_t index, const judge::Verdict& verdict)
   const judge::Finding* doubt = lasting_doubt(workload_, verdict);
   if (doubt == nullptr) return {};
   const std::string what = run + " left a doubt that no other run can remove: " + doubt->code;
-  if (verdict_of(exploration_) == judge::VerdictKind::Pass) return {"it says pass, but " + what};
+  // Version 1 let later runs make up for most doubts.
+  if (exploration_.version > 1 && verdict_of(exploration_) == judge::VerdictKind::Pass)
+    return {"it says pass, but " + what};
   caveats_.not_covered.push_back(what);
   return {};
 }

@@ -2,7 +2,8 @@
 //
 // Invariant: if no function here reports anything for any run, every held cell was injected as its
 // labels say, with proof, in a run of the explored file that passed. If the verdict is then `pass`,
-// no run left a lasting doubt, and no required cell (required_cells.h) was left out.
+// no required cell (required_cells.h) was left out, and from version 2 on no run left a lasting
+// doubt.
 #pragma once
 
 #include <cstddef>

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "chaos/experiment/part_plan.h"
+#include "chaos/explore/record/cell_labels.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::evidence {
@@ -23,6 +24,7 @@ using Sentences = std::vector<std::string>;
 
 constexpr char kKill[] = "SIGKILL";
 constexpr char kLoseAnswer[] = "lose-answer";
+constexpr char kPartition[] = "partition";
 constexpr std::size_t kEnoughSecondKills = 8;  // in one recovery
 
 bool is_sync(const Step& step, bool after) {
@@ -60,6 +62,7 @@ std::string place_words(const Step* step) {
 std::string victim_words(const CellTarget& victim) {
   if (victim.kind == TargetKind::Sender) return " for the sender";
   if (victim.kind == TargetKind::Receiver) return " for the receiver";
+  if (victim.kind == TargetKind::Host) return " for the host " + victim.name;
   return victim.name.empty() ? "" : " for " + victim.name;
 }
 
@@ -142,6 +145,34 @@ const Step* RequiredCells::first_promise() const {
   return later != nullptr || effects_.empty() ? later : effects_.front();
 }
 
+// The first that a timer makes, or else the first of an operation. Null if there is neither.
+const Step* RequiredCells::first_sync(const std::string& part) const {
+  const Step* out = nullptr;
+  for (const Point& point : points_) {
+    if (point.excuse != nullptr || point.step->via != part || !is_sync(*point.step, false))
+      continue;
+    if (point.is_idle) return point.step;
+    if (out == nullptr) out = point.step;
+  }
+  return out;
+}
+
+// The last answer to a call that carries an operation out, and whose sender can be cut off. Null if
+// there is none.
+const Step* RequiredCells::answer_to_remote_sender() const {
+  if (workload_.operation.effect != explore::Effect::LaterCall) return nullptr;
+  const auto can_be_cut_off = [this](const std::string& part) {
+    return topology_.can_be_cut_off(part);
+  };
+  const Step* out = nullptr;
+  for (const Step* step : effects_) {
+    if (step->kind == StepKind::Answer && !step->client &&
+        std::ranges::any_of(step->senders, can_be_cut_off))
+      out = step;
+  }
+  return out;
+}
+
 bool RequiredCells::can_be_hit(const Names& parts) const {
   return std::ranges::any_of(
       parts, [this](const std::string& part) { return topology_.takes_signals(part); });
@@ -203,10 +234,22 @@ RequiredCells::List RequiredCells::of_part(const explore::ExploredPart& part) co
   if (!part.in_scope || part.is_dependency) return out;
   if (part.takes_signals()) out.push_back({"SIGSTOP", victim, any_time, scope_.pause_ms});
   if (part.in_pods) out.insert(out.end(), {{"evict-pod", victim}, {"delete-pod", victim}});
-  const auto is_sent_by_it = [&](const Step* step) { return lists(step->senders, part.name); };
-  if (topology_.can_be_cut_off(part.name) && std::ranges::none_of(effects_, is_sent_by_it))
-    out.push_back({"partition", victim});
   return out;
+}
+
+// A part at neither end of the last effect may be needed to record it.
+RequiredCells::List RequiredCells::of_bystander(const explore::ExploredPart& part) const {
+  const bool is_member = workload_.quorum && lists(workload_.quorum->members, part.name);
+  if (effects_.empty() || !part.takes_signals() || part.is_dependency || is_member) return {};
+  const Step* effect = effects_.back();
+  if (effect->senders.empty() || lists(effect->senders, part.name) ||
+      lists(effect->receivers, part.name))
+    return {};
+  // A part may be called "sender" or "receiver", and two cells cannot have one id.
+  for (const Required& other : at_point(*std::ranges::find(points_, effect, &Point::step))) {
+    if (other.kind == kKill && explore::victim_label(other.victim) == part.name) return {};
+  }
+  return {{kKill, {TargetKind::Part, part.name}, {effect}}};
 }
 
 RequiredCells::List RequiredCells::of_disk(const explore::ExploredPart& part) const {
@@ -218,11 +261,7 @@ RequiredCells::List RequiredCells::of_disk(const explore::ExploredPart& part) co
   if (lists(observation_.not_intercepted, part.name)) return out;
   if (const Step* promise = first_promise()) out.push_back({"power-loss", victim, {promise}});
   if (!effects_.empty()) out.push_back({"power-loss", victim, {effects_.back()}});
-  std::vector<const Step*> syncs;
-  for (const Point& point : points_) {
-    if (point.step->via == part.name && is_sync(*point.step, false)) syncs.push_back(point.step);
-  }
-  if (!syncs.empty()) out.push_back({"power-loss", victim, syncs});
+  if (const Step* sync = first_sync(part.name)) out.push_back({"power-loss", victim, {sync}});
   return out;
 }
 
@@ -247,7 +286,27 @@ RequiredCells::List RequiredCells::of_tap(const std::string& tap) const {
     out.push_back({"inbound-partition", victim, requests});
     out.push_back({"black-hole", victim, requests});
   } else if (!requests.empty() || is_always_asked) {
-    out.push_back({"partition", victim});
+    out.push_back({kPartition, victim});
+  }
+  return out;
+}
+
+// The cut of the sender stands for each part that may be it.
+RequiredCells::List RequiredCells::of_network() const {
+  List out;
+  const Step* answer = answer_to_remote_sender();
+  if (answer != nullptr) out.push_back({kPartition, {TargetKind::Sender}, {answer}});
+  for (const explore::ExploredPart& part : topology_.parts) {
+    const bool is_sender = answer != nullptr && lists(answer->senders, part.name);
+    if (topology_.can_be_cut_off(part.name) && !is_sender)
+      out.push_back({kPartition, {TargetKind::Part, part.name}});
+  }
+  for (const std::string& host : topology_.hosts) {
+    const auto is_spared_there = [&](const explore::ExploredPart& part) {
+      return part.host == host && (!part.in_scope || part.is_dependency);
+    };
+    if (topology_.has_several_parts(host) && std::ranges::none_of(topology_.parts, is_spared_there))
+      out.push_back({kPartition, {TargetKind::Host, host}});
   }
   return out;
 }
@@ -260,8 +319,21 @@ RequiredCells::List RequiredCells::of_workload() const {
     out.push_back({"late-retry", client, {}, scope_.pause_ms});
   }
   if (!workload_.required) return out;
-  for (const explore::RequiredKind& own : workload_.required(scope_, topology_))
-    out.push_back({own.kind, own.victim});
+  for (const explore::RequiredKind& own : workload_.required(scope_, topology_)) {
+    const List some = own.follows_kill ? after_effects(own.kind) : List{{own.kind, own.victim}};
+    out.insert(out.end(), some.begin(), some.end());
+  }
+  return out;
+}
+
+RequiredCells::List RequiredCells::after_effects(const std::string& second_kind) const {
+  if (!scope_.allows(second_kind)) return {};
+  List out;
+  for (const Point& point : points_) {
+    const Step& step = *point.step;
+    if (step.irreversible && step.kind != StepKind::Request && can_be_hit(step.senders))
+      out.push_back({kKill, {TargetKind::Sender}, {&step}, 0, second_kind});
+  }
   return out;
 }
 
@@ -269,7 +341,12 @@ bool RequiredCells::meets(const Cell& cell, const Required& required) {
   if (cell.rules.empty()) return false;
   const CellRule& rule = cell.rules.front();
   const auto is_there = [&](const Step* step) { return is_at(rule, step); };
-  return kind_of(cell.rules) == required.kind && !has_fault_in_recovery(cell.rules) &&
+  const auto second = std::ranges::find(cell.rules, true, &CellRule::during_recovery);
+  const bool has_same_second =
+      second == cell.rules.end()
+          ? required.second_kind.empty()
+          : !required.second_kind.empty() && second->kind == required.second_kind;
+  return kind_of(cell.rules) == required.kind && has_same_second &&
          (required.victim.kind == TargetKind::None || hits(rule, required.victim)) &&
          (required.at.empty() || std::ranges::any_of(required.at, is_there)) &&
          duration_ms(rule) >= required.least_ms;
@@ -283,27 +360,34 @@ Sentences RequiredCells::lacking() const {
       if (!scope_.allows(one.kind) || std::ranges::any_of(cells_, is_it)) continue;
       out.push_back("no cell has " + one.kind + victim_words(one.victim) +
                     (one.at.empty() ? "" : " at " + place_words(one.at.front())) +
-                    (one.least_ms == 0 ? "" : formatted(" (%u ms)", one.least_ms)));
+                    (one.least_ms == 0 ? "" : formatted(" (%u ms)", one.least_ms)) +
+                    (one.second_kind.empty() ? "" : ", and then " + one.second_kind));
     }
   };
   for (const Point& point : points_) require(at_point(point));
   for (const explore::ExploredPart& part : topology_.parts) {
     require(of_part(part));
+    require(of_bystander(part));
     require(of_disk(part));
   }
   for (const explore::ExploredTap& tap : topology_.taps) require(of_tap(tap.name));
+  require(of_network());
   require(of_workload());
   return out;
 }
 
 // ---- second faults ----
 
-// A poll can have the trigger of an effect. The rules then do not show which cell is the effect's.
+// A poll can have the trigger of an effect. Of the cells with that trigger, the effect's ranks
+// highest.
 bool RequiredCells::needs_second_faults(const Cell& cell) const {
   return std::ranges::any_of(effects_, [&](const Step* effect) {
     const Required kill{kKill, {TargetKind::Sender}, {effect}};
     const auto is_it = [&](const Cell& one) { return meets(one, kill); };
-    return is_it(cell) && can_be_hit(effect->senders) && std::ranges::count_if(cells_, is_it) == 1;
+    const auto outranks_it = [&](const Cell& one) {
+      return is_it(one) && one.danger > cell.danger;
+    };
+    return is_it(cell) && can_be_hit(effect->senders) && std::ranges::none_of(cells_, outranks_it);
   });
 }
 

@@ -4,7 +4,8 @@
 // these two give a reason; no sentence of explore.json counts as one. A cell is recognised by its
 // rules, so its order, rank and labels do not matter, and a planner may add any others.
 //
-// Invariant: this is part of the format, and shares no rule with the planner. To require more
+// Invariant: this is part of the format, and shares no code with the planner. It has every cell
+// that the first planners of these versions made, so none can be removed unnoticed. To require more
 // would refuse stored explorations, so that needs a new version.
 #pragma once
 
@@ -47,18 +48,24 @@ class RequiredCells {
     // At one of these, where null is any time. Empty: anywhere.
     std::vector<const explore::Step*> at = {};
     std::uint32_t least_ms = 0;
+    std::string second_kind = {};  // of a fault during the recovery from it
   };
   using List = std::vector<Required>;
 
   void find_points();
   void find_effects();
   [[nodiscard]] const explore::Step* first_promise() const;
+  [[nodiscard]] const explore::Step* first_sync(const std::string& part) const;
+  [[nodiscard]] const explore::Step* answer_to_remote_sender() const;
   [[nodiscard]] bool can_be_hit(const std::vector<std::string>& parts) const;
   [[nodiscard]] List at_point(const Point& point) const;
   [[nodiscard]] List of_part(const explore::ExploredPart& part) const;
+  [[nodiscard]] List of_bystander(const explore::ExploredPart& part) const;
   [[nodiscard]] List of_disk(const explore::ExploredPart& part) const;
   [[nodiscard]] List of_tap(const std::string& tap) const;
+  [[nodiscard]] List of_network() const;
   [[nodiscard]] List of_workload() const;
+  [[nodiscard]] List after_effects(const std::string& second_kind) const;
   [[nodiscard]] std::vector<std::string> not_observed() const;
   [[nodiscard]] bool is_part_of_recovery(const explore::Step& step) const;
   [[nodiscard]] static bool meets(const explore::Cell& cell, const Required& required);

@@ -13,6 +13,7 @@
 #include "chaos/evidence/seal.h"
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/views.h"
+#include "chaos/judge/stated_verdict.h"
 
 namespace roulette::chaos::evidence {
 namespace {
@@ -20,6 +21,8 @@ namespace {
 // Of the first release that explores.
 constexpr judge::RulesVersion kFirstExplorationRules = 3;
 constexpr std::int64_t kFirstExplorationViews = 4;
+// No program with a later wording of verdicts planned an explore.json of version 1.
+constexpr std::int64_t kLastWordingOfVersion1 = 4;
 
 std::uint64_t version_of(std::string_view exploration) {
   const auto read = parse_shallow<nlohmann::json>(exploration);
@@ -104,7 +107,7 @@ class ExplorationVerifier {
     for (const std::string& what : claims.check_cells()) out_.find("explore.json: " + what);
     for (std::size_t i = 0; i < exploration.runs.size(); ++i) {
       if (!has_verdict(exploration.runs[i])) continue;
-      if (const Status looked = check_run(claims, i); !looked)
+      if (const Status looked = check_run(exploration, claims, i); !looked)
         return looked.error().with_context(run_bundle_name(i));
     }
     result_.caveats = claims.caveats();
@@ -149,7 +152,7 @@ class ExplorationVerifier {
   }
 
   // Removes the run from `runs_`.
-  Status check_run(Claims& claims, std::size_t index) {
+  Status check_run(const explore::Exploration& exploration, Claims& claims, std::size_t index) {
     const std::string name = run_bundle_name(index);
     if (runs_.erase(name) == 0) {
       out_.find(name + " is missing, but explore.json lists that run");
@@ -166,6 +169,10 @@ class ExplorationVerifier {
     if (!run->consistent()) return {};
     if (out_.views < run->views)
       out_.find("manifest.json: it claims views that are older than those of " + name);
+    // Less is required of version 1, so a later exploration must not pass for one.
+    if (exploration.version == 1 && exploration.runs[index].purpose == explore::Purpose::Observe &&
+        judge::stated_wording(records->files().text("verdict.json")) > kLastWordingOfVersion1)
+      out_.find("explore.json: it claims version 1, which is older than " + name);
     for (const std::string& file : run->unchecked) out_.unchecked.push_back(name + ":" + file);
     if (!run->older_text.empty()) out_.older_text.push_back(name);
     result_.allowed_by.insert(audit_words(*run));

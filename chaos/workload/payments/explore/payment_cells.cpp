@@ -19,7 +19,8 @@ constexpr double kLeastWatchS = 10;
 // Stored explorations were verified against this list, so it does not follow the kinds.
 std::vector<explore::RequiredKind> required_chain_kinds(const experiment::ExploreScope& /*scope*/,
                                                         const explore::Topology& /*topology*/) {
-  return {{"hold-blocks"}, {"evict"}, {"reorganise"}, {"lag"}, {"orphan"}};
+  const explore::RequiredKind after_kill{.kind = "evict", .follows_kill = true};
+  return {{"hold-blocks"}, {"evict"}, after_kill, {"reorganise"}, {"lag"}, {"orphan"}};
 }
 
 explore::Hold block_hold() {
