@@ -4,6 +4,10 @@
 #include "chaos/cluster/faults/token_failure.h"
 #include "chaos/cluster/judge/checkers.h"
 #include "chaos/fault/kinds/built_in.h"
+#include "chaos/targets/container/plug_in.h"
+#include "chaos/targets/host/plug_in.h"
+#include "chaos/targets/kubernetes/plug_in.h"
+#include "chaos/targets/local/plug_in.h"
 #include "chaos/workload/payments/plug_in.h"
 #include "chaos/workload/signing/plug_in.h"
 
@@ -32,6 +36,13 @@ Registry built_in_plug_ins() {
   cluster::register_cluster_judge(out);
   workload::payments::register_payments(out);
   workload::signing::register_signing(out);
+  // Messages list the kinds of target in this order, and places are checked and opened in it.
+  targets::host::register_hosts(out);
+  targets::kubernetes::register_kubernetes(out);
+  targets::local::register_pid_file(out);
+  targets::local::register_systemd(out);
+  targets::container::register_container(out);
+  targets::local::register_command(out);
   return out;
 }
 

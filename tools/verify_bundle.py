@@ -251,6 +251,7 @@ class Terms(TypedDict, total=False):
     """`terms` in environment.json: what the experiment demands of a user's own system."""
     returns_within_us: Dict[str, int]
     proven_ready: List[str]
+    part_kinds: Dict[str, str]
     other_instance: bool
     sequence: SequenceTerms
     # Payments:
@@ -333,7 +334,7 @@ CEREMONIES = "ceremonies.json"
 # What a verification found, counted and did not check.
 
 class LaterRules(Exception):
-    """The bundle has rules, a workload or an explore.json that this file does not know."""
+    """The bundle has rules, a plug-in or an explore.json that this file does not know."""
 
 
 class TooLarge(Exception):
@@ -5750,6 +5751,9 @@ def check_own_system(archive: Archive, report: Report, verdict: Verdict) -> None
     if IDENTITY in archive.files:
         report.find(IDENTITY + ": unexpected: only runs on the built-in cluster have this file")
     terms = archive.json("environment.json")["terms"]
+    for kind in dict(terms.get("part_kinds", {})).values():  # the built-in kinds are not named
+        raise LaterRules("this file does not have the kind of target `%s`: use the program that "
+                         "made the run" % kind)
     if "workload" in terms:  # the terms of payments and of signing have no name
         raise LaterRules("this file does not have the workload `%s`: use the program that made the "
                          "run" % terms["workload"])

@@ -1,7 +1,6 @@
 // `roulette agent`: acts for a run on another host or on a Kubernetes node.
 #include "chaos/cli/command.h"
-#include "chaos/targets/host/ssh_host.h"
-#include "chaos/targets/kubernetes/nodes/node_agents.h"
+#include "chaos/experiment/registry.h"
 #include "chaos/targets/system/beside/tap_service.h"
 #include "chaos/targets/system/network/part_network.h"
 
@@ -9,10 +8,11 @@ namespace roulette::chaos::cli {
 namespace {
 
 Result<int> agent_command() {
-  const Status served = targets::agent::serve({{"container", targets::container_service},
-                                               {"keeper", targets::keeper_service},
-                                               {"network", targets::network_service},
-                                               {"tap", targets::tap_service}});
+  targets::agent::Services services{{"network", targets::network_service},
+                                    {"tap", targets::tap_service}};
+  for (const auto& [name, kind] : experiment::registry().all<targets::agent::ServiceKind>())
+    services.emplace(name, kind->make);
+  const Status served = targets::agent::serve(services);
   return served ? Result<int>(kExitPass) : served.error();
 }
 

@@ -2,9 +2,9 @@
 #include <iostream>
 
 #include "chaos/cli/command.h"
-#include "chaos/cli/discover/cluster_draft.h"
 #include "chaos/cli/discover/discovered_draft.h"
 #include "chaos/cli/init.h"
+#include "chaos/experiment/registry.h"
 
 namespace roulette::chaos::cli {
 namespace {
@@ -22,7 +22,9 @@ Result<Discovery> discovery_of(const DiscoverOptions& options) {
     return Error{ErrorKind::Usage, "--context and --namespace need each other: give both"};
   if (options.proc != DiscoverOptions().proc || !options.engine.empty())
     return Error{ErrorKind::Usage, "--proc and --engine do not apply with --context: remove them"};
-  return discover_workloads(options.context, options.name_space, options.signing);
+  return experiment::registry()
+      .at<ContextDiscovery>(kContextFlag)
+      .discover(options.context, options.name_space, options.signing);
 }
 
 int discover_command(const DiscoverOptions& options) {

@@ -226,7 +226,7 @@ void add_failure(const ClaimedRun& run, ControlStatement& out) {
 
 void add_placement(const ClaimedRun& run, ControlStatement& out) {
   const experiment::Outline outline = experiment::outline_of(run.records.experiment);
-  if (outline.hosts.empty() && !outline.kubernetes)
+  if (outline.places.empty())
     out.not_shown.emplace_back("Separation: all targets, with any keys, were on one machine");
 }
 

@@ -12,6 +12,7 @@
 #include "chaos/evidence/seal.h"
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/views.h"
+#include "chaos/experiment/part_kind.h"
 #include "chaos/experiment/registry.h"
 #include "chaos/experiment/workload_kind.h"
 #include "chaos/judge/stated_verdict.h"
@@ -24,11 +25,20 @@ namespace {
 namespace fs = std::filesystem;
 using nlohmann::json;
 
-// The workload that a run's terms name, if this program does not have it; otherwise empty.
-std::string foreign_workload(std::string_view environment) {
+// "the workload `store`": a plug-in that a run's terms name and this program lacks; else empty.
+std::string foreign_plug_in(std::string_view environment) {
   const json read = parse_shallow<json>(environment);
-  const std::string key = read.contains("terms") ? string_member(read.at("terms"), "workload") : "";
-  return experiment::registry().find<experiment::WorkloadKind>(key) == nullptr ? key : "";
+  if (!read.contains("terms")) return "";
+  const json& terms = read.at("terms");
+  for (const json& kind : terms.contains("part_kinds") ? terms.at("part_kinds") : json()) {
+    const std::string name = kind.is_string() ? kind.get<std::string>() : "";
+    if (!name.empty() && experiment::registry().find<experiment::PartKind>(name) == nullptr)
+      return "the kind of target `" + name + "`";
+  }
+  const std::string key = string_member(terms, "workload");
+  if (key.empty() || experiment::registry().find<experiment::WorkloadKind>(key) != nullptr)
+    return "";
+  return "the workload `" + key + "`";
 }
 
 class Verifier {
@@ -55,9 +65,9 @@ class Verifier {
     if (rules && *rules < min_rules_)
       find("verdict.json: judged under rules " + std::to_string(*rules) +
            ", and --min-rules asks for " + std::to_string(min_rules_) + " or later");
-    const std::string workload = foreign_workload(files_->text("environment.json"));
+    const std::string foreign = foreign_plug_in(files_->text("environment.json"));
     const Status faults = check_faults_are_known(std::string(files_->text("experiment.yaml")));
-    const bool unknown = later_rules || !workload.empty() || !faults;
+    const bool unknown = later_rules || !foreign.empty() || !faults;
     if (const Status looked = unknown ? Status{} : derive_again(); !looked) return looked.error();
     const auto results = out_.verdict ? std::optional(test_results(*out_.verdict)) : std::nullopt;
     check_signature(*files_, results, trusted_, authority_, out_);
@@ -67,10 +77,10 @@ class Verifier {
                        ", and this roulette knows rules up to " +
                        std::to_string(judge::kCurrentRules) + ": use a later one"};
     if (!faults && out_.consistent()) return faults.error();
-    if (!workload.empty() && out_.consistent())
+    if (!foreign.empty() && out_.consistent())
       return Error{ErrorKind::Preflight,
-                   "not verified: this roulette does not have the workload `" + workload +
-                       "`: use the program that made the run"};
+                   "not verified: this roulette does not have " + foreign +
+                       ": use the program that made the run"};
     if (on_run && derived_ && out_.consistent()) on_run(bundle_, *derived_);
     return std::move(out_);
   }

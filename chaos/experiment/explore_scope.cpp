@@ -35,6 +35,18 @@ std::optional<PlanDefect> names_defect(const json& object, const char* key, cons
   return std::nullopt;
 }
 
+// The user leaves out what cannot be tried, so that the exploration lists it as not planned.
+std::optional<PlanDefect> unpausable_part_defect(const ExploreScope& scope,
+                                                 const SystemPlan& system) {
+  for (const PartPlan& part : system.parts) {
+    if (part.target.pausable || !scope.hits(part.name) || !scope.allows("SIGSTOP")) continue;
+    return PlanDefect{"/skip", part.name +
+                                   " is of a kind that cannot be paused: list SIGSTOP under "
+                                   "`skip`, or leave that part out of `parts`"};
+  }
+  return std::nullopt;
+}
+
 std::optional<PlanDefect> read_scope(const json& object, const Experiment& experiment,
                                      ExploreScope& out) {
   const SystemPlan& system = *experiment.system;
@@ -58,7 +70,7 @@ std::optional<PlanDefect> read_scope(const json& object, const Experiment& exper
   if (auto defect = names_defect(object, "also", known)) return defect;
   out.skipped = skip;
   out.pause_ms = object.value("pause_ms", terms.pause_ms);
-  return std::nullopt;
+  return unpausable_part_defect(out, system);
 }
 
 }  // namespace

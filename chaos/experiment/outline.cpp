@@ -1,7 +1,6 @@
 // See outline.h.
 #include "chaos/experiment/outline.h"
 
-#include <algorithm>
 #include <filesystem>
 
 #include "chaos/experiment/system_faults.h"
@@ -10,24 +9,10 @@
 namespace roulette::chaos::experiment {
 namespace {
 
-std::string location_of(const PartPlan& part) {
-  if (!part.unit.empty()) return "unit " + part.unit;
-  if (!part.container.empty()) return "container " + part.container + " of " + part.engine;
-  if (!part.pid_file.empty()) return part.executable + " by " + part.pid_file;
-  return "started by the run: " + part.command.front();
-}
-
-// With the host or the cluster, so that an approver sees where the faults would go.
-std::string place_of(const SystemPlan& plan, const PartPlan& part) {
-  if (part.pods) return pods_text(*part.pods, plan.kubernetes.value());
-  const auto host = std::ranges::find(plan.hosts, part.host, &HostPlan::name);
-  return location_of(part) + (host == plan.hosts.end() ? "" : " on " + host->ssh);
-}
-
 Outline outline_of_system(const SystemPlan& plan) {
   Outline out;
   out.steps = {"asked", "accepted"};
-  for (const PartPlan& part : plan.parts) out.locations[part.name] = place_of(plan, part);
+  for (const PartPlan& part : plan.parts) out.locations[part.name] = part.target.location;
   for (const TapPlan& tap : plan.taps) {
     const std::string& from = tap.beside.empty() ? tap.listen : tap.beside;
     out.locations[tap.name] = "messages from " + from + " to " + tap.to;
@@ -41,8 +26,7 @@ Outline outline_of_system(const SystemPlan& plan) {
                    static_cast<std::uint32_t>(quorum->parts.size()), quorum->threshold,
                    quorum->parts}};
   }
-  out.hosts = plan.hosts;
-  out.kubernetes = plan.kubernetes;
+  out.places = plan.places;
   out.sites = plan.sites.members;
   out.approval_scope = "system";
   std::error_code unknown;

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/experiment/place_plan.h"
+#include "chaos/experiment/place_kind.h"
 #include "chaos/experiment/schedule.h"
 
 namespace roulette::chaos::experiment {
@@ -32,10 +32,9 @@ struct Outline {
   std::vector<TargetGroup> groups;
   std::map<std::string, std::string> locations;        // target -> "unit payout.service"
   std::map<std::string, std::uint32_t> shared_limits;  // blast radii that span several groups
-  std::string approval_scope;   // as `approvals_for` of a people file names it
-  std::string base_folder;      // where the file's relative paths start; empty if it has no paths
-  std::vector<HostPlan> hosts;  // the other machines that its faults can reach
-  std::optional<KubernetesPlan> kubernetes;
+  std::string approval_scope;  // as `approvals_for` of a people file names it
+  std::string base_folder;     // where the file's relative paths start; empty if it has no paths
+  PlacePlans places;           // the other machines and clusters that its faults can reach
   std::map<std::string, std::vector<std::string>> sites;  // their targets
 };
 [[nodiscard]] Outline outline_of(const Experiment& experiment);

@@ -17,7 +17,8 @@ namespace {
 const PartPlan* left_out_on(const SystemPlan& system, const std::string& host,
                             const std::vector<std::string>& names) {
   for (const PartPlan& part : system.parts) {
-    if (!part.pods && part.host == host && std::ranges::count(names, part.name) == 0) return &part;
+    if (!part.target.own_network && part.host == host && std::ranges::count(names, part.name) == 0)
+      return &part;
   }
   return nullptr;
 }
@@ -25,15 +26,15 @@ const PartPlan* left_out_on(const SystemPlan& system, const std::string& host,
 std::optional<PlanDefect> network_victim_defect(const SystemPlan& system, const FaultRule& rule,
                                                 const PartPlan& victim,
                                                 const std::vector<std::string>& together) {
-  if (victim.pods && std::ranges::count(rule.fault.peers, kClient) > 0)
+  if (victim.target.own_network && std::ranges::count(rule.fault.peers, kClient) > 0)
     return PlanDefect{"/from",
                       "a pod sees the clients under the address of a node or an Ingress, so they "
                       "would not be affected: leave out `from`, or put a tap before the service"};
-  if (victim.pods) return std::nullopt;
+  if (victim.target.own_network) return std::nullopt;
   if (rule.fault->network == fault::NetworkAction::LoseNode)
     return PlanDefect{"/target", victim.name + " has no `pods`, so it has no node to lose: use " +
                                      "`partition` with `target: {host: NAME}`"};
-  if (victim.host.empty())
+  if (!victim.is_remote())
     return PlanDefect{"/target", victim.name + " shares this machine's network, which is never " +
                                      "changed: write `target: {tap: NAME}`"};
   const PartPlan* other = left_out_on(system, victim.host, together);
@@ -46,9 +47,9 @@ std::optional<PlanDefect> network_peers_defect(const SystemPlan& system,
                                                const std::vector<std::string>& peers) {
   bool local = std::ranges::count(peers, kClient) > 0;
   for (const PartPlan& peer : system.parts) {
-    if (peer.pods || std::ranges::count(peers, peer.name) == 0) continue;
-    local |= peer.host.empty();
-    const PartPlan* other = peer.host.empty() ? nullptr : left_out_on(system, peer.host, peers);
+    if (peer.target.own_network || std::ranges::count(peers, peer.name) == 0) continue;
+    local |= !peer.is_remote();
+    const PartPlan* other = !peer.is_remote() ? nullptr : left_out_on(system, peer.host, peers);
     if (other != nullptr)
       return PlanDefect{"/from", peer.name + " shares its network with " + other->name +
                                      ": write `from: [" + peer.host + "]` for the whole host"};
@@ -77,8 +78,8 @@ std::optional<PlanDefect> part_sites_defect(const SystemPlan& system) {
   if (system.sites.longest_round_trip_ms() == 0) return std::nullopt;
   for (const PartPlan& part : system.parts) {
     const std::string site = system.sites.site_of(part.name);
-    if (site.empty() || part.pods) continue;
-    if (part.host.empty())
+    if (site.empty() || part.target.own_network) continue;
+    if (!part.is_remote())
       return PlanDefect{"/sites/" + site,
                         part.name + " shares this machine's network, which is never changed: " +
                             "take it out, and use `network-delay` with `target: {tap: NAME}`"};

@@ -2,7 +2,6 @@
 #include "chaos/experiment/part_plan.h"
 
 #include <algorithm>
-#include <array>
 
 #include <nlohmann/json.hpp>
 
@@ -10,6 +9,7 @@
 #include "chaos/base/request/web_address.h"
 #include "chaos/base/text/words.h"
 #include "chaos/experiment/experiment.h"
+#include "chaos/experiment/registry.h"
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/fault/fault_kind.h"
@@ -23,35 +23,10 @@ using nlohmann::json;
 
 constexpr std::size_t kMaxFilePatternBytes = 200;
 
-// systemd.unit(5)
-constexpr std::array<std::string_view, 10> kOtherUnitTypes = {
-    ".socket", ".device", ".mount", ".automount", ".swap",
-    ".target", ".path",   ".timer", ".slice",     ".scope"};
-
 std::string comparable_host(std::string_view written) {
   const std::string host = lower_case(written);
   const bool local = host == "localhost" || host == "::1" || host == "::" || host == "0.0.0.0";
   return local ? "127.0.0.1" : host;
-}
-
-bool is_other_unit_type(const std::string& unit) {
-  return std::any_of(kOtherUnitTypes.begin(), kOtherUnitTypes.end(),
-                     [&](std::string_view type) { return unit.ends_with(type); });
-}
-
-// As systemctl completes a name.
-std::string unit_name(const std::string& written) {
-  const bool complete =
-      written.empty() || written.ends_with(".service") || is_other_unit_type(written);
-  return complete ? written : written + ".service";
-}
-
-// DOCKER_HOST and CONTAINER_HOST hold URLs: unix:///run/podman/podman.sock.
-std::string socket_path(std::string written) {
-  for (const std::string_view scheme : {"unix://", "unix:"}) {
-    if (written.starts_with(scheme)) return written.erase(0, scheme.size());
-  }
-  return written;
 }
 
 ProbePlan read_probe(const json& object) {
@@ -160,7 +135,7 @@ std::vector<const PartPlan*> possible_victims(const SystemPlan& system, const Fa
 }
 
 bool has_disposable_data(const PartPlan& part) {
-  return !part.command.empty() && !part.is_remote() && part.data.disposable;
+  return part.is_started_by_run() && !part.is_remote() && part.data.disposable;
 }
 
 std::string call_point_defect(const SystemPlan& system, const CallPoint& point) {
@@ -170,7 +145,7 @@ std::string call_point_defect(const SystemPlan& system, const CallPoint& point) 
            "'; there are: " + joined(system.parts, ", ", &PartPlan::name);
   if (part->is_remote())
     return "system calls can be intercepted only on this machine: use a point of a tap";
-  if (part->command.empty())
+  if (!part->is_started_by_run())
     return "system calls can be intercepted only in a part that the run starts: give " +
            point.part + " a `command`, or use a point of a tap";
   if (point.call == "send" && !point.filter.empty() &&
@@ -195,7 +170,7 @@ std::optional<PlanDefect> disk_fault_defect(const SystemPlan& system, const Faul
   for (const PartPlan* part : victims) {
     if (part->is_remote())
       return PlanDefect{at, name + " applies only to a part on this machine: use SIGKILL"};
-    if (part->command.empty())
+    if (!part->is_started_by_run())
       return PlanDefect{at, name + " applies only to a part that the run starts: give " +
                                 part->name + " a `command` and " + remedy};
     if (!part->data.disposable)
@@ -242,19 +217,14 @@ bool same_address(std::string_view a, std::string_view b) {
          comparable_host(one->host) == comparable_host(other->host);
 }
 
-PartPlan read_part(const std::string& name, const json& object) {
+PartPlan read_part(const std::string& name, const json& object, const PlacePlans& places) {
   PartPlan out;
   out.name = name;
-  out.pid_file = object.value("pid_file", "");
-  out.executable = object.value("executable", "");
-  out.start = object.value("start", out.start);
-  out.unit = unit_name(object.value("systemd", ""));
-  out.container = object.value("container", "");
-  if (out.container.starts_with('/')) out.container.erase(0, 1);  // as `docker inspect` prints it
-  out.engine = socket_path(object.value("engine", out.engine));
-  out.command = object.value("command", out.command);
-  out.host = object.value("host", "");
-  if (object.contains("pods")) out.pods = read_pods(object.at("pods"));
+  out.keys_defect = target_keys_defect(object);
+  out.target = read_target(object, places).value_or(PartTarget{});
+  for (const auto& [key, place] : registry().all<PlaceKind>()) {
+    if (place->place_part != nullptr) place->place_part(object, places, out);
+  }
   out.disposable = object.value("disposable", false);
   if (const auto data = object.find("data"); data != object.end())
     out.data = {data->at("dir"), data->value("disposable", false)};
@@ -269,30 +239,7 @@ PartPlan read_part(const std::string& name, const json& object) {
 }
 
 std::optional<PlanDefect> part_defect(const PartPlan& part, const std::string& at) {
-  const int kinds = int{!part.command.empty()} + int{!part.pid_file.empty()} +
-                    int{!part.unit.empty()} + int{!part.container.empty()} +
-                    int{part.pods.has_value()};
-  if (kinds != 1)
-    return PlanDefect{
-        at, "a part has exactly one of pid_file, systemd, container and command, or pods"};
-  if (part.pods && !part.host.empty())
-    return PlanDefect{at + "/host", "pods are reached through Kubernetes: remove `host`"};
-  if (part.pid_file.empty() && !(part.executable.empty() && part.start.empty()))
-    return PlanDefect{at, "`executable` and `start` apply only to a part with a `pid_file`"};
-  if (!part.pid_file.empty() && part.executable.empty())
-    return PlanDefect{at,
-                      "a pid_file needs the executable that its process runs, because a stale pid "
-                      "may belong to another process: add `executable: PATH`"};
-  if (is_other_unit_type(part.unit))
-    return PlanDefect{at + "/systemd",
-                      part.unit + " has no main process to kill: name the .service unit"};
-  if (part.unit.ends_with("@.service"))
-    return PlanDefect{at + "/systemd",
-                      part.unit + " is a template: name an instance, such as payout@1.service"};
-  if (!part.engine.starts_with('/'))
-    return PlanDefect{at + "/engine",
-                      "only an engine on this machine can be used: write the absolute path of its "
-                      "socket, /run/docker.sock or unix:///run/docker.sock"};
+  if (part.keys_defect) return PlanDefect{at + part.keys_defect->pointer, part.keys_defect->what};
   if (auto defect = version_defect(part.version, at + "/version")) return defect;
   return ready_defect(part, at + "/ready");
 }
@@ -336,7 +283,7 @@ SystemPlan with_part_signals(const Experiment& experiment) {
   for (PartPlan& part : out.parts) {
     part.signals = {false, false, false};
     part.data.experiment_file = experiment.path;
-    part.needs.observed = out.observed && !part.command.empty() && !part.is_remote() &&
+    part.needs.observed = out.observed && part.is_started_by_run() && !part.is_remote() &&
                           !out.workload->is_witness(part);
     part.needs.taps = std::ranges::count(out.taps, part.name, &TapPlan::beside) > 0;
     part.needs.network =
@@ -344,7 +291,8 @@ SystemPlan with_part_signals(const Experiment& experiment) {
     for (const FaultRule& rule : experiment.faults) {
       if (std::ranges::count(possible_victims(out, rule), &part) > 0) allow(part, rule);
       // Only rules in a peer's own pod affect the traffic to its Service.
-      part.needs.network |= part.pods && std::ranges::count(rule.fault.peers, part.name) > 0;
+      part.needs.network |=
+          part.target.own_network && std::ranges::count(rule.fault.peers, part.name) > 0;
       for (const auto& point : {call_point_of(rule), call_anchor_of(rule)}) {
         if (point && point->part == part.name)
           (point->call == "send" ? part.needs.send_points : part.needs.file_points) = true;

@@ -16,7 +16,7 @@
 
 #include "chaos/base/request/tls_files.h"
 #include "chaos/base/text/plan_defect.h"
-#include "chaos/experiment/place_plan.h"
+#include "chaos/experiment/part_kind.h"
 
 namespace roulette::chaos::experiment {
 
@@ -70,16 +70,9 @@ struct DataPlan {
 
 struct PartPlan {
   std::string name;
-  // Either a process that others keep, and how it is started where nobody else brings it back;
-  std::string pid_file, executable;
-  std::vector<std::string> start;
-  // or what systemd or a container's engine keeps: "payout.service"; a container's name, and the
-  // path of the engine's socket;
-  std::string unit, container, engine = "/var/run/docker.sock";
-  // or one that the run starts itself.
-  std::vector<std::string> command;
-  std::string host;  // of `system.hosts`, on which all of these are meant; empty: this machine
-  std::optional<PodsPlan> pods;  // instead of all of these
+  PartTarget target;
+  std::optional<PlanDefect> keys_defect;  // see target_keys_defect()
+  std::string host;   // the other machine whose network it shares; empty: there is none
   std::string ready;  // "127.0.0.1:8080": `ready.tcp`, else the server of `ready.http`; or empty
   ProbePlan probe;
   VersionPlan version;
@@ -87,9 +80,11 @@ struct PartPlan {
   bool disposable = false;  // it may be killed although that removes its container or unit
   PartSignals signals;      // all, unless with_part_signals() has narrowed them
   DataPlan data;
-  PartNeeds needs;  // none, unless with_part_signals() has set them
+  PartNeeds needs;        // none, unless with_part_signals() has set them
+  bool in_agent = false;  // this process is the agent of its host
 
-  [[nodiscard]] bool is_remote() const { return !host.empty() || pods.has_value(); }
+  [[nodiscard]] bool is_remote() const { return target.remote; }
+  [[nodiscard]] bool is_started_by_run() const { return target.started_by_run; }
   // An open port proves nothing: a proxy or systemd may hold it while the service is down.
   [[nodiscard]] bool proves_readiness() const {
     return !probe.url.empty() || !probe.command.empty();
@@ -108,7 +103,8 @@ struct HostPort {
 [[nodiscard]] bool same_address(std::string_view a, std::string_view b);
 
 // Of an object that the schema accepted.
-[[nodiscard]] PartPlan read_part(const std::string& name, const nlohmann::json& object);
+[[nodiscard]] PartPlan read_part(const std::string& name, const nlohmann::json& object,
+                                 const PlacePlans& places);
 // `at`: the part's JSON pointer.
 [[nodiscard]] std::optional<PlanDefect> part_defect(const PartPlan& part, const std::string& at);
 

@@ -7,6 +7,7 @@
 
 #include "chaos/experiment/network_rules.h"
 #include "chaos/experiment/read_key.h"
+#include "chaos/experiment/registry.h"
 
 namespace roulette::chaos::experiment {
 namespace {
@@ -37,6 +38,17 @@ Found leader_defect(const LeaderPlan& leader, const std::vector<PartPlan>& parts
   return request_defect(leader.request, "/leader");
 }
 
+PlacePlans read_places(const json& system) {
+  PlacePlans out;
+  for (const auto& [key, kind] : registry().all<PlaceKind>()) {
+    std::shared_ptr<PlacePlan> place = system.contains(key) ? kind->read(system.at(key)) : nullptr;
+    if (!place) continue;
+    place->key = key;
+    out.push_back(std::move(place));
+  }
+  return out;
+}
+
 }  // namespace
 
 bool is_quorum_member(const SystemPlan& system, const std::string& part) {
@@ -46,13 +58,11 @@ bool is_quorum_member(const SystemPlan& system, const std::string& part) {
 
 SystemPlan read_system(const json& object) {
   SystemPlan out;
+  out.places = read_places(object);
   for (const auto& [name, part] : object.at("parts").items())
-    out.parts.push_back(read_part(name, part));
+    out.parts.push_back(read_part(name, part, out.places));
   const json taps = object.value("taps", json::object());
   for (const auto& [name, tap] : taps.items()) out.taps.push_back(read_tap(name, tap));
-  const json hosts = object.value("hosts", json::object());
-  for (const auto& [name, host] : hosts.items()) out.hosts.push_back(read_host(name, host));
-  if (object.contains("kubernetes")) out.kubernetes = read_kubernetes(object.at("kubernetes"));
   out.sites = read_sites(object, nullptr);
   if (object.contains("leader")) out.leader = read_leader(object.at("leader"));
   out.workload = read_workload_plan(object);
@@ -71,8 +81,10 @@ std::string terms_json(const SystemPlan& plan) {
   for (const PartPlan& part : plan.parts) {
     if (part.returns_within_ms)
       out["returns_within_us"][part.name] = std::int64_t{*part.returns_within_ms} * 1000;
-    if (part.pods && part.pods->pod.empty()) out["replicated"].push_back(part.name);
+    if (part.target.replicated) out["replicated"].push_back(part.name);
     if (part.proves_readiness()) out["proven_ready"].push_back(part.name);
+    const PartKind* kind = registry().find<PartKind>(part.target.kind);
+    if (kind != nullptr && kind->named_in_terms) out["part_kinds"][part.name] = part.target.kind;
   }
   return out.dump();
 }
@@ -89,8 +101,9 @@ std::optional<PlanDefect> defect_of(const SystemPlan& plan) {
     if (Found defect = tap_defect(tap)) return defect;
     if (Found defect = tap_place_defect(tap, plan.parts)) return defect;
   }
-  if (Found defect = hosts_defect(plan)) return defect;
-  if (Found defect = pods_defect(plan)) return defect;
+  for (const auto& [key, place] : registry().all<PlaceKind>()) {
+    if (Found defect = place->defect(plan)) return defect;
+  }
   if (plan.leader) {
     if (Found defect = leader_defect(*plan.leader, plan.parts)) return defect;
   }

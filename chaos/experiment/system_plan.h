@@ -41,8 +41,7 @@ struct SequenceTerms {
 struct SystemPlan {
   std::vector<PartPlan> parts;
   std::vector<TapPlan> taps;
-  std::vector<HostPlan> hosts;
-  std::optional<KubernetesPlan> kubernetes;
+  PlacePlans places;
   SitePlan sites;
   std::shared_ptr<const SystemWorkload> workload = std::make_shared<SystemWorkload>();
   std::optional<LeaderPlan> leader;
@@ -75,7 +74,7 @@ template <class Plan>
 
 // By systemd, a container engine or a supervisor: the run cannot keep it down by killing it.
 [[nodiscard]] inline bool is_restarted_by_others(const PartPlan& part) {
-  return part.command.empty() && part.start.empty();
+  return part.target.supervised;
 }
 
 // What the judge needs to know of the file, as JSON in one line: for those who judge

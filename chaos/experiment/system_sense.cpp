@@ -120,13 +120,18 @@ Found message_defect(const FaultRule& rule) {
 // Whether the rule can be carried out on one of the parts that it may hit.
 Found part_rule_defect(const FaultRule& rule, const Experiment& e, const PartPlan& part) {
   const bool ends = rule.fault->ends_victim();
-  if (!part.pods && (rule.fault->removal || rule.fault->network == fault::NetworkAction::LoseNode))
+  if ((rule.fault->removal && !part.target.removable) ||
+      (rule.fault->network == fault::NetworkAction::LoseNode && !part.target.on_nodes))
     return PlanDefect{"/do", rule.fault->name + " applies only to a part with `pods`"};
+  if (rule.fault->effect == fault::FaultEffect::Pauses && !part.target.pausable)
+    return PlanDefect{"/signal", part.name +
+                                     " is of a kind that cannot be paused: write `signal: "
+                                     "SIGKILL`, or aim this fault at another part"};
   if (rule.fault->network && !part.is_remote())
     return PlanDefect{"/target", part.name +
                                      " shares this machine's network: put a tap on the connection "
                                      "and write `target: {tap: NAME}`, or give the part a `host`"};
-  if (ends && !rule.probe.empty() && part.command.empty())
+  if (ends && !rule.probe.empty() && !part.is_started_by_run())
     return PlanDefect{"/signal", "the run does not start " + part.name +
                                      ", so it cannot prove that it stays dead: remove `signal`, "
                                      "and the probe will pause it"};

@@ -5,6 +5,7 @@
 
 #include "chaos/experiment/common_system.schema.json.h"
 #include "chaos/experiment/fault_keys.h"
+#include "chaos/experiment/part_kind.h"
 #include "chaos/experiment/registry.h"
 #include "common/base/strings.h"
 
@@ -53,6 +54,10 @@ std::optional<PlanDefect> SystemWorkload::requests_defect() const {
 json system_schema() {
   json schema = json::parse(embedded::kCommonSystemSchema);
   for (const auto& [key, kind] : registry().all<WorkloadKind>())
+    merge_fragment(json::parse(kind->schema), schema);
+  for (const auto& [key, kind] : registry().all<PartKind>())
+    merge_fragment(json::parse(kind->schema), schema);
+  for (const auto& [key, kind] : registry().all<PlaceKind>())
     merge_fragment(json::parse(kind->schema), schema);
   set_system_fault_keys(schema);
   return schema;

@@ -126,7 +126,7 @@ struct ProbeKind {
                                                        const SystemPlan&) = nullptr;
 };
 
-// The schema of files with `system`: the common part, with the fragments of all workloads and the
+// The schema of files with `system`: the common part, with the fragments of all plug-ins and the
 // keys of all kinds of fault.
 [[nodiscard]] nlohmann::json system_schema();
 

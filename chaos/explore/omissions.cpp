@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -36,12 +37,11 @@ void note_blindness(const PlanContext& context, const std::vector<Place>& places
     const auto is_sent_by_it = [&](const Place* place) {
       return lists(place->step->senders, part.name);
     };
-    return part.lacks_agent && std::ranges::any_of(effects, is_sent_by_it);
+    return part.signal_obstacle && std::ranges::any_of(effects, is_sent_by_it);
   };
-  if (std::ranges::any_of(context.topology.parts, cannot_crash))
-    plan.cells.push_back(gap_cell("a crash of its sender",
-                                  "the irreversible step is taken in a pod, which only an agent "
-                                  "can crash. Add `kubernetes.agent`"));
+  const auto sender = std::ranges::find_if(context.topology.parts, cannot_crash);
+  if (sender != context.topology.parts.end())
+    plan.cells.push_back(gap_cell("a crash of its sender", sender->signal_obstacle->crash_gap));
   for (const ExploredTap& tap : context.topology.taps) {
     const auto passes_it = [&](const Place& place) { return place.step->via == tap.name; };
     if (std::ranges::none_of(places, passes_it) && !has_rare_point(context.observation, tap.name))
@@ -57,9 +57,11 @@ void note_omissions(const PlanContext& context, const std::vector<Place>& places
   const Observation& observation = context.observation;
   note_blindness(context, places, plan);
   Names spared;
-  Names without_data, remote, without_agent;
+  Names without_data, remote;
+  std::map<std::string, Names> without_signals;  // by what is missing
   for (const ExploredPart& part : context.topology.parts) {
-    if (part.in_scope && part.lacks_agent) without_agent.push_back(part.name);
+    if (part.in_scope && part.signal_obstacle)
+      without_signals[part.signal_obstacle->missing].push_back(part.name);
     if (!part.in_scope)
       spared.push_back(part.name);
     else if (part.is_remote)
@@ -67,13 +69,14 @@ void note_omissions(const PlanContext& context, const std::vector<Place>& places
     else if (!part.has_disposable_data && !part.is_dependency)
       without_data.push_back(part.name);
   }
-  const auto note = [&plan](const char* what, const Names& names, const char* why) {
+  const auto note = [&plan](const char* what, const Names& names, const std::string& why) {
     if (!names.empty()) plan.not_planned.push_back(what + joined(names, ", ") + why);
   };
   note("faults of ", spared, ": not listed under `explore.parts`");
   note("disk faults of ", without_data, ": no `data: {dir: ..., disposable: true}`");
   note("disk faults and system calls of ", remote, ": not on this machine");
-  note("crashes, pauses and partitions of ", without_agent, ": no `kubernetes.agent`");
+  for (const auto& [missing, parts] : without_signals)
+    note("crashes, pauses and partitions of ", parts, ": " + missing);
   note("faults of the kinds ", context.scope.skipped, ": listed under `explore.skip`");
   std::ranges::copy(context.workload.not_judged, std::back_inserter(plan.not_planned));
   for (const ExploredKind* kind : explored_kinds(context.workload)) {

@@ -61,13 +61,12 @@ void add_program(const fs::path& path, std::set<fs::path>& files) {
 }
 
 std::vector<std::string> words_of(const experiment::PartPlan& part) {
-  std::vector<std::string> out = part.command;
-  out.insert(out.end(), part.start.begin(), part.start.end());
+  std::vector<std::string> out = part.target.start_words;
   if (const auto found = out.empty() ? std::nullopt : program_on_path(out.front()))
     out.push_back(*found);
-  out.push_back(part.executable);
-  pid_t pid = 0;
-  if (part.pid_file.empty() || !(std::ifstream(part.pid_file) >> pid)) return out;
+  out.push_back(part.target.program);
+  const int pid = part.target.stated_pid ? part.target.stated_pid() : 0;
+  if (pid == 0) return out;
   std::ifstream running("/proc/" + std::to_string(pid) + "/cmdline");
   for (std::string word; std::getline(running, word, '\0');) out.push_back(word);
   return out;

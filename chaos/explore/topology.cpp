@@ -31,7 +31,6 @@ bool Topology::has_several_parts(const std::string& host) const {
 Topology topology_of(const experiment::Experiment& explored, const experiment::ExploreScope& scope,
                      const WorkloadCells& workload) {
   const experiment::SystemPlan& system = *explored.system;
-  const bool has_agent = system.kubernetes && !system.kubernetes->agent_image.empty();
   Topology out;
   for (const experiment::PartPlan& part : system.parts) {
     out.parts.push_back({.name = part.name,
@@ -39,13 +38,15 @@ Topology topology_of(const experiment::Experiment& explored, const experiment::E
                          .in_scope = scope.hits(part.name),
                          .is_dependency = lists(workload.dependencies, part.name),
                          .is_remote = part.is_remote(),
-                         .in_pods = part.pods.has_value(),
-                         .lacks_agent = part.pods && !has_agent,
+                         .in_pods = part.target.removable,
+                         .signal_obstacle = part.target.signal_obstacle,
                          .has_disposable_data = part.data.disposable});
   }
   for (const experiment::TapPlan& tap : system.taps)
     out.taps.push_back({tap.name, tap.listen.empty() ? tap.to : tap.listen});
-  for (const experiment::HostPlan& host : system.hosts) out.hosts.push_back(host.name);
+  for (const auto& place : system.places) {
+    for (const std::string& host : place->host_names()) out.hosts.push_back(host);
+  }
   return out;
 }
 

@@ -3,10 +3,12 @@
 // Invariant: it follows from the file alone, and keeps the file's order.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "chaos/experiment/explore_scope.h"
+#include "chaos/experiment/part_kind.h"
 
 namespace roulette::chaos::explore {
 
@@ -18,10 +20,10 @@ struct ExploredPart {
   bool in_scope = false;
   bool is_dependency = false;  // see WorkloadCells::dependencies
   bool is_remote = false, in_pods = false;
-  bool lacks_agent = false;  // its pods can only be evicted and deleted
+  std::optional<experiment::SignalObstacle> signal_obstacle;  // then it can only be removed
   bool has_disposable_data = false;
 
-  [[nodiscard]] bool takes_signals() const { return in_scope && !lacks_agent; }
+  [[nodiscard]] bool takes_signals() const { return in_scope && !signal_obstacle; }
 };
 
 struct ExploredTap {

@@ -4,11 +4,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/base/text/shell_word.h"
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/own_system.h"
 #include "common/base/json_text.h"
-#include "common/base/strings.h"
 
 namespace roulette::chaos::judge {
 namespace {
@@ -17,19 +15,13 @@ using Json = nlohmann::ordered_json;
 
 enum Step : std::uint8_t { Message, Success, Held };
 
-std::string how_to_start(const experiment::PartPlan& part) {
-  if (!part.unit.empty()) return "systemctl restart " + shell_word(part.unit);
-  if (!part.container.empty()) return "docker restart " + shell_word(part.container);
-  return joined(part.start.empty() ? part.command : part.start, " ", shell_word);
-}
-
 }  // namespace
 
 Labels own_system_labels(const experiment::SystemPlan& plan, Json identity) {
   Labels out;
   out.record_folders = "state/";
   for (const experiment::PartPlan& part : plan.parts) {
-    out.components.push_back({part.name, how_to_start(part),
+    out.components.push_back({part.name, part.target.restart_command,
                               part.ready.empty() ? "" : part.ready + " accepts connections"});
     identity["parts"].push_back(part.name);
   }

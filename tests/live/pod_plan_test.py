@@ -58,7 +58,8 @@ class PodPlan(unittest.TestCase):
         self.refused("not a label selector", {"selector": "app=web&watch=1"})
 
     def test_system_namespaces_are_refused(self):
-        for name in ("kube-system", "kube-public", "openshift", "openshift-etcd", "istio-system"):
+        for name in ("kube-system", "kube-public", "openshift", "openshift-etcd", "istio-system",
+                     "gatekeeper-system"):
             self.refused("is a system namespace", {"namespace": name, "selector": "app=web"})
 
     def test_victims_stay_within_the_blast_radius(self):

@@ -3,6 +3,7 @@ add_executable(roulette-toy $<TARGET_OBJECTS:chaos_cli> $<TARGET_OBJECTS:chaos_c
 target_link_libraries(roulette-toy PRIVATE roulette_chaos chaos_settings ${ROULETTE_ALLOCATOR})
 
 add_subdirectory(toy_workload)
+add_subdirectory(toy_target)
 
 # A fault that pauses a part several times.
 target_sources(roulette-toy PRIVATE toy_fault.cpp)

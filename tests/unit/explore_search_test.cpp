@@ -344,7 +344,7 @@ TEST_CASE("a finding is shrunk to the cells that cause it, even if others were s
   REQUIRE(file);
   CHECK(file->faults.size() == causes.size());
   CHECK_FALSE(file->sequence.value().optional);
-  CHECK(file->system->parts.at(0).command.back() == "exec ${API}");
+  CHECK(file->system->parts.at(0).target.start_words.back() == "exec ${API}");
 }
 
 TEST_CASE("a finding that no single cell repeats is tried with a hold as long as that of its run") {

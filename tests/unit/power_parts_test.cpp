@@ -16,6 +16,7 @@
 #include "chaos/targets/system/data_directory.h"
 #include "chaos/targets/system/system_subject.h"
 #include "common/runtime/ports.h"
+#include "tests/unit/part_targets.h"
 #include "tests/unit/runtime_fixture.h"
 
 namespace roulette::chaos::targets {
@@ -59,7 +60,8 @@ class Rig final : FaultObserver, VictimWatcher, PointWatcher {
     fs::create_directory(folder / name);
     experiment::PartPlan& part = plan.parts.emplace_back();
     part.name = name;
-    part.command = {"python3", "-S", "-c", code, (folder / name).string()};
+    part.target =
+        chaos::test::command_target({"python3", "-S", "-c", code, (folder / name).string()});
     part.probe.command = {"test", "-e", (folder / ("ready-" + name)).string()};
     part.data = {(folder / name).string(), true};
     part.needs = needs;

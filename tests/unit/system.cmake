@@ -13,9 +13,10 @@ add_library(roulette_test_system_run STATIC system_run.cpp)
 target_link_libraries(roulette_test_system_run PUBLIC roulette_test_chain roulette_chaos PRIVATE
   roulette_flags nlohmann_json::nlohmann_json)
 roulette_test(NAME test_system TIER unit
-  SOURCES system_keeper_test.cpp system_part_test.cpp system_request_test.cpp system_safety_test.cpp
-          system_tap_test.cpp system_verdict_test.cpp
-          system_coverage_test.cpp system_remote_part_test.cpp system_waiting_test.cpp
+  SOURCES system_container_test.cpp system_kinds_test.cpp system_part_test.cpp
+          system_request_test.cpp system_safety_test.cpp system_tap_test.cpp
+          system_verdict_test.cpp system_coverage_test.cpp system_remote_part_test.cpp
+          system_waiting_test.cpp
   LINK roulette_test_system_run roulette_test_chain roulette_chaos roulette_runtime)
 target_link_libraries(test_system PRIVATE nlohmann_json::nlohmann_json)
 find_package(ZLIB REQUIRED)

@@ -18,6 +18,7 @@
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/text/quoted_output.h"
 #include "chaos/targets/system/part.h"
+#include "tests/unit/part_targets.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
@@ -164,16 +165,15 @@ TEST_CASE("a part that was killed is told to be gone, and back when another proc
   plan.name = "payout";
   const bool own_start = GENERATE(true, false);
   if (own_start) {
-    plan.pid_file = file;
-    plan.executable = program("sleep");
-    plan.start = {"sh", "-c", "echo $$ > " + file + "; exec sleep 1000"};
+    plan.target = chaos::test::pid_file_target(
+        file, program("sleep"), {"sh", "-c", "echo $$ > " + file + "; exec sleep 1000"});
   } else {
-    plan.command = {"sleep", "1000"};
+    plan.target = chaos::test::command_target({"sleep", "1000"});
   }
   Part part(loop, plan, (folder / "log").string());
   std::optional<Result<Incarnation>> back;
   const auto told = [&](Result<Incarnation> now) { back = std::move(now); };
-  if (plan.command.empty())
+  if (own_start)
     REQUIRE(part.bring_back(seconds(60), told).ok());
   else
     REQUIRE(part.ensure_started().ok());
@@ -190,7 +190,7 @@ TEST_CASE("a part that was killed is told to be gone, and back when another proc
   REQUIRE(back->ok());
   CHECK_FALSE((*back)->process->same_as(before));
   gone.reset();
-  if (plan.command.empty()) {
+  if (own_start) {
     // Nobody else ends what others keep.
     CHECK(part.end(seconds(60)).ok());
     CHECK(part.serves());
@@ -208,7 +208,8 @@ TEST_CASE("a paused part stands still with all that it started, and goes on as t
   const std::string beats = (folder / "beats").string();
   chaos::experiment::PartPlan plan;
   plan.name = "payout";
-  plan.command = {"sh", "-c", "sh -c 'while :; do echo >> " + beats + "; sleep 0.01; done' & wait"};
+  plan.target = chaos::test::command_target(
+      {"sh", "-c", "sh -c 'while :; do echo >> " + beats + "; sleep 0.01; done' & wait"});
   Part part(loop, plan, (folder / "log").string());
   REQUIRE(part.ensure_started().ok());
   const auto heard = [&] {
@@ -266,7 +267,8 @@ TEST_CASE("SIGTERM reaches who does the work behind a start script, and SIGKILL 
   const std::string work = heeds ? "sleep 1000" : "trap \"\" TERM; while :; do sleep 0.01; done";
   chaos::experiment::PartPlan plan;
   plan.name = "payout";
-  plan.command = {"sh", "-c", "sh -c '" + work + "' & echo $! > " + file + "; wait"};
+  plan.target = chaos::test::command_target(
+      {"sh", "-c", "sh -c '" + work + "' & echo $! > " + file + "; wait"});
   Part part(loop, plan, (folder / "log").string());
   REQUIRE(part.ensure_started().ok());
   pid_t worker = 0;
@@ -291,7 +293,8 @@ TEST_CASE("what a paused part had started goes on, also when its root was killed
   const std::string file = (folder / "pid").string();
   chaos::experiment::PartPlan plan;
   plan.name = "payout";
-  plan.command = {"sh", "-c", "sleep 1000 & echo $! > " + file + "; wait"};
+  plan.target =
+      chaos::test::command_target({"sh", "-c", "sleep 1000 & echo $! > " + file + "; wait"});
   Part part(loop, plan, (folder / "log").string());
   REQUIRE(part.ensure_started().ok());
   pid_t worker = 0;
@@ -314,8 +317,7 @@ TEST_CASE("a part that nobody brings back is said with what to do") {
   runtime::EventLoop loop;
   chaos::experiment::PartPlan plan;
   plan.name = "payout";
-  plan.pid_file = (folder / "pid").string();
-  plan.executable = program("sleep");
+  plan.target = chaos::test::pid_file_target((folder / "pid").string(), program("sleep"));
   Part part(loop, plan, (folder / "log").string());
   std::string why;
   const Status waits = part.bring_back(milliseconds(100), [&](const Result<Incarnation>& now) {
@@ -334,9 +336,10 @@ TEST_CASE("a signal to a command reaches what has detached from it") {
   chaos::experiment::PartPlan plan;
   plan.name = "payout";
   // Its own session, no parent and no environment: as a daemon that sets its title.
-  plan.command = {"sh", "-c",
-                  "(env -i setsid sleep 1000 & echo $! > " + file + ".new); mv " + file + ".new " +
-                      file + "; exec sleep 1000"};
+  plan.target =
+      chaos::test::command_target({"sh", "-c",
+                                   "(env -i setsid sleep 1000 & echo $! > " + file + ".new); mv " +
+                                       file + ".new " + file + "; exec sleep 1000"});
   Part part(loop, plan, (folder / "log").string());
   REQUIRE(part.ensure_started().ok());
   pid_t daemon = 0;
@@ -368,7 +371,8 @@ TEST_CASE("a command that exits when it is started again is reported at once, wi
   const std::string lock = (folder / "lock").string();
   chaos::experiment::PartPlan plan;
   plan.name = "payout";
-  plan.command = {"sh", "-c", "mkdir " + lock + " || exit 3; exec sleep 1000"};
+  plan.target =
+      chaos::test::command_target({"sh", "-c", "mkdir " + lock + " || exit 3; exec sleep 1000"});
   plan.probe.command = {"false"};
   Part part(loop, plan, (folder / "log").string());
   REQUIRE(part.ensure_started().ok());
@@ -391,7 +395,7 @@ TEST_CASE("the loop runs on while a readiness probe hangs, and no earlier result
   const std::string healthy = (folder / "healthy").string();
   chaos::experiment::PartPlan plan;
   plan.name = "payout";
-  plan.command = {"sleep", "1000"};
+  plan.target = chaos::test::command_target({"sleep", "1000"});
   // It finds the part healthy, and then waits before it says so.
   plan.probe.command = {"sh", "-c",
                         "test -e " + healthy + " || exit 1; touch " + began + "; until test -e " +

@@ -1,4 +1,4 @@
-// A part whose keeper has no process on this machine, as a pod in a cluster would be.
+// A part whose control has no process on this machine, as a pod in a cluster would be.
 #include <csignal>
 
 #include <catch2/catch.hpp>
@@ -21,9 +21,9 @@ struct Pod {
   int launches = 0;
 };
 
-class PodKeeper final : public Keeper {
+class PodControl final : public PartControl, public Launchable, public Restartable {
  public:
-  explicit PodKeeper(Pod& pod) : pod_(pod) {}
+  explicit PodControl(Pod& pod) : pod_(pod) {}
   Result<Incarnation> find() override {
     if (pod_.uid.empty()) return Error{ErrorKind::Preflight, "there is no pod"};
     return Incarnation{pod_.uid, "pod " + pod_.uid};
@@ -38,6 +38,8 @@ class PodKeeper final : public Keeper {
     ++pod_.launches;
     return {};
   }
+  bool has_exited() const override { return false; }
+  std::string launch_report() const override { return ""; }
   std::string start_by_hand() const override { return "kubectl apply -f payout.yaml"; }
 
  private:
@@ -58,7 +60,7 @@ struct RemotePart {
   }
   runtime::EventLoop loop;
   Pod pod;
-  Part part{loop, plan(), std::make_unique<PodKeeper>(pod)};
+  Part part{loop, plan(), std::make_unique<PodControl>(pod)};
   std::optional<Status> gone;
   std::optional<Result<Incarnation>> back;
 };
@@ -97,4 +99,7 @@ TEST_CASE_METHOD(RemotePart, "a part without a pid offers no local process and n
   CHECK(part.serves());
   CHECK_FALSE(part.local_process().has_value());
   CHECK(part.pause([](const Status&) {}).error().message == "part payout: it cannot be paused");
+  CHECK(part.remove(PodRemoval::Evict, [](const Status&) {}).error().message ==
+        "part payout: it has no pods");
+  CHECK(pod.signals.empty());
 }

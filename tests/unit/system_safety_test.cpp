@@ -22,6 +22,7 @@
 #include "chaos/workload/payments/which_node.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_server.h"
+#include "tests/unit/part_targets.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
@@ -209,17 +210,17 @@ TEST_CASE("what a run that was killed left is told with what to do, until it is 
   };
   const std::string number = std::to_string(pid);
   SECTION("a part that it started") {
-    part.command = {"sleep", "1000"};
+    part.target = chaos::test::command_target({"sleep", "1000"});
     noted();
     CHECK(left_parts() == std::vector<std::string>{"part payout was started by a run and still "
                                                    "runs; stop it: kill " +
                                                    number});
   }
   SECTION("a part that it struck") {
-    part.pid_file = (folder / "pid").string();
-    part.executable = fs::canonical("/bin/sleep").string();
-    part.start = {"payout", "--now"};
-    std::ofstream(part.pid_file) << pid;
+    const std::string pid_file = (folder / "pid").string();
+    part.target = chaos::test::pid_file_target(pid_file, fs::canonical("/bin/sleep").string(),
+                                               {"payout", "--now"});
+    std::ofstream(pid_file) << pid;
     noted();
     ::kill(pid, SIGKILL);
     ::waitpid(pid, nullptr, 0);
@@ -228,7 +229,7 @@ TEST_CASE("what a run that was killed left is told with what to do, until it is 
     CHECK(left_parts() == down);
     CHECK(left_parts() == down);
     pid = sleeper();
-    std::ofstream(part.pid_file, std::ios::trunc) << pid << std::flush;
+    std::ofstream(pid_file, std::ios::trunc) << pid << std::flush;
   }
   SECTION("a part that stands still") {
     ::kill(pid, SIGSTOP);
@@ -243,7 +244,7 @@ TEST_CASE("what a run that was killed left is told with what to do, until it is 
     for (int i = 0; i < 6000 && !left_parts().empty(); ++i) ::usleep(10'000);
   }
   SECTION("a run that lives mends its own") {
-    part.command = {"sleep", "1000"};
+    part.target = chaos::test::command_target({"sleep", "1000"});
     REQUIRE(note_part(part, facts()).ok());
     CHECK(left_parts().empty());
     forget_part(part);
@@ -256,7 +257,7 @@ TEST_CASE("what a run that was killed left is told with what to do, until it is 
     CHECK(left_parts().empty());
     CHECK(fs::exists(draft));
   }
-  if (part.command.empty()) CHECK(left_parts().empty());
+  if (!part.is_started_by_run()) CHECK(left_parts().empty());
   ::kill(pid, SIGKILL);
   ::waitpid(pid, nullptr, 0);
   CHECK(left_parts().empty());

@@ -10,6 +10,7 @@
 #include "chaos/experiment/schedule.h"
 #include "chaos/workload/payments/judge/system_records.h"
 #include "tests/unit/expected_finding.h"
+#include "tests/unit/part_targets.h"
 #include "tests/unit/system_run.h"
 
 using namespace roulette;
@@ -57,7 +58,8 @@ TEST_CASE("a system whose payments were each made once over a kill passes") {
 
 TEST_CASE("the command that restarts a part can be pasted into a shell") {
   chaos::experiment::SystemPlan plan = *SystemRun().experiment.system;
-  plan.parts.at(0).start = {"sh", "-c", "exec payout $HOME"};
+  plan.parts.at(0).target =
+      chaos::test::pid_file_target("a", "b", {"sh", "-c", "exec payout $HOME"});
   CHECK(chaos::workload::payments::system_labels(plan).components.at(0).restart ==
         "sh -c 'exec payout $HOME'");
 }

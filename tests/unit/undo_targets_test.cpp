@@ -14,6 +14,7 @@
 
 #include "chaos/cluster/target/relay.h"
 #include "chaos/targets/system/tap_points.h"
+#include "tests/unit/part_targets.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
@@ -79,8 +80,8 @@ class OneCommand final : FaultObserver, VictimWatcher {
     chaos::experiment::SystemPlan plan;
     chaos::experiment::PartPlan& part = plan.parts.emplace_back();
     part.name = kSleeper.name;
-    part.command = {"sh", "-c", "cd \"$0\"; " + prelude + "; exec sleep 600",
-                    folder.path().string()};
+    part.target = chaos::test::command_target(
+        {"sh", "-c", "cd \"$0\"; " + prelude + "; exec sleep 600", folder.path().string()});
     return plan;
   }
   std::string why_no_faults() const override { return ""; }
@@ -212,9 +213,9 @@ TEST_CASE("a part that exits again after its restart keeps the run from passing"
 
 TEST_CASE("a part that ignores SIGTERM is not reported as stopped") {
   OneCommand run("trap '' TERM");
-  CHECK_FALSE(run.part().keeper().end(run.loop, milliseconds(50)).ok());
+  CHECK_FALSE(run.part().control().as<Stoppable>()->end(run.loop, milliseconds(50)).ok());
   REQUIRE(run.first->signal(SIGKILL).ok());
-  CHECK(run.part().keeper().end(run.loop, kUndoPatience).ok());
+  CHECK(run.part().control().as<Stoppable>()->end(run.loop, kUndoPatience).ok());
 }
 
 TEST_CASE_METHOD(FaultAtTap, "a network fault has a problem unless its tap reports the healing") {

@@ -70,6 +70,7 @@ class Terms(TypedDict, total=False):
     """`terms` in environment.json: what the experiment demands of a user's own system."""
     returns_within_us: Dict[str, int]
     proven_ready: List[str]
+    part_kinds: Dict[str, str]
     other_instance: bool
     sequence: SequenceTerms
     # Payments:

@@ -7,7 +7,7 @@ from .formats import CURRENT_RULES
 
 
 class LaterRules(Exception):
-    """The bundle has rules, a workload or an explore.json that this file does not know."""
+    """The bundle has rules, a plug-in or an explore.json that this file does not know."""
 
 
 class TooLarge(Exception):

@@ -17,6 +17,9 @@ def check_own_system(archive: Archive, report: Report, verdict: Verdict) -> None
     if IDENTITY in archive.files:
         report.find(IDENTITY + ": unexpected: only runs on the built-in cluster have this file")
     terms = archive.json("environment.json")["terms"]
+    for kind in dict(terms.get("part_kinds", {})).values():  # the built-in kinds are not named
+        raise LaterRules("this file does not have the kind of target `%s`: use the program that "
+                         "made the run" % kind)
     if "workload" in terms:  # the terms of payments and of signing have no name
         raise LaterRules("this file does not have the workload `%s`: use the program that made the "
                          "run" % terms["workload"])

@@ -22,4 +22,11 @@ struct Discovery {
 [[nodiscard]] Result<Discovery> discover_signers(const std::string& proc,
                                                  const std::string& engine);
 
+// The registry's entry, under kContextFlag, for `discover` in a cluster.
+inline constexpr char kContextFlag[] = "--context";
+struct ContextDiscovery {
+  Result<Discovery> (*discover)(const std::string& context, const std::string& name_space,
+                                bool signing) = nullptr;
+};
+
 }  // namespace roulette::chaos::cli

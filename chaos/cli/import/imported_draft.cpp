@@ -10,12 +10,12 @@
 #include "chaos/cli/import/foreign_cluster.h"
 #include "chaos/cli/import/foreign_plan.h"
 #include "chaos/experiment/experiment.h"
-#include "chaos/experiment/place_plan.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::cli {
 namespace {
 
+constexpr std::uint32_t kDefaultMostPods = 16;      // of a part without `at_most`
 constexpr std::int64_t kUndisturbedMs = 5000;       // as the draft has it
 constexpr std::int64_t kAfterwardsMs = 25'000;      // for the last target to come back and pay
 constexpr std::int64_t kPodReplacementMs = 40'000;  // the default grace period, and a start
@@ -110,7 +110,7 @@ std::vector<std::string> imported_part_lines(const ForeignKill& kill) {
   std::string keys = "namespace: " + yaml_text(kill.space) + ", " + pods_key(kill.name);
   if (!kill.container.empty()) keys += ", container: " + yaml_text(kill.container);
   if (kill.victims > 1) keys += ", victims: " + std::to_string(kill.victims);
-  if (kill.replicas > 0 || kill.victims > experiment::PodsPlan().at_most)
+  if (kill.replicas > 0 || kill.victims > kDefaultMostPods)
     keys += ", at_most: " + std::to_string(kill.replicas > 0 ? kill.replicas : kMostForeignPods);
   return {"pods: {" + keys + "}"};
 }

@@ -108,8 +108,9 @@ KpiReading ask_once(const experiment::KpiRule& rule) {
 bool may_answer_later(const experiment::Experiment& experiment, const experiment::KpiRule& rule) {
   const bool starts_parts =
       experiment.system &&
-      std::ranges::any_of(experiment.system->parts,
-                          [](const experiment::PartPlan& part) { return !part.command.empty(); });
+      std::ranges::any_of(experiment.system->parts, [](const experiment::PartPlan& part) {
+        return part.is_started_by_run();
+      });
   if (experiment.system && !starts_parts) return false;
   const std::string& url = rule.http.empty() ? rule.prometheus : rule.http;
   if (url.find('@') != std::string::npos) return false;  // credentials are refused later, too

@@ -187,7 +187,7 @@ Sentences RequiredCells::not_observed() const {
   if (std::ranges::none_of(points_, is_traced))
     out.emplace_back("no part was seen to take an irreversible step");
   for (const explore::ExploredPart& part : topology_.parts) {
-    if (part.lacks_agent && !effects_.empty() &&
+    if (part.signal_obstacle && !effects_.empty() &&
         (lists(effects_.front()->senders, part.name) || lists(effects_.back()->senders, part.name)))
       out.push_back(part.name + " takes the irreversible step, and cannot be killed");
   }

@@ -11,7 +11,6 @@
 
 #include "chaos/evidence/govern/audit_log.h"
 #include "chaos/evidence/govern/exploration_plan.h"
-#include "chaos/evidence/govern/remote_places.h"
 #include "chaos/evidence/govern/search_plan.h"
 #include "chaos/experiment/footprint.h"
 #include "chaos/experiment/outline.h"
@@ -52,7 +51,10 @@ json facts_with(const experiment::Experiment& experiment, const experiment::Sche
     targets.push_back(found == outline.locations.end() ? name : name + " (" + found->second + ")");
   }
   const std::string& folder = outline.base_folder;
-  const std::string remote = remote_places(outline);
+  std::string remote;
+  for (const auto& place : outline.places) {
+    for (const std::string& destination : place->destinations()) remote += "; " + destination;
+  }
   const json facts{{"name", fs::path(experiment.path).filename().string()},
                    {"kind", outline.approval_scope},
                    {"experiment", to_hex(crypto::sha256(as_bytes(experiment.text)))},

@@ -298,7 +298,7 @@ Result<Observation> read_observation(const std::string& run_dir,
   Observation observation = Reader(*recording, shape.effect).read();
   note_unknown_senders(observation);
   for (const experiment::PartPlan& part : plan.parts) {
-    if (part.command.empty())
+    if (!part.is_started_by_run())
       observation.blind_spots.push_back("the system calls of " + part.name +
                                         " were not observed: it has no `command`");
   }

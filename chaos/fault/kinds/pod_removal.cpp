@@ -37,7 +37,7 @@ class RemovePod final : public FaultKind {
 };
 
 bool has_pods(const experiment::SystemPlan& system) {
-  return std::ranges::any_of(system.parts, [](const auto& part) { return part.pods.has_value(); });
+  return std::ranges::any_of(system.parts, [](const auto& part) { return part.target.removable; });
 }
 
 std::optional<explore::CellDraft> pod_cell(const explore::PlanContext& /*context*/,

@@ -1,4 +1,4 @@
-// The agent's end. What it does for a run is divided into the services of chaos/cli/agent.cpp.
+// The agent's end. What it does for a run is divided into services.
 //
 // Invariant: a service's destructor undoes all that the service did. It runs when the lease ends.
 #pragma once
@@ -36,6 +36,11 @@ class Service {
   // On the loop. `reply` is called once, now or later. A JSON exception becomes an error reply.
   virtual void handle(const std::string& operation, const nlohmann::json& arguments,
                       const Reply& reply) = 0;
+};
+
+// The registry's entry for a service that a kind of target brings, under the service's name.
+struct ServiceKind {
+  std::unique_ptr<Service> (*make)(Session&) = nullptr;
 };
 
 // By name. Each is made when it is first called.

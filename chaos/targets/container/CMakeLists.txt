@@ -1,2 +1,3 @@
 # Parts in Docker or Podman containers.
-chaos_module(container_keeper.cpp)
+chaos_embed(kContainerSchema schema.json)
+chaos_module(plug_in.cpp)

@@ -2,21 +2,18 @@
 #pragma once
 
 #include <memory>
-#include <string>
 
 #include "chaos/targets/agent/service.h"
-#include "chaos/targets/system/keeper.h"
+#include "chaos/targets/system/part_control.h"
+#include "chaos/targets/system/places.h"
 
-namespace roulette::chaos::targets {
+namespace roulette::chaos::targets::host {
 
-// Blocks. The host's key must be known already.
-[[nodiscard]] Result<std::unique_ptr<agent::Link>> open_host(runtime::EventLoop& loop,
-                                                             const experiment::HostPlan& host,
-                                                             bool needs_nft);
-// `places` is not open yet when this is called. `log` takes the output of what is started.
-[[nodiscard]] std::unique_ptr<Keeper> host_keeper(const experiment::PartPlan& part, Places& places,
-                                                  const std::string& log);
+// An agent on each host of the file. A host's key must be known already.
+[[nodiscard]] std::unique_ptr<PlaceConnection> ssh_hosts(Places& places);
+// Of a part of any kind on one of them.
+[[nodiscard]] std::unique_ptr<PartControl> host_control(const PartContext& context);
 // The agent's side of it.
-[[nodiscard]] std::unique_ptr<agent::Service> keeper_service(agent::Session& session);
+[[nodiscard]] std::unique_ptr<agent::Service> part_service(agent::Session& session);
 
-}  // namespace roulette::chaos::targets
+}  // namespace roulette::chaos::targets::host

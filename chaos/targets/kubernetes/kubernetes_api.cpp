@@ -23,7 +23,7 @@
 #include "common/runtime/clock.h"
 #include "common/runtime/descriptor.h"
 
-namespace roulette::chaos::targets {
+namespace roulette::chaos::targets::kubernetes {
 namespace {
 
 using nlohmann::json;
@@ -50,7 +50,7 @@ std::string label_expression_text(const json& expression) {
 
 class KubectlProxy final : public KubernetesApi {
  public:
-  explicit KubectlProxy(experiment::KubernetesPlan plan) : plan_(std::move(plan)) {}
+  explicit KubectlProxy(KubernetesPlan plan) : plan_(std::move(plan)) {}
   KubectlProxy(const KubectlProxy&) = delete;
   KubectlProxy& operator=(const KubectlProxy&) = delete;
   ~KubectlProxy() override {
@@ -110,7 +110,7 @@ class KubectlProxy final : public KubernetesApi {
                                          ": grant that permission (see docs/KUBERNETES.md)"};
   }
 
-  Result<std::vector<json>> pods(const experiment::PodsPlan& plan) override {
+  Result<std::vector<json>> pods(const PodsPlan& plan) override {
     const Result<PodQuery> wanted = query(plan);
     if (!wanted) return wanted.error();
     const Result<json> list = get(wanted->path);
@@ -185,7 +185,7 @@ class KubectlProxy final : public KubernetesApi {
     return {};
   }
 
-  experiment::KubernetesPlan plan_;
+  KubernetesPlan plan_;
   Spawner spawner_;
   std::string folder_, server_, version_;
   pid_t pid_ = -1;
@@ -227,7 +227,7 @@ Result<json> KubernetesApi::get(const std::string& path) {
   return Error{ErrorKind::Preflight, answer->reason()};
 }
 
-Result<PodQuery> KubernetesApi::query(const experiment::PodsPlan& plan) {
+Result<PodQuery> KubernetesApi::query(const PodsPlan& plan) {
   if (!plan.pod.empty())
     return PodQuery{
         selected_pods_path(plan.name_space, "fieldSelector", "metadata.name=" + plan.pod)};
@@ -245,11 +245,11 @@ Result<PodQuery> KubernetesApi::query(const experiment::PodsPlan& plan) {
                       : unsigned_member(api_field(*workload, "/spec"), "replicas")};
 }
 
-Result<std::unique_ptr<KubernetesApi>> KubernetesApi::open(const experiment::KubernetesPlan& plan) {
+Result<std::unique_ptr<KubernetesApi>> KubernetesApi::open(const KubernetesPlan& plan) {
   auto api = std::make_unique<KubectlProxy>(plan);
   if (const Status connected = api->connect(); !connected)
     return connected.error().with_context("Kubernetes context " + plan.context);
   return std::unique_ptr<KubernetesApi>(std::move(api));
 }
 
-}  // namespace roulette::chaos::targets
+}  // namespace roulette::chaos::targets::kubernetes

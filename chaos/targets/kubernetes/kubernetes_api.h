@@ -11,10 +11,10 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/base/http/curl_client.h"
-#include "chaos/experiment/place_plan.h"
+#include "chaos/targets/kubernetes/pod_plan.h"
 #include "common/base/result.h"
 
-namespace roulette::chaos::targets {
+namespace roulette::chaos::targets::kubernetes {
 
 struct ApiAnswer {
   int status = 0;
@@ -37,8 +37,7 @@ struct PodQuery {
 
 class KubernetesApi {
  public:
-  [[nodiscard]] static Result<std::unique_ptr<KubernetesApi>> open(
-      const experiment::KubernetesPlan& plan);
+  [[nodiscard]] static Result<std::unique_ptr<KubernetesApi>> open(const KubernetesPlan& plan);
   virtual ~KubernetesApi() = default;
 
   // Blocks; any thread. An error only where no response came. `body` is null for none.
@@ -51,17 +50,16 @@ class KubernetesApi {
   // GET; any status but 2xx is an error too. Blocks.
   [[nodiscard]] Result<nlohmann::json> get(const std::string& path);
   // Blocks, to read a `workload`.
-  [[nodiscard]] Result<PodQuery> query(const experiment::PodsPlan& plan);
+  [[nodiscard]] Result<PodQuery> query(const PodsPlan& plan);
   // Refused, with the missing permission, unless the user may. `resource`: "pods", "pods/exec".
   [[nodiscard]] virtual Status may(const std::string& verb, const std::string& resource,
                                    const std::string& name_space) = 0;
   // The pods that a part's plan selects now, except those that are ending. Blocks.
-  [[nodiscard]] virtual Result<std::vector<nlohmann::json>> pods(
-      const experiment::PodsPlan& plan) = 0;
+  [[nodiscard]] virtual Result<std::vector<nlohmann::json>> pods(const PodsPlan& plan) = 0;
   // `kubectl` with the file's context and kubeconfig, for further words.
   [[nodiscard]] virtual std::vector<std::string> kubectl() const = 0;
   [[nodiscard]] virtual std::string server() const = 0;  // its URL
   [[nodiscard]] virtual std::string version() const = 0;
 };
 
-}  // namespace roulette::chaos::targets
+}  // namespace roulette::chaos::targets::kubernetes

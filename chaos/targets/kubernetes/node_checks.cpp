@@ -6,14 +6,14 @@
 #include "chaos/targets/kubernetes/pod_facts.h"
 #include "common/base/strings.h"
 
-namespace roulette::chaos::targets {
+namespace roulette::chaos::targets::kubernetes {
 
 Error node_refusal(const std::string& node, const std::string& why) {
   return Error{ErrorKind::Refused, "lose-node would cut off node " + node + ", " + why};
 }
 
 bool is_disposable(const experiment::SystemPlan& plan, const std::string& node) {
-  return std::ranges::count(plan.kubernetes.value().disposable_nodes, node) > 0;
+  return std::ranges::count(kubernetes_of(plan).disposable_nodes, node) > 0;
 }
 
 Result<nlohmann::json> disposable_node(KubernetesApi& api, const experiment::SystemPlan& plan,
@@ -65,8 +65,8 @@ Status check_node_loss(KubernetesApi& api, const experiment::SystemPlan& plan,
   }
   std::multiset<std::string> lost;
   for (const experiment::PartPlan& part : plan.parts) {
-    if (!part.pods) continue;
-    const auto pods = api.pods(*part.pods);
+    if (pods_of(part) == nullptr) continue;
+    const auto pods = api.pods(*pods_of(part));
     if (!pods) return pods.error().with_context("the pods of part " + part.name);
     for (const nlohmann::json& pod : *pods) {
       if (nodes.contains(pod_facts(pod, "").node)) lost.insert(part.name);
@@ -75,4 +75,4 @@ Status check_node_loss(KubernetesApi& api, const experiment::SystemPlan& plan,
   return check_node_blast_radius(plan, nodes, lost, {});
 }
 
-}  // namespace roulette::chaos::targets
+}  // namespace roulette::chaos::targets::kubernetes

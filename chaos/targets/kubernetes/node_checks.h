@@ -9,7 +9,7 @@
 #include "chaos/experiment/system_plan.h"
 #include "chaos/targets/kubernetes/kubernetes_api.h"
 
-namespace roulette::chaos::targets {
+namespace roulette::chaos::targets::kubernetes {
 
 [[nodiscard]] Error node_refusal(const std::string& node, const std::string& why);
 [[nodiscard]] bool is_disposable(const experiment::SystemPlan& plan, const std::string& node);
@@ -26,4 +26,4 @@ namespace roulette::chaos::targets {
 [[nodiscard]] Status check_node_loss(KubernetesApi& api, const experiment::SystemPlan& plan,
                                      const std::set<std::string>& nodes);
 
-}  // namespace roulette::chaos::targets
+}  // namespace roulette::chaos::targets::kubernetes

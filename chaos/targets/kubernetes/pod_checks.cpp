@@ -8,7 +8,7 @@
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
 
-namespace roulette::chaos::targets {
+namespace roulette::chaos::targets::kubernetes {
 namespace {
 
 using nlohmann::json;
@@ -30,7 +30,7 @@ bool probes_its_start(const PodFacts& pod) {
 }
 
 Status check_one_pod(const experiment::PartPlan& part, const PodFacts& pod) {
-  const experiment::PodsPlan& plan = part.pods.value();
+  const PodsPlan& plan = *pods_of(part);
   const std::string it = "pod " + pod.name;
   if (pod.spec.is_null() || (plan.container.empty() && pod.containers.size() > 1))
     return pods_refused(it + " has the containers " + joined(pod.containers, ", ") +
@@ -74,7 +74,7 @@ void warn_of_probes(const experiment::PartPlan& part, const json& container,
 
 void warn_of_budgets(KubernetesApi& api, const experiment::PartPlan& part,
                      const std::vector<PodFacts>& pods, std::vector<std::string>& out) {
-  const std::string& name_space = part.pods.value().name_space;
+  const std::string& name_space = pods_of(part)->name_space;
   const Result<json> budgets =
       api.get("/apis/policy/v1/namespaces/" + name_space + "/poddisruptionbudgets");
   if (!budgets)
@@ -99,11 +99,11 @@ void warn_of_budgets(KubernetesApi& api, const experiment::PartPlan& part,
 
 Status check_pod_access(KubernetesApi& api, const experiment::SystemPlan& system,
                         const experiment::PartPlan& part) {
-  if (gets_signals(part) && system.kubernetes.value().agent_image.empty())
+  if (gets_signals(part) && kubernetes_of(system).agent_image.empty())
     return pods_refused(
         "a signal to a pod needs an agent on its node: add `agent: {image: IMAGE, namespace: "
         "NAME}` under `kubernetes`, or write `do: evict-pod` for a graceful stop");
-  const experiment::PodsPlan& plan = part.pods.value();
+  const PodsPlan& plan = *pods_of(part);
   std::vector<std::pair<std::string, std::string>> needed{{"list", "pods"}, {"watch", "pods"}};
   if (!plan.workload.empty())
     needed.emplace_back("get", plan.workload.substr(0, plan.workload.find('/')) + "s.apps");
@@ -119,8 +119,8 @@ Status check_pod_access(KubernetesApi& api, const experiment::SystemPlan& system
 Status check_pods(const experiment::SystemPlan& system, const experiment::PartPlan& part,
                   const std::vector<PodFacts>& pods) {
   const std::string matches = "it matches " + counted(pods.size(), "pod");
-  if (pods.size() > part.pods.value().at_most)
-    return pods_refused(matches + ", and `at_most` is " + std::to_string(part.pods->at_most) +
+  if (pods.size() > pods_of(part)->at_most)
+    return pods_refused(matches + ", and `at_most` is " + std::to_string(pods_of(part)->at_most) +
                         ": select fewer, or raise `at_most`");
   std::set<std::string> owners;
   for (const PodFacts& pod : pods) owners.insert(pod.owner.empty() ? "no controller" : pod.owner);
@@ -133,7 +133,7 @@ Status check_pods(const experiment::SystemPlan& system, const experiment::PartPl
     if (Status safe = check_one_pod(part, pod); !safe) return safe;
   }
   // The part's own `ready` probe and the workload would be served by a pod that has survived.
-  if (part.returns_within_ms && loses_containers(part) && pods.size() > part.pods->victims &&
+  if (part.returns_within_ms && loses_containers(part) && pods.size() > pods_of(part)->victims &&
       !std::ranges::all_of(pods, probes_its_start))
     return pods_refused(matches +
                         " without a readiness probe, so one that restarts and never serves would "
@@ -144,14 +144,15 @@ Status check_pods(const experiment::SystemPlan& system, const experiment::PartPl
 Status check_pods_are_unshared(KubernetesApi& api, const experiment::SystemPlan& system,
                                const experiment::PartPlan& part,
                                const std::vector<PodFacts>& pods) {
-  const experiment::PodsPlan& own = part.pods.value();
+  const PodsPlan& own = *pods_of(part);
   for (const experiment::PartPlan& other : system.parts) {
-    if (other.name == part.name || !other.pods || other.pods->name_space != own.name_space)
+    if (other.name == part.name || pods_of(other) == nullptr ||
+        pods_of(other)->name_space != own.name_space)
       continue;
-    const bool same_container = own.container.empty() || other.pods->container.empty() ||
-                                own.container == other.pods->container;
+    const bool same_container = own.container.empty() || pods_of(other)->container.empty() ||
+                                own.container == pods_of(other)->container;
     if (!same_container && !loses_pods(part) && !part.needs.network) continue;
-    const Result<std::vector<json>> theirs = api.pods(*other.pods);
+    const Result<std::vector<json>> theirs = api.pods(*pods_of(other));
     if (!theirs) return theirs.error().with_context("the pods of part " + other.name);
     for (const json& pod : *theirs) {
       if (!includes_pod(pods, pod)) continue;
@@ -182,7 +183,7 @@ std::vector<std::string> pod_warnings(KubernetesApi& api, const experiment::Part
     out.push_back("its grace period of " + std::to_string(pods.front().grace_s) +
                   " s counts towards `returns_within_ms`, so a container that ignores SIGTERM "
                   "misses that objective");
-  if (pods.size() > part.pods.value().victims &&
+  if (pods.size() > pods_of(part)->victims &&
       (loses_pods(part) || gets_signals(part) || part.needs.network))
     out.emplace_back(
         "a timed fault may hit a pod that is idle or on standby: write one such fault for each "
@@ -193,4 +194,4 @@ std::vector<std::string> pod_warnings(KubernetesApi& api, const experiment::Part
   return out;
 }
 
-}  // namespace roulette::chaos::targets
+}  // namespace roulette::chaos::targets::kubernetes

@@ -1,7 +1,7 @@
 // What is refused about the pods of a part, and what the user is warned of.
 //
 // Invariant: nothing here changes the cluster. What the file alone shows is refused earlier, in
-// chaos/experiment/pod_plan.cpp.
+// pod_plan.cpp.
 #pragma once
 
 #include <string>
@@ -11,7 +11,7 @@
 #include "chaos/targets/kubernetes/kubernetes_api.h"
 #include "chaos/targets/kubernetes/pod_facts.h"
 
-namespace roulette::chaos::targets {
+namespace roulette::chaos::targets::kubernetes {
 
 [[nodiscard]] inline bool gets_signals(const experiment::PartPlan& part) {
   return part.signals.kill || part.signals.term || part.signals.pause;
@@ -34,4 +34,4 @@ namespace roulette::chaos::targets {
                                                     const experiment::PartPlan& part,
                                                     const std::vector<PodFacts>& pods);
 
-}  // namespace roulette::chaos::targets
+}  // namespace roulette::chaos::targets::kubernetes

@@ -5,7 +5,7 @@
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
 
-namespace roulette::chaos::targets {
+namespace roulette::chaos::targets::kubernetes {
 namespace {
 
 using nlohmann::json;
@@ -106,4 +106,4 @@ PodFacts pod_facts(const json& pod, const std::string& container) {
   return out;
 }
 
-}  // namespace roulette::chaos::targets
+}  // namespace roulette::chaos::targets::kubernetes

@@ -11,7 +11,7 @@
 
 #include <nlohmann/json.hpp>
 
-namespace roulette::chaos::targets {
+namespace roulette::chaos::targets::kubernetes {
 
 // Null where `object` has nothing at this JSON pointer.
 [[nodiscard]] const nlohmann::json& api_field(const nlohmann::json& object, const char* pointer);
@@ -44,4 +44,4 @@ struct PodFacts {
 // `container`: its name; empty for the first one. It may be a sidecar among the init containers.
 [[nodiscard]] PodFacts pod_facts(const nlohmann::json& pod, const std::string& container);
 
-}  // namespace roulette::chaos::targets
+}  // namespace roulette::chaos::targets::kubernetes

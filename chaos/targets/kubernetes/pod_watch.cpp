@@ -6,7 +6,7 @@
 #include "chaos/base/http/filled_request.h"
 #include "common/base/json_text.h"
 
-namespace roulette::chaos::targets {
+namespace roulette::chaos::targets::kubernetes {
 namespace {
 
 using nlohmann::json;
@@ -120,4 +120,4 @@ void PodWatch::take_pod(const json& pod, bool deleted) {
     pods_.erase(facts.name);
 }
 
-}  // namespace roulette::chaos::targets
+}  // namespace roulette::chaos::targets::kubernetes

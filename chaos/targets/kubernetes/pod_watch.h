@@ -16,7 +16,7 @@
 #include "chaos/targets/kubernetes/pod_facts.h"
 #include "common/runtime/event_loop.h"
 
-namespace roulette::chaos::targets {
+namespace roulette::chaos::targets::kubernetes {
 
 class PodWatch {
  public:
@@ -61,4 +61,4 @@ class PodWatch {
   CurlClient client_;
 };
 
-}  // namespace roulette::chaos::targets
+}  // namespace roulette::chaos::targets::kubernetes

@@ -1,2 +1,5 @@
 # Parts that are processes of this machine.
-chaos_module(command_keeper.cpp local_keeper.cpp pid_file_keeper.cpp unit_keeper.cpp)
+chaos_embed(kCommandSchema command.schema.json)
+chaos_embed(kPidFileSchema pid_file.schema.json)
+chaos_embed(kSystemdSchema systemd.schema.json)
+chaos_module(command.cpp pid_file.cpp systemd.cpp)

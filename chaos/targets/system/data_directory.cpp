@@ -59,10 +59,10 @@ std::vector<std::pair<std::string, std::string>> protected_paths(
       {run_dir, "the run folder"},
       {"/proc/self/exe", "this tool"}};
   for (const experiment::PartPlan& any : system.parts) {
-    if (any.command.empty()) continue;
-    if (const Result<std::string> program = find_program(any.command.front()))
+    if (!any.is_started_by_run()) continue;
+    if (const Result<std::string> program = find_program(any.target.program))
       out.emplace_back(*program, "the program of " + any.name);
-    for (const std::string& word : any.command) {
+    for (const std::string& word : any.target.start_words) {
       if (std::ranges::count(kScriptEndings, fs::path(word).extension().string()) > 0)
         out.emplace_back(word, "a script of " + any.name);
     }
@@ -155,7 +155,7 @@ std::string user_defect(const fs::path& dir) {
 
 std::string directory_defect(const experiment::SystemPlan& system, const experiment::PartPlan& part,
                              const std::string& run_dir, const std::function<void()>& meanwhile) {
-  if (!part.data.disposable || part.command.empty()) return "it is not marked as disposable";
+  if (!part.data.disposable || !part.is_started_by_run()) return "it is not marked as disposable";
   const fs::path dir = resolved_path(part.data.dir);
   if (std::string why = place_defect(dir, system, part, run_dir); !why.empty()) return why;
   fs::path written = fs::path(part.data.dir).lexically_normal();

@@ -15,8 +15,9 @@
 
 #include "chaos/base/process/own_files.h"
 #include "chaos/base/text/quoted_output.h"
-#include "chaos/targets/system/keeper.h"
-#include "chaos/targets/system/kill_hazard.h"
+#include "chaos/targets/system/part_control.h"
+#include "chaos/targets/system/process/kill_hazard.h"
+#include "chaos/targets/system/process/restarter.h"
 #include "common/base/json_text.h"
 
 namespace roulette::chaos::targets {
@@ -50,14 +51,26 @@ bool writer_may_live(const fs::path& note) {
   return pid > 0 && ::kill(pid, 0) == 0;
 }
 
-bool is_back(const json& note) {
+// Every note has these keys, because released versions read them all.
+json blank_note() {
+  return {{"pid_file", ""},
+          {"executable", ""},
+          {"systemd", ""},
+          {"container", ""},
+          {"engine", kDefaultEngine}};
+}
+
+// Nothing if this program does not have the part's kind.
+std::optional<bool> is_back(const json& note) {
+  json keys = json::object();
+  for (const auto& [key, value] : note.items()) {
+    if (value.is_string() && value != "" && key != "part" && key != "start") keys[key] = value;
+  }
+  std::optional<experiment::PartTarget> target = experiment::read_target(keys, {});
+  if (!target) return std::nullopt;
   experiment::PartPlan part;
-  part.unit = note.at("systemd").get<std::string>();
-  part.container = note.at("container").get<std::string>();
-  part.engine = note.at("engine").get<std::string>();
-  part.pid_file = note.at("pid_file").get<std::string>();
-  part.executable = note.at("executable").get<std::string>();
-  return keeper_of(part, "")->find().ok();
+  part.target = std::move(*target);
+  return control_of({part, ""})->find().ok();
 }
 
 // Empty: nothing is left of it.
@@ -74,34 +87,37 @@ std::string told(const json& note) {
     }
     return pids.empty() ? "" : part + " was started by a run and still runs; stop it: kill" + pids;
   }
-  if (alive || is_back(note)) return "";
-  return part +
-         " was killed by a run and is still down; start it: " + note.at("start").get<std::string>();
+  if (alive) return "";
+  const std::optional<bool> back = is_back(note);
+  if (back.value_or(false)) return "";
+  return part + " was killed by a run and " +
+         (back ? "is still down; start it: "
+               : "is of a kind that this program cannot look for; if it is down, start it: ") +
+         note.at("start").get<std::string>();
 }
 
 }  // namespace
 
 Status note_part(const experiment::PartPlan& part, const ProcessFacts& process,
                  const std::string& start, Lineage lineage) {
-  if (!part.host.empty()) return {};  // an agent restores its parts, and leaves no file behind
+  if (part.in_agent) return {};  // an agent restores its parts, and leaves no file behind
   const Result<fs::path> path = note_of(part);
   if (!path) return path.error();
   const Result<ProcessFacts> self = own_facts();
   if (!self) return self.error();
-  const json note{{"tool", {{"pid", self->pid}, {"start_ticks", self->start_ticks}}},
-                  {"part", part.name},
-                  {"started", !part.command.empty()},
-                  {"pid", process.pid},
-                  {"start_ticks", process.start_ticks},
-                  {"pid_file", part.pid_file.empty() ? "" : fs::absolute(part.pid_file).string()},
-                  {"executable", part.executable},
-                  {"systemd", part.unit},
-                  {"container", part.container},
-                  {"engine", part.engine},
-                  {"lineage", static_cast<std::uint64_t>(lineage)},
-                  {"start", !start.empty()       ? start
-                            : part.start.empty() ? "as you do"
-                                                 : quoted_command(part.start)}};
+  const experiment::PartTarget& target = part.target;
+  const bool has_start = !target.started_by_run && !target.start_words.empty();
+  json note = blank_note();
+  for (const auto& [key, value] : target.finding_keys) note[key] = value;
+  note.update({{"tool", {{"pid", self->pid}, {"start_ticks", self->start_ticks}}},
+               {"part", part.name},
+               {"started", target.started_by_run},
+               {"pid", process.pid},
+               {"start_ticks", process.start_ticks},
+               {"lineage", static_cast<std::uint64_t>(lineage)},
+               {"start", !start.empty() ? start
+                         : has_start    ? quoted_command(target.start_words)
+                                        : "as you do"}});
   const std::string fresh = path->string() + ".new";
   {
     std::ofstream out(fresh, std::ios::trunc);
@@ -113,7 +129,7 @@ Status note_part(const experiment::PartPlan& part, const ProcessFacts& process,
 }
 
 void forget_part(const experiment::PartPlan& part) {
-  if (!part.host.empty()) return;
+  if (part.in_agent) return;
   if (const Result<fs::path> path = note_of(part)) ::unlink(path->c_str());
 }
 

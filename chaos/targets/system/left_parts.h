@@ -17,7 +17,7 @@
 namespace roulette::chaos::targets {
 
 // In place of an earlier note of that part by this run. `start`: the command that starts it by
-// hand, where its keeper knows one.
+// hand, where its control knows one.
 [[nodiscard]] Status note_part(const experiment::PartPlan& part, const ProcessFacts& process,
                                const std::string& start = "", Lineage lineage = Lineage::None);
 void forget_part(const experiment::PartPlan& part);

@@ -27,8 +27,9 @@ bool restart_unobserved(Part& part) {
 
 }  // namespace
 
-Part::Part(runtime::EventLoop& loop, experiment::PartPlan plan, std::unique_ptr<Keeper> keeper)
-    : loop_(loop), plan_(std::move(plan)), keeper_(std::move(keeper)), timer_(loop, [this] {
+Part::Part(runtime::EventLoop& loop, experiment::PartPlan plan,
+           std::unique_ptr<PartControl> control)
+    : loop_(loop), plan_(std::move(plan)), control_(std::move(control)), timer_(loop, [this] {
         const std::function<void()> look = look_;  // it may set another one
         look();
       }) {}
@@ -37,27 +38,64 @@ Status Part::named(const Status& status) const {
   return status ? status : status.error().with_context("part " + plan_.name);
 }
 
+CallWatch* Part::call_watch() const {
+  auto* intercepted = control_->as<Interceptable>();
+  return intercepted == nullptr ? nullptr : intercepted->call_watch();
+}
+
+std::vector<std::string> Part::warnings() const {
+  auto* checks = control_->as<Checkable>();
+  return checks == nullptr ? std::vector<std::string>{} : checks->warnings();
+}
+
+std::vector<Location> Part::locations() const {
+  auto* located = control_->as<Located>();
+  return located == nullptr ? std::vector<Location>{} : located->locations();
+}
+
+bool Part::is_steady() const {
+  auto* reporter = control_->as<ReportsReadiness>();
+  return reporter == nullptr || reporter->is_steady();
+}
+
+bool Part::has_exited() const {
+  const auto* launcher = control_->as<Launchable>();
+  return launcher != nullptr && launcher->has_exited();
+}
+
+Status Part::launch() {
+  auto* launcher = control_->as<Launchable>();
+  return launcher == nullptr ? Status{} : launcher->launch();
+}
+
+Status Part::own_readiness(const Incarnation& now) const {
+  auto* reporter = control_->as<ReportsReadiness>();
+  return reporter == nullptr ? Status{} : reporter->ready(now);
+}
+
 Result<Incarnation> Part::find() const {
-  Result<Incarnation> now = keeper_->find();
+  Result<Incarnation> now = control_->find();
   if (!now) return named(now.error()).error();
   return now;
 }
 
 std::optional<ProcessFacts> Part::local_process() const {
-  const Result<Incarnation> now = keeper_->find();
+  const Result<Incarnation> now = control_->find();
   return now ? now->process : std::nullopt;
 }
 
 Result<std::string> Part::description() const {
   const Result<Incarnation> now = find();
   if (!now) return now.error();
-  const std::string terms = keeper_->terms();
+  const std::string terms = restart_ == nullptr ? "" : restart_->terms();
   return now->description + (terms.empty() ? "" : "; " + terms);
 }
 
 Status Part::check_start(bool may_execute) {
-  if (const Status startable = keeper_->check_start(); !startable) return named(startable);
-  checked_ = keeper_->runs_probes();
+  if (const auto* checks = control_->as<Checkable>()) {
+    if (const Status startable = checks->check_start(); !startable) return named(startable);
+  }
+  checked_ = plan_.target.runs_probes;
   if (checked_) return {};
   const std::vector<std::string>& probe = plan_.probe.command;
   for (const std::vector<std::string>& command : {probe, plan_.version.probe.command}) {
@@ -87,24 +125,26 @@ Status Part::check_place_is_free() {
 }
 
 Status Part::ensure_started() {
-  if (!belongs_to_run() || keeper_->find()) return {};
+  if (!belongs_to_run() || control_->find()) return {};
   if (Status startable = checked_ ? Status{} : check_start(true); !startable) return startable;
-  return keeper_->launch();
+  return launch();
 }
 
 bool Part::is_ready(const Incarnation& now) {
-  return keeper_->ready(now) && (keeper_->runs_probes() || readiness_.passes(now.id, loop_.now()));
+  return own_readiness(now) && (plan_.target.runs_probes || readiness_.passes(now.id, loop_.now()));
 }
 
 bool Part::serves() {
-  const Result<Incarnation> now = keeper_->find();
+  const Result<Incarnation> now = control_->find();
   return now && is_ready(*now);
 }
 
 std::string Part::why_not_serving(const Result<Incarnation>& now) const {
-  if (const Status ready = now ? keeper_->ready(*now) : Status{}; !ready)
-    return ready.error().message + keeper_->launch_report();
-  return (now ? readiness_.failure() : now.error().message) + keeper_->launch_report();
+  const auto* launcher = control_->as<Launchable>();
+  const std::string report = launcher == nullptr ? "" : launcher->launch_report();
+  if (const Status ready = now ? own_readiness(*now) : Status{}; !ready)
+    return ready.error().message + report;
+  return (now ? readiness_.failure() : now.error().message) + report;
 }
 
 Duration Part::probe_time() const {
@@ -118,51 +158,62 @@ void Part::again(Duration after, std::function<void()> look) {
 }
 
 Status Part::strike(int signal, const Done& gone) {
-  return follow_death(keeper_->signal(signal), gone);
+  return follow_death(control_->signal(signal), gone);
 }
 
 Status Part::remove(PodRemoval how, const Done& gone) {
-  return follow_death(keeper_->remove(how), gone);
+  auto* removable = control_->as<Removable>();
+  if (removable == nullptr) return named(Error{ErrorKind::Refused, "it has no pods"});
+  return follow_death(removable->remove(how), gone);
 }
 
 Status Part::follow_death(const Result<Incarnation>& signalled, const Done& gone) {
   if (!signalled) return named(signalled.error());
   signalled_ = *signalled;
   returning_ = false;
-  const Instant limit = loop_.now() + keeper_->death_limit();
+  const Instant limit = loop_.now() + control_->death_limit();
   again({}, [this, limit, gone] { await_death(limit, gone); });
   return {};
 }
 
 void Part::await_death(Instant limit, const Done& gone) {
-  const std::string survivors = keeper_->survivors();
+  const std::string survivors = control_->survivors();
   if (survivors.empty()) return gone({});
   if (loop_.now() >= limit)
     return gone(
         Error{ErrorKind::Internal, plan_.name + " was killed and has not ended within " +
-                                       std::to_string(keeper_->death_limit().us / 1'000'000) +
+                                       std::to_string(control_->death_limit().us / 1'000'000) +
                                        " s: " + survivors});
   again(kLook, [this, limit, gone] { await_death(limit, gone); });
 }
 
 Status Part::pause(const Done& paused) {
-  if (const Status sent = keeper_->pause(); !sent) return named(sent);
-  again({}, [this, limit = loop_.now() + kPauseLimit, paused] { await_pause(limit, paused); });
+  auto* pausable = control_->as<Pausable>();
+  if (pausable == nullptr) return named(Error{ErrorKind::Refused, "it cannot be paused"});
+  if (const Status sent = pausable->pause(); !sent) return named(sent);
+  again({}, [this, pausable, limit = loop_.now() + kPauseLimit, paused] {
+    await_pause(*pausable, limit, paused);
+  });
   return {};
 }
 
-void Part::await_pause(Instant limit, const Done& paused) {
-  if (keeper_->is_paused()) return paused({});
+void Part::await_pause(const Pausable& pausable, Instant limit, const Done& paused) {
+  if (pausable.is_paused()) return paused({});
   if (loop_.now() >= limit)
     return paused(Error{ErrorKind::Internal, plan_.name + " was sent SIGSTOP and has not stopped"});
-  again(kLook, [this, limit, paused] { await_pause(limit, paused); });
+  again(kLook, [this, &pausable, limit, paused] { await_pause(pausable, limit, paused); });
+}
+
+Status Part::go_on() {
+  auto* pausable = control_->as<Pausable>();
+  return pausable == nullptr ? Status{} : pausable->resume();
 }
 
 Status Part::bring_back(Duration limit, const Back& back, bool force) {
   // A part that is waited for already is not started a second time.
-  if (Status started = returning_ ? Status{} : keeper_->launch(); !started) return started;
+  if (Status started = returning_ ? Status{} : launch(); !started) return started;
   returning_ = true;
-  keeper_->expect_return(force);
+  if (restart_ != nullptr) restart_->expect_return(force);
   again({}, [this, until = loop_.now() + limit, back] { await_return(until, back); });
   return {};
 }
@@ -172,29 +223,32 @@ void Part::await_return(Instant limit, const Back& back) {
     returning_ = false;
     back(std::move(outcome));
   };
-  const Result<Incarnation> now = keeper_->find();
+  const Result<Incarnation> now = control_->find();
   const bool restarted =
       now && now->id != signalled_.id && (!now->start || now->start != signalled_.start);
   if (restarted && is_ready(*now)) {
-    keeper_->returned();
+    if (restart_ != nullptr) restart_->returned();
     return report(now);
   }
-  if (const Status coming = keeper_->follow_return(now.ok(), loop_.now()); !coming)
-    return report(coming.error());
-  if (loop_.now() >= limit || (!now && keeper_->has_exited())) {
+  if (restart_ != nullptr) {
+    if (const Status coming = restart_->follow_return(now.ok(), loop_.now()); !coming)
+      return report(coming.error());
+  }
+  if (loop_.now() >= limit || (!now && has_exited())) {
     const std::string why = now && !restarted ? "it was not started again" : why_not_serving(now);
-    const std::string command = keeper_->start_by_hand();
+    const std::string command = restart_ == nullptr ? "" : restart_->start_by_hand();
     return report(Error{ErrorKind::Preflight, plan_.name + " has not come back: " + why +
                                                   "; start it by hand" +
                                                   (command.empty() ? "" : ": " + command)});
   }
-  again(now ? kLookForReady : keeper_->find_interval(),
-        [this, limit, back] { await_return(limit, back); });
+  const Duration interval = restart_ == nullptr ? kUsualFindInterval : restart_->find_interval();
+  again(now ? kLookForReady : interval, [this, limit, back] { await_return(limit, back); });
 }
 
 Status Part::end(Duration limit) {
   timer_.cancel();
-  return keeper_->end(loop_, limit);
+  auto* stoppable = control_->as<Stoppable>();
+  return stoppable == nullptr ? Status{} : stoppable->end(loop_, limit);
 }
 
 Status start_all(runtime::EventLoop& loop, const std::vector<Part*>& parts, Duration limit,
@@ -213,9 +267,8 @@ Status start_all(runtime::EventLoop& loop, const std::vector<Part*>& parts, Dura
     for (Part* part : parts) {
       const bool started = part->belongs_to_run();
       if (!started && serving.contains(part)) continue;
-      const Result<Incarnation> now = part->keeper_->find();
-      if (!now && part->keeper_->has_exited() && !restart_unobserved(*part))
-        return part->named(now.error());
+      const Result<Incarnation> now = part->control_->find();
+      if (!now && part->has_exited() && !restart_unobserved(*part)) return part->named(now.error());
       if (now && !serving.contains(part) && part->is_ready(*now)) serving.insert(part);
       const bool serves = now && serving.contains(part);
       if (!serves && loop.now() - began >= limit)

@@ -1,7 +1,7 @@
-// One part of a system under test, of whatever kind (keeper.h): found, signalled, and watched until
-// it serves again.
+// One part of a system under test, of whatever kind (part_control.h): found, signalled, and watched
+// until it serves again.
 //
-// Invariant: `gone` reports success only with the keeper's proof of the end, `back` only when
+// Invariant: `gone` reports success only with the control's proof of the end, `back` only when
 // another incarnation runs and passes its readiness probes, if it has any.
 #pragma once
 
@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/targets/system/keeper.h"
+#include "chaos/targets/system/capabilities.h"
 #include "chaos/targets/system/readiness.h"
 
 namespace roulette::chaos::targets {
@@ -19,16 +19,21 @@ class Part {
  public:
   using Done = std::function<void(Status)>;
   using Back = std::function<void(Result<Incarnation>)>;
-  Part(runtime::EventLoop& loop, experiment::PartPlan plan, std::unique_ptr<Keeper> keeper);
-  // With the keeper that the plan names. `log` takes the output of what is started.
+  Part(runtime::EventLoop& loop, experiment::PartPlan plan, std::unique_ptr<PartControl> control);
+  // With the control that the plan names. `log` takes the output of what is started.
   Part(runtime::EventLoop& loop, const experiment::PartPlan& plan, const std::string& log,
        Places* places = nullptr)
-      : Part(loop, plan, keeper_of(plan, log, places)) {}
+      : Part(loop, plan, control_of({plan, log, places})) {}
 
   [[nodiscard]] const experiment::PartPlan& plan() const { return plan_; }
-  [[nodiscard]] bool belongs_to_run() const { return keeper_->belongs_to_run(); }
-  [[nodiscard]] CallWatch* call_watch() const { return keeper_->call_watch(); }
-  [[nodiscard]] Keeper& keeper() const { return *keeper_; }
+  [[nodiscard]] bool belongs_to_run() const { return plan_.is_started_by_run(); }
+  [[nodiscard]] PartControl& control() const { return *control_; }
+  // The next five ask a capability, and have a neutral result for a control without it.
+  [[nodiscard]] CallWatch* call_watch() const;
+  [[nodiscard]] std::vector<std::string> warnings() const;
+  [[nodiscard]] std::vector<Location> locations() const;
+  [[nodiscard]] bool is_steady() const;
+  [[nodiscard]] bool has_exited() const;
   // What a signal would reach now.
   [[nodiscard]] Result<Incarnation> find() const;
   // Nothing where it does not run, or not on this machine.
@@ -41,7 +46,7 @@ class Part {
   [[nodiscard]] Status check_start(bool may_execute);
   // Refused, with the remedy, where one of the plan's signals would do harm. The part must run.
   // strike() and pause() check again.
-  [[nodiscard]] Status check_signals() const { return named(keeper_->check_signals()); }
+  [[nodiscard]] Status check_signals() const { return named(control_->check_signals()); }
   // Starts a part that belongs to the run and does not run; nothing to do for others.
   [[nodiscard]] Status ensure_started();
   // It runs, and a readiness probe has just passed. Never waits for a probe: ask repeatedly, for up
@@ -57,7 +62,7 @@ class Part {
   // `paused` is called once, from the loop, when none of it runs.
   [[nodiscard]] Status pause(const Done& paused);
   // After a pause. Refused where it has not outlived it.
-  [[nodiscard]] Status go_on() { return keeper_->resume(); }
+  [[nodiscard]] Status go_on();
   // From here on it should come back; `back` is called once, from the loop: with who it is now;
   // Refused, with what to write instead, where its restart policy leaves it down; or after `limit`
   // with what to do by hand. `force`: the run starts it, whoever else ought to.
@@ -70,17 +75,20 @@ class Part {
                           const std::function<bool()>& cancelled);
   [[nodiscard]] Status named(const Status& status) const;
   [[nodiscard]] Status check_place_is_free();
+  [[nodiscard]] Status launch();
+  [[nodiscard]] Status own_readiness(const Incarnation& now) const;
   [[nodiscard]] bool is_ready(const Incarnation& now);
   [[nodiscard]] std::string why_not_serving(const Result<Incarnation>& now) const;
   void again(Duration after, std::function<void()> look);
   [[nodiscard]] Status follow_death(const Result<Incarnation>& signalled, const Done& gone);
   void await_death(Instant limit, const Done& gone);
-  void await_pause(Instant limit, const Done& paused);
+  void await_pause(const Pausable& pausable, Instant limit, const Done& paused);
   void await_return(Instant limit, const Back& back);
 
   runtime::EventLoop& loop_;
   experiment::PartPlan plan_;
-  std::unique_ptr<Keeper> keeper_;
+  std::unique_ptr<PartControl> control_;
+  Restartable* restart_ = control_->as<Restartable>();  // may be null
   Readiness readiness_{plan_};
   std::function<void()> look_;
   runtime::Timer timer_;

@@ -1,7 +1,6 @@
 // See part_software.h.
 #include "chaos/targets/system/part_software.h"
 
-#include <memory>
 #include <utility>
 
 #include <nlohmann/json.hpp>
@@ -62,20 +61,12 @@ Software version_of(const experiment::VersionPlan& plan) {
   return {{"version", "a probe", "", safe_message(version.error().message)}};
 }
 
-Software software_in(const Result<json>& reply) {
-  if (!reply) return {{"executable", "", "", reply.error().message}};
-  try {
-    return reply->get<Software>();
-  } catch (const json::exception&) {
-    return {{"executable", "", "", "the agent sent a malformed reply"}};
-  }
-}
-
 }  // namespace
 
 PendingSoftware software_of(const Part& part) {
-  PendingSoftware out = part.keeper().software();
-  if (!part.keeper().runs_probes())
+  auto* identifiable = part.control().as<Identifiable>();
+  PendingSoftware out = identifiable == nullptr ? PendingSoftware{} : identifiable->software();
+  if (!part.plan().target.runs_probes)
     out.push_back(std::async(std::launch::async, version_of, part.plan().version));
   return out;
 }
@@ -84,13 +75,6 @@ std::future<Software> known_software(Software items) {
   std::promise<Software> promise;
   promise.set_value(std::move(items));
   return promise.get_future();
-}
-
-std::future<Software> remote_software(agent::Link& link, const std::string& part) {
-  const auto promise = std::make_shared<std::promise<Software>>();
-  link.call("keeper", "software", {{"part", part}},
-            [promise](const Result<json>& reply) { promise->set_value(software_in(reply)); });
-  return promise->get_future();
 }
 
 }  // namespace roulette::chaos::targets

@@ -10,12 +10,10 @@
 
 namespace roulette::chaos::targets {
 
-// What its keeper finds, and its version.
+// What its control finds, and its version.
 [[nodiscard]] PendingSoftware software_of(const Part& part);
 
-// ---- for keepers ----
+// ---- for controls ----
 [[nodiscard]] std::future<Software> known_software(Software items);
-// Asks the agent of the part's host. The answer arrives on the link's loop.
-[[nodiscard]] std::future<Software> remote_software(agent::Link& link, const std::string& part);
 
 }  // namespace roulette::chaos::targets

@@ -53,7 +53,7 @@ Status PartVictims::start(const Say& say, const std::function<bool()>& cancelled
     const Result<std::string> found = member.part.description();
     if (!found) return found.error();
     say("part " + name + ": " + *found);
-    for (const std::string& warning : member.part.keeper().warnings()) say("warning: " + warning);
+    for (const std::string& warning : member.part.warnings()) say("warning: " + warning);
     if (Status kept = member.part.plan().needs.rollback ? member.disk->keep_copy() : Status{};
         !kept)
       return kept;
@@ -92,7 +92,7 @@ std::optional<pid_t> PartVictims::pid(const Victim& victim) const {
 
 bool PartVictims::serving(const Victim& victim) const {
   const Member& member = members_.at(victim.name);
-  return member.up && member.part.keeper().is_steady();
+  return member.up && member.part.is_steady();
 }
 
 Result<Victim> PartVictims::leader() {
@@ -101,7 +101,7 @@ Result<Victim> PartVictims::leader() {
   taps_.renew();
   if (!part) return part.error();
   const Part& named = members_.at(*part).part;
-  if (named.plan().pods && named.keeper().locations().size() > named.plan().pods->victims)
+  if (named.locations().size() > named.plan().target.victims)
     return Error{ErrorKind::Refused, "the leader is one of several pods of " + *part +
                                          ": make each of them a part, with `pod: NAME`"};
   return victim_named(*part);
@@ -121,7 +121,8 @@ int PartVictims::remove_pod(const Victim& victim, PodRemoval how) {
 
 std::string PartVictims::removal_obstacle(const Victim& victim, PodRemoval how) {
   taps_.renew();
-  return members_.at(victim.name).part.keeper().removal_obstacle(how);
+  auto* removable = members_.at(victim.name).part.control().as<Removable>();
+  return removable == nullptr ? "" : removable->removal_obstacle(how);
 }
 
 int PartVictims::end_part(const std::string& name, bool killed,
@@ -178,7 +179,7 @@ void PartVictims::leave_down(const Victim& victim) {
   members_.at(victim.name).left_down = true;
 }
 
-// Something must resume the process if the run dies: a tap, unless its keeper sees to that.
+// Something must resume the process if the run dies: a tap, unless its control sees to that.
 int PartVictims::pause(const std::string& name) {
   if (!system_.faults_allowed) return -EAGAIN;
   system_.observer->before_fault();
@@ -253,7 +254,7 @@ void PartVictims::on_gone(const std::string& name, const Status& gone) {
     End end;
     if (std::exchange(member.without_power, false)) end.lost = member.disk->lose_power();
     end.at = system_.loop.now();
-    end.proof = member.part.keeper().proof();
+    end.proof = member.part.control().proof();
     system_.ends->ended(victim_named(name), end);
   };
   if (member.without_power) return member.disk->ended(report);
@@ -292,7 +293,8 @@ void PartVictims::on_back(const std::string& name, const Status& back) {
     return system_.ends->serves(victim_named(name));
   }
   if (back.error().kind != ErrorKind::Refused || member.started) return system_.check(back);
-  // Its keeper has failed. The run starts it, so that the remaining faults still test something.
+  // Its supervisor has failed. The run starts it, so that the remaining faults still test
+  // something.
   system_.ends->stays_away(victim_named(name), back.error().message);
   system_.check(wait_for(name, true));
 }
@@ -321,14 +323,13 @@ void PartVictims::check_all_serve() {
   for (auto& [name, member] : members_) {
     if (member.left_down) continue;
     const Instant until = loop.now() + kLastProbeLimit + member.part.probe_time();
-    while (member.up && !member.part.serves() && !member.part.keeper().has_exited() &&
-           loop.now() < until)
+    while (member.up && !member.part.serves() && !member.part.has_exited() && loop.now() < until)
       static_cast<void>(loop.run_until([] { return false; }, kLastProbeInterval));
     if (!member.up || !member.part.serves())
       system_.trouble("part " + name + " is down: " +
-                      (member.part.plan().command.empty()
-                           ? "start it again"
-                           : "run again with --keep, and read work/" + name + ".log"));
+                      (member.part.belongs_to_run()
+                           ? "run again with --keep, and read work/" + name + ".log"
+                           : "start it again"));
   }
 }
 

@@ -69,7 +69,7 @@ class PartVictims final : public Victims {
     pid_t paused = 0;                    // or about to be; kRemotePid for a remote part
     bool struck = false;                 // and not back since
     bool awaited = false;                // on_back() will be called
-    bool started = false;                // by the run, in place of its keeper
+    bool started = false;                // by the run, in place of its supervisor
     bool left_down = false;              // by `recover: {how: none}`
     bool without_power = false;          // until its end is reported
     std::unique_ptr<PartDisk> disk;      // if a fault may change its data

@@ -1,4 +1,4 @@
-// The connections of a run to the hosts and the Kubernetes cluster of a user's system.
+// The connections of a run to the places (experiment::PlaceKind) where a user's parts run.
 //
 // Invariant: they are opened before any part is used, and only for what the file's faults need. An
 // agent that is lost keeps the run from passing.
@@ -15,8 +15,8 @@
 
 namespace roulette::chaos::targets {
 
-class KubernetesApi;  // pods/kubernetes_api.h
-class NodeAgents;     // nodes/node_agents.h
+// The service of a host's agent that controls its parts. The name is part of the protocol.
+inline constexpr char kPartService[] = "keeper";
 
 // A network namespace of a part: its host's, or that of one of its pods.
 struct Location {
@@ -27,36 +27,65 @@ struct Location {
   std::vector<std::string> addresses = {};
 };
 
-class Places {
+// The connections to one kind of place.
+class PlaceConnection {
  public:
   using Line = std::function<void(const std::string&)>;
+  virtual ~PlaceConnection() = default;
+  // Blocks. A dry run connects and checks, and creates nothing.
+  [[nodiscard]] virtual Status open(const Line& say) = 0;
+  // Also after open() has failed. From now on, the end of an agent is expected.
+  virtual void close() = 0;
+  // Adds its own key to `places` of environment.json.
+  virtual void describe(nlohmann::json& places) const = 0;
+};
+
+class Places {
+ public:
+  using Line = PlaceConnection::Line;
+  using Hosts = std::map<std::string, std::unique_ptr<agent::Link>>;  // by name
   // Opens nothing. `plan` is that of with_part_signals(), and outlives this object.
   Places(runtime::EventLoop& loop, const experiment::SystemPlan& plan, Line trouble)
       : loop_(loop), plan_(plan), trouble_(std::move(trouble)) {}
 
-  // Blocks. A dry run connects and checks, and creates nothing in a cluster.
+  // Blocks. It stops at the first place that fails.
   [[nodiscard]] Status open(const Line& say, bool dry_run);
   void close();
-  // The hosts with their clocks, and the cluster, for environment.json. Null if there are none.
+  // For environment.json. Null if there is no place.
   [[nodiscard]] nlohmann::json environment() const;
 
   [[nodiscard]] runtime::EventLoop& loop() const { return loop_; }
   [[nodiscard]] const experiment::SystemPlan& plan() const { return plan_; }
   [[nodiscard]] bool is_dry_run() const { return dry_run_; }
   void trouble(const std::string& what) const { trouble_(what); }
-  // Null before open() has succeeded, or where the file has no such place.
-  [[nodiscard]] agent::Link* host(const std::string& name) const;
-  [[nodiscard]] KubernetesApi* kubernetes() const { return kubernetes_.get(); }
-  [[nodiscard]] NodeAgents* nodes() const { return nodes_.get(); }
+
+  // Other machines, each with an agent that has the service kPartService.
+  [[nodiscard]] const Hosts& hosts() const { return hosts_; }
+  void add_host(const std::string& name, std::unique_ptr<agent::Link> link) {
+    hosts_[name] = std::move(link);
+  }
+
+  // For a kind's own code. Null until open() has come to it.
+  template <class Own>
+  [[nodiscard]] Own* find() const {
+    for (const std::unique_ptr<PlaceConnection>& place : places_) {
+      if (auto* own = dynamic_cast<Own*>(place.get())) return own;
+    }
+    return nullptr;
+  }
 
  private:
   runtime::EventLoop& loop_;
   const experiment::SystemPlan& plan_;
   Line trouble_;
   bool dry_run_ = false;
-  std::map<std::string, std::unique_ptr<agent::Link>> hosts_;
-  std::shared_ptr<KubernetesApi> kubernetes_;
-  std::shared_ptr<NodeAgents> nodes_;
+  Hosts hosts_;
+  std::vector<std::unique_ptr<PlaceConnection>> places_;
+};
+
+// The registry's entry for a kind of place. `make` connects to nothing.
+struct PlaceRunner {
+  std::unique_ptr<PlaceConnection> (*make)(Places& places) = nullptr;
 };
 
 }  // namespace roulette::chaos::targets

@@ -58,7 +58,9 @@ Ports named_ports(const experiment::SystemPlan& plan) {
   add_ports(experiment::address_of_url(plan.workload->witness_url()), ports);
   for (const experiment::TapPlan& tap : plan.taps) add_ports(tap.listen + " " + tap.to, ports);
   for (const experiment::PartPlan& part : plan.parts)
-    add_ports(part.ready + " " + joined(part.command, " "), ports);
+    add_ports(
+        part.ready + " " + (part.is_started_by_run() ? joined(part.target.start_words, " ") : ""),
+        ports);
   return ports;
 }
 

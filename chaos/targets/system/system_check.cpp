@@ -39,8 +39,8 @@ Checked check_part(Places& places, const experiment::PartPlan& wanted) {
     if (!startable) return startable.error();
     if (const Status safe = part.check_signals(); !safe) return safe.error();
     found = *running;
-    for (const std::string& warning : part.keeper().warnings()) found += "; warning: " + warning;
-    const bool probed_here = !part.keeper().runs_probes();
+    for (const std::string& warning : part.warnings()) found += "; warning: " + warning;
+    const bool probed_here = !wanted.target.runs_probes;
     if (const Status ready = probed_here ? probe_part(without_command_probe(wanted)) : Status{};
         !ready) {
       const Checked later = unless_started(plan, ready.error().with_context("not ready"));
@@ -48,7 +48,7 @@ Checked check_part(Places& places, const experiment::PartPlan& wanted) {
       found += "; " + *later;
     }
   } else {
-    found = "would be started: " + quoted_command({wanted.command.front()});
+    found = "would be started: " + quoted_command({wanted.target.program});
   }
   return found + (runs_probe ? "; its readiness command was not executed" : "");
 }
@@ -71,15 +71,15 @@ Checked check_leader(const experiment::SystemPlan& plan) {
 }  // namespace
 
 Checked unless_started(const experiment::SystemPlan& plan, const Error& error) {
-  const auto is_command = [](const experiment::PartPlan& part) { return !part.command.empty(); };
-  if (error.kind != ErrorKind::Preflight || std::ranges::none_of(plan.parts, is_command))
+  if (error.kind != ErrorKind::Preflight ||
+      std::ranges::none_of(plan.parts, &experiment::PartPlan::is_started_by_run))
     return error;
   return error.message + ", unless a part of the run makes it";
 }
 
 bool is_started_by_run(const experiment::SystemPlan& plan, const std::string& address) {
   return std::ranges::any_of(plan.parts, [&](const experiment::PartPlan& part) {
-    return !part.command.empty() && experiment::same_address(part.ready, address);
+    return part.is_started_by_run() && experiment::same_address(part.ready, address);
   });
 }
 

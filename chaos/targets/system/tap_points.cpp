@@ -79,7 +79,7 @@ tap::TapHolder::Hooks TapPoints::hooks() {
 Status TapPoints::start(const std::string& program, const Say& say) {
   for (const experiment::TapPlan& tap : system_.plan.taps) {
     if (!tap.beside.empty()) {
-      const bool on_host = !parts_.members().at(tap.beside).part.plan().pods;
+      const bool on_host = !parts_.members().at(tap.beside).part.plan().target.own_network;
       if (Status started = on_host ? start_remote(tap, say) : Status{}; !started) return started;
       continue;
     }
@@ -119,9 +119,8 @@ Status TapPoints::start_beside(const Say& say) {
 Status TapPoints::start_remote(const experiment::TapPlan& tap, const Say& say) {
   if (const Status usable = tap::Tap::check_beside(tap.listen, tap.to); !usable)
     return usable.error().with_context("tap " + tap.name);
-  Keeper& keeper = parts_.members().at(tap.beside).part.keeper();
-  auto made =
-      std::make_unique<TapGroup>(system_.loop, tap, [&keeper] { return keeper.locations(); });
+  const Part& part = parts_.members().at(tap.beside).part;
+  auto made = std::make_unique<TapGroup>(system_.loop, tap, [&part] { return part.locations(); });
   TapGroup& group = *made;
   auto holder = tap::TapHolder::hold(system_.loop, tap.name, std::move(made), hooks());
   holder->define(tap.points);
@@ -137,7 +136,7 @@ Status TapPoints::start_remote(const experiment::TapPlan& tap, const Say& say) {
 // do that, one is started that carries no traffic.
 Status TapPoints::start_guard(const std::string& program) {
   const auto needs_guard = [](const experiment::PartPlan& part) {
-    return part.signals.pause && part.command.empty() && !part.is_remote();
+    return part.signals.pause && !part.is_started_by_run() && !part.is_remote();
   };
   if (can_guard() || std::ranges::none_of(system_.plan.parts, needs_guard)) return {};
   const auto ports = runtime::free_ports(2);

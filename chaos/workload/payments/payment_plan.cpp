@@ -67,7 +67,7 @@ experiment::WorkloadKind payment_kind() {
 bool PayoutPlan::is_witness(const experiment::PartPlan& part) const {
   return (!part.ready.empty() &&
           experiment::same_address(experiment::address_of_url(chain.rpc), part.ready)) ||
-         ("/" + part.command.front()).ends_with("/bitcoind");
+         ("/" + part.target.program).ends_with("/bitcoind");
 }
 
 std::map<std::string, std::string> PayoutPlan::own_targets() const {

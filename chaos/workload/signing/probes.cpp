@@ -59,7 +59,7 @@ void read_probe(const json& object, const experiment::SystemPlan& system,
   if (rule.target.parts.empty()) rule.target.parts = probe_victims(object, system);
   // A supervisor may restart a killed member unseen. It leaves a paused one alone.
   const bool supervised = std::ranges::any_of(system.parts, [&](const experiment::PartPlan& part) {
-    return part.command.empty() && std::ranges::count(rule.target.parts, part.name) > 0;
+    return !part.is_started_by_run() && std::ranges::count(rule.target.parts, part.name) > 0;
   });
   if (supervised && !object.contains("signal")) rule.fault = fault::Fault("SIGSTOP");
   rule.recover = {

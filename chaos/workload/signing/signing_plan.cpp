@@ -57,7 +57,9 @@ std::optional<PlanDefect> signing_request_defect(const SigningPlan& plan) {
 // stores its highest slot would refuse all of its real work after a very high one.
 std::optional<PlanDefect> first_slot_defect(const experiment::SystemPlan& system) {
   const SigningPlan& plan = signing_plan(system);
-  const auto is_external = [](const experiment::PartPlan& part) { return part.command.empty(); };
+  const auto is_external = [](const experiment::PartPlan& part) {
+    return !part.is_started_by_run();
+  };
   if (!plan.uses_slots() || plan.first_slot || std::ranges::none_of(system.parts, is_external))
     return std::nullopt;
   return PlanDefect{"/signing",
@@ -67,12 +69,9 @@ std::optional<PlanDefect> first_slot_defect(const experiment::SystemPlan& system
 
 // A probe on a host's loopback stands for that port at the address under which ssh reaches the
 // host.
-bool is_ready_on_host(const experiment::SystemPlan& plan, const experiment::PartPlan& part,
-                      const std::string& address) {
-  const auto host = std::ranges::find(plan.hosts, part.host, &experiment::HostPlan::name);
+bool is_ready_on_host(const experiment::PartPlan& part, const std::string& address) {
   const std::optional<experiment::HostPort> called = experiment::split_address(address);
-  return host != plan.hosts.end() && called &&
-         called->host == host->ssh.substr(host->ssh.rfind('@') + 1) &&
+  return called && called->host == part.target.host_address &&
          experiment::same_address(part.ready, "127.0.0.1:" + std::to_string(called->port));
 }
 
@@ -88,7 +87,7 @@ const experiment::PartPlan* member_at(const experiment::SystemPlan& plan, const 
   const std::string address = behind_tap(experiment::address_of_url(url));
   const auto is_there = [&](const experiment::PartPlan& part) {
     return !part.ready.empty() && (experiment::same_address(behind_tap(part.ready), address) ||
-                                   is_ready_on_host(plan, part, address));
+                                   is_ready_on_host(part, address));
   };
   if (std::ranges::count_if(plan.parts, is_there) != 1) return nullptr;
   const experiment::PartPlan& part = *std::ranges::find_if(plan.parts, is_there);
@@ -200,7 +199,7 @@ std::string SigningPlan::own_terms(const experiment::SystemPlan& system) const {
     out["endpoint_members"] = std::move(members);
   if (system.cuts_taps) out["tap_members"] = tap_members(system);
   for (const experiment::PartPlan& part : system.parts) {
-    if (!part.command.empty()) out["started_by_run"].push_back(part.name);
+    if (part.is_started_by_run()) out["started_by_run"].push_back(part.name);
   }
   return out.dump();
 }

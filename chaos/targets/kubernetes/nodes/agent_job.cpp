@@ -14,7 +14,7 @@
 #include "common/base/bytes.h"
 #include "common/runtime/process.h"
 
-namespace roulette::chaos::targets {
+namespace roulette::chaos::targets::kubernetes {
 namespace {
 
 constexpr std::chrono::seconds kAgentPodStartLimit{120};
@@ -61,7 +61,7 @@ std::string agent_pod_failure(const nlohmann::json& pod) {
 
 }  // namespace
 
-AgentJob::AgentJob(KubernetesApi& api, const experiment::KubernetesPlan& plan, AgentPowers powers,
+AgentJob::AgentJob(KubernetesApi& api, const KubernetesPlan& plan, AgentPowers powers,
                    std::string node)
     : api_(api),
       plan_(plan),
@@ -170,4 +170,4 @@ void AgentJob::remove() {
   static_cast<void>(call("DELETE", jobs_path_ + "/" + name_ + "?propagationPolicy=Background", {}));
 }
 
-}  // namespace roulette::chaos::targets
+}  // namespace roulette::chaos::targets::kubernetes

@@ -12,14 +12,13 @@
 #include "chaos/targets/agent/link.h"
 #include "chaos/targets/kubernetes/nodes/agent_manifest.h"
 
-namespace roulette::chaos::targets {
+namespace roulette::chaos::targets::kubernetes {
 
 class KubernetesApi;
 
 class AgentJob {
  public:
-  AgentJob(KubernetesApi& api, const experiment::KubernetesPlan& plan, AgentPowers powers,
-           std::string node);
+  AgentJob(KubernetesApi& api, const KubernetesPlan& plan, AgentPowers powers, std::string node);
   ~AgentJob() { remove(); }
   AgentJob(const AgentJob&) = delete;
   AgentJob& operator=(const AgentJob&) = delete;
@@ -40,10 +39,10 @@ class AgentJob {
   [[nodiscard]] Status extend_deadline() const;
 
   KubernetesApi& api_;
-  const experiment::KubernetesPlan& plan_;
+  const KubernetesPlan& plan_;
   AgentPowers powers_;
   std::string node_, name_, jobs_path_, pods_path_;
   bool created_ = false;
 };
 
-}  // namespace roulette::chaos::targets
+}  // namespace roulette::chaos::targets::kubernetes

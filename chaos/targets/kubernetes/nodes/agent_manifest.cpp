@@ -3,7 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
-namespace roulette::chaos::targets {
+namespace roulette::chaos::targets::kubernetes {
 namespace {
 
 constexpr char kSessionFilePrefix[] = "/tmp/roulette-session.";
@@ -54,7 +54,7 @@ nlohmann::json agent_container(const std::string& image, AgentPowers powers) {
 
 }  // namespace
 
-nlohmann::json agent_job_manifest(const experiment::KubernetesPlan& plan, AgentPowers powers,
+nlohmann::json agent_job_manifest(const KubernetesPlan& plan, AgentPowers powers,
                                   const std::string& name, const std::string& node) {
   using nlohmann::json;
   const json labels{{"app.kubernetes.io/name", "roulette-agent"},
@@ -88,4 +88,4 @@ std::string agent_session_script(const std::string& script) {
   return std::string(": >") + kSessionFilePrefix + "$$\n" + script;
 }
 
-}  // namespace roulette::chaos::targets
+}  // namespace roulette::chaos::targets::kubernetes

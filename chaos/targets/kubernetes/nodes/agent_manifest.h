@@ -8,9 +8,9 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "chaos/experiment/place_plan.h"
+#include "chaos/targets/kubernetes/pod_plan.h"
 
-namespace roulette::chaos::targets {
+namespace roulette::chaos::targets::kubernetes {
 
 // The pod's only writable folder, and the file in it to which the agent writes its pid.
 inline constexpr char kAgentPodFolder[] = "/tmp";
@@ -24,11 +24,10 @@ struct AgentPowers {
   bool signals = false, network = false;
 };
 
-[[nodiscard]] nlohmann::json agent_job_manifest(const experiment::KubernetesPlan& plan,
-                                                AgentPowers powers, const std::string& name,
-                                                const std::string& node);
+[[nodiscard]] nlohmann::json agent_job_manifest(const KubernetesPlan& plan, AgentPowers powers,
+                                                const std::string& name, const std::string& node);
 
 // `script`, such that the container stays while it runs.
 [[nodiscard]] std::string agent_session_script(const std::string& script);
 
-}  // namespace roulette::chaos::targets
+}  // namespace roulette::chaos::targets::kubernetes

@@ -1,4 +1,4 @@
-// See container_processes.h, and network_namespace() in node_agents.h.
+// See container_processes.h.
 //
 // Runtimes name a container's group "ID", "cri-containerd-ID.scope", "crio-ID.scope" or the like,
 // below its pod's "podUID" or "kubepods-burstable-podUID.slice". In a cgroup namespace the path
@@ -11,18 +11,16 @@
 #include <tuple>
 #include <utility>
 
-#include <fcntl.h>
 #include <sys/stat.h>
 
 #include "chaos/base/process/proc_files.h"
-#include "chaos/targets/kubernetes/nodes/node_agents.h"
+#include "chaos/targets/system/network/network_namespace.h"
 #include "common/base/strings.h"
 
-namespace roulette::chaos::targets {
+namespace roulette::chaos::targets::kubernetes {
 namespace {
 
 constexpr std::size_t kFullContainerIdLength = 64, kPodUidLength = 36;
-constexpr char kOwnNetworkFile[] = "/proc/self/ns/net";
 
 bool is_in_group_named(pid_t pid, const std::string& name) {
   return std::ranges::any_of(proc_lines(proc_folder(pid) / "cgroup"), [&name](std::string line) {
@@ -47,12 +45,6 @@ Result<std::vector<HeldProcess>> processes_in_group_named(const std::string& nam
   return found;
 }
 
-Result<runtime::Descriptor> open_network_file(const std::string& path) {
-  runtime::Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!file) return Error{ErrorKind::Io, path + ": " + std::strerror(errno)};
-  return file;
-}
-
 }  // namespace
 
 Result<std::vector<HeldProcess>> container_processes(const std::string& id) {
@@ -63,8 +55,7 @@ Result<std::vector<HeldProcess>> container_processes(const std::string& id) {
   return processes_in_group_named(digits);
 }
 
-Result<runtime::Descriptor> network_namespace(const std::string& pod_uid) {
-  if (pod_uid.empty()) return open_network_file(kOwnNetworkFile);
+Result<runtime::Descriptor> pod_network_namespace(const std::string& pod_uid) {
   if (pod_uid.size() != kPodUidLength || !consists_of(pod_uid, "0123456789abcdef-"))
     return Error{ErrorKind::Refused, "`" + pod_uid + "` is not a valid pod uid"};
   const auto processes = processes_in_group_named("pod" + pod_uid);
@@ -87,4 +78,4 @@ Result<runtime::Descriptor> network_namespace(const std::string& pod_uid) {
   return file;
 }
 
-}  // namespace roulette::chaos::targets
+}  // namespace roulette::chaos::targets::kubernetes

@@ -9,9 +9,12 @@
 
 #include "chaos/base/process/held_process.h"
 
-namespace roulette::chaos::targets {
+namespace roulette::chaos::targets::kubernetes {
 
 // `id`: "containerd://HEX". The oldest comes first. Empty if the container has ended.
 [[nodiscard]] Result<std::vector<HeldProcess>> container_processes(const std::string& id);
 
-}  // namespace roulette::chaos::targets
+// The network namespace of a pod. It outlives the restarts of the pod's containers.
+[[nodiscard]] Result<runtime::Descriptor> pod_network_namespace(const std::string& pod_uid);
+
+}  // namespace roulette::chaos::targets::kubernetes

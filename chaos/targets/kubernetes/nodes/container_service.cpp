@@ -20,7 +20,7 @@
 #include "chaos/targets/kubernetes/nodes/container_processes.h"
 #include "chaos/targets/kubernetes/nodes/node_agents.h"
 
-namespace roulette::chaos::targets {
+namespace roulette::chaos::targets::kubernetes {
 namespace {
 
 constexpr Duration kContainerSignalLimit = seconds(10);
@@ -198,4 +198,4 @@ std::unique_ptr<agent::Service> container_service(agent::Session& session) {
   return std::make_unique<ContainerService>(session);
 }
 
-}  // namespace roulette::chaos::targets
+}  // namespace roulette::chaos::targets::kubernetes

@@ -12,17 +12,18 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/targets/kubernetes/cluster_connection.h"
 #include "chaos/targets/kubernetes/kubernetes_api.h"
 #include "chaos/targets/kubernetes/nodes/agent_job.h"
 #include "common/base/strings.h"
 
-namespace roulette::chaos::targets {
+namespace roulette::chaos::targets::kubernetes {
 namespace {
 
 constexpr std::size_t kMaxAgentStartsPerNode = 3;
 
 AgentPowers powers_for(const experiment::PartPlan& part) {
-  if (!part.pods) return {};
+  if (pods_of(part) == nullptr) return {};
   return {part.signals.kill || part.signals.term || part.signals.pause,
           part.needs.network || part.needs.node_loss || part.needs.taps};
 }
@@ -31,12 +32,12 @@ AgentPowers powers_for(const experiment::PartPlan& part) {
 Result<std::set<std::string>> nodes_needing_agents(const Places& places) {
   bool cuts = false;
   for (const experiment::PartPlan& part : places.plan().parts)
-    cuts |= part.pods && part.needs.network;
+    cuts |= pods_of(part) != nullptr && part.needs.network;
   std::set<std::string> nodes;
   for (const experiment::PartPlan& part : places.plan().parts) {
     const AgentPowers powers = powers_for(part);
-    if (!part.pods || !(cuts || powers.signals || powers.network)) continue;
-    const auto pods = places.kubernetes()->pods(*part.pods);
+    if (pods_of(part) == nullptr || !(cuts || powers.signals || powers.network)) continue;
+    const auto pods = api_of(places).pods(*pods_of(part));
     if (!pods) return pods.error().with_context("part " + part.name);
     const bool enters_pods = part.needs.taps || part.needs.network;
     for (const nlohmann::json& pod : *pods) {
@@ -110,8 +111,8 @@ class AgentsInPods final : public NodeAgents {
 
   void start(const std::string& node) {
     Attempt& attempt = *attempts_[node].emplace_back(std::make_unique<Attempt>());
-    attempt.job = std::make_unique<AgentJob>(*places_.kubernetes(), *places_.plan().kubernetes,
-                                             powers_, node);
+    attempt.job =
+        std::make_unique<AgentJob>(api_of(places_), kubernetes_of(places_.plan()), powers_, node);
     attempt.pending = std::async(std::launch::async, [this, job = attempt.job.get()] {
       return job->start(places_.loop(), closed_);
     });
@@ -141,7 +142,7 @@ class AgentsInPods final : public NodeAgents {
 }  // namespace
 
 Result<std::unique_ptr<NodeAgents>> NodeAgents::open(Places& places, const Places::Line& say) {
-  const experiment::KubernetesPlan& plan = *places.plan().kubernetes;
+  const KubernetesPlan& plan = kubernetes_of(places.plan());
   AgentPowers powers;
   for (const experiment::PartPlan& part : places.plan().parts) {
     const AgentPowers own = powers_for(part);
@@ -159,7 +160,7 @@ Result<std::unique_ptr<NodeAgents>> NodeAgents::open(Places& places, const Place
   const Result<std::set<std::string>> nodes = nodes_needing_agents(places);
   if (!nodes) return nodes.error();
   const std::string where = "agent pods in namespace " + plan.agent_namespace;
-  const AgentJob sample(*places.kubernetes(), plan, powers, nodes->empty() ? "" : *nodes->begin());
+  const AgentJob sample(api_of(places), plan, powers, nodes->empty() ? "" : *nodes->begin());
   if (const Status allowed = sample.check(); !allowed) return allowed.error().with_context(where);
   say(where + (places.is_dry_run() ? ": allowed, for " : ": starting on ") +
       (nodes->empty() ? "no node yet" : joined(*nodes, ", ")));
@@ -169,4 +170,4 @@ Result<std::unique_ptr<NodeAgents>> NodeAgents::open(Places& places, const Place
   return std::unique_ptr<NodeAgents>(std::move(agents));
 }
 
-}  // namespace roulette::chaos::targets
+}  // namespace roulette::chaos::targets::kubernetes

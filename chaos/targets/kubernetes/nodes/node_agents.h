@@ -10,9 +10,8 @@
 
 #include "chaos/targets/agent/service.h"
 #include "chaos/targets/system/places.h"
-#include "common/runtime/descriptor.h"
 
-namespace roulette::chaos::targets {
+namespace roulette::chaos::targets::kubernetes {
 
 class NodeAgents {
  public:
@@ -35,8 +34,4 @@ class NodeAgents {
 //   resume {id}          An error if it did not outlive its pause.
 [[nodiscard]] std::unique_ptr<agent::Service> container_service(agent::Session& session);
 
-// In the agent: the network namespace of a pod on its node, for setns(2). It outlives the restarts
-// of the pod's containers. For an empty uid, the agent's own.
-[[nodiscard]] Result<runtime::Descriptor> network_namespace(const std::string& pod_uid);
-
-}  // namespace roulette::chaos::targets
+}  // namespace roulette::chaos::targets::kubernetes

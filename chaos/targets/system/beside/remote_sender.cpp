@@ -21,6 +21,10 @@ bool owns_client(const Incarnation& now, const tap::TapRoute& route) {
   return false;
 }
 
+void aim_part_at(const Part& part, const std::string& location) {
+  if (auto* chooser = part.control().as<ChoosesVictims>()) chooser->aim_at(location);
+}
+
 }  // namespace
 
 RemoteSender::RemoteSender(const SystemState& system, const PartVictims& parts,
@@ -28,16 +32,15 @@ RemoteSender::RemoteSender(const SystemState& system, const PartVictims& parts,
     : system_(system), parts_(parts), location_(route.location) {
   std::size_t owners = 0;
   for (const auto& [name, member] : parts.members()) {
-    Keeper& keeper = member.part.keeper();
-    if (std::ranges::count(keeper.locations(), location_, &Location::name) == 0) continue;
-    keeper.aim_at(location_);
+    if (std::ranges::count(member.part.locations(), location_, &Location::name) == 0) continue;
+    aim_part_at(member.part, location_);
     const Result<Incarnation> now = member.part.find();
     if (now && owns_client(*now, route)) part_ = ++owners == 1 ? name : "";
   }
 }
 
 RemoteSender::~RemoteSender() {
-  for (const auto& [name, member] : parts_.members()) member.part.keeper().aim_at("");
+  for (const auto& [name, member] : parts_.members()) aim_part_at(member.part, "");
 }
 
 // What program a remote part runs is not known, so any other part may be a replica of the sender.

@@ -14,7 +14,6 @@
 #include "chaos/tap/tap.h"
 #include "chaos/tap/tap_channel.h"
 #include "chaos/targets/agent/link.h"
-#include "chaos/targets/kubernetes/nodes/node_agents.h"
 #include "chaos/targets/system/beside/redirect.h"
 #include "chaos/targets/system/beside/socket_owner.h"
 #include "chaos/targets/system/network/network_namespace.h"

@@ -73,21 +73,19 @@ NetworkEnds NetworkMap::ends() const {
   std::map<std::string, NetworkEnd> machines{{"", {"this machine", {experiment::kClient}}}};
   for (const InterfaceAddress& one : interface_addresses())
     machines.at("").addresses.insert(canonical_ip(one.address));
-  for (const experiment::HostPlan& host : system_.plan.hosts) {
-    agent::Link* link = system_.places.host(host.name);
-    if (link == nullptr) continue;
-    NetworkEnd& end = machines[host.name];
-    end.name = "host " + host.name;
-    end.agent = left_alone_.contains(end.name) ? nullptr : link;
+  for (const auto& [host, link] : system_.places.hosts()) {
+    NetworkEnd& end = machines[host];
+    end.name = "host " + host;
+    end.agent = left_alone_.contains(end.name) ? nullptr : link.get();
     end.addresses = canonical_ips(link->greeting().addresses);
   }
   for (const auto& [name, member] : parts_.members()) {
     const experiment::PartPlan& part = member.part.plan();
-    if (!part.pods) {
+    if (!part.target.own_network) {
       machines[part.host].parts.insert(name);
       continue;
     }
-    for (const Location& pod : member.part.keeper().locations()) {
+    for (const Location& pod : member.part.locations()) {
       if (!pod.addresses.empty()) out.push_back(end_of_pod(part, pod));
     }
   }
@@ -98,16 +96,16 @@ NetworkEnds NetworkMap::ends() const {
 }
 
 Status NetworkMap::read_sockets() {
-  if (system_.plan.hosts.empty()) return {};
+  if (system_.places.hosts().empty()) return {};
   std::vector<pid_t> local;
   for (const auto& [name, member] : parts_.members()) {
     if (member.part.plan().is_remote()) continue;
     if (const auto process = member.part.local_process()) local.push_back(process->pid);
   }
   ports_.merge(part_sockets(local).ports);
-  for (const experiment::HostPlan& host : system_.plan.hosts) {
-    const std::string name = "host " + host.name;
-    const auto found = system_.places.host(host.name)->ask("keeper", "sockets", {}, agent::kLease);
+  for (const auto& [host, link] : system_.places.hosts()) {
+    const std::string name = "host " + host;
+    const auto found = link->ask(kPartService, "sockets", {}, agent::kLease);
     if (!found) return found.error().with_context("cannot list the sockets on " + name);
     try {
       sockets_[name] = found->get<PartSockets>();
@@ -135,8 +133,7 @@ Result<FaultLayout> NetworkMap::divide(const fault::NetworkFault& fault) const {
   FaultLayout out;
   std::map<std::string, std::uint32_t> missing;  // ends, by victim
   for (const std::string& name : fault.victims) {
-    const experiment::PartPlan& part = parts_.members().at(name).part.plan();
-    missing[name] = part.pods ? part.pods->victims : 1;
+    missing[name] = parts_.members().at(name).part.plan().target.victims;
   }
   for (const NetworkEnd& end : ends()) {
     const auto is_wanted = [&](const std::string& part) { return missing[part] > 0; };
@@ -179,9 +176,8 @@ PlacedSide NetworkMap::side_against(const NetworkEnd& end, const NetworkEnds& ot
 std::vector<std::string> NetworkMap::ssh_connections(const NetworkEnd& end) const {
   std::vector<std::string> out;
   bool is_jump_host = false;
-  for (const experiment::HostPlan& host : system_.plan.hosts) {
-    const agent::Link* link = system_.places.host(host.name);
-    if (link == nullptr || link->greeting().ssh_connection.empty()) continue;
+  for (const auto& [host, link] : system_.places.hosts()) {
+    if (link->greeting().ssh_connection.empty()) continue;
     const std::string& one = out.emplace_back(link->greeting().ssh_connection);
     is_jump_host |= end.addresses.contains(canonical_ip(one.substr(0, one.find(' '))));
   }

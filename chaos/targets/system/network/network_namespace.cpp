@@ -3,6 +3,7 @@
 
 #include <array>
 #include <cerrno>
+#include <cstring>
 #include <fstream>
 #include <system_error>
 
@@ -14,7 +15,7 @@
 #include <sched.h>
 #include <sys/stat.h>
 
-#include "common/runtime/descriptor.h"
+#include "chaos/experiment/registry.h"
 
 namespace roulette::chaos::targets {
 namespace {
@@ -27,6 +28,17 @@ runtime::Descriptor network_of_thread() {
 
 Error network_call_error(const std::string& what) {
   return Error{ErrorKind::Preflight, what + ": " + std::generic_category().message(errno)};
+}
+
+Result<runtime::Descriptor> open_network_file(const std::string& path) {
+  runtime::Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file) return Error{ErrorKind::Io, path + ": " + std::strerror(errno)};
+  return file;
+}
+
+Result<runtime::Descriptor> network_namespace(const std::string& pod_uid) {
+  if (pod_uid.empty()) return open_network_file(kOwnNetworkFile);
+  return experiment::registry().at<NamespaceFinder>(kNamespaceField).open(pod_uid);
 }
 
 Status within_network(int network, const std::function<Status()>& work) {

@@ -11,7 +11,6 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/targets/kubernetes/nodes/node_agents.h"
 #include "chaos/targets/system/network/delay_line.h"
 #include "chaos/targets/system/network/echo_probe.h"
 #include "chaos/targets/system/network/network_namespace.h"

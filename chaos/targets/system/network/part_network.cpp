@@ -14,7 +14,6 @@
 #include "chaos/experiment/experiment.h"
 #include "chaos/targets/system/network/network_map.h"
 #include "chaos/targets/system/network/network_namespace.h"
-#include "chaos/targets/system/network/node_loss.h"
 #include "chaos/targets/system/network/site_distances.h"
 #include "common/base/strings.h"
 
@@ -66,7 +65,6 @@ class AgentNetwork final : public PartNetwork {
     for (const experiment::PartPlan& part : system_.plan.parts) {
       if (!part.needs.node_loss) continue;
       const auto layout = lay_out_node_loss(
-          system_, map_,
           {.action = fault::NetworkAction::LoseNode, .victims = {part.name}, .peers = {}}, {});
       if (!layout) return layout.error();
     }
@@ -78,7 +76,7 @@ class AgentNetwork final : public PartNetwork {
   Status begin(const fault::NetworkFault& fault) override {
     if (Status read = map_.read_sockets(); !read) return read;
     Result<FaultLayout> layout = fault.action == fault::NetworkAction::LoseNode
-                                     ? lay_out_node_loss(system_, map_, fault, parts_down())
+                                     ? lay_out_node_loss(fault, parts_down())
                                      : map_.lay_out(fault);
     if (!layout) return layout.error();
     const auto one = std::make_shared<LastingFault>(LastingFault{fault, std::move(layout).value()});
@@ -86,8 +84,10 @@ class AgentNetwork final : public PartNetwork {
     note_outside_connections(*one);
     faults_[fault.id] = one;
     for (const auto& [name, member] : parts_.members()) {
+      auto* chooser = member.part.control().as<ChoosesVictims>();
+      if (chooser == nullptr) continue;
       for (const NetworkEnd& victim : one->layout.victims)
-        member.part.keeper().note_network_fault(fault, victim.pod_uid, victim.node);
+        chooser->note_network_fault(fault, victim.pod_uid, victim.node);
     }
     for (const auto& [id, other] : faults_) other->overlaps |= faults_.size() > 1;
     const Duration wait = (fault.delay + fault.jitter) * 2 + planned_round_trip() + kPingWait;
@@ -128,10 +128,9 @@ class AgentNetwork final : public PartNetwork {
     std::map<std::string, std::string> owners{{*own, "this machine"}};
     std::vector<std::string> local;
     for (const InterfaceAddress& one : interface_addresses()) local.push_back(one.address);
-    for (const experiment::HostPlan& host : system_.plan.hosts) {
-      agent::Link& link = *system_.places.host(host.name);
-      const std::string name = "host " + host.name, &ssh = link.greeting().ssh_connection;
-      const auto found = link.ask(kNetworkService, "identify", {}, agent::kLease);
+    for (const auto& [host, link] : system_.places.hosts()) {
+      const std::string name = "host " + host, &ssh = link->greeting().ssh_connection;
+      const auto found = link->ask(kNetworkService, "identify", {}, agent::kLease);
       if (!found) return found.error().with_context(name);
       const auto [owner, is_new] = owners.emplace(found->value("identity", ""), name);
       if (!is_new)
@@ -183,6 +182,14 @@ class AgentNetwork final : public PartNetwork {
   }
 
   // ---- a fault ----
+  [[nodiscard]] Result<FaultLayout> lay_out_node_loss(const fault::NetworkFault& fault,
+                                                      std::set<std::string> down) {
+    const std::string& victim = fault.victims.front();
+    auto* nodes = parts_.members().at(victim).part.control().as<OnNodes>();
+    if (nodes == nullptr) return Error{ErrorKind::Refused, victim + " has no node to lose"};
+    return nodes->lay_out_node_loss(system_, map_, fault, std::move(down));
+  }
+
   [[nodiscard]] Duration planned_round_trip() const {
     return milliseconds(system_.plan.sites.longest_round_trip_ms());
   }

@@ -14,7 +14,7 @@
 
 namespace roulette::chaos::targets {
 
-// The reply to the operation "sockets" of an agent's service "keeper".
+// The reply to the operation "sockets" of an agent's kPartService.
 struct PartSockets {
   std::set<std::uint16_t> ports;  // that the parts serve on, or are connected to
   // The other ends of their TCP connections, except loopback and the parts themselves.

@@ -40,8 +40,7 @@ bool is_the_node(const experiment::SystemPlan& system, const experiment::PartPla
   for (const experiment::TapPlan& tap : system.taps) {
     if (experiment::same_address(tap.listen, node)) node = tap.to;
   }
-  const std::string program = part.command.empty() ? part.executable : part.command.front();
-  return ("/" + program).ends_with("/bitcoind") ||
+  return ("/" + part.target.program).ends_with("/bitcoind") ||
          (!part.ready.empty() && experiment::same_address(part.ready, node));
 }
 

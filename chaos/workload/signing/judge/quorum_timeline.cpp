@@ -34,7 +34,7 @@ judge::Interval proven_absence(const SigningHistory& history, const judge::Fault
   const experiment::PartPlan* part = judge::part_named(history, fault.victim);
   if (!fault.counts() || part == nullptr) return {};
   const bool paused = judge::pauses_victim(fault);
-  if (!paused && part->command.empty()) return {};
+  if (!paused && !part->is_started_by_run()) return {};
   const auto from_us = paused ? stopped_us(history.events, fault) : fault.reaped_us;
   if (!from_us) return {};
   if (fault.restarted_us) return {*from_us, *fault.restarted_us};

@@ -1,0 +1,197 @@
+// See cluster_draft.h.
+#include "chaos/targets/kubernetes/cluster_draft.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <initializer_list>
+#include <utility>
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/cli/discover/system_draft.h"
+#include "chaos/targets/kubernetes/kubernetes_api.h"
+#include "common/base/strings.h"
+
+namespace roulette::chaos::targets::kubernetes {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::int64_t kMostDraftedPods = 100;  // of one part, as the schema has it
+constexpr std::size_t kMostDraftedWorkloads = 32;
+constexpr std::int64_t kMostDraftedMembers = 15;
+
+struct ClusterWorkload {
+  std::string kind, name;
+  std::int64_t replicas = 0, first_ordinal = 0;
+  std::vector<std::string> containers;
+  std::int64_t port = 0;  // the first one of the first container
+  bool has_readiness_probe = false;
+
+  [[nodiscard]] std::string text() const { return kind + "/" + name; }
+};
+
+// Null where the object has no such member.
+json member_at(const json& object, const char* pointer) {
+  const json::json_pointer at(pointer);
+  return object.contains(at) ? object.at(at) : json();
+}
+
+std::int64_t count_at(const json& object, const char* pointer) {
+  const json found = member_at(object, pointer);
+  return found.is_number_integer() ? found.get<std::int64_t>() : 0;
+}
+
+std::string name_at(const json& object, const char* pointer) {
+  const json found = member_at(object, pointer);
+  return found.is_string() && cli::can_be_kubernetes_name(found) ? found.get<std::string>() : "";
+}
+
+ClusterWorkload read_cluster_workload(const std::string& kind, const json& object) {
+  ClusterWorkload out;
+  out.kind = kind;
+  out.name = name_at(object, "/metadata/name");
+  out.replicas =
+      count_at(object, kind == "daemonset" ? "/status/desiredNumberScheduled" : "/spec/replicas");
+  out.first_ordinal = count_at(object, "/spec/ordinals/start");
+  const json containers = member_at(object, "/spec/template/spec/containers");
+  for (const json& container : containers) out.containers.push_back(name_at(container, "/name"));
+  out.port = count_at(containers, "/0/ports/0/containerPort");
+  out.has_readiness_probe = !member_at(containers, "/0/readinessProbe").is_null();
+  return out;
+}
+
+// A kind that the user may not list becomes a warning.
+Result<std::vector<ClusterWorkload>> list_workloads(KubernetesApi& api,
+                                                    const std::string& name_space,
+                                                    std::vector<std::string>& warnings) {
+  std::vector<ClusterWorkload> out;
+  for (const std::string kind : {"deployment", "statefulset", "daemonset"}) {
+    const auto answer =
+        api.request("GET", "/apis/apps/v1/namespaces/" + name_space + "/" + kind + "s", nullptr);
+    if (!answer) return answer.error();
+    if (answer->status != 200) {
+      warnings.push_back("the " + kind + "s cannot be listed (HTTP " +
+                         std::to_string(answer->status) + "): check that you may `list` them");
+      continue;
+    }
+    for (const json& object : member_at(answer->body, "/items")) {
+      ClusterWorkload one = read_cluster_workload(kind, object);
+      if (one.name.empty() || one.containers.empty()) continue;
+      if (one.replicas > 0 && one.replicas <= kMostDraftedPods)
+        out.push_back(std::move(one));
+      else
+        warnings.push_back(one.text() + " is left out: a part has from 1 to 100 pods");
+    }
+  }
+  return out;
+}
+
+// The workloads with one of the words in their name come first, and otherwise the largest.
+void rank_workloads(std::vector<ClusterWorkload>& workloads,
+                    std::initializer_list<const char*> words) {
+  std::ranges::stable_sort(workloads, std::ranges::greater{}, [&](const ClusterWorkload& one) {
+    const auto has = [&](const char* word) { return one.name.find(word) != std::string::npos; };
+    return std::pair(std::ranges::any_of(words, has), one.replicas);
+  });
+}
+
+// `keys` select the pods.
+cli::DraftPart workload_part(const std::string& name, const ClusterWorkload& workload,
+                             const std::string& name_space, std::string keys) {
+  cli::DraftPart part{name, {}, {}};
+  if (workload.containers.size() > 1) {
+    keys += ", container: " + cli::yaml_text(workload.containers.front());
+    part.notes.push_back("`container` is a guess among: " + joined(workload.containers, ", "));
+  }
+  if (!workload.has_readiness_probe)
+    part.notes.emplace_back("It has no readiness probe, so a running pod counts as recovered.");
+  part.lines.push_back("pods: {namespace: " + cli::yaml_text(name_space) + ", " + keys + "}");
+  return part;
+}
+
+cli::Discovery payout_workloads(std::vector<ClusterWorkload> workloads, const std::string& context,
+                                const std::string& name_space, std::vector<std::string> warnings) {
+  rank_workloads(workloads, {"pay", "withdraw", "wallet"});
+  if (workloads.size() > kMostDraftedWorkloads) {
+    warnings.push_back(counted(workloads.size() - kMostDraftedWorkloads, "more workload") +
+                       " did not fit: add those that matter by hand");
+    workloads.resize(kMostDraftedWorkloads);
+  }
+  cli::SystemDraft draft;
+  draft.title = "Every payment is made once while a pod is deleted";
+  draft.cluster.context = context;
+  draft.duration_s = 60;
+  draft.notes = warnings;
+  draft.notes.emplace_back("Discovered. Remove the parts that must not get a fault.");
+  for (const ClusterWorkload& one : workloads) {
+    // A rolling update starts pods before it stops others.
+    const std::int64_t at_most = std::min(2 * one.replicas, kMostDraftedPods);
+    draft.parts.push_back(workload_part(
+        cli::unused_part_name(one.name, draft), one, name_space,
+        "workload: " + cli::yaml_text(one.text()) + ", at_most: " + std::to_string(at_most)));
+    draft.parts.back().notes.push_back(
+        counted(static_cast<std::size_t>(one.replicas), "pod") +
+        (one.port > 0 ? ", listening on port " + std::to_string(one.port) : ""));
+  }
+  draft.faults = {"{target: {part: " + draft.parts.front().name +
+                  "}, trigger: {at_ms: 6000}, do: evict-pod}"};
+  return {cli::system_file(draft), std::move(warnings),
+          counted(draft.parts.size(), "part") + "; edit the chain and the payment request"};
+}
+
+// Each member needs a name of its own, which only the pods of a StatefulSet keep.
+Result<cli::Discovery> signer_workloads(std::vector<ClusterWorkload> workloads,
+                                        const std::string& context, const std::string& name_space,
+                                        std::vector<std::string> warnings) {
+  std::erase_if(workloads, [](const ClusterWorkload& one) {
+    return one.kind != "statefulset" || one.replicas > kMostDraftedMembers;
+  });
+  if (workloads.empty())
+    return Error{ErrorKind::Preflight,
+                 "the namespace " + name_space +
+                     " has no StatefulSet of up to 15 pods: run `discover` without --signing, and "
+                     "copy its parts into the file of `roulette init --signing`"};
+  rank_workloads(workloads, {"sign", "frost", "mpc", "hsm"});
+  const ClusterWorkload& group = workloads.front();
+  cli::SigningDraft draft;
+  draft.cluster.context = context;
+  draft.cluster.needs_agent = true;
+  draft.notes = warnings;
+  draft.notes.push_back("Discovered. That " + group.text() + " is the signer is a guess.");
+  for (std::int64_t i = 0; i < group.replicas; ++i) {
+    const std::string suffix = "-" + std::to_string(group.first_ordinal + i);
+    draft.members.push_back(workload_part(cli::part_name(group.name.substr(0, 24) + suffix), group,
+                                          name_space,
+                                          "pod: " + cli::yaml_text(group.name + suffix)));
+    draft.addresses.push_back("127.0.0.1:" + std::to_string(7001 + i));
+  }
+  const std::string summary =
+      counted(draft.members.size(), "member") + "; " + std::string(cli::kSigningEdits);
+  return cli::Discovery{cli::signing_file(std::move(draft)), std::move(warnings), summary};
+}
+
+}  // namespace
+
+Result<cli::Discovery> discover_workloads(const std::string& context, const std::string& name_space,
+                                          bool signing) {
+  if (const std::string why = cli::namespace_defect(name_space); !why.empty())
+    return Error{ErrorKind::Usage, "--namespace: " + why};
+  KubernetesPlan plan;
+  plan.context = context;
+  const auto api = KubernetesApi::open(plan);
+  if (!api) return api.error();
+  std::vector<std::string> warnings;
+  const auto workloads = list_workloads(**api, name_space, warnings);
+  if (!workloads) return workloads.error();
+  if (workloads->empty())
+    return Error{ErrorKind::Preflight,
+                 "no Deployment, StatefulSet or DaemonSet with pods was found in the namespace " +
+                     name_space + ": " +
+                     (warnings.empty() ? "check its name" : joined(warnings, "; "))};
+  if (signing) return signer_workloads(*workloads, context, name_space, std::move(warnings));
+  return payout_workloads(*workloads, context, name_space, std::move(warnings));
+}
+
+}  // namespace roulette::chaos::targets::kubernetes

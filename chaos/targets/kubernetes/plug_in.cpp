@@ -1,0 +1,24 @@
+// See plug_in.h.
+#include "chaos/targets/kubernetes/plug_in.h"
+
+#include "chaos/targets/kubernetes/cluster_connection.h"
+#include "chaos/targets/kubernetes/cluster_draft.h"
+#include "chaos/targets/kubernetes/nodes/container_processes.h"
+#include "chaos/targets/kubernetes/nodes/node_agents.h"
+#include "chaos/targets/kubernetes/pod_control.h"
+#include "chaos/targets/kubernetes/pod_plan.h"
+#include "chaos/targets/system/network/network_namespace.h"
+
+namespace roulette::chaos::targets::kubernetes {
+
+void register_kubernetes(experiment::Registry& registry) {
+  registry.add("kubernetes", kubernetes_kind());
+  registry.add("kubernetes", PlaceRunner{cluster_connection});
+  registry.add("pods", pods_kind());
+  registry.add("pods", PartRunner{pod_control});
+  registry.add("container", agent::ServiceKind{container_service});
+  registry.add(kNamespaceField, NamespaceFinder{pod_network_namespace});
+  registry.add(cli::kContextFlag, cli::ContextDiscovery{discover_workloads});
+}
+
+}  // namespace roulette::chaos::targets::kubernetes

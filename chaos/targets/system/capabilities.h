@@ -1,0 +1,160 @@
+// What a part's control (part_control.h) may offer besides its core. A control derives from those
+// that it has, and a caller asks for one with PartControl::as().
+//
+// Invariant: a fault that needs a capability is refused with its file, unless the part's kind
+// declares that capability (experiment::PartTarget).
+#pragma once
+
+#include <future>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "chaos/base/process/software.h"
+#include "chaos/fault/network_control.h"
+#include "chaos/targets/recovery.h"
+#include "chaos/targets/system/part_control.h"
+#include "chaos/targets/system/places.h"
+#include "common/runtime/event_loop.h"
+
+namespace roulette::chaos::targets {
+
+class CallWatch;     // call_watch.h
+class NetworkMap;    // network/network_map.h
+struct FaultLayout;  // network/network_map.h
+struct SystemState;  // part_victims.h
+
+// ---- before the run ----
+
+// It has checks of its own, for the start of a run and for a dry run.
+class Checkable {
+ public:
+  virtual ~Checkable() = default;
+  // Why it cannot be used, or why its start would fail or be harmful.
+  [[nodiscard]] virtual Status check_start() const = 0;
+  // What the user should know before a run, such as a probe that turns a pause into a kill.
+  [[nodiscard]] virtual std::vector<std::string> warnings() { return {}; }
+};
+
+using PendingSoftware = std::vector<std::future<Software>>;
+
+// Without this, the part is listed as not identified.
+class Identifiable {
+ public:
+  virtual ~Identifiable() = default;
+  // The files and images that it runs now. Never waits; the answers may need the loop.
+  [[nodiscard]] virtual PendingSoftware software() = 0;
+};
+
+// It has a condition of its own for serving, such as a pod's readiness.
+class ReportsReadiness {
+ public:
+  virtual ~ReportsReadiness() = default;
+  // Never waits. With PartTarget::runs_probes it includes the plan's probes.
+  [[nodiscard]] virtual Status ready(const Incarnation& now) = 0;
+  // False while an earlier fault still affects it, although no fault of its own is open.
+  [[nodiscard]] virtual bool is_steady() { return true; }
+};
+
+// ---- faults ----
+
+// The control of a remote part has an agent resume it if the tool dies.
+class Pausable {
+ public:
+  virtual ~Pausable() = default;
+  [[nodiscard]] virtual Status pause() = 0;
+  [[nodiscard]] virtual bool is_paused() const = 0;
+  [[nodiscard]] virtual Status resume() = 0;
+};
+
+// Its orchestrator can be asked to stop and replace it.
+class Removable {
+ public:
+  virtual ~Removable() = default;
+  // Like PartControl::signal().
+  [[nodiscard]] virtual Result<Incarnation> remove(PodRemoval how) = 0;
+  // Why remove() has to wait; empty if it need not.
+  [[nodiscard]] virtual std::string removal_obstacle(PodRemoval how) = 0;
+};
+
+// For power loss, and for kill points at system calls.
+class Interceptable {
+ public:
+  virtual ~Interceptable() = default;
+  // Null unless the plan needs its system calls to be intercepted.
+  [[nodiscard]] virtual CallWatch* call_watch() = 0;
+};
+
+// It runs where an agent can add network rules and taps.
+class Located {
+ public:
+  virtual ~Located() = default;
+  // Where it runs now. Never waits. The first is the one that a fault would hit.
+  [[nodiscard]] virtual std::vector<Location> locations() = 0;
+};
+
+// It has several instances, and chooses those that a fault hits.
+class ChoosesVictims {
+ public:
+  virtual ~ChoosesVictims() = default;
+  // Faults hit the location of this name, until an empty name lets the control choose again.
+  virtual void aim_at(const std::string& location) = 0;
+  // A network fault has begun at this pod, which may belong to another part.
+  virtual void note_network_fault(const fault::NetworkFault& fault, const std::string& pod_uid,
+                                  const std::string& node) = 0;
+};
+
+// It runs on nodes that `lose-node` can cut off.
+class OnNodes {
+ public:
+  virtual ~OnNodes() = default;
+  // The rules for a fault whose first victim is this part, unless a node must not be lost. `down`:
+  // the parts that other faults keep from serving. Blocks.
+  [[nodiscard]] virtual Result<FaultLayout> lay_out_node_loss(SystemState& system,
+                                                              const NetworkMap& map,
+                                                              const fault::NetworkFault& fault,
+                                                              std::set<std::string> down) = 0;
+  // While this is on, its own choice is an instance whose node may be cut off.
+  virtual void prefer_disposable_nodes(bool on) = 0;
+};
+
+// ---- after a fault ----
+
+// The run starts it with a command.
+class Launchable {
+ public:
+  virtual ~Launchable() = default;
+  // Does not wait.
+  [[nodiscard]] virtual Status launch() = 0;
+  // What launch() started has exited, so waiting is pointless.
+  [[nodiscard]] virtual bool has_exited() const = 0;
+  // Appended to the reason why it does not serve: "; its log ends: ...".
+  [[nodiscard]] virtual std::string launch_report() const = 0;
+};
+
+inline constexpr Duration kUsualFindInterval = milliseconds(20);
+
+// It knows how it comes back. Without this, the run only looks until it finds a new incarnation.
+class Restartable {
+ public:
+  virtual ~Restartable() = default;
+  [[nodiscard]] virtual std::string start_by_hand() const = 0;  // a command; may be empty
+  // Who restarts it, and how often; empty where that is the run. As of the last find().
+  [[nodiscard]] virtual std::string terms() const { return ""; }
+  // The wait for its return begins. `force`: start it, whoever else ought to.
+  virtual void expect_return(bool /*force*/) {}
+  // After each find() of that wait. An error ends it; Refused: its restart policy leaves it down.
+  [[nodiscard]] virtual Status follow_return(bool /*found*/, Instant /*now*/) { return {}; }
+  [[nodiscard]] virtual Duration find_interval() const { return kUsualFindInterval; }
+  virtual void returned() {}
+};
+
+// It has something to stop at the end of the run.
+class Stoppable {
+ public:
+  virtual ~Stoppable() = default;
+  // May run the loop, for about `limit`.
+  [[nodiscard]] virtual Status end(runtime::EventLoop& loop, Duration limit) = 0;
+};
+
+}  // namespace roulette::chaos::targets
